@@ -6,7 +6,7 @@ import { QueryClientProvider } from '@tanstack/react-query';
 import { StrictMode } from 'react';
 import { createRoot } from 'react-dom/client';
 import { installValidationMessages } from '../cluster-node/shared/contract/common/validation-messages.ts';
-import { BUNDLE_PAGE_QUERY, BUNDLE_URL_PATH } from '../electron/contract/bundle.ts';
+import { BUNDLE_PAGE_QUERY, BUNDLE_URL_PATH } from '../electron/contract/incidents/bundle.ts';
 import { openBundle, handleDroppedBundles } from './live/bundle.ts';
 import { watchFleet } from './live/fleet.ts';
 import { watchHostHealths } from './live/host-health.ts';

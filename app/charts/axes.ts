@@ -1,6 +1,6 @@
 /** The range of a value axis, and ticks and labels of both axes as recharts takes them. */
 import { getNiceTickValues } from 'recharts';
-import type { Period } from '../../electron/contract/period.ts';
+import type { Period } from '../../electron/contract/basics/period.ts';
 import { seriesValueAt, type SampleRow } from '../live/rows.ts';
 import { formatCompactCount, formatCount } from '../words/format.ts';
 import type { ChartLine } from './chart-line.ts';

@@ -1,9 +1,9 @@
 /** State that the charts of a panel share: the recording, its period, and the time under the pointer. */
 import { createContext, type ReactNode, useContext } from 'react';
-import type { IncidentBundle } from '../../electron/contract/bundle.ts';
-import type { ChartMark, MembershipPeriod } from '../../electron/contract/history.ts';
-import type { PeriodActivity, Incident } from '../../electron/contract/incidents.ts';
-import type { Period } from '../../electron/contract/period.ts';
+import type { IncidentBundle } from '../../electron/contract/incidents/bundle.ts';
+import type { ChartMark, MembershipPeriod } from '../../electron/contract/monitoring/history.ts';
+import type { PeriodActivity, Incident } from '../../electron/contract/incidents/incidents.ts';
+import type { Period } from '../../electron/contract/basics/period.ts';
 import type { ChartRecording } from '../live/recording.ts';
 import { createStore } from '../state/store.ts';
 

@@ -1,6 +1,6 @@
 /** One line of a chart: its series and its style. */
-import { wasMemberDuring, type MemberTenure } from '../../electron/contract/history.ts';
-import { isSeriesKey } from '../../electron/contract/metrics.ts';
+import { wasMemberDuring, type MemberTenure } from '../../electron/contract/monitoring/history.ts';
+import { isSeriesKey } from '../../electron/contract/monitoring/metrics.ts';
 import { seriesValueAt, type SampleRow, sampleRowAt } from '../live/rows.ts';
 import { MAX_JOINED_SAMPLE_GAP_MS } from './gaps.ts';
 

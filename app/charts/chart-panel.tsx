@@ -1,8 +1,8 @@
 /** Charts of one period, with one crosshair. The period is part of the address. */
 import { type ReactNode, useContext, useEffect, useMemo, useRef } from 'react';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { MembershipPeriod } from '../../electron/contract/history.ts';
-import { concernsCluster } from '../../electron/contract/incidents.ts';
+import type { MembershipPeriod } from '../../electron/contract/monitoring/history.ts';
+import { concernsCluster } from '../../electron/contract/incidents/incidents.ts';
 import { recordingInBundle } from '../live/bundle.ts';
 import { useHistoryCoverage } from '../live/coverage.ts';
 import { useFaultPeriods } from '../live/fault-periods.ts';

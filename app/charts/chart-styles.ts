@@ -8,7 +8,7 @@ import {
   SLOW_SYNC_MS,
 } from '../../cluster-node/shared/contract/common/conditions.ts';
 import { formatBytes, formatPercent } from '../../cluster-node/shared/contract/common/wording.ts';
-import { type MetricDefinition, type MetricName, metricNamed } from '../../electron/contract/metrics.ts';
+import { type MetricDefinition, type MetricName, metricNamed } from '../../electron/contract/monitoring/metrics.ts';
 import { formatCompactCount, formatCount, formatMs } from '../words/format.ts';
 import type { ChartSpec } from './use-chart.ts';
 

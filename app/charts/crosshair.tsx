@@ -5,7 +5,7 @@
 import { type KeyboardEvent, type PointerEvent, type ReactNode, useContext, useState } from 'react';
 import { createPortal } from 'react-dom';
 import { formatDuration, roundDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { Period } from '../../electron/contract/period.ts';
+import type { Period } from '../../electron/contract/basics/period.ts';
 import { fixedPeriodChoice, periodQueryParams, selectedTimeInQuery } from '../live/period-choice.ts';
 import { currentRouteQuery, goToQuery } from '../route/router.ts';
 import { createStore, useStore } from '../state/store.ts';

@@ -1,6 +1,6 @@
 /** A chart of a drill's report. Its shapes are drawn into the page, so that they have the console's font and theme. */
 import { createElement, memo } from 'react';
-import type { DrillReportSvg } from '../../electron/contract/drills.ts';
+import type { DrillReportSvg } from '../../electron/contract/drills/drills.ts';
 
 /** Keyed by a shape's class, or else by its tag. */
 const paints: Readonly<Record<string, string>> = {

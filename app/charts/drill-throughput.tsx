@@ -1,6 +1,6 @@
 /** What a drill's clients saw in each second, with its faults shaded. A default export, because it is loaded lazily. */
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { DrillMetrics, DrillOutcome } from '../../electron/contract/drills.ts';
+import type { DrillMetrics, DrillOutcome } from '../../electron/contract/drills/drills.ts';
 import { columnsToSampleRows } from '../live/rows.ts';
 import { ChartRecordingContext, ChartSubjectContext, noSubject } from './chart-context.ts';
 import { themedChartLine } from './chart-line.ts';

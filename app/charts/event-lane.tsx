@@ -1,8 +1,8 @@
 /** The names of faults, changes and incidents, at their times. */
 import { type ReactNode, useContext } from 'react';
 import { isOutage } from '../../cluster-node/shared/contract/common/conditions.ts';
-import { wasMemberDuring, type ChartMark } from '../../electron/contract/history.ts';
-import type { Incident } from '../../electron/contract/incidents.ts';
+import { wasMemberDuring, type ChartMark } from '../../electron/contract/monitoring/history.ts';
+import type { Incident } from '../../electron/contract/incidents/incidents.ts';
 import { incidentUrl } from '../live/incidents/incidents.ts';
 import { ChartSubjectContext, IncidentOverlayContext, useShownRecording } from './chart-context.ts';
 import { TimelineLane } from './lane.tsx';

@@ -1,5 +1,5 @@
 import { useContext } from 'react';
-import type { Period } from '../../electron/contract/period.ts';
+import type { Period } from '../../electron/contract/basics/period.ts';
 import { cn } from '../ui/class-names.ts';
 import { ChartSubjectContext, ChartRecordingContext, useShownRecording } from './chart-context.ts';
 import { MAX_JOINED_SAMPLE_GAP_MS } from './gaps.ts';

@@ -1,5 +1,5 @@
 /** Distinguishes a late sample from a real gap in the data. */
-import type { Period } from '../../electron/contract/period.ts';
+import type { Period } from '../../electron/contract/basics/period.ts';
 import type { ChartRecording } from '../live/recording.ts';
 import { type ValuePeriod, groupIntoValuePeriods, type SampleRow } from '../live/rows.ts';
 

@@ -1,8 +1,8 @@
 /** The charts of a host. The sync latency of its nodes is shown together with that of their disk. */
 import { memo, useMemo } from 'react';
-import type { MembershipPeriod } from '../../electron/contract/history.ts';
-import { diskMetricSubject, type MetricName } from '../../electron/contract/metrics.ts';
-import type { HostView } from '../../electron/contract/model.ts';
+import type { MembershipPeriod } from '../../electron/contract/monitoring/history.ts';
+import { diskMetricSubject, type MetricName } from '../../electron/contract/monitoring/metrics.ts';
+import type { HostView } from '../../electron/contract/model/model.ts';
 import { useHistoryCoverage } from '../live/coverage.ts';
 import { isUnsampledHost, lastKnownHostState } from '../live/last-known.ts';
 import { themedChartLine, seriesOfCharts } from './chart-line.ts';

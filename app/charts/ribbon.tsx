@@ -1,5 +1,5 @@
 import type { ReactNode } from 'react';
-import { wasMemberDuring, type MemberTenure } from '../../electron/contract/history.ts';
+import { wasMemberDuring, type MemberTenure } from '../../electron/contract/monitoring/history.ts';
 import { periodMs } from '../../electron/shared/periods.ts';
 import type { ValuePeriod } from '../live/rows.ts';
 import { textColourOn } from '../ui/node-colour.ts';

@@ -1,5 +1,5 @@
 /** Periods as bars with a name each. A name is shown whole or not at all; the crosshair shows every name. */
-import type { Period } from '../../electron/contract/period.ts';
+import type { Period } from '../../electron/contract/basics/period.ts';
 import { axisPercentAt, positionOnAxis } from './time-axis.ts';
 import { useElementWidth } from './use-width.ts';
 

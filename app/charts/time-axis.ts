@@ -1,5 +1,5 @@
 import { timeTicks as localTicks, utcTicks } from 'd3-time';
-import { MINUTE_MS, type Period } from '../../electron/contract/period.ts';
+import { MINUTE_MS, type Period } from '../../electron/contract/basics/period.ts';
 import { timeZonePreference } from '../state/preferences.ts';
 import { formatClock, formatDate, formatDateTime, formatDay } from '../words/format.ts';
 

@@ -2,7 +2,7 @@
 
 import { ChevronLeft, ChevronRight, Pause, Play, ZoomIn, ZoomOut } from 'lucide-react';
 import { memo, type RefObject, useContext, useEffect } from 'react';
-import type { Period } from '../../electron/contract/period.ts';
+import type { Period } from '../../electron/contract/basics/period.ts';
 import {
   defaultPeriodChoice,
   fixedPeriodChoice,

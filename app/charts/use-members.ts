@@ -1,5 +1,5 @@
 import { useMemo } from 'react';
-import { wasMemberDuring, type MembershipPeriod } from '../../electron/contract/history.ts';
+import { wasMemberDuring, type MembershipPeriod } from '../../electron/contract/monitoring/history.ts';
 import { parsePeriodChoice, resolvePeriod } from '../live/period-choice.ts';
 import { useRouteQuery } from '../route/router.ts';
 import { useDerivedFromNow } from '../state/clock.ts';

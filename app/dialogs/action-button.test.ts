@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { ActionConsequence } from '../../electron/contract/actions.ts';
+import type { ActionConsequence } from '../../electron/contract/changes/actions.ts';
 import { confirmButtonOf } from './action-button.ts';
 
 const stop = { run: 'Stop node-2', tone: 'plain' };

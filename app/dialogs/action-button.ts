@@ -1,5 +1,5 @@
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { Action, ActionConsequence } from '../../electron/contract/actions.ts';
+import type { Action, ActionConsequence } from '../../electron/contract/changes/actions.ts';
 
 export interface ConfirmButtonSpec {
   /** Label: verb and object. */

@@ -1,6 +1,6 @@
 /** The dialogs of actions and of operations. They belong to no screen. */
 import { useState } from 'react';
-import type { Action } from '../../electron/contract/actions.ts';
+import type { Action } from '../../electron/contract/changes/actions.ts';
 import { useCluster } from '../live/fleet.ts';
 import { useOperation } from '../live/operations.ts';
 import { engineCalls } from '../state/calls.ts';

@@ -4,8 +4,8 @@
  */
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ComponentProps, type ReactNode, useLayoutEffect, useId, useReducer, useState } from 'react';
-import type { Failure } from '../../electron/contract/model.ts';
-import type { ChangePreview } from '../../electron/contract/preview.ts';
+import type { Failure } from '../../electron/contract/model/model.ts';
+import type { ChangePreview } from '../../electron/contract/changes/preview.ts';
 import { isOperationRunning, useOperation } from '../live/operations.ts';
 import { debouncedQuery } from '../state/calls.ts';
 import { failureOf } from '../state/failure.ts';

@@ -9,7 +9,7 @@ import {
   MAX_CLIENT_SELECTOR_LENGTH,
   MIN_CLIENT_LIMIT_TTL_MS,
 } from '../../cluster-node/shared/contract/clients/client-limits.ts';
-import { parseDurationInput } from '../../electron/contract/quantities.ts';
+import { parseDurationInput } from '../../electron/contract/basics/quantities.ts';
 import { useCluster } from '../live/fleet.ts';
 import { engineCalls } from '../state/calls.ts';
 import { TextField } from '../ui/field.tsx';

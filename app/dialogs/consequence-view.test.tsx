@@ -1,6 +1,6 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it } from 'vitest';
-import type { ActionConsequence } from '../../electron/contract/actions.ts';
+import type { ActionConsequence } from '../../electron/contract/changes/actions.ts';
 import { ActionConsequenceView } from './consequence-view.tsx';
 
 it('says where to find the remedy of a refusal', () => {

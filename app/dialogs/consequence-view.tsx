@@ -2,8 +2,8 @@
 import { ArrowRight, CircleCheck } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { ActionConsequence } from '../../electron/contract/actions.ts';
-import type { ClusterView } from '../../electron/contract/model.ts';
+import type { ActionConsequence } from '../../electron/contract/changes/actions.ts';
+import type { ClusterView } from '../../electron/contract/model/model.ts';
 import { cn } from '../ui/class-names.ts';
 import { Collapsible } from '../ui/collapsible.tsx';
 import { remedyHints } from '../ui/hints.tsx';

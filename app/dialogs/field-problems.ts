@@ -1,5 +1,5 @@
 /** Checks of text fields. Each returns the message to show below the field. null: valid or empty. */
-import { folderSchema, nameSchema } from '../../electron/contract/model.ts';
+import { folderSchema, nameSchema } from '../../electron/contract/model/model.ts';
 
 export function nameFieldProblem(name: string): string | null {
   return name === '' ? null : (nameSchema.safeParse(name).error?.issues[0]?.message ?? null);

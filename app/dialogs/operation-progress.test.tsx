@@ -1,6 +1,6 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { describe, expect, it, vi } from 'vitest';
-import type { Failure, Operation } from '../../electron/contract/model.ts';
+import type { Failure, Operation } from '../../electron/contract/model/model.ts';
 import { operationProgressRatio, OperationProgress } from './operation-progress.tsx';
 
 vi.mock('../state/clock.ts', () => ({ useNow: () => 1000 }));

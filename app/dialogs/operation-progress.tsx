@@ -4,7 +4,7 @@ import { useMutation } from '@tanstack/react-query';
 import { Check, CircleDashed, CircleHelp, Equal, Loader, Minus, X } from 'lucide-react';
 import { useEffect } from 'react';
 import { formatDuration, pluralizeWithCommas } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { Operation, OperationStep } from '../../electron/contract/model.ts';
+import type { Operation, OperationStep } from '../../electron/contract/model/model.ts';
 import { isOperationRunning } from '../live/operations.ts';
 import { engineCalls } from '../state/calls.ts';
 import { useNow } from '../state/clock.ts';

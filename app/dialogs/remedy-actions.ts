@@ -1,8 +1,8 @@
 /** What a click does for each of the engine's remedies: it opens a preview, a dialog or a screen. */
-import { actionSchema } from '../../electron/contract/actions.ts';
-import type { ClusterView } from '../../electron/contract/model.ts';
-import type { Remedy } from '../../electron/contract/remedies.ts';
-import { settingTexts } from '../../electron/contract/settings.ts';
+import { actionSchema } from '../../electron/contract/changes/actions.ts';
+import type { ClusterView } from '../../electron/contract/model/model.ts';
+import type { Remedy } from '../../electron/contract/model/remedies.ts';
+import { settingTexts } from '../../electron/contract/model/settings.ts';
 import { linkToRevokeClientLeases } from '../route/data-places.ts';
 import { navDestinationOf, opensDialog } from '../route/destinations.ts';
 import { goToRoute } from '../route/router.ts';

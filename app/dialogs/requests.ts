@@ -1,7 +1,7 @@
 /** Which dialog is open: the preview of an action, an operation, or a dialog of a screen. */
-import type { Action } from '../../electron/contract/actions.ts';
-import type { MembershipChange } from '../../electron/contract/members.ts';
-import type { ClusterView } from '../../electron/contract/model.ts';
+import type { Action } from '../../electron/contract/changes/actions.ts';
+import type { MembershipChange } from '../../electron/contract/changes/members.ts';
+import type { ClusterView } from '../../electron/contract/model/model.ts';
 import {
   type ClusterDialogKind,
   type NavDestination,

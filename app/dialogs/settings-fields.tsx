@@ -6,7 +6,7 @@ import {
   type SettingsChange,
   settingNames,
   settingTexts,
-} from '../../electron/contract/settings.ts';
+} from '../../electron/contract/model/settings.ts';
 import { SelectField, TextField } from '../ui/field.tsx';
 
 /** Texts of the fields that were edited. */

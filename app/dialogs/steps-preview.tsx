@@ -1,5 +1,5 @@
-import type { Failure } from '../../electron/contract/model.ts';
-import type { PlannedStepsRequest } from '../../electron/contract/planned-steps.ts';
+import type { Failure } from '../../electron/contract/model/model.ts';
+import type { PlannedStepsRequest } from '../../electron/contract/changes/planned-steps.ts';
 import { engineCalls } from '../state/calls.ts';
 import { failureOf } from '../state/failure.ts';
 import { Collapsible } from '../ui/collapsible.tsx';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { ClusterView, Operation } from '../../electron/contract/model.ts';
+import type { ClusterView, Operation } from '../../electron/contract/model/model.ts';
 import { rememberLeaderForUndo, undoActionFor } from './undo.ts';
 
 const operation = (changes: Partial<Operation>) =>

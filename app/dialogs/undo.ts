@@ -1,6 +1,6 @@
 /** Finds the action that undoes an operation. It opens the usual preview. */
-import type { Action } from '../../electron/contract/actions.ts';
-import type { ClusterView, Operation } from '../../electron/contract/model.ts';
+import type { Action } from '../../electron/contract/changes/actions.ts';
+import type { ClusterView, Operation } from '../../electron/contract/model/model.ts';
 
 export interface UndoAction {
   readonly label: string;

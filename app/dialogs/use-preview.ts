@@ -1,7 +1,7 @@
 /** The consequences of an action. The engine computes them again every two seconds and when the action changes. */
 import { skipToken, useQuery } from '@tanstack/react-query';
-import type { Action, ActionConsequence } from '../../electron/contract/actions.ts';
-import type { Failure } from '../../electron/contract/model.ts';
+import type { Action, ActionConsequence } from '../../electron/contract/changes/actions.ts';
+import type { Failure } from '../../electron/contract/model/model.ts';
 import { engineCalls, debouncedQuery } from '../state/calls.ts';
 import { failureOf } from '../state/failure.ts';
 

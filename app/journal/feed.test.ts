@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
-import type { JournalBatch, JournalPageRequest } from '../../electron/contract/journal.ts';
+import type { JournalBatch, JournalPageRequest } from '../../electron/contract/monitoring/journal.ts';
 import { engineConnectionStore, type EngineClient } from '../state/connection.ts';
 import { JournalFeed } from './feed.ts';
 

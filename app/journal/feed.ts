@@ -2,8 +2,13 @@
  * The lines of a journal view. New lines scroll in until the operator pauses. Then the shown lines stay in place, older
  * lines can be loaded, and new lines are only counted.
  */
-import type { JournalBatch, JournalCursor, JournalScope, JournalSource } from '../../electron/contract/journal.ts';
-import type { Failure } from '../../electron/contract/model.ts';
+import type {
+  JournalBatch,
+  JournalCursor,
+  JournalScope,
+  JournalSource,
+} from '../../electron/contract/monitoring/journal.ts';
+import type { Failure } from '../../electron/contract/model/model.ts';
 import { failureOf } from '../state/failure.ts';
 import { followStream } from '../live/follow.ts';
 import { engineNow } from '../state/clock.ts';

@@ -2,7 +2,7 @@
 import { ChevronDown, ChevronUp } from 'lucide-react';
 import { useEffect, useMemo, useState } from 'react';
 import { pluralizeWithCommas } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { JournalScope } from '../../electron/contract/journal.ts';
+import type { JournalScope } from '../../electron/contract/monitoring/journal.ts';
 import { selectedTimeInQuery, parsePeriodChoice } from '../live/period-choice.ts';
 import { useRouteQuery } from '../route/router.ts';
 import { engineConnectionStore } from '../state/connection.ts';

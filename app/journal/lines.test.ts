@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { JournalBatch } from '../../electron/contract/journal.ts';
+import type { JournalBatch } from '../../electron/contract/monitoring/journal.ts';
 import { filterJournalLines } from './filter.ts';
 import {
   appendJournalLines,

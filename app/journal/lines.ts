@@ -1,5 +1,5 @@
 /** The lines that a journal view keeps in memory: sorted by time, without duplicates, limited in number. */
-import type { JournalBatch, JournalCursor, JournalEntry } from '../../electron/contract/journal.ts';
+import type { JournalBatch, JournalCursor, JournalEntry } from '../../electron/contract/monitoring/journal.ts';
 
 /** About 20 MB with lines of typical length. */
 export const MAX_JOURNAL_LINES = 20_000;

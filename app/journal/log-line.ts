@@ -1,6 +1,6 @@
 /** Parses a line of a node's log for display. */
 import * as z from 'zod';
-import { formatBallot } from '../../electron/contract/model.ts';
+import { formatBallot } from '../../electron/contract/model/model.ts';
 
 export interface NodeLogLine {
   readonly raw: string;

@@ -1,5 +1,5 @@
 import { TriangleAlert } from 'lucide-react';
-import type { JournalSource } from '../../electron/contract/journal.ts';
+import type { JournalSource } from '../../electron/contract/monitoring/journal.ts';
 import { useNow } from '../state/clock.ts';
 import { cn } from '../ui/class-names.ts';
 import { NodeColourSwatch } from '../ui/swatch.tsx';

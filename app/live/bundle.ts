@@ -1,6 +1,6 @@
 /** The bundle that this window has opened. It is read in the renderer's sandbox and never reaches the engine. */
-import { type IncidentBundle, queryBundleHistory, readBundle } from '../../electron/contract/bundle.ts';
-import type { Period } from '../../electron/contract/period.ts';
+import { type IncidentBundle, queryBundleHistory, readBundle } from '../../electron/contract/incidents/bundle.ts';
+import type { Period } from '../../electron/contract/basics/period.ts';
 import { formatRoute } from '../route/route.ts';
 import { createStore } from '../state/store.ts';
 import type { ChartRecording } from './recording.ts';

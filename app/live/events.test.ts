@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { TimelineEvent } from '../../electron/contract/timeline-event.ts';
+import type { TimelineEvent } from '../../electron/contract/state/timeline-event.ts';
 import { mergeTimelineEvents } from './events.ts';
 
 const event = (eventId: number, atUnixMs: number): TimelineEvent => ({

@@ -1,6 +1,6 @@
 /** The latest events of a cluster, newest first, updated while a screen shows them. */
 import { useEffect, useState } from 'react';
-import type { TimelineEvent } from '../../electron/contract/timeline-event.ts';
+import type { TimelineEvent } from '../../electron/contract/state/timeline-event.ts';
 import { followStream } from './follow.ts';
 
 const none: readonly TimelineEvent[] = [];

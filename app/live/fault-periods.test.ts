@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { FaultView } from '../../electron/contract/model.ts';
+import type { FaultView } from '../../electron/contract/model/model.ts';
 import { mergeFaultPeriods } from './fault-periods.ts';
 
 const fault = (state: FaultView['state'], endedAtUnixMs: number | null = null): FaultView => ({

@@ -4,9 +4,9 @@
 
 import { keepPreviousData, skipToken, useQuery } from '@tanstack/react-query';
 import { useMemo } from 'react';
-import type { FaultPeriod } from '../../electron/contract/history.ts';
-import type { FaultView } from '../../electron/contract/model.ts';
-import type { Period } from '../../electron/contract/period.ts';
+import type { FaultPeriod } from '../../electron/contract/monitoring/history.ts';
+import type { FaultView } from '../../electron/contract/model/model.ts';
+import type { Period } from '../../electron/contract/basics/period.ts';
 import { engineCalls } from '../state/calls.ts';
 import { useStore } from '../state/store.ts';
 import { fleetStore } from './fleet.ts';

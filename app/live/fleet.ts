@@ -1,7 +1,7 @@
 /** The engine's latest snapshot of the fleet. null until the first one arrives. */
-import { fromJsonDiffs } from '../../electron/contract/json-diff.ts';
+import { fromJsonDiffs } from '../../electron/contract/basics/json-diff.ts';
 import type { FleetSnapshot } from '../../electron/contract/fleet.ts';
-import type { ClusterView, HostView } from '../../electron/contract/model.ts';
+import type { ClusterView, HostView } from '../../electron/contract/model/model.ts';
 import { type WindowActivity, windowActivity } from '../state/attention.ts';
 import { syncEngineClock } from '../state/clock.ts';
 import { recordEngineHeartbeat } from '../state/connection.ts';

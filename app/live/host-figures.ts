@@ -1,6 +1,6 @@
 /** The figures of a host in a table's row. */
-import type { HostHealthSummary } from '../../electron/contract/host-health.ts';
-import type { ClusterView, HostView, NodeView } from '../../electron/contract/model.ts';
+import type { HostHealthSummary } from '../../electron/contract/monitoring/host-health.ts';
+import type { ClusterView, HostView, NodeView } from '../../electron/contract/model/model.ts';
 import { dataDiskUsedRatio, usedRatio } from '../../electron/shared/node-figures.ts';
 import { type DeduplicatedHostReasons, deduplicateHostReasons } from '../../electron/shared/one-computer.ts';
 import { lastKnownHostState, lastKnownNodeState } from './last-known.ts';

@@ -1,7 +1,7 @@
 /** The engine's judgement of the hosts' health. */
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
-import { fromJsonDiffs } from '../../electron/contract/json-diff.ts';
-import type { HostHealth, HostHealthSummary } from '../../electron/contract/host-health.ts';
+import { fromJsonDiffs } from '../../electron/contract/basics/json-diff.ts';
+import type { HostHealth, HostHealthSummary } from '../../electron/contract/monitoring/host-health.ts';
 import { whileVisible } from '../state/attention.ts';
 import { engineCalls } from '../state/calls.ts';
 import { createStore, useStore } from '../state/store.ts';

@@ -2,7 +2,7 @@
  * The current sample of a host or node, or the last known one if it no longer answers. The engine has judged
  * which it is.
  */
-import type { HostView, NodeView } from '../../electron/contract/model.ts';
+import type { HostView, NodeView } from '../../electron/contract/model/model.ts';
 import type { ObservationTime } from '../ui/figures.tsx';
 
 interface KnownHost extends ObservationTime {

@@ -1,7 +1,7 @@
 /** A cluster's changes, for the time axis of charts. */
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useEffect } from 'react';
-import type { ChartMark } from '../../electron/contract/history.ts';
+import type { ChartMark } from '../../electron/contract/monitoring/history.ts';
 import { engineCalls, refreshQueries } from '../state/calls.ts';
 import { useStore } from '../state/store.ts';
 import { fleetStore } from './fleet.ts';

@@ -1,6 +1,6 @@
 /** How a node is shown. Only a node that the engine has diagnosed gets a warning colour. */
-import type { Diagnosis } from '../../electron/contract/diagnoses.ts';
-import type { ClusterView, NodeView } from '../../electron/contract/model.ts';
+import type { Diagnosis } from '../../electron/contract/model/diagnoses.ts';
+import type { ClusterView, NodeView } from '../../electron/contract/model/model.ts';
 import { useEngineConnected } from '../state/connection.ts';
 
 export interface NodeDisplayState {

@@ -1,6 +1,6 @@
 /** Follows an operation to its end: through its own stream, or through the fleet's snapshot if the stream fails. */
 import { useEffect, useState } from 'react';
-import type { Operation } from '../../electron/contract/model.ts';
+import type { Operation } from '../../electron/contract/model/model.ts';
 import { useStore } from '../state/store.ts';
 import { fleetStore } from './fleet.ts';
 import { followStream } from './follow.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { FleetSnapshot } from '../../electron/contract/fleet.ts';
-import type { ClusterView } from '../../electron/contract/model.ts';
+import type { ClusterView } from '../../electron/contract/model/model.ts';
 import { updateOutages, withIncidentStart } from './outages.ts';
 
 type Level = ClusterView['health']['level'];

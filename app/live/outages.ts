@@ -4,7 +4,7 @@
  */
 import { isOutage } from '../../cluster-node/shared/contract/common/conditions.ts';
 import type { FleetSnapshot } from '../../electron/contract/fleet.ts';
-import type { ClusterView } from '../../electron/contract/model.ts';
+import type { ClusterView } from '../../electron/contract/model/model.ts';
 import { useDerivedFromNow } from '../state/clock.ts';
 import { useEngineConnected } from '../state/connection.ts';
 import { createStore, useStore } from '../state/store.ts';

@@ -9,7 +9,7 @@ import {
   MINUTE_MS,
   type Period,
   historyRangeNotice,
-} from '../../electron/contract/period.ts';
+} from '../../electron/contract/basics/period.ts';
 
 export type PeriodChoice =
   | { readonly kind: 'latest'; readonly lengthMs: number }

@@ -1,5 +1,5 @@
 /** Questions of the engine to the operator: passphrases, passwords, one-time codes. */
-import type { OperatorPrompt } from '../../electron/contract/login.ts';
+import type { OperatorPrompt } from '../../electron/contract/model/login.ts';
 import { createStore } from '../state/store.ts';
 import { followStream } from './follow.ts';
 

@@ -3,7 +3,7 @@
  * every second. A longer one is requested from the history again and again, and a fixed one only once.
  */
 import { startTransition, useEffect, useMemo, useState } from 'react';
-import type { Period } from '../../electron/contract/period.ts';
+import type { Period } from '../../electron/contract/basics/period.ts';
 import { windowActivity, whileVisible } from '../state/attention.ts';
 import { engineNow } from '../state/clock.ts';
 import type { EngineClient } from '../state/connection.ts';

@@ -2,8 +2,8 @@
  * History as rows for charts: one row per sample time, with all series of a screen. Rows are immutable, so charts can
  * be memoised. There are at most `MAX_CHART_POINTS`: rows that are closer together are merged.
  */
-import { mergeSampleValues, splitSeriesKey } from '../../electron/contract/metrics.ts';
-import type { SeriesBatch } from '../../electron/contract/series.ts';
+import { mergeSampleValues, splitSeriesKey } from '../../electron/contract/monitoring/metrics.ts';
+import type { SeriesBatch } from '../../electron/contract/monitoring/series.ts';
 
 export const MAX_CHART_POINTS = 600;
 

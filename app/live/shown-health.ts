@@ -1,6 +1,6 @@
 /** A cluster's health for display. While the engine does not answer, it is unknown, never green. */
 import { useMemo } from 'react';
-import type { ClusterView } from '../../electron/contract/model.ts';
+import type { ClusterView } from '../../electron/contract/model/model.ts';
 import { useEngineConnected } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';
 import { formatTimestamp } from '../words/format.ts';

@@ -1,6 +1,6 @@
 /** The trial cluster that was started from this browser, and its light load. The load runs only while a window asks for it. */
 import * as z from 'zod';
-import type { Operation } from '../../electron/contract/model.ts';
+import type { Operation } from '../../electron/contract/model/model.ts';
 import { parseRoute } from '../route/route.ts';
 import { goToRoute } from '../route/router.ts';
 import { engineCalls } from '../state/calls.ts';

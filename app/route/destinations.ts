@@ -1,6 +1,6 @@
 /** Where each job is done. Hints, the buttons of remedies, the fleet's menu and the palette all read this table. */
-import type { MembershipChange } from '../../electron/contract/members.ts';
-import type { Remedy } from '../../electron/contract/remedies.ts';
+import type { MembershipChange } from '../../electron/contract/changes/members.ts';
+import type { Remedy } from '../../electron/contract/model/remedies.ts';
 import { type ClusterTab, formatRoute } from './route.ts';
 
 /** The dialogs that every tab of a cluster can show. */

@@ -2,7 +2,7 @@
 import { X } from 'lucide-react';
 import { useEffect } from 'react';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterView, Operation } from '../../electron/contract/model.ts';
+import type { ClusterView, Operation } from '../../electron/contract/model/model.ts';
 import {
   dismissBackgroundFailure,
   type BackgroundFailure,

@@ -7,7 +7,7 @@ import { KeyRound } from 'lucide-react';
 import { useState } from 'react';
 import { createPortal } from 'react-dom';
 import { pluralizeWithCommas } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { OperatorPrompt } from '../../electron/contract/login.ts';
+import type { OperatorPrompt } from '../../electron/contract/model/login.ts';
 import { ChangeDialog } from '../dialogs/change-dialog.tsx';
 import { isOperationRunning, useOperations } from '../live/operations.ts';
 import { pendingPrompts } from '../live/prompts.ts';

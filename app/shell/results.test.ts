@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Operation } from '../../electron/contract/model.ts';
+import type { Operation } from '../../electron/contract/model/model.ts';
 import { countFailuresAfter } from './results.ts';
 
 const operation = (endedAtUnixMs: number | null, state: Operation['state']) => ({ endedAtUnixMs, state }) as Operation;

@@ -1,4 +1,4 @@
-import type { Operation } from '../../electron/contract/model.ts';
+import type { Operation } from '../../electron/contract/model/model.ts';
 
 /** How many operations have ended after that time and have not succeeded. */
 export function countFailuresAfter(operations: readonly Operation[], unixMs: number): number {

@@ -1,6 +1,6 @@
 import { ArrowLeft, ArrowRight, Keyboard, Monitor, Moon, Search, Sun } from 'lucide-react';
 import { type ReactNode, useState, useSyncExternalStore } from 'react';
-import { concernsCluster } from '../../electron/contract/incidents.ts';
+import { concernsCluster } from '../../electron/contract/incidents/incidents.ts';
 import { fleetStore } from '../live/fleet.ts';
 import { incidentsStore } from '../live/incidents/incidents.ts';
 import { useOperations } from '../live/operations.ts';

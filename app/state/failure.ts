@@ -1,5 +1,5 @@
 /** Turns any error of a call to the engine into a failure that can be shown. */
-import { type Failure, failureSchema } from '../../electron/contract/model.ts';
+import { type Failure, failureSchema } from '../../electron/contract/model/model.ts';
 
 export function failureOf(error: unknown): Failure {
   const carried = failureSchema.safeParse((error as { data?: unknown } | null)?.data);

@@ -1,6 +1,6 @@
 /** Connects a terminal with a shell on a host: output one way, typed text the other. */
 import type { Terminal } from '@xterm/xterm';
-import type { Failure } from '../../electron/contract/model.ts';
+import type { Failure } from '../../electron/contract/model/model.ts';
 import { failureOf } from '../state/failure.ts';
 import { type EngineClient, engineClient } from '../state/connection.ts';
 

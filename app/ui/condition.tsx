@@ -13,8 +13,8 @@ import {
   Square,
   TriangleAlert,
 } from 'lucide-react';
-import type { HostHealthSummary } from '../../electron/contract/host-health.ts';
-import type { ClusterView, HostView, NodeView } from '../../electron/contract/model.ts';
+import type { HostHealthSummary } from '../../electron/contract/monitoring/host-health.ts';
+import type { ClusterView, HostView, NodeView } from '../../electron/contract/model/model.ts';
 import { useEngineConnected } from '../state/connection.ts';
 import { loginProblemOf } from '../words/login-problem.ts';
 import { cn } from './class-names.ts';

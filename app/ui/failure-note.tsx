@@ -1,6 +1,6 @@
 import { ChevronRight, OctagonAlert } from 'lucide-react';
 import { useState } from 'react';
-import type { Failure } from '../../electron/contract/model.ts';
+import type { Failure } from '../../electron/contract/model/model.ts';
 import { failureOf } from '../state/failure.ts';
 import { Button } from './button.tsx';
 import { cn } from './class-names.ts';

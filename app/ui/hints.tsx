@@ -1,6 +1,6 @@
 /** Hints for the engine's remedies: a link to the remedy's page, or its command if the console has no form for it. */
 import type { ReactNode } from 'react';
-import type { Remedy } from '../../electron/contract/remedies.ts';
+import type { Remedy } from '../../electron/contract/model/remedies.ts';
 import { type NavDestination, navDestinationOf, linkToNavDestination } from '../route/destinations.ts';
 import { type HostTab, formatRoute, parseRoute, clusterTabNames } from '../route/route.ts';
 import { TextWithInlineCode } from './prose.tsx';

@@ -1,4 +1,4 @@
-import type { Remedy } from '../../electron/contract/remedies.ts';
+import type { Remedy } from '../../electron/contract/model/remedies.ts';
 import { remedyHints } from './hints.tsx';
 import { RunbookLinks } from './runbook-link.tsx';
 import { MessageList } from './message-list.tsx';

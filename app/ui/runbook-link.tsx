@@ -2,7 +2,7 @@
 import { BookOpen } from 'lucide-react';
 import { lazy, Suspense, useState } from 'react';
 import { type Runbook, runbookTitles } from '../../cluster-node/shared/contract/common/runbooks.ts';
-import type { Remedy } from '../../electron/contract/remedies.ts';
+import type { Remedy } from '../../electron/contract/model/remedies.ts';
 import { createStore, useStore } from '../state/store.ts';
 import { cn } from './class-names.ts';
 

@@ -1,5 +1,5 @@
 import { type ComponentProps, Fragment, type ReactNode } from 'react';
-import type { TableColumns } from '../../electron/contract/table-columns.ts';
+import type { TableColumns } from '../../electron/contract/basics/table-columns.ts';
 import { cn } from './class-names.ts';
 import { UnknownValue } from './figures.tsx';
 import { TableHead } from './table-head.tsx';

@@ -1,5 +1,5 @@
 /** How far a node is behind its cluster, in words. */
-import type { NodeView } from '../../electron/contract/model.ts';
+import type { NodeView } from '../../electron/contract/model/model.ts';
 import { lagSlotsOf } from '../../electron/shared/node-figures.ts';
 import { formatCompactCount } from './format.ts';
 

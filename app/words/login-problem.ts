@@ -1,5 +1,5 @@
 /** Why a host in the state `authFailed` cannot be used. Often the host was not even contacted. */
-import type { Failure } from '../../electron/contract/model.ts';
+import type { Failure } from '../../electron/contract/model/model.ts';
 
 interface LoginProblem {
   readonly word: string;

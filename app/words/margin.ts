@@ -1,4 +1,4 @@
-import type { ClusterView } from '../../electron/contract/model.ts';
+import type { ClusterView } from '../../electron/contract/model/model.ts';
 
 /** "3 of 3 working, 1 more can fail": how many more nodes a cluster can lose and keep its quorum. */
 export function describeFaultTolerance(quorum: ClusterView['quorum']): string {

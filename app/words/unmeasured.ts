@@ -1,5 +1,5 @@
 /** Explains why no disk sync was measured in the last second. */
-import type { NodeSample } from '../../electron/contract/model.ts';
+import type { NodeSample } from '../../electron/contract/model/model.ts';
 
 type Queues = Pick<NodeSample, 'queues'>;
 

@@ -19,7 +19,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, build, type OutputFile } from 'esbuild';
 import { createCliProgram } from '../cli/program.ts';
-import { clusterFileJsonSchema } from '../contract/cluster-file-format.ts';
+import { clusterFileJsonSchema } from '../contract/changes/cluster-file-format.ts';
 import { replaceFileSync } from '../engine/state/computer/private-files.ts';
 import { LICENCE_NOTICES_FILE, LICENCE_NOTICES_MODULE } from '../shared/notices.ts';
 import { lazyConstantsPlugin } from './lazy-constants.ts';

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import type { Action } from '../contract/actions.ts';
+import type { Action } from '../contract/changes/actions.ts';
 import { actionConsequenceOf } from '../engine/changes/actions/consequence.ts';
 import { type Example, nodeIdOf, observedExample } from '../engine/monitoring/status/observed-under-test.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';

@@ -1,5 +1,5 @@
-import type { Action, ActionConsequence } from '../contract/actions.ts';
-import type { Operation } from '../contract/model.ts';
+import type { Action, ActionConsequence } from '../contract/changes/actions.ts';
+import type { Operation } from '../contract/model/model.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { requireConsent, throwIfRefused, type ConsentOptions, printStepsBeforeConsent } from './consent.ts';
 import { followOperation } from './follow.ts';

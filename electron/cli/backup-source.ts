@@ -1,7 +1,7 @@
 /** The options that open a backup which is not a plain file on this computer: a login for S3, and a key of age. */
 import { existsSync } from 'node:fs';
 import { parseBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
-import { type S3Login, s3LoginSchema } from '../contract/scheduled-backups.ts';
+import { type S3Login, s3LoginSchema } from '../contract/model/scheduled-backups.ts';
 import { isLocalPath } from '../shared/local-paths.ts';
 import type { OptionValues } from './command.ts';
 import { UsageError } from './context.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { HostView } from '../contract/model.ts';
+import type { HostView } from '../contract/model/model.ts';
 import { type NewClusterOptionValues, checkOptionsMatchCluster, clusterRequestOf } from './cluster-options.ts';
 import { UsageError } from './context.ts';
 

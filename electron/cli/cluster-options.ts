@@ -2,9 +2,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { InvalidArgumentError, Option } from 'commander';
 import { formatList } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { NewClusterRequest } from '../contract/clusters.ts';
+import type { NewClusterRequest } from '../contract/changes/clusters.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
-import { type ClusterView, folderSchema, type HostView } from '../contract/model.ts';
+import { type ClusterView, folderSchema, type HostView } from '../contract/model/model.ts';
 import {
   type ClusterSettings,
   applySettingsChange,
@@ -15,7 +15,7 @@ import {
   type SettingsChange,
   settingNames,
   settingTexts,
-} from '../contract/settings.ts';
+} from '../contract/model/settings.ts';
 import { clientCasIn } from '../engine/state/certificates/client-trust.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { formatSynodCommand } from './rerun-command.ts';

@@ -1,11 +1,11 @@
 /** Asks for consent before a change: a question at a terminal, an option in a script. */
-import type { ClusterPlan } from '../contract/clusters.ts';
-import { consentToRestarts } from '../contract/consent.ts';
-import { describeDowngrade } from '../contract/downgrade.ts';
-import type { ClusterView, Failure } from '../contract/model.ts';
-import { hasRestarts } from '../contract/plan.ts';
-import type { PlannedStepsRequest } from '../contract/planned-steps.ts';
-import type { ChangePreview } from '../contract/preview.ts';
+import type { ClusterPlan } from '../contract/changes/clusters.ts';
+import { consentToRestarts } from '../contract/changes/consent.ts';
+import { describeDowngrade } from '../contract/changes/downgrade.ts';
+import type { ClusterView, Failure } from '../contract/model/model.ts';
+import { hasRestarts } from '../contract/changes/plan.ts';
+import type { PlannedStepsRequest } from '../contract/changes/planned-steps.ts';
+import type { ChangePreview } from '../contract/changes/preview.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { formatRerunCommand, type OptionOverrides } from './rerun-command.ts';
 import {

@@ -1,6 +1,6 @@
 /** Finds hosts, clusters and nodes by name or id. Each function throws UsageError, which lists the existing names. */
 import type { FleetSnapshot } from '../contract/fleet.ts';
-import { type ClusterView, type HostView, type NodeView, nameSchema } from '../contract/model.ts';
+import { type ClusterView, type HostView, type NodeView, nameSchema } from '../contract/model/model.ts';
 import { printNote, UsageError } from './context.ts';
 import { parseOrThrow } from './options.ts';
 import type { ReadOnlyClient } from './reading-client.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Operation } from '../contract/model.ts';
+import type { Operation } from '../contract/model/model.ts';
 import { interruptedFailureOf } from './follow.ts';
 
 it.each([

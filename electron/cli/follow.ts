@@ -1,4 +1,4 @@
-import type { Operation, OperationStep } from '../contract/model.ts';
+import type { Operation, OperationStep } from '../contract/model/model.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { formatRerunCommand, formatSynodCommand } from './rerun-command.ts';
 import {

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { expect, it } from 'vitest';
 import { clientName, clientSelectorsOf } from '../../cluster-node/shared/contract/clients/client-calls.ts';
 import { clientSelectorSchema } from '../../cluster-node/shared/contract/clients/client-limits.ts';
-import { type Remedy, remedySchema } from '../contract/remedies.ts';
+import { type Remedy, remedySchema } from '../contract/model/remedies.ts';
 import { formatRerunCommand, withActualCommandName } from './rerun-command.ts';
 import { normalizeCommand } from './grammar/spellings.ts';
 import { remedyHintsFor, nextStepWithHints } from './hints.ts';

@@ -1,10 +1,10 @@
 /** Commands that people can copy, for the remedies that the engine recommends and for some kinds of failures. */
 import { typableClientSelector } from '../../cluster-node/shared/contract/clients/client-limits.ts';
-import { DEFAULT_REVISION_BUMP } from '../contract/backup.ts';
-import type { Failure } from '../contract/model.ts';
-import type { Remedy } from '../contract/remedies.ts';
-import type { ReseedCommand } from '../contract/reseed-command.ts';
-import { settingTexts } from '../contract/settings.ts';
+import { DEFAULT_REVISION_BUMP } from '../contract/changes/backup.ts';
+import type { Failure } from '../contract/model/model.ts';
+import type { Remedy } from '../contract/model/remedies.ts';
+import type { ReseedCommand } from '../contract/model/reseed-command.ts';
+import { settingTexts } from '../contract/model/settings.ts';
 import {
   formatRerunCommand,
   argvWithLastArgument,

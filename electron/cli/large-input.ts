@@ -4,7 +4,7 @@ import { createReadStream } from 'node:fs';
 import { type FileHandle, open, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { FileSource } from '../contract/text-file.ts';
+import type { FileSource } from '../contract/basics/text-file.ts';
 import { FileNotRead, fileTooLargeError } from '../engine/state/computer/small-file.ts';
 import { UsageError } from './context.ts';
 

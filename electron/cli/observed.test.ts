@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { ClusterView, Failure, FaultView, HostView, NodeView } from '../contract/model.ts';
+import type { ClusterView, Failure, FaultView, HostView, NodeView } from '../contract/model/model.ts';
 import { hasNodeReported, monitoringProblems } from './observed.ts';
 
 it('names the cluster in the next step, once for all hosts that need it', () => {

@@ -1,9 +1,9 @@
 /** The fleet with current observations. An engine that has just started must first connect to the hosts. */
 import { ProgressTimeout } from '../../cluster-node/shared/basics/progress-timeout.ts';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import { fromJsonDiffs } from '../contract/json-diff.ts';
+import { fromJsonDiffs } from '../contract/basics/json-diff.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
-import type { ClusterView, FaultView, HostView, NodeView } from '../contract/model.ts';
+import type { ClusterView, FaultView, HostView, NodeView } from '../contract/model/model.ts';
 import { printNote } from './context.ts';
 import { clusterIdsContaining, findCluster, findHost, fetchRefreshedFleet, noteIfBehind } from './find.ts';
 import { remedyHintsFor } from './hints.ts';

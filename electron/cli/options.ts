@@ -1,9 +1,9 @@
 /** Options that many commands share, parsers for values, and the rules for all options. */
 import { type Command, InvalidArgumentError } from 'commander';
 import type * as z from 'zod';
-import { parseSshFingerprint } from '../contract/fingerprint.ts';
-import { type Period, historyRangeNotice } from '../contract/period.ts';
-import { type QuantityBounds, parseDurationInput, type ParseFailure } from '../contract/quantities.ts';
+import { parseSshFingerprint } from '../contract/basics/fingerprint.ts';
+import { type Period, historyRangeNotice } from '../contract/basics/period.ts';
+import { type QuantityBounds, parseDurationInput, type ParseFailure } from '../contract/basics/quantities.ts';
 import { parsePeriodEnd, parseTimeInput } from '../shared/times.ts';
 import { printNote, UsageError } from './context.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Operation } from '../contract/model.ts';
+import type { Operation } from '../contract/model/model.ts';
 import { describeProgress } from './progress.ts';
 
 it('has one line for each step, however many hosts it runs on', () => {

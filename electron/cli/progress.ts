@@ -1,5 +1,5 @@
 /** What a command shows while it waits. A terminal gets lines that are redrawn in place, and removed at the end. */
-import type { Operation, OperationStep } from '../contract/model.ts';
+import type { Operation, OperationStep } from '../contract/model/model.ts';
 import { printNote } from './context.ts';
 import { splitLines } from './lines.ts';
 import { clearProgressLines, isTerminal, showProgressLines } from './output.ts';

@@ -1,5 +1,5 @@
 /** Passes questions of logins and sudo to the person at the terminal. */
-import type { OperatorPrompt } from '../contract/login.ts';
+import type { OperatorPrompt } from '../contract/model/login.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { type OutputLines, labelledLines } from './lines.ts';
 import { askUser, withPromptLock, printPromptLines } from './terminal.ts';

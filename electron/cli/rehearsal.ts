@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { parseBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
-import { describeRehearsal, type LastRehearsals } from '../contract/rehearsal.ts';
+import { describeRehearsal, type LastRehearsals } from '../contract/changes/rehearsal.ts';
 import { isLocalPath } from '../shared/local-paths.ts';
 import { resolveBackupLocation, readBackupSecrets, type backupSourceOptions } from './backup-source.ts';
 import type { CommandArgs } from './command.ts';

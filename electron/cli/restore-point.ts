@@ -3,13 +3,13 @@ import { statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { parseBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
 import type { RestoreTarget } from '../../cluster-node/shared/contract/services/replay.ts';
-import { nameSchema } from '../contract/model.ts';
+import { nameSchema } from '../contract/model/model.ts';
 import {
   type ReplayedBackup,
   type ArchiveReplayProgress,
   type ArchiveReplayRequest,
   awaitReplayResult,
-} from '../contract/restore.ts';
+} from '../contract/changes/restore.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import type { OptionOverrides } from './rerun-command.ts';
 import { resolveBackupLocation, readBackupSecrets, type backupSourceOptions } from './backup-source.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { ClusterView } from '../contract/model.ts';
+import type { ClusterView } from '../contract/model/model.ts';
 import { recoveryHints } from './stopped.ts';
 
 const remedies: ClusterView['health']['remedies'] = [

@@ -1,5 +1,5 @@
 /** The commands that the engine recommends when writes have stopped. */
-import type { ClusterView } from '../contract/model.ts';
+import type { ClusterView } from '../contract/model/model.ts';
 import { formatSynodCommand } from './rerun-command.ts';
 import { remedyHintsFor } from './hints.ts';
 

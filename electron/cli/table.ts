@@ -1,4 +1,4 @@
-import type { TableCell, TableColumns } from '../contract/table-columns.ts';
+import type { TableCell, TableColumns } from '../contract/basics/table-columns.ts';
 import { escapeUnprintable } from '../../cluster-node/shared/basics/printable.ts';
 import { type Colour, type OutputLines } from './lines.ts';
 import { columnsOf } from './output.ts';

@@ -1,6 +1,6 @@
 /** Reads the small files and secrets that a command is given. Each function throws UsageError. */
-import { MAX_CERTIFICATE_FILE_BYTES, certificateFileText } from '../contract/cas.ts';
-import { decodeText, MAX_SECRET_FILE_BYTES } from '../contract/text-file.ts';
+import { MAX_CERTIFICATE_FILE_BYTES, certificateFileText } from '../contract/changes/cas.ts';
+import { decodeText, MAX_SECRET_FILE_BYTES } from '../contract/basics/text-file.ts';
 import { readCertificates } from '../engine/state/certificates/ca-files.ts';
 import { readSmallFile, readSmallStream } from '../engine/state/computer/small-file.ts';
 import { failureOf } from '../engine/state/failures/failure.ts';

@@ -1,6 +1,6 @@
 /** The running engine: its version, its state folder and how it was started. */
 import * as z from 'zod';
-import { baseCall } from './call.ts';
+import { baseCall } from './model/call.ts';
 
 export const consoleInfoSchema = z.object({
   engineVersion: z.string(),

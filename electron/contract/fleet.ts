@@ -1,9 +1,9 @@
 /** All hosts, clusters and recent operations. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { baseCall } from './call.ts';
-import { jsonDiffSchema } from './json-diff.ts';
-import { clusterViewSchema, hostViewSchema, operationSchema } from './model.ts';
+import { baseCall } from './model/call.ts';
+import { jsonDiffSchema } from './basics/json-diff.ts';
+import { clusterViewSchema, hostViewSchema, operationSchema } from './model/model.ts';
 
 export const fleetSnapshotSchema = z.object({
   atUnixMs: z.number(),

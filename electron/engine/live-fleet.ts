@@ -4,7 +4,7 @@
  * reached its deadline.
  */
 import type { FleetSnapshot } from '../contract/fleet.ts';
-import type { ClusterView, Failure, HostView, Operation } from '../contract/model.ts';
+import type { ClusterView, Failure, HostView, Operation } from '../contract/model/model.ts';
 import { backupDamageFoundAt } from './changes/restore/point-in-time/last-rehearsals.ts';
 import { agentTarget } from './hosts/agents/agents.ts';
 import { isPlannedOperationKind } from './incidents/tracking/pure/planned.ts';

@@ -1,7 +1,7 @@
 /** Joins the handlers of all parts into the whole contract, and routes the calls that belong to no single part. */
 import { implement, os as base, type Router } from '@orpc/server';
 import { type ConsoleInfo, consoleCalls } from '../contract/about.ts';
-import { toJsonDiffs } from '../contract/json-diff.ts';
+import { toJsonDiffs } from '../contract/basics/json-diff.ts';
 import { type Contract, contract } from '../contract/contract.ts';
 import { fleetCalls } from '../contract/fleet.ts';
 import type { ClusterRecordSyncer } from './changes/adoption/follower.ts';

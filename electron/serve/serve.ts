@@ -13,7 +13,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { extname, join, normalize, sep } from 'node:path';
 import { RPCHandler } from '@orpc/server/ws';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { BUNDLE_PAGE_QUERY, BUNDLE_URL_PATH } from '../contract/bundle.ts';
+import { BUNDLE_PAGE_QUERY, BUNDLE_URL_PATH } from '../contract/incidents/bundle.ts';
 import type { Engine } from '../engine/engine.ts';
 import { contentSecurityPolicy } from '../shared/content-policy.ts';
 import { serveRpcClient, MAX_RPC_MESSAGE_BYTES } from './rpc-client.ts';

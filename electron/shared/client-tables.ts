@@ -18,7 +18,7 @@ import {
   trafficRankings,
 } from '../../cluster-node/shared/contract/clients/traffic.ts';
 import { formatBytes, formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { ClientTrafficReport } from '../contract/clients.ts';
+import type { ClientTrafficReport } from '../contract/monitoring/clients.ts';
 
 export type TrafficRanking = keyof typeof trafficRankings;
 export const trafficRankingNames = Object.keys(trafficRankings) as TrafficRanking[];

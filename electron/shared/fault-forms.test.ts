@@ -5,7 +5,7 @@ import {
   faultTtlSetting,
   type FaultSettingName,
 } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { actionSchema } from '../contract/actions.ts';
+import { actionSchema } from '../contract/changes/actions.ts';
 import { faultChoices, faultFields, parseFaultSetting } from './fault-forms.ts';
 
 it.each<[FaultSettingName, string, number | string]>([

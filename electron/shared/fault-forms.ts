@@ -15,7 +15,7 @@ import {
   parsePercentInput,
   parseSizeInput,
   type ParseFailure,
-} from '../contract/quantities.ts';
+} from '../contract/basics/quantities.ts';
 
 /** `worth`: the value of one default unit, in the unit of the field. */
 const units: Record<FaultSetting['unit'], { bare: string; worth: number; quantity: string }> = {

@@ -1,9 +1,9 @@
 /** What the console and the command line share when they import hosts, from the SSH configuration or an inventory. */
 import { formatList } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { InventoryHost } from '../contract/inventory.ts';
-import { labelOf } from '../contract/labels.ts';
-import { type SshConfigHost, hostNameFrom } from '../contract/login.ts';
-import type { Failure, HostAddress } from '../contract/model.ts';
+import type { InventoryHost } from '../contract/hosts/inventory.ts';
+import { labelOf } from '../contract/model/labels.ts';
+import { type SshConfigHost, hostNameFrom } from '../contract/model/login.ts';
+import type { Failure, HostAddress } from '../contract/model/model.ts';
 
 export type ImportableHost = SshConfigHost | InventoryHost;
 

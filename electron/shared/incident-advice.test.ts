@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { IncidentExplanation } from '../contract/causes.ts';
+import type { IncidentExplanation } from '../contract/incidents/causes.ts';
 import { mergeAdvice } from './incident-advice.ts';
 import { mainAdviceIn } from './post-mortem.ts';
 

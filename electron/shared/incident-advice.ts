@@ -1,7 +1,7 @@
 /** The next steps of a post-mortem, each stated once. */
 import { formatList } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { CauseFinding } from '../contract/causes.ts';
-import type { MembershipPeriod } from '../contract/history.ts';
+import type { CauseFinding } from '../contract/incidents/causes.ts';
+import type { MembershipPeriod } from '../contract/monitoring/history.ts';
 
 export type AdvisedMember = Pick<MembershipPeriod, 'nodeId' | 'name' | 'hostName'>;
 

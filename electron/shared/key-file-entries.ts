@@ -3,8 +3,8 @@ import * as z from 'zod';
 import { formatLeaseId, leaseIdSchema } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { MAX_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { formatBytes } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { KeyValuePair } from '../contract/key-file.ts';
-import { keyBytes, keyText } from '../contract/key-text.ts';
+import type { KeyValuePair } from '../contract/changes/kv/key-file.ts';
+import { keyBytes, keyText } from '../contract/basics/key-text.ts';
 import { base64OfBytes, bytesOfBase64 } from './value-text.ts';
 
 /** Throws with the entry's place. */

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { Random } from '../../cluster-node/shared/basics/random.ts';
-import { decodeTextChunks, decodeText, fileSourceOfBlob } from '../contract/text-file.ts';
+import { decodeTextChunks, decodeText, fileSourceOfBlob } from '../contract/basics/text-file.ts';
 import { JsonError, JsonReader } from './json-reader.ts';
 import { readKeyFilePairs, validateKeyFile } from './key-file-reader.ts';
 import { isJson } from './value-text.ts';

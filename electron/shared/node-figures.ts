@@ -1,5 +1,5 @@
 /** The figures of a node's row, in the console and on the command line. */
-import type { HostView, NodeView } from '../contract/model.ts';
+import type { HostView, NodeView } from '../contract/model/model.ts';
 
 /** How many slots the node is behind its cluster. null: unknown. */
 export function lagSlotsOf({ position, condition }: Pick<NodeView, 'position' | 'condition'>): number | null {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { HealthReason } from '../contract/host-health.ts';
-import type { HostView } from '../contract/model.ts';
+import type { HealthReason } from '../contract/monitoring/host-health.ts';
+import type { HostView } from '../contract/model/model.ts';
 import { deduplicateHostReasons } from './one-computer.ts';
 
 const reason = (subject: string): HealthReason => ({ level: 'warn', subject, text: 'It is busy.', nextStep: '' });

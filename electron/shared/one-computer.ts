@@ -1,6 +1,6 @@
 /** Several hosts can be the same computer, as in the lab. Their common problems are shown once, not once per host. */
-import type { HealthReason, HostHealthSummary } from '../contract/host-health.ts';
-import type { HostView } from '../contract/model.ts';
+import type { HealthReason, HostHealthSummary } from '../contract/monitoring/host-health.ts';
+import type { HostView } from '../contract/model/model.ts';
 
 export interface DeduplicatedHostReasons {
   /** The reasons that no earlier host has shown. */

@@ -1,5 +1,5 @@
 /** Arithmetic on periods, and on lists of them. */
-import type { Period } from '../contract/period.ts';
+import type { Period } from '../contract/basics/period.ts';
 
 /** Items that are close enough in time to count as one episode. */
 export interface Episode<T> extends Period {

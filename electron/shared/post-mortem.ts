@@ -6,8 +6,8 @@ import type {
   IncidentExplanation,
   CauseFinding,
   IncidentReport,
-} from '../contract/causes.ts';
-import { durationQualifier, type Symptom } from '../contract/incidents.ts';
+} from '../contract/incidents/causes.ts';
+import { durationQualifier, type Symptom } from '../contract/incidents/incidents.ts';
 import { type AdvisedMember, mergeAdvice } from './incident-advice.ts';
 import { formatTime, formatZonedTime } from './times.ts';
 

@@ -1,7 +1,7 @@
 /** Finds the nodes that a fault is aimed at, by role, label or name, for the console, the command line and drills. */
 import { majorityOf } from '../../cluster-node/shared/contract/cluster/configuration.ts';
-import { groupByLabel, labelKeysOf, labelOf } from '../contract/labels.ts';
-import type { ClusterView, NodeView } from '../contract/model.ts';
+import { groupByLabel, labelKeysOf, labelOf } from '../contract/model/labels.ts';
+import type { ClusterView, NodeView } from '../contract/model/model.ts';
 
 type Target = Pick<NodeView, 'nodeId' | 'name' | 'memberSlot' | 'standing' | 'labels'>;
 

@@ -1,6 +1,6 @@
 /** Reads the times that people type: on the command line and in the console. */
-import { DAY_MS } from '../contract/period.ts';
-import { parseDurationInput, type ParseFailure } from '../contract/quantities.ts';
+import { DAY_MS } from '../contract/basics/period.ts';
+import { parseDurationInput, type ParseFailure } from '../contract/basics/quantities.ts';
 import { parseTimeFields, TWO_TIME_ZONES_ERROR, type TimeFields } from './written-time.ts';
 
 /** The longest possible gap between two leap days. */

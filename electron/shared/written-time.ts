@@ -1,6 +1,6 @@
 /** Splits a date and time into its parts, in whatever order logs, programs and people write them. */
-import { HOUR_MS } from '../contract/period.ts';
-import type { ParseFailure } from '../contract/quantities.ts';
+import { HOUR_MS } from '../contract/basics/period.ts';
+import type { ParseFailure } from '../contract/basics/quantities.ts';
 
 /** Hours ahead of UTC. */
 const usual = new Map([

@@ -4,7 +4,7 @@ import type { Configuration } from '../../cluster-node/shared/contract/cluster/c
 import { exampleMember } from '../../cluster-node/programs/simulator/example-member.ts';
 import { SimulatedNode } from '../../cluster-node/programs/simulator/node.ts';
 import { SimulatedWorld } from '../../cluster-node/programs/simulator/world.ts';
-import type { Labels } from '../contract/labels.ts';
+import type { Labels } from '../contract/model/labels.ts';
 import type { DrilledCluster } from '../engine/drills/file/actions.ts';
 import type { ClusterModel } from '../engine/drills/library/simulator.ts';
 

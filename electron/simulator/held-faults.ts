@@ -3,8 +3,8 @@ import type { Random } from '../../cluster-node/shared/basics/random.ts';
 import { faultEndsProcess, faultName } from '../../cluster-node/shared/contract/faults/fault.ts';
 import { canActInLayer, faultDescriptionOf } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { SimulatedNode } from '../../cluster-node/programs/simulator/node.ts';
-import type { Action } from '../contract/actions.ts';
-import type { DrillOutcome } from '../contract/drills.ts';
+import type { Action } from '../contract/changes/actions.ts';
+import type { DrillOutcome } from '../contract/drills/drills.ts';
 import { type SimulatedCluster, SIMULATION_STEP_MS } from './cluster.ts';
 
 /** From the end of a fault until the node's new process works. */

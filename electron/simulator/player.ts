@@ -2,7 +2,7 @@
 import type { ConfigurationChange } from '../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import { exampleMember } from '../../cluster-node/programs/simulator/example-member.ts';
-import type { Action } from '../contract/actions.ts';
+import type { Action } from '../contract/changes/actions.ts';
 import type { AbortCondition } from '../engine/drills/file/aborts.ts';
 import type { Drill } from '../engine/drills/file/drill-file.ts';
 import {

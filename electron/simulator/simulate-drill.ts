@@ -1,7 +1,7 @@
 /** Runs a drill's file on the real Paxos core in virtual time, and judges it like a real run. */
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
-import type { DrillPrediction } from '../contract/drills.ts';
+import type { DrillPrediction } from '../contract/drills/drills.ts';
 import { type Drill, parseDrill } from '../engine/drills/file/drill-file.ts';
 import {
   DrillActionGenerator,

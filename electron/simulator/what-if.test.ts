@@ -4,7 +4,7 @@ import {
   simulationWarnings,
   parseVariantChange,
   type WhatIfVariant,
-} from '../contract/what-if.ts';
+} from '../contract/drills/what-if.ts';
 import { defaultClusterModel } from '../engine/drills/library/simulator.ts';
 import { compareWhatIfVariants } from '../engine/drills/what-if/compare.ts';
 import { simulateDrill } from './simulate-drill.ts';

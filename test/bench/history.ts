@@ -9,7 +9,7 @@
 import { parseArgs } from 'node:util';
 import { DEFAULT_MAX_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import type { KeyChangeFilter } from '../../cluster-node/shared/contract/clients/key-changes.ts';
-import { runKeyUndo } from '../../electron/contract/key-undo.ts';
+import { runKeyUndo } from '../../electron/contract/changes/kv/key-undo.ts';
 import { writeActivityOf, fetchKeyChangeList } from '../../electron/engine/changes/kv/change-list.ts';
 import type { KvDeps } from '../../electron/engine/changes/kv/nodes-to-ask.ts';
 import { previewKeyUndo } from '../../electron/engine/changes/kv/undo-preview.ts';

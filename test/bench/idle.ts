@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { readProcFile } from '../../cluster-node/monitoring/metrics/read-proc.ts';
-import type { ClusterView } from '../../electron/contract/model.ts';
+import type { ClusterView } from '../../electron/contract/model/model.ts';
 import { median, total } from '../../electron/shared/statistics.ts';
 import { resultOf } from '../fixtures/aged/aged-cluster.ts';
 import { builtCommand } from '../fixtures/built.ts';

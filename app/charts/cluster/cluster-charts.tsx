@@ -1,6 +1,6 @@
 /** The panel with a cluster's charts. */
 import { memo, useMemo } from 'react';
-import type { MembershipPeriod } from '../../../electron/contract/history.ts';
+import type { MembershipPeriod } from '../../../electron/contract/monitoring/history.ts';
 import { seriesOfCharts } from '../chart-line.ts';
 import { ChartPanel } from '../chart-panel.tsx';
 import { leaderSeriesKeys } from '../leader-terms.ts';

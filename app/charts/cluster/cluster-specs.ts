@@ -1,6 +1,11 @@
 /** The charts of a cluster, ordered from client-facing metrics down to host metrics. */
-import type { MembershipPeriod } from '../../../electron/contract/history.ts';
-import { type MetricName, metricNamed, metricDefinitions, splitSeriesKey } from '../../../electron/contract/metrics.ts';
+import type { MembershipPeriod } from '../../../electron/contract/monitoring/history.ts';
+import {
+  type MetricName,
+  metricNamed,
+  metricDefinitions,
+  splitSeriesKey,
+} from '../../../electron/contract/monitoring/metrics.ts';
 import { nodeColour } from '../../ui/node-colour.ts';
 import { type ChartLine, themedChartLine } from '../chart-line.ts';
 import { chartStyleOf } from '../chart-styles.ts';

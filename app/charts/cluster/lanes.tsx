@@ -1,6 +1,6 @@
 /** Whether clients were served, and who led. */
 import { memo, useContext } from 'react';
-import { formatBallot } from '../../../electron/contract/model.ts';
+import { formatBallot } from '../../../electron/contract/model/model.ts';
 import type { ValuePeriod } from '../../live/rows.ts';
 import { nodeColour } from '../../ui/node-colour.ts';
 import { ChartSubjectContext, useShownRecording } from '../chart-context.ts';

@@ -1,6 +1,6 @@
 /** The progress of each node's log. Nodes are sampled at different times, which must not appear as a lag. */
 import { pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { Period } from '../../../electron/contract/period.ts';
+import type { Period } from '../../../electron/contract/basics/period.ts';
 import type { ChartRecording } from '../../live/recording.ts';
 import { columnsToSampleRows, groupIntoValuePeriods, type SampleRow, seriesValueAt } from '../../live/rows.ts';
 import { type ChartLine, lineExistsAt } from '../chart-line.ts';

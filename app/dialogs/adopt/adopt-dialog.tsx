@@ -3,9 +3,9 @@
  * exactly that record.
  */
 import { type ReactNode } from 'react';
-import type { ClusterAdoption } from '../../../electron/contract/adoption.ts';
-import type { TableColumns } from '../../../electron/contract/table-columns.ts';
-import { adoptedNodeColumns } from '../../../electron/contract/tables.ts';
+import type { ClusterAdoption } from '../../../electron/contract/changes/adoption.ts';
+import type { TableColumns } from '../../../electron/contract/basics/table-columns.ts';
+import { adoptedNodeColumns } from '../../../electron/shared/tables.ts';
 import { useHosts } from '../../live/fleet.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { HostReachability } from '../../ui/condition.tsx';

@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { AuditEntry } from '../../../electron/contract/audit.ts';
-import { describeAuthor } from '../../../electron/contract/authors.ts';
+import type { AuditEntry } from '../../../electron/contract/state/audit.ts';
+import { describeAuthor } from '../../../electron/contract/model/authors.ts';
 import { withLineBreakHints } from '../../ui/breakable.tsx';
 import { remedyHints } from '../../ui/hints.tsx';
 import { TextWithInlineCode } from '../../ui/prose.tsx';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type AuditEntry, auditEntrySchema } from '../../../electron/contract/audit.ts';
+import { type AuditEntry, auditEntrySchema } from '../../../electron/contract/state/audit.ts';
 import { auditCsv, auditJson } from './audit-files.ts';
 
 const entry: AuditEntry = auditEntrySchema.parse({

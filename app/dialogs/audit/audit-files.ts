@@ -1,6 +1,6 @@
 /** Audit entries as CSV and JSON files, with times in UTC. */
-import type { AuditEntry } from '../../../electron/contract/audit.ts';
-import { describeAuthor } from '../../../electron/contract/authors.ts';
+import type { AuditEntry } from '../../../electron/contract/state/audit.ts';
+import { describeAuthor } from '../../../electron/contract/model/authors.ts';
 
 const iso = (unixMs: number | null) => (unixMs === null ? '' : new Date(unixMs).toISOString());
 

@@ -1,6 +1,6 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it, vi } from 'vitest';
-import type { AuditEntry } from '../../../electron/contract/audit.ts';
+import type { AuditEntry } from '../../../electron/contract/state/audit.ts';
 import { AuditDetails } from './audit-details.tsx';
 import { AuditTable } from './audit-table.tsx';
 

@@ -1,5 +1,5 @@
 import { keepPreviousData, useQuery, type UseQueryResult } from '@tanstack/react-query';
-import type { AuditEntry, AuditQuery } from '../../../electron/contract/audit.ts';
+import type { AuditEntry, AuditQuery } from '../../../electron/contract/state/audit.ts';
 import { useOperations } from '../../live/operations.ts';
 import { engineCalls, refetchOnChange } from '../../state/calls.ts';
 

@@ -3,7 +3,7 @@ import { skipToken, useQuery } from '@tanstack/react-query';
 import { FileArchive } from 'lucide-react';
 import { useState } from 'react';
 import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { BackupFetchRequest } from '../../../electron/contract/backup.ts';
+import type { BackupFetchRequest } from '../../../electron/contract/changes/backup.ts';
 import { isLocalPath } from '../../../electron/shared/local-paths.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';

@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query';
 import { CornerLeftUp, FileArchive, Folder } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { LocalFolder } from '../../../electron/contract/backup.ts';
+import type { LocalFolder } from '../../../electron/contract/changes/backup.ts';
 import { joinLocalPath } from '../../../electron/shared/local-paths.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { cn } from '../../ui/class-names.ts';

@@ -2,7 +2,7 @@
 import { History } from 'lucide-react';
 import { formatBackupDestination } from '../../../cluster-node/shared/contract/services/backups.ts';
 import { firstRestorableUnixMs } from '../../../cluster-node/shared/contract/services/periods.ts';
-import { describeRestoreCaveats, type ScheduledBackups } from '../../../electron/contract/scheduled-backups.ts';
+import { describeRestoreCaveats, type ScheduledBackups } from '../../../electron/contract/model/scheduled-backups.ts';
 import { engineNow } from '../../state/clock.ts';
 import { failureOf } from '../../state/failure.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';

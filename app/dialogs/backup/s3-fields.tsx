@@ -1,6 +1,6 @@
 /** The fields of a login for S3. */
 import { S3_ENCRYPTION_ALGORITHMS } from '../../../cluster-node/shared/contract/services/backups.ts';
-import type { S3Login } from '../../../electron/contract/scheduled-backups.ts';
+import type { S3Login } from '../../../electron/contract/model/scheduled-backups.ts';
 import { TextAreaField, SelectField, TextField } from '../../ui/field.tsx';
 import { Collapsible } from '../../ui/collapsible.tsx';
 import type { FormFields } from '../../ui/use-form.ts';

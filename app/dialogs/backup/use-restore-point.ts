@@ -2,12 +2,12 @@
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import type { RestoreTarget } from '../../../cluster-node/shared/contract/services/replay.ts';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import {
   type ArchiveReplayProgress,
   type ArchiveReplayRequest,
   awaitReplayResult,
-} from '../../../electron/contract/restore.ts';
+} from '../../../electron/contract/changes/restore.ts';
 import { parseTimeInput } from '../../../electron/shared/times.ts';
 import { fleetStore } from '../../live/fleet.ts';
 import { engineCalls } from '../../state/calls.ts';

@@ -2,7 +2,7 @@
 import { skipToken, type UseQueryResult, useQuery } from '@tanstack/react-query';
 import { CircleCheck } from 'lucide-react';
 import { formatBytes, pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { BackupContent } from '../../../electron/contract/backup.ts';
+import type { BackupContent } from '../../../electron/contract/changes/backup.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';

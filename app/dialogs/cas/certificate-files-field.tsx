@@ -1,5 +1,9 @@
 import { type ReactNode, useState } from 'react';
-import { MAX_CERTIFICATE_FILE_BYTES, MAX_CLIENT_CAS, certificateFileText } from '../../../electron/contract/cas.ts';
+import {
+  MAX_CERTIFICATE_FILE_BYTES,
+  MAX_CLIENT_CAS,
+  certificateFileText,
+} from '../../../electron/contract/changes/cas.ts';
 import { TextField } from '../../ui/field.tsx';
 
 interface Props {

@@ -2,16 +2,16 @@
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { MAX_CLUSTER_FILE_CHARACTERS } from '../../../electron/contract/cluster-file-format.ts';
+import { MAX_CLUSTER_FILE_CHARACTERS } from '../../../electron/contract/changes/cluster-file-format.ts';
 import {
   describeSecretFiles,
   type ClusterFilePlan,
   type ClusterFileInput,
   isClusterFilePlanEmpty,
-} from '../../../electron/contract/cluster-files.ts';
-import type { ClusterView } from '../../../electron/contract/model.ts';
-import { describeToleratedLosses } from '../../../electron/contract/survival.ts';
-import { decodeText } from '../../../electron/contract/text-file.ts';
+} from '../../../electron/contract/changes/cluster-files.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
+import { describeToleratedLosses } from '../../../electron/contract/model/survival.ts';
+import { decodeText } from '../../../electron/contract/basics/text-file.ts';
 import { useHosts } from '../../live/fleet.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';

@@ -1,6 +1,6 @@
 /** Runs a drill once for each of several seeds. The window drives it, whichever screen it shows. */
-import { type DrillRequest, seedOfRepetition } from '../../../electron/contract/drills.ts';
-import type { Failure } from '../../../electron/contract/model.ts';
+import { type DrillRequest, seedOfRepetition } from '../../../electron/contract/drills/drills.ts';
+import type { Failure } from '../../../electron/contract/model/model.ts';
 import { waitForOperation } from '../../live/operations.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { failureOf } from '../../state/failure.ts';

@@ -4,7 +4,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { X } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { useState } from 'react';
-import type { TableColumns } from '../../../electron/contract/table-columns.ts';
+import type { TableColumns } from '../../../electron/contract/basics/table-columns.ts';
 import {
   type WhatIfVariantResult,
   whatIfResultColumns,
@@ -15,7 +15,7 @@ import {
   whatIfDurationFields,
   variantTitle,
   type WhatIfRequest,
-} from '../../../electron/contract/what-if.ts';
+} from '../../../electron/contract/drills/what-if.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';

@@ -1,7 +1,7 @@
 import { useMutation } from '@tanstack/react-query';
 import { Check, ChevronRight, CircleHelp, TriangleAlert, X } from 'lucide-react';
 import { useEffect, useState } from 'react';
-import { type HostCheckFix, type HostCheckResult, hostCheckTitle } from '../../../electron/contract/checks.ts';
+import { type HostCheckFix, type HostCheckResult, hostCheckTitle } from '../../../electron/contract/changes/checks.ts';
 import { useOperation } from '../../live/operations.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';

@@ -2,7 +2,7 @@
 import { useMutation } from '@tanstack/react-query';
 import { Fingerprint, KeyRound } from 'lucide-react';
 import { useState } from 'react';
-import type { HostView } from '../../../electron/contract/model.ts';
+import type { HostView } from '../../../electron/contract/model/model.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { HostReachability } from '../../ui/condition.tsx';

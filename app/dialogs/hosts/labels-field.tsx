@@ -1,4 +1,4 @@
-import { parseLabelList } from '../../../electron/contract/labels.ts';
+import { parseLabelList } from '../../../electron/contract/model/labels.ts';
 import { TextField } from '../../ui/field.tsx';
 
 export function HostLabelsField({ text, onChange }: { text: string; onChange: (text: string) => void }) {

@@ -1,5 +1,5 @@
 /** Fields for a host's name, address and login. */
-import { hostNetworkFields, hostNetworkFieldTexts } from '../../../electron/contract/host-network.ts';
+import { hostNetworkFields, hostNetworkFieldTexts } from '../../../electron/contract/model/host-network.ts';
 import { SelectField, TextField } from '../../ui/field.tsx';
 import { Collapsible } from '../../ui/collapsible.tsx';
 import { type FormFields } from '../../ui/use-form.ts';

@@ -1,14 +1,14 @@
 /** The form for a host's name, address and login, and its validation. */
-import { addressInputSchema } from '../../../electron/contract/address.ts';
-import type { HostChange } from '../../../electron/contract/host-change.ts';
+import { addressInputSchema } from '../../../electron/contract/basics/address.ts';
+import type { HostChange } from '../../../electron/contract/changes/host-change.ts';
 import {
   hostNetworkInputSchema,
   type HostNetworkChange,
   hostNetworkFields,
   hostNetworkOf,
-} from '../../../electron/contract/host-network.ts';
-import { jumpHostsInputSchema, type HostAuth } from '../../../electron/contract/login.ts';
-import type { HostView, NewHost } from '../../../electron/contract/model.ts';
+} from '../../../electron/contract/model/host-network.ts';
+import { jumpHostsInputSchema, type HostAuth } from '../../../electron/contract/model/login.ts';
+import type { HostView, NewHost } from '../../../electron/contract/model/model.ts';
 import { type RejectField } from '../../ui/use-form.ts';
 import { nameFieldProblem, portFieldProblem } from '../field-problems.ts';
 

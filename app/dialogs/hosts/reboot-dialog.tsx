@@ -1,9 +1,9 @@
 import type { ReactNode } from 'react';
 import { formatList, pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { maintenanceTtlBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
-import { rebootWaitBounds } from '../../../electron/contract/maintenance.ts';
-import type { HostView } from '../../../electron/contract/model.ts';
-import { parseDurationInput } from '../../../electron/contract/quantities.ts';
+import { rebootWaitBounds } from '../../../electron/contract/changes/maintenance.ts';
+import type { HostView } from '../../../electron/contract/model/model.ts';
+import { parseDurationInput } from '../../../electron/contract/basics/quantities.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { CheckboxField } from '../../ui/check-field.tsx';
 import { TextField } from '../../ui/field.tsx';

@@ -1,5 +1,5 @@
 /** A change of a cluster's members: form, preview, then progress. */
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { ACCEPT_OUTAGE_LABEL, ChangeDialog } from '../change-dialog.tsx';
 import { MembersFormView, type MembersChangeKind, useMembersForm } from './members-form.tsx';

@@ -1,6 +1,6 @@
 /** Fields for node, host, data folder and ports, as far as the change needs them. */
-import type { MembershipChange } from '../../../electron/contract/members.ts';
-import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
+import type { MembershipChange } from '../../../electron/contract/changes/members.ts';
+import type { ClusterView, HostView } from '../../../electron/contract/model/model.ts';
 import { useHosts } from '../../live/fleet.ts';
 import { CheckboxField } from '../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../ui/field.tsx';

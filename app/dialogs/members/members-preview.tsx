@@ -1,8 +1,8 @@
 /** The preview of a change of members: refusals, warnings, the quorum at each stage, and the steps. */
 import type { ReactNode } from 'react';
-import type { MembershipPreview, QuorumAtStage } from '../../../electron/contract/members.ts';
-import { describeToleratedLosses } from '../../../electron/contract/survival.ts';
-import type { TableColumns } from '../../../electron/contract/table-columns.ts';
+import type { MembershipPreview, QuorumAtStage } from '../../../electron/contract/changes/members.ts';
+import { describeToleratedLosses } from '../../../electron/contract/model/survival.ts';
+import type { TableColumns } from '../../../electron/contract/basics/table-columns.ts';
 import { cn } from '../../ui/class-names.ts';
 import { RefusalsAndWarnings } from '../../ui/objections.tsx';
 import { Table } from '../../ui/table.tsx';

@@ -1,6 +1,6 @@
 /** The warning on a cluster's card that the cluster is not serving clients, with buttons for the remedies. */
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import type { Outage } from '../../live/outages.ts';
 import { useDerivedFromNow } from '../../state/clock.ts';
 import { cn } from '../../ui/class-names.ts';

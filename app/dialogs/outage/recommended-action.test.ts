@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { ClusterView } from '../../../electron/contract/model.ts';
-import type { Remedy } from '../../../electron/contract/remedies.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
+import type { Remedy } from '../../../electron/contract/model/remedies.ts';
 import { recommendedActionFor, recommendedActionInDrill } from './recommended-action.ts';
 
 function buttonsFor(remedies: readonly Remedy[], also: object = {}): string[] {

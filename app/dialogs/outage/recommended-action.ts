@@ -1,8 +1,8 @@
 /** The engine's recommended step as a line and buttons, for a cluster's status band and its card. */
 import type { Runbook } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import { formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { type ClusterView, mayBeActiveFault, type Operation } from '../../../electron/contract/model.ts';
-import type { Remedy } from '../../../electron/contract/remedies.ts';
+import { type ClusterView, mayBeActiveFault, type Operation } from '../../../electron/contract/model/model.ts';
+import type { Remedy } from '../../../electron/contract/model/remedies.ts';
 import { goToRoute } from '../../route/router.ts';
 import { type RemedyAction, remedyActionsOf } from '../remedy-actions.ts';
 import { openActionDialog } from '../requests.ts';

@@ -1,6 +1,6 @@
 import { useMutation } from '@tanstack/react-query';
 import { Play } from 'lucide-react';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';

@@ -1,6 +1,6 @@
 /** The step that a cluster's header recommends. The page of its open incident shows the same step. */
 import { useMutation } from '@tanstack/react-query';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { fleetStore } from '../../live/fleet.ts';
 import { isOperationRunning } from '../../live/operations.ts';
 import { engineCalls } from '../../state/calls.ts';

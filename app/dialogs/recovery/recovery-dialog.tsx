@@ -1,7 +1,7 @@
 /** Recovers a cluster from a lost majority: the data loss report, the confirmation, then the progress. */
 import { useState } from 'react';
-import type { DataLossReport, RecoveredNode } from '../../../electron/contract/recovery.ts';
-import { recoveredNodeColumns } from '../../../electron/contract/tables.ts';
+import type { DataLossReport, RecoveredNode } from '../../../electron/contract/changes/recovery.ts';
+import { recoveredNodeColumns } from '../../../electron/shared/tables.ts';
 import { useCluster } from '../../live/fleet.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';

@@ -1,6 +1,6 @@
 /** Applies exactly the plan that was shown, by its hash. If hosts have changed since, the engine refuses. */
-import type { ClusterPlan, NewClusterRequest } from '../../../electron/contract/clusters.ts';
-import type { Consent } from '../../../electron/contract/consent.ts';
+import type { ClusterPlan, NewClusterRequest } from '../../../electron/contract/changes/clusters.ts';
+import type { Consent } from '../../../electron/contract/changes/consent.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { ACCEPT_OUTAGE_LABEL, type ChangePreviewConfig } from '../change-dialog.tsx';

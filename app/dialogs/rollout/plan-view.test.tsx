@@ -1,6 +1,6 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it } from 'vitest';
-import type { ClusterPlan } from '../../../electron/contract/clusters.ts';
+import type { ClusterPlan } from '../../../electron/contract/changes/clusters.ts';
 import { PlanView } from './plan-view.tsx';
 
 it('says where to find the remedies of a refusal, but not where the plan itself is', () => {

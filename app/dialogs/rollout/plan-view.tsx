@@ -2,9 +2,9 @@
 import { ChevronRight } from 'lucide-react';
 import { useState } from 'react';
 import { pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterPlan } from '../../../electron/contract/clusters.ts';
-import type { HostPlan } from '../../../electron/contract/plan.ts';
-import { describeToleratedLosses } from '../../../electron/contract/survival.ts';
+import type { ClusterPlan } from '../../../electron/contract/changes/clusters.ts';
+import type { HostPlan } from '../../../electron/contract/changes/plan.ts';
+import { describeToleratedLosses } from '../../../electron/contract/model/survival.ts';
 import { withLineBreakHints } from '../../ui/breakable.tsx';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';

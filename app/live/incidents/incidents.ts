@@ -1,15 +1,15 @@
 /** The incidents that the engine keeps. They are counted in the sidebar and, if switched on, shown as notifications. */
 
 import { formatDuration, roundDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { fromJsonDiffs } from '../../../electron/contract/json-diff.ts';
+import { fromJsonDiffs } from '../../../electron/contract/basics/json-diff.ts';
 import {
   durationQualifier,
   isExplainableIncident,
   type Incident,
   periodAroundIncident,
   type Symptom,
-} from '../../../electron/contract/incidents.ts';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+} from '../../../electron/contract/incidents/incidents.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { formatRoute } from '../../route/route.ts';
 import { engineNow } from '../../state/clock.ts';
 import { engineConnectionStore, engineClient } from '../../state/connection.ts';

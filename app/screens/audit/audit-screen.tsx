@@ -2,7 +2,7 @@
 import { useMutation } from '@tanstack/react-query';
 import { Download } from 'lucide-react';
 import { useState } from 'react';
-import type { AuditEntry } from '../../../electron/contract/audit.ts';
+import type { AuditEntry } from '../../../electron/contract/state/audit.ts';
 import { auditCsv, auditJson } from '../../dialogs/audit/audit-files.ts';
 import { AuditTable } from '../../dialogs/audit/audit-table.tsx';
 import { useAudit } from '../../dialogs/audit/use-audit.ts';

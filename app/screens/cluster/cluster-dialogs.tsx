@@ -1,5 +1,5 @@
 /** The dialogs that change a cluster. They open over any of its tabs, so that a remedy need not leave the screen. */
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { ClusterFileDialog } from '../../dialogs/cluster-file/cluster-file-dialog.tsx';
 import { MembersChangeDialog } from '../../dialogs/members/members-dialog.tsx';
 import { type ClusterDialogProps, useCurrentDialog } from '../../dialogs/requests.ts';

@@ -1,6 +1,6 @@
 /** The screen of one cluster: its status and its tabs. */
 import { useEffect } from 'react';
-import { type ClusterView, mayBeActiveFault } from '../../../electron/contract/model.ts';
+import { type ClusterView, mayBeActiveFault } from '../../../electron/contract/model/model.ts';
 import { useCluster } from '../../live/fleet.ts';
 import { useOperations } from '../../live/operations.ts';
 import { type ClusterRoute, type ClusterTab, clusterTabs, formatRoute, clusterTabNames } from '../../route/route.ts';

@@ -1,5 +1,5 @@
 import { useMemo } from 'react';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { JournalView } from '../../journal/journal-view.tsx';
 
 /** The merged logs of all nodes. `only`: the node that is shown at first. */

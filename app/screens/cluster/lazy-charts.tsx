@@ -1,5 +1,5 @@
 import { lazy, Suspense } from 'react';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import type { ClusterChartSet } from '../../charts/cluster/cluster-charts.tsx';
 import { useHistoryCoverage } from '../../live/coverage.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';

@@ -1,7 +1,7 @@
 /** The cells with which every table of nodes begins: the node with its host, and its state. */
 import type { ReactNode } from 'react';
-import { describeAuthor } from '../../../electron/contract/authors.ts';
-import { formatBallot, type NodeView } from '../../../electron/contract/model.ts';
+import { describeAuthor } from '../../../electron/contract/model/authors.ts';
+import { formatBallot, type NodeView } from '../../../electron/contract/model/model.ts';
 import { fleetStore } from '../../live/fleet.ts';
 import { NodeStateMark } from '../../live/node-state-mark.tsx';
 import type { NodeDisplayState } from '../../live/node-state.ts';

@@ -1,4 +1,4 @@
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 
 /** The name of the node with this member slot. 0 gives "none". */
 export function nodeNameOf(cluster: Pick<ClusterView, 'nodes'>, memberSlot: number): string {

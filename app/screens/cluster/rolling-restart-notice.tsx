@@ -1,5 +1,5 @@
 import { pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterView, NodeView } from '../../../electron/contract/model.ts';
+import type { ClusterView, NodeView } from '../../../electron/contract/model/model.ts';
 import { inRestartOrder } from '../../../electron/shared/restart-order.ts';
 import { MessageList } from '../../ui/message-list.tsx';
 import { NodeColourSwatch } from '../../ui/swatch.tsx';

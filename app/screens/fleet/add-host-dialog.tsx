@@ -2,8 +2,8 @@
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { applyLabelsChange, parseLabelList } from '../../../electron/contract/labels.ts';
-import type { HostView, NewHost as Login } from '../../../electron/contract/model.ts';
+import { applyLabelsChange, parseLabelList } from '../../../electron/contract/model/labels.ts';
+import type { HostView, NewHost as Login } from '../../../electron/contract/model/model.ts';
 import { ChangeDialog } from '../../dialogs/change-dialog.tsx';
 import { AddedHostStatus } from '../../dialogs/hosts/host-answer.tsx';
 import { HostLabelsField } from '../../dialogs/hosts/labels-field.tsx';

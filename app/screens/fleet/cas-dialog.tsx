@@ -1,7 +1,7 @@
 /** The company's intermediates that this console keeps: the list, a request for a new one, and an import. */
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import type { CaCsrRequest } from '../../../electron/contract/cas.ts';
+import type { CaCsrRequest } from '../../../electron/contract/changes/cas.ts';
 import { CertificateFilesField } from '../../dialogs/cas/certificate-files-field.tsx';
 import { ChangeDialog } from '../../dialogs/change-dialog.tsx';
 import { nameFieldProblem } from '../../dialogs/field-problems.ts';

@@ -6,8 +6,12 @@ import {
   formatList,
   pluralizeWithCommas,
 } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { type HostCheckResult, hostCheckTitle, type LinkCheckResult } from '../../../electron/contract/checks.ts';
-import type { HostView } from '../../../electron/contract/model.ts';
+import {
+  type HostCheckResult,
+  hostCheckTitle,
+  type LinkCheckResult,
+} from '../../../electron/contract/changes/checks.ts';
+import type { HostView } from '../../../electron/contract/model/model.ts';
 import { HostCheckResults, hostCheckVerdictStyles } from '../../dialogs/hosts/check-list.tsx';
 import { useHosts } from '../../live/fleet.ts';
 import { engineCalls } from '../../state/calls.ts';

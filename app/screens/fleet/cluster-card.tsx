@@ -1,7 +1,7 @@
 import { ArrowRight } from 'lucide-react';
 import { memo, useMemo } from 'react';
-import type { ClusterView, NodeView } from '../../../electron/contract/model.ts';
-import { seriesKey } from '../../../electron/contract/series.ts';
+import type { ClusterView, NodeView } from '../../../electron/contract/model/model.ts';
+import { seriesKey } from '../../../electron/contract/monitoring/series.ts';
 import { recommendedActionFor, unfinishedChangeActions } from '../../dialogs/outage/recommended-action.ts';
 import { OutageBanner } from '../../dialogs/outage/outage-band.tsx';
 import { RemedyButtons } from '../../dialogs/outage/remedy-buttons.tsx';

@@ -1,6 +1,6 @@
 import { formatBytes, pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { formatLabels } from '../../../electron/contract/labels.ts';
-import type { HostView } from '../../../electron/contract/model.ts';
+import { formatLabels } from '../../../electron/contract/model/labels.ts';
+import type { HostView } from '../../../electron/contract/model/model.ts';
 import { HostReachability } from '../../ui/condition.tsx';
 
 /** A host without a node is contacted only on demand, so after an engine start its state is unknown. It counts as usable. */

@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import { decodeText } from '../../../electron/contract/text-file.ts';
+import { decodeText } from '../../../electron/contract/basics/text-file.ts';
 import { ChangeDialog } from '../../dialogs/change-dialog.tsx';
 import { engineCalls } from '../../state/calls.ts';
 import { TextField } from '../../ui/field.tsx';

@@ -2,7 +2,7 @@
 import { Check } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { HostView } from '../../../electron/contract/model.ts';
+import type { HostView } from '../../../electron/contract/model/model.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';

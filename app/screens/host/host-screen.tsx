@@ -1,8 +1,8 @@
 /** The screen of one host: health, hardware, journal and setup. */
 import { SquareTerminal } from 'lucide-react';
 import { useEffect, useMemo, useState } from 'react';
-import type { HostHealthSummary } from '../../../electron/contract/host-health.ts';
-import type { HostView } from '../../../electron/contract/model.ts';
+import type { HostHealthSummary } from '../../../electron/contract/monitoring/host-health.ts';
+import type { HostView } from '../../../electron/contract/model/model.ts';
 import { HostLoginPrompt } from '../../dialogs/hosts/host-answer.tsx';
 import { JournalView } from '../../journal/journal-view.tsx';
 import { useHosts } from '../../live/fleet.ts';

@@ -1,7 +1,7 @@
 import { useState } from 'react';
 import { maintenanceTtlBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
-import type { HostView } from '../../../electron/contract/model.ts';
-import { parseDurationInput } from '../../../electron/contract/quantities.ts';
+import type { HostView } from '../../../electron/contract/model/model.ts';
+import { parseDurationInput } from '../../../electron/contract/basics/quantities.ts';
 import { ChangeDialog } from '../../dialogs/change-dialog.tsx';
 import { HostRebootDialog } from '../../dialogs/hosts/reboot-dialog.tsx';
 import { stepsPreviewConfig } from '../../dialogs/steps-preview.tsx';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { HostHealthSummary } from '../../../electron/contract/host-health.ts';
-import type { HostView } from '../../../electron/contract/model.ts';
+import type { HostHealthSummary } from '../../../electron/contract/monitoring/host-health.ts';
+import type { HostView } from '../../../electron/contract/model/model.ts';
 import { type HostVerdictInput, hostVerdictOf } from './verdict.ts';
 
 const now = 1_800_000_000_000;

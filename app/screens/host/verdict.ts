@@ -6,8 +6,8 @@ import {
   roundDuration,
   upperFirst,
 } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { HostHealthSummary } from '../../../electron/contract/host-health.ts';
-import type { HostView } from '../../../electron/contract/model.ts';
+import type { HostHealthSummary } from '../../../electron/contract/monitoring/host-health.ts';
+import type { HostView } from '../../../electron/contract/model/model.ts';
 import { formatTimestamp } from '../../words/format.ts';
 import { loginProblemOf } from '../../words/login-problem.ts';
 

@@ -1,7 +1,7 @@
 /** What the page's URL selects: the period, a time within it, and what is displayed. */
 import { useEffect, useMemo } from 'react';
-import { isSeriesKey } from '../../../electron/contract/metrics.ts';
-import { HOUR_MS, type Period } from '../../../electron/contract/period.ts';
+import { isSeriesKey } from '../../../electron/contract/monitoring/metrics.ts';
+import { HOUR_MS, type Period } from '../../../electron/contract/basics/period.ts';
 import {
   periodQueryParams,
   fixedPeriodChoice,

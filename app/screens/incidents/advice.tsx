@@ -1,6 +1,6 @@
 /** What to do about the causes of a period. */
-import type { CauseFinding } from '../../../electron/contract/causes.ts';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { CauseFinding } from '../../../electron/contract/incidents/causes.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { type AdvisedMember, mergeAdvice } from '../../../electron/shared/incident-advice.ts';
 import { RemedyButtons } from '../../dialogs/outage/remedy-buttons.tsx';
 import { remedyActionsOf } from '../../dialogs/remedy-actions.ts';

@@ -1,9 +1,9 @@
 /** The three questions about an incident: what happened, who was affected, and what to do now. */
 import type { ReactNode } from 'react';
 import { formatList, pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { IncidentExplanation } from '../../../electron/contract/causes.ts';
-import type { MembershipPeriod } from '../../../electron/contract/history.ts';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { IncidentExplanation } from '../../../electron/contract/incidents/causes.ts';
+import type { MembershipPeriod } from '../../../electron/contract/monitoring/history.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import {
   capitalized,
   clientExperienceLines,

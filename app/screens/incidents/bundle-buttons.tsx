@@ -2,7 +2,7 @@
 import { Download, FolderOpen } from 'lucide-react';
 import { useRef, useState } from 'react';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterPeriod } from '../../../electron/contract/incidents.ts';
+import type { ClusterPeriod } from '../../../electron/contract/incidents/incidents.ts';
 import { ChangeDialog } from '../../dialogs/change-dialog.tsx';
 import { navigateToBundle } from '../../live/bundle.ts';
 import { engineCalls } from '../../state/calls.ts';

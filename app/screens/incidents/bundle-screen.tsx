@@ -1,6 +1,6 @@
 /** The Incidents page for a bundle. It is read-only and never calls the engine. */
 import { useEffect, useMemo } from 'react';
-import type { IncidentBundle } from '../../../electron/contract/bundle.ts';
+import type { IncidentBundle } from '../../../electron/contract/incidents/bundle.ts';
 import { nearestExplanation, openedBundle } from '../../live/bundle.ts';
 import { fixedPeriodChoice, formatPeriodChoice } from '../../live/period-choice.ts';
 import { formatRoute } from '../../route/route.ts';

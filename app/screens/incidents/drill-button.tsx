@@ -2,8 +2,8 @@
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { FlaskConical } from 'lucide-react';
 import { useState } from 'react';
-import { type ClusterPeriod, isExplainableIncident } from '../../../electron/contract/incidents.ts';
-import { incidentDrillCaveats } from '../../../electron/contract/what-if.ts';
+import { type ClusterPeriod, isExplainableIncident } from '../../../electron/contract/incidents/incidents.ts';
+import { incidentDrillCaveats } from '../../../electron/contract/drills/what-if.ts';
 import { openNewDrillDraft } from '../../dialogs/drills/drafts.ts';
 import { dismissEndedDrillSeries } from '../../dialogs/drills/series.ts';
 import { DrillWhatIfPanel } from '../../dialogs/drills/what-if.tsx';

@@ -1,8 +1,8 @@
 /** The evidence for a period's causes, and what is missing from it. Each takes one line until it is expanded. */
 import { ChartLine, Hand, ScrollText } from 'lucide-react';
-import type { CauseEvidence, IncidentExplanation } from '../../../electron/contract/causes.ts';
-import type { MembershipPeriod } from '../../../electron/contract/history.ts';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { CauseEvidence, IncidentExplanation } from '../../../electron/contract/incidents/causes.ts';
+import type { MembershipPeriod } from '../../../electron/contract/monitoring/history.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { incidentFindingsByRole, mainAdviceIn } from '../../../electron/shared/post-mortem.ts';
 import { periodQueryParams, fixedPeriodChoice, type PeriodChoice } from '../../live/period-choice.ts';
 import { urlWithQuery } from '../../route/router.ts';

@@ -1,7 +1,11 @@
 /** The incidents of a cluster or a bundle: when, how long, effect on clients, and cause. */
 import { skipToken, useQuery } from '@tanstack/react-query';
-import type { IncidentBundle } from '../../../electron/contract/bundle.ts';
-import { isExplainableIncident, type Incident, periodAroundIncident } from '../../../electron/contract/incidents.ts';
+import type { IncidentBundle } from '../../../electron/contract/incidents/bundle.ts';
+import {
+  isExplainableIncident,
+  type Incident,
+  periodAroundIncident,
+} from '../../../electron/contract/incidents/incidents.ts';
 import { describeIncidentDuration, incidentReportIn } from '../../../electron/shared/post-mortem.ts';
 import { periodDistanceMs, nearestExplanation } from '../../live/bundle.ts';
 import { incidentUrl } from '../../live/incidents/incidents.ts';

@@ -2,8 +2,8 @@
 import { keepPreviousData, skipToken, useQuery } from '@tanstack/react-query';
 import { ChevronLeft, History } from 'lucide-react';
 import { useEffect } from 'react';
-import { type ClusterPeriod, concernsCluster, type Incident } from '../../../electron/contract/incidents.ts';
-import type { Period } from '../../../electron/contract/period.ts';
+import { type ClusterPeriod, concernsCluster, type Incident } from '../../../electron/contract/incidents/incidents.ts';
+import type { Period } from '../../../electron/contract/basics/period.ts';
 import { useHistoryCoverage } from '../../live/coverage.ts';
 import { fleetStore } from '../../live/fleet.ts';
 import { incidentsStore, markIncidentsRead, countUnreadIncidents } from '../../live/incidents/incidents.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { PeriodActivity } from '../../../electron/contract/incidents.ts';
+import type { PeriodActivity } from '../../../electron/contract/incidents/incidents.ts';
 import { mergePeriodActivity } from './listings.tsx';
 
 it('lists the beginning of an operation once', () => {

@@ -5,9 +5,9 @@
 import { useMutation } from '@tanstack/react-query';
 import { ChevronDown } from 'lucide-react';
 import { type SubmitEvent, useEffect, useMemo, useRef, useState } from 'react';
-import { describeAuthor } from '../../../electron/contract/authors.ts';
-import type { PeriodActivity, PeriodJournal } from '../../../electron/contract/incidents.ts';
-import type { Period } from '../../../electron/contract/period.ts';
+import { describeAuthor } from '../../../electron/contract/model/authors.ts';
+import type { PeriodActivity, PeriodJournal } from '../../../electron/contract/incidents/incidents.ts';
+import type { Period } from '../../../electron/contract/basics/period.ts';
 import { AuditTable } from '../../dialogs/audit/audit-table.tsx';
 import { hoveredTime } from '../../charts/chart-context.ts';
 import { goToQuery } from '../../route/router.ts';

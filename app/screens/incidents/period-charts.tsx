@@ -1,8 +1,8 @@
 /** The clients' requests and the charts of the evidence, with incidents and events on the same axis. Other charts are shown on request. */
 import { useContext, useMemo } from 'react';
-import type { IncidentBundle } from '../../../electron/contract/bundle.ts';
-import type { IncidentExplanation, PostMortem } from '../../../electron/contract/causes.ts';
-import type { ClusterOutline, PeriodActivity } from '../../../electron/contract/incidents.ts';
+import type { IncidentBundle } from '../../../electron/contract/incidents/bundle.ts';
+import type { IncidentExplanation, PostMortem } from '../../../electron/contract/incidents/causes.ts';
+import type { ClusterOutline, PeriodActivity } from '../../../electron/contract/incidents/incidents.ts';
 import { incidentReportIn } from '../../../electron/shared/post-mortem.ts';
 import {
   hoveredTime,

@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'react';
-import type { ClusterOutline, PeriodJournal } from '../../../electron/contract/incidents.ts';
-import type { Period } from '../../../electron/contract/period.ts';
+import type { ClusterOutline, PeriodJournal } from '../../../electron/contract/incidents/incidents.ts';
+import type { Period } from '../../../electron/contract/basics/period.ts';
 import { hoveredTime } from '../../charts/chart-context.ts';
 import { SelectedLogLine } from '../../journal/chosen-line.tsx';
 import { filterJournalLines, type JournalLineFilter } from '../../journal/filter.ts';

@@ -1,9 +1,13 @@
 /** What happened in a period: title, figures, cause, effect and what to do, then the charts and the timeline. */
 import type { ReactNode } from 'react';
-import type { IncidentExplanation, IncidentReport, IncidentSignalChange } from '../../../electron/contract/causes.ts';
-import type { MembershipPeriod } from '../../../electron/contract/history.ts';
-import type { Incident } from '../../../electron/contract/incidents.ts';
-import type { Failure } from '../../../electron/contract/model.ts';
+import type {
+  IncidentExplanation,
+  IncidentReport,
+  IncidentSignalChange,
+} from '../../../electron/contract/incidents/causes.ts';
+import type { MembershipPeriod } from '../../../electron/contract/monitoring/history.ts';
+import type { Incident } from '../../../electron/contract/incidents/incidents.ts';
+import type { Failure } from '../../../electron/contract/model/model.ts';
 import {
   capitalized,
   describeIncidentDuration,

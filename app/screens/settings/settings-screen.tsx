@@ -1,8 +1,8 @@
 /** Settings of this console and browser. They do not affect clusters. */
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactNode, type SubmitEvent, useState } from 'react';
-import { type IncidentThresholds, incidentThresholdsSchema } from '../../../electron/contract/incidents.ts';
-import { parseDurationInput } from '../../../electron/contract/quantities.ts';
+import { type IncidentThresholds, incidentThresholdsSchema } from '../../../electron/contract/incidents/incidents.ts';
+import { parseDurationInput } from '../../../electron/contract/basics/quantities.ts';
 import {
   notificationPermission,
   type NotificationAccess,

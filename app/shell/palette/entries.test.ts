@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { AvailableAction } from '../../../electron/contract/actions.ts';
-import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
+import type { AvailableAction } from '../../../electron/contract/changes/actions.ts';
+import type { ClusterView, HostView } from '../../../electron/contract/model/model.ts';
 import { paletteEntries } from './entries.ts';
 import { fuzzySearch } from './search.ts';
 

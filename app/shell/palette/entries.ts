@@ -1,8 +1,8 @@
 /** The entries of the command palette. Actions open their usual dialog; nothing runs immediately. */
 import { type Runbook, runbookSchema, runbookTitles } from '../../../cluster-node/shared/contract/common/runbooks.ts';
-import type { AvailableAction } from '../../../electron/contract/actions.ts';
+import type { AvailableAction } from '../../../electron/contract/changes/actions.ts';
 import type { FleetSnapshot } from '../../../electron/contract/fleet.ts';
-import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
+import type { ClusterView, HostView } from '../../../electron/contract/model/model.ts';
 import { goToNavDestination, openActionDialog } from '../../dialogs/requests.ts';
 import { type NavDestination, navDestinations, opensDialog } from '../../route/destinations.ts';
 import {

@@ -4,7 +4,7 @@ import { Autocomplete } from '@base-ui/react/autocomplete';
 import { Dialog } from '@base-ui/react/dialog';
 import { ArrowRight, Search, Zap } from 'lucide-react';
 import { useEffect, useMemo, useState } from 'react';
-import type { AvailableAction } from '../../../electron/contract/actions.ts';
+import type { AvailableAction } from '../../../electron/contract/changes/actions.ts';
 import { fleetStore } from '../../live/fleet.ts';
 import { engineClient } from '../../state/connection.ts';
 import { persistedStore } from '../../state/preferences.ts';

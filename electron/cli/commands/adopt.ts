@@ -6,8 +6,8 @@ import {
   MAX_CA_KEY_FILE_CHARACTERS,
   passphraseSchema,
   type ClusterRecordStatus,
-} from '../../contract/adoption.ts';
-import { adoptedNodeColumns } from '../../contract/tables.ts';
+} from '../../contract/changes/adoption.ts';
+import { adoptedNodeColumns } from '../../shared/tables.ts';
 import { defineCommand } from '../command.ts';
 import { requireConsent } from '../consent.ts';
 import { toCliFailure, printNote, printResult, UsageError } from '../context.ts';

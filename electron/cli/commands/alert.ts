@@ -3,7 +3,7 @@ import { InvalidArgumentError } from 'commander';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { webhookFormats } from '../../../cluster-node/shared/contract/services/alert-settings.ts';
 import { alertDelayBounds, type DeliveryFailureCause } from '../../../cluster-node/shared/contract/services/alerts.ts';
-import { alertReceiverKinds } from '../../contract/alert-view.ts';
+import { alertReceiverKinds } from '../../contract/model/alert-view.ts';
 import {
   type AlertChange,
   consoleUrlSchema,
@@ -11,9 +11,9 @@ import {
   newAlertReceiverSchema,
   SMTP_URL_FORMATS,
   silenceDurationBounds,
-} from '../../contract/alerts.ts';
-import type { ClusterView } from '../../contract/model.ts';
-import { describeProxy } from '../../contract/proxy.ts';
+} from '../../contract/changes/alerts.ts';
+import type { ClusterView } from '../../contract/model/model.ts';
+import { describeProxy } from '../../contract/basics/proxy.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { alertDeliveryAdvice } from '../../shared/delivery-advice.ts';
 import { formatZonedTime } from '../../shared/times.ts';

@@ -1,8 +1,8 @@
 /** Applies the plan of an existing cluster, for `cluster apply` and for the commands that change settings with `--apply`. */
-import type { ClusterPlan } from '../../contract/clusters.ts';
-import { consentToRestarts } from '../../contract/consent.ts';
-import type { ClusterView, Operation } from '../../contract/model.ts';
-import { hasRestarts } from '../../contract/plan.ts';
+import type { ClusterPlan } from '../../contract/changes/clusters.ts';
+import { consentToRestarts } from '../../contract/changes/consent.ts';
+import type { ClusterView, Operation } from '../../contract/model/model.ts';
+import { hasRestarts } from '../../contract/changes/plan.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import {
   confirmDowngrade,

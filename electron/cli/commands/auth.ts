@@ -7,8 +7,8 @@ import {
   passwordProblem,
   accessRights,
   type KeyScope,
-} from '../../contract/access.ts';
-import { loginMethodLabel, describePermission, callerVerdictLabels } from '../../contract/access-words.ts';
+} from '../../contract/changes/access.ts';
+import { loginMethodLabel, describePermission, callerVerdictLabels } from '../../contract/changes/access-words.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues } from '../command.ts';
 import { confirmPreview } from '../consent.ts';

@@ -8,7 +8,7 @@ import {
   S3_ENCRYPTION_ALGORITHMS,
 } from '../../../cluster-node/shared/contract/services/backups.ts';
 import { firstRestorableUnixMs, type RestorePoint } from '../../../cluster-node/shared/contract/services/periods.ts';
-import type { BackupContent, ListedBackup } from '../../contract/backup.ts';
+import type { BackupContent, ListedBackup } from '../../contract/changes/backup.ts';
 import {
   type BackupSettingsChange,
   describeBackupSettings,
@@ -20,7 +20,7 @@ import {
   type ScheduledBackup,
   type ScheduledBackups,
   formatRetention,
-} from '../../contract/scheduled-backups.ts';
+} from '../../contract/model/scheduled-backups.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatSynodCommand } from '../rerun-command.ts';
 import {

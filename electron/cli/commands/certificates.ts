@@ -1,9 +1,9 @@
 /** Who signs a cluster's certificates, how they are replaced, and which clients' certificates it admits. */
-import { type ClusterTrust, type StoredCa, caKeyTypes, type TrustChange } from '../../contract/cas.ts';
-import { consentToRestarts } from '../../contract/consent.ts';
-import type { ClusterView } from '../../contract/model.ts';
-import type { TableColumns } from '../../contract/table-columns.ts';
-import { certificateColumns, utcDay } from '../../contract/tables.ts';
+import { type ClusterTrust, type StoredCa, caKeyTypes, type TrustChange } from '../../contract/changes/cas.ts';
+import { consentToRestarts } from '../../contract/changes/consent.ts';
+import type { ClusterView } from '../../contract/model/model.ts';
+import type { TableColumns } from '../../contract/basics/table-columns.ts';
+import { certificateColumns, utcDay } from '../../shared/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatSynodCommand } from '../rerun-command.ts';
 import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues } from '../command.ts';

@@ -1,7 +1,7 @@
 /** Saves a cluster's timeouts and settings, and with `--apply` sends them to the nodes. */
-import type { WantedSettings } from '../../contract/clusters.ts';
-import type { ClusterView } from '../../contract/model.ts';
-import { describeSettingChanges, describeSettings } from '../../contract/settings.ts';
+import type { WantedSettings } from '../../contract/changes/clusters.ts';
+import type { ClusterView } from '../../contract/model/model.ts';
+import { describeSettingChanges, describeSettings } from '../../contract/model/settings.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import type { CommandArgs } from '../command.ts';
 import { votersOf } from '../consent.ts';

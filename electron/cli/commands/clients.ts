@@ -10,7 +10,7 @@ import {
 import { activeClientLimitsIn } from '../../../cluster-node/shared/contract/clients/serving.ts';
 import { MAX_LISTED_TRAFFIC_ROWS } from '../../../cluster-node/shared/contract/clients/traffic.ts';
 import { formatDuration, formatList, roundDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { ClientTrafficReport } from '../../contract/clients.ts';
+import type { ClientTrafficReport } from '../../contract/monitoring/clients.ts';
 import {
   type ClientReportTable,
   topTrafficRows,

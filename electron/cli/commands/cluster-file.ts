@@ -1,14 +1,14 @@
 /** `synod cluster file`, and `plan` and `apply` with `--file`. */
 import { dirname } from 'node:path';
 import { formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { clusterFileJsonSchema, MAX_CLUSTER_FILE_CHARACTERS } from '../../contract/cluster-file-format.ts';
+import { clusterFileJsonSchema, MAX_CLUSTER_FILE_CHARACTERS } from '../../contract/changes/cluster-file-format.ts';
 import {
   describeSecretFiles,
   type ClusterFilePlan,
   type ClusterFileInput,
   isClusterFilePlanEmpty,
-} from '../../contract/cluster-files.ts';
-import type { HostView } from '../../contract/model.ts';
+} from '../../contract/changes/cluster-files.ts';
+import type { HostView } from '../../contract/model/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatSynodCommand } from '../rerun-command.ts';
 import { defineCommand, type CommandArgs } from '../command.ts';

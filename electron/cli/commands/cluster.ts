@@ -1,7 +1,7 @@
 /** The small commands for a whole cluster. */
 
-import { consentToRestarts } from '../../contract/consent.ts';
-import { describeOffHostBackups } from '../../contract/scheduled-backups.ts';
+import { consentToRestarts } from '../../contract/changes/consent.ts';
+import { describeOffHostBackups } from '../../contract/model/scheduled-backups.ts';
 import { etcdctlStatusCommand } from '../../shared/client-call.ts';
 import { runAction, actionStepLines } from '../act.ts';
 import { defineCommand } from '../command.ts';

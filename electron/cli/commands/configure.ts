@@ -1,8 +1,13 @@
 /** A cluster's timeouts, settings and proxy. */
 import { paxosTimingBounds } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
 import type { ProxySettings } from '../../../cluster-node/shared/contract/services/outbound.ts';
-import { PROXY_EXCEPTION_FORMS, parseProxyExceptions, type NewProxy, newProxySchema } from '../../contract/proxy.ts';
-import { describeSettings, pendingSettingsOf } from '../../contract/settings.ts';
+import {
+  PROXY_EXCEPTION_FORMS,
+  parseProxyExceptions,
+  type NewProxy,
+  newProxySchema,
+} from '../../contract/basics/proxy.ts';
+import { describeSettings, pendingSettingsOf } from '../../contract/model/settings.ts';
 import { clusterSettingOptions, settingsChangeOf } from '../cluster-options.ts';
 import { defineCommand, type OptionValues } from '../command.ts';
 import { printPlannedSteps } from '../consent.ts';

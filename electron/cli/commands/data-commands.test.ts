@@ -9,8 +9,8 @@ import { SingleMachinePort } from '../../../test/fixtures/etcd/single-machine-po
 import { partsFor, put } from '../../../test/fixtures/fake-engine/keys.ts';
 import { fleetOf } from '../../../test/fixtures/fake-engine/views.ts';
 import { createWorld } from '../../../test/fixtures/fake-engine/world.ts';
-import type { AuditEntry } from '../../contract/audit.ts';
-import type { Failure } from '../../contract/model.ts';
+import type { AuditEntry } from '../../contract/state/audit.ts';
+import type { Failure } from '../../contract/model/model.ts';
 import { kvHandlers, leaseHandlers } from '../../engine/changes/kv/kv-calls.ts';
 import type { KvDeps } from '../../engine/changes/kv/nodes-to-ask.ts';
 import { toCliFailure } from '../context.ts';

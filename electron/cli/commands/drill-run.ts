@@ -10,8 +10,8 @@ import {
   MAX_DRILL_REPETITIONS,
   MAX_DRILL_SEED,
   seedOfRepetition,
-} from '../../contract/drills.ts';
-import { type Failure, operationIdSchema } from '../../contract/model.ts';
+} from '../../contract/drills/drills.ts';
+import { type Failure, operationIdSchema } from '../../contract/model/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatRerunCommand } from '../rerun-command.ts';
 import type { CommandArgs } from '../command.ts';

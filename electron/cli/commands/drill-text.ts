@@ -8,9 +8,9 @@ import {
   type DrillRun,
   LATE_WRITES_EXPLANATION,
   type DrillPrediction,
-} from '../../contract/drills.ts';
-import type { TableColumns } from '../../contract/table-columns.ts';
-import { expectationColumns, formatInSeconds, drillStepColumns } from '../../contract/tables.ts';
+} from '../../contract/drills/drills.ts';
+import type { TableColumns } from '../../contract/basics/table-columns.ts';
+import { expectationColumns, formatInSeconds, drillStepColumns } from '../../shared/tables.ts';
 import { JUNIT_HEAD, toJunitXml, type SkippedDrill } from '../../engine/drills/report/junit.ts';
 import { errorReason } from '../../engine/state/computer/error-text.ts';
 import { writeWholeFileSync } from '../../engine/state/computer/whole-file.ts';

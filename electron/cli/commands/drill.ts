@@ -1,5 +1,5 @@
 /** Keeps, checks, runs and simulates drills, and shows their reports. */
-import { MAX_SIMULATED_NODES, seedOfRepetition } from '../../contract/drills.ts';
+import { MAX_SIMULATED_NODES, seedOfRepetition } from '../../contract/drills/drills.ts';
 import { defineCommand, defineCommandGroup } from '../command.ts';
 import { printNote, printResult, UsageError } from '../context.ts';
 import { fetchStoredCluster } from '../find.ts';

@@ -4,7 +4,7 @@ import {
   faultKinds,
   faultSettings,
 } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import type { FaultView } from '../../contract/model.ts';
+import type { FaultView } from '../../contract/model/model.ts';
 import { formatZonedTime } from '../../shared/times.ts';
 import { renderLines } from '../lines.ts';
 import { checkFaultRequest, faultTable, faultCommandName } from './fault.ts';

@@ -17,8 +17,8 @@ import {
   faultTtlSetting,
   type FaultSettingName,
 } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { type Action, actionSchema } from '../../contract/actions.ts';
-import type { ClusterView, FaultView, NodeView } from '../../contract/model.ts';
+import { type Action, actionSchema } from '../../contract/changes/actions.ts';
+import type { ClusterView, FaultView, NodeView } from '../../contract/model/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import {
   FAULT_CLIENTS_HELP,

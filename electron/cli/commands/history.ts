@@ -1,16 +1,16 @@
 /** What was recorded: the audit log, and samples as CSV, JSON or OpenMetrics text. */
 import { formatBytes, formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { type AuditEntry, describeUnreadAudit } from '../../contract/audit.ts';
+import { type AuditEntry, describeUnreadAudit } from '../../contract/state/audit.ts';
 import {
   type HistoryBatch,
   type HistoryCatalogue,
   type HistoryQuery,
   type HistoryStatus,
   wasMemberDuring,
-} from '../../contract/history.ts';
-import type { Period } from '../../contract/period.ts';
-import type { TableColumns } from '../../contract/table-columns.ts';
-import { auditColumns } from '../../contract/tables.ts';
+} from '../../contract/monitoring/history.ts';
+import type { Period } from '../../contract/basics/period.ts';
+import type { TableColumns } from '../../contract/basics/table-columns.ts';
+import { auditColumns } from '../../shared/tables.ts';
 import { defineCommand, defineCommandGroup } from '../command.ts';
 import { printNote, printResult, UsageError } from '../context.ts';
 import { clusterIdsContaining } from '../find.ts';

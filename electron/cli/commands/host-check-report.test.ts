@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { HostCheckResult, LinkCheckResult } from '../../contract/checks.ts';
+import type { HostCheckResult, LinkCheckResult } from '../../contract/changes/checks.ts';
 import { renderLines } from '../lines.ts';
 import { linesOfReport } from '../report.ts';
 import { hostCheckReport } from './host-check-report.ts';

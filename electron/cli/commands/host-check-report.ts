@@ -5,8 +5,8 @@ import {
   formatList,
   pluralize,
 } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { type HostCheckResult, hostCheckTitle, type LinkCheckResult } from '../../contract/checks.ts';
-import type { HostView } from '../../contract/model.ts';
+import { type HostCheckResult, hostCheckTitle, type LinkCheckResult } from '../../contract/changes/checks.ts';
+import type { HostView } from '../../contract/model/model.ts';
 import { remedyHintsFor } from '../hints.ts';
 import { indented, labelledLines } from '../lines.ts';
 import type { Report } from '../report.ts';

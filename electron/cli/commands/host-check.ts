@@ -1,6 +1,6 @@
 /** Checks whether hosts are suitable for nodes, tests the connections between them, and fixes problems. */
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { hostCheckTitle, type LinkCheckResult } from '../../contract/checks.ts';
+import { hostCheckTitle, type LinkCheckResult } from '../../contract/changes/checks.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatSynodCommand, optionToArgv } from '../rerun-command.ts';
 import { defineCommand, type OptionValues } from '../command.ts';

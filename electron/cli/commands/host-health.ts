@@ -13,8 +13,8 @@ import {
   type DiskForecast,
   type HostHealth,
   type HostHealthSummary,
-} from '../../contract/host-health.ts';
-import type { TableColumns } from '../../contract/table-columns.ts';
+} from '../../contract/monitoring/host-health.ts';
+import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { defineCommand } from '../command.ts';
 import { type GlobalOptions, printNote, printResult, UsageError, withEngine, withReadOnlyEngine } from '../context.ts';

@@ -1,11 +1,11 @@
 /** Hosts from the SSH configuration, or from an Ansible inventory. */
 import { formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { hostNetworkFields, hostNetworkOf } from '../../contract/host-network.ts';
-import { type InventoryHost, parseInventoryLabelMap } from '../../contract/inventory.ts';
-import { formatLabels } from '../../contract/labels.ts';
-import type { SshConfigHost } from '../../contract/login.ts';
-import type { Failure, HostView } from '../../contract/model.ts';
-import type { TableColumns } from '../../contract/table-columns.ts';
+import { hostNetworkFields, hostNetworkOf } from '../../contract/model/host-network.ts';
+import { type InventoryHost, parseInventoryLabelMap } from '../../contract/hosts/inventory.ts';
+import { formatLabels } from '../../contract/model/labels.ts';
+import type { SshConfigHost } from '../../contract/model/login.ts';
+import type { Failure, HostView } from '../../contract/model/model.ts';
+import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import {
   hasNewLabels,

@@ -1,6 +1,6 @@
 /** How hosts are reached: adds one, settles its host key, and changes its login and addresses. */
 import { InvalidArgumentError } from 'commander';
-import type { HostChange } from '../../contract/host-change.ts';
+import type { HostChange } from '../../contract/changes/host-change.ts';
 import {
   hostNetworkInputSchema,
   type HostNetwork,
@@ -9,11 +9,11 @@ import {
   hostNetworkFields,
   hostNetworkOf,
   hostNetworkFieldTexts,
-} from '../../contract/host-network.ts';
-import { applyLabelsChange } from '../../contract/labels.ts';
-import type { SshConfigHost, HostAuth } from '../../contract/login.ts';
-import type { HostView, NewHost, Operation } from '../../contract/model.ts';
-import type { Remedy } from '../../contract/remedies.ts';
+} from '../../contract/model/host-network.ts';
+import { applyLabelsChange } from '../../contract/model/labels.ts';
+import type { SshConfigHost, HostAuth } from '../../contract/model/login.ts';
+import type { HostView, NewHost, Operation } from '../../contract/model/model.ts';
+import type { Remedy } from '../../contract/model/remedies.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../rerun-command.ts';
 import { defineCommand, type OptionValues } from '../command.ts';

@@ -1,11 +1,11 @@
 /** The hosts of the fleet: list, labels, maintenance, reboots and removal. */
 import { maintenanceTtlBounds, lockWaitBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
 import { formatPercent, formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { hostNetworkFields, hostNetworkFieldTexts } from '../../contract/host-network.ts';
-import { type Labels, labelKeySchema, labelOf, parseLabelList, formatLabels } from '../../contract/labels.ts';
-import { rebootWaitBounds } from '../../contract/maintenance.ts';
-import type { HostView } from '../../contract/model.ts';
-import type { TableColumns } from '../../contract/table-columns.ts';
+import { hostNetworkFields, hostNetworkFieldTexts } from '../../contract/model/host-network.ts';
+import { type Labels, labelKeySchema, labelOf, parseLabelList, formatLabels } from '../../contract/model/labels.ts';
+import { rebootWaitBounds } from '../../contract/changes/maintenance.ts';
+import type { HostView } from '../../contract/model/model.ts';
+import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import { isSameOsInstallation } from '../../engine/state/computer/identity.ts';
 import { defineCommand, defineCommandGroup } from '../command.ts';
 import { requireConsent, printPlannedSteps, checkConfirmedName } from '../consent.ts';

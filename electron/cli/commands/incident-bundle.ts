@@ -1,7 +1,7 @@
 /** Commands for bundles, which hold a period's diagnostic data in one file. */
 import { accessSync, constants, existsSync, openAsBlob, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { readBundle } from '../../contract/bundle.ts';
+import { readBundle } from '../../contract/incidents/bundle.ts';
 import { errorReason } from '../../engine/state/computer/error-text.ts';
 import { FailureError } from '../../engine/state/failures/failure.ts';
 import { defineCommand } from '../command.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Incident } from '../../contract/incidents.ts';
+import type { Incident } from '../../contract/incidents/incidents.ts';
 import { explainIncident } from '../../engine/incidents/causes/explain.ts';
 import { at, calmDown, end, facts } from '../../engine/incidents/causes/records-under-test.ts';
 import { renderLines } from '../lines.ts';

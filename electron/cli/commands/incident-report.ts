@@ -1,8 +1,8 @@
 /** An incident for a terminal: its title, duration, cause and what to do, and then the timeline and the evidence. */
 import { asSentence } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { CauseFinding, IncidentExplanation } from '../../contract/causes.ts';
-import type { Incident } from '../../contract/incidents.ts';
-import type { Remedy } from '../../contract/remedies.ts';
+import type { CauseFinding, IncidentExplanation } from '../../contract/incidents/causes.ts';
+import type { Incident } from '../../contract/incidents/incidents.ts';
+import type { Remedy } from '../../contract/model/remedies.ts';
 import { describeIncidentDuration, incidentFindingsByRole } from '../../shared/post-mortem.ts';
 import { formatZonedTime } from '../../shared/times.ts';
 import { remedyHintsFor } from '../hints.ts';

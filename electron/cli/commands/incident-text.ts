@@ -1,6 +1,6 @@
 /** An explanation as text: a summary that fits one screen, or all of it. */
-import type { IncidentExplanation, CauseFinding, IncidentReport } from '../../contract/causes.ts';
-import type { Incident } from '../../contract/incidents.ts';
+import type { IncidentExplanation, CauseFinding, IncidentReport } from '../../contract/incidents/causes.ts';
+import type { Incident } from '../../contract/incidents/incidents.ts';
 import {
   signalChangeLines,
   clientExperienceLines,

@@ -1,10 +1,10 @@
 /** What went wrong, and why. */
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { auditResultOf } from '../../contract/audit.ts';
-import { describeAuthor } from '../../contract/authors.ts';
-import type { IncidentExplanation } from '../../contract/causes.ts';
-import { certificateRenewalRemedy } from '../../contract/certificates.ts';
-import { fromJsonDiffs } from '../../contract/json-diff.ts';
+import { auditResultOf } from '../../contract/state/audit.ts';
+import { describeAuthor } from '../../contract/model/authors.ts';
+import type { IncidentExplanation } from '../../contract/incidents/causes.ts';
+import { certificateRenewalRemedy } from '../../contract/model/certificates.ts';
+import { fromJsonDiffs } from '../../contract/basics/json-diff.ts';
 import {
   concernsCluster,
   type PeriodActivity,
@@ -12,9 +12,9 @@ import {
   type Incident,
   periodAroundIncident,
   type Symptom,
-} from '../../contract/incidents.ts';
-import { parseDurationInput } from '../../contract/quantities.ts';
-import type { TableColumns } from '../../contract/table-columns.ts';
+} from '../../contract/incidents/incidents.ts';
+import { parseDurationInput } from '../../contract/basics/quantities.ts';
+import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { describeIncidentDuration, postMortemMarkdown } from '../../shared/post-mortem.ts';
 import { formatZonedTime, parseTimeInput } from '../../shared/times.ts';

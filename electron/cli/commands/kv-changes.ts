@@ -17,7 +17,7 @@ import {
   describePutsAndDeletes,
   formatKeyCount,
   NO_MATCHING_CHANGES_MESSAGE,
-} from '../../contract/change-list.ts';
+} from '../../contract/changes/kv/change-list.ts';
 import {
   skippedKeyCount,
   describeSkippedKeys,
@@ -26,8 +26,8 @@ import {
   type KeyUndoPreview,
   type KeyUndoProgress,
   type KeyUndoPreviewRequest,
-} from '../../contract/key-undo.ts';
-import type { ArchiveAccess } from '../../contract/kv.ts';
+} from '../../contract/changes/kv/key-undo.ts';
+import type { ArchiveAccess } from '../../contract/changes/kv/kv.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatZonedTime, isRelativeTime } from '../../shared/times.ts';
 import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../rerun-command.ts';

@@ -6,8 +6,8 @@ import {
   keyRestoreLeaseWarnings,
   type ValueDiff,
   describeEmptyDiff,
-} from '../../contract/key-history.ts';
-import type { TableColumns } from '../../contract/table-columns.ts';
+} from '../../contract/changes/kv/key-history.ts';
+import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatRerunCommand } from '../rerun-command.ts';
 import { defineCommand } from '../command.ts';

@@ -1,7 +1,7 @@
 /** A command that asks a question of its own runs under the consent from before the answer. */
 import { tmpdir } from 'node:os';
 import { beforeEach, expect, it, vi } from 'vitest';
-import type { Action } from '../../contract/actions.ts';
+import type { Action } from '../../contract/changes/actions.ts';
 import { actionConsequenceOf } from '../../engine/changes/actions/consequence.ts';
 import { observedExample } from '../../engine/monitoring/status/observed-under-test.ts';
 import { createCliProgram } from '../program.ts';

@@ -1,8 +1,8 @@
 /** Changes the members of a cluster, after a preview. */
 import type { FleetSnapshot } from '../../contract/fleet.ts';
-import { type MembershipChange, warningsDuringChange } from '../../contract/members.ts';
-import type { ClusterView } from '../../contract/model.ts';
-import { describeToleratedLosses } from '../../contract/survival.ts';
+import { type MembershipChange, warningsDuringChange } from '../../contract/changes/members.ts';
+import type { ClusterView } from '../../contract/model/model.ts';
+import { describeToleratedLosses } from '../../contract/model/survival.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { parseDataDirOption } from '../cluster-options.ts';
 import { defineCommand, type CommandArgs, type OptionValues } from '../command.ts';

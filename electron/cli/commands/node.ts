@@ -1,6 +1,6 @@
 /** What can be done to one node. */
 import * as z from 'zod';
-import type { Action } from '../../contract/actions.ts';
+import type { Action } from '../../contract/changes/actions.ts';
 import { runAction } from '../act.ts';
 import { defineCommand, defineCommandGroup } from '../command.ts';
 import { printResult } from '../context.ts';

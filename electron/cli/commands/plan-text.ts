@@ -1,10 +1,14 @@
 /** Plans and previews as text. */
 import { pluralize, formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { describeSecretFiles, type ClusterFilePlan, isClusterFilePlanEmpty } from '../../contract/cluster-files.ts';
-import type { ClusterPlan } from '../../contract/clusters.ts';
-import type { QuorumAtStage } from '../../contract/members.ts';
-import { hasRestarts, type HostPlan } from '../../contract/plan.ts';
-import { describeToleratedLosses } from '../../contract/survival.ts';
+import {
+  describeSecretFiles,
+  type ClusterFilePlan,
+  isClusterFilePlanEmpty,
+} from '../../contract/changes/cluster-files.ts';
+import type { ClusterPlan } from '../../contract/changes/clusters.ts';
+import type { QuorumAtStage } from '../../contract/changes/members.ts';
+import { hasRestarts, type HostPlan } from '../../contract/changes/plan.ts';
+import { describeToleratedLosses } from '../../contract/model/survival.ts';
 import { formatSynodCommand } from '../rerun-command.ts';
 import { throwIfRefused, numberedLines } from '../consent.ts';
 import { printNote } from '../context.ts';

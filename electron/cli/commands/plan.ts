@@ -1,7 +1,7 @@
 /** Creates clusters, shows their pending changes, and applies them. */
-import type { NewClusterRequest } from '../../contract/clusters.ts';
-import type { ClusterView } from '../../contract/model.ts';
-import { describeToleratedLosses } from '../../contract/survival.ts';
+import type { NewClusterRequest } from '../../contract/changes/clusters.ts';
+import type { ClusterView } from '../../contract/model/model.ts';
+import { describeToleratedLosses } from '../../contract/model/survival.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import {
   type NewClusterOptionValues,

@@ -1,9 +1,9 @@
 /** Replaces a cluster's data: from a backup, from what was set aside, or from the disks that are left. */
 import { formatBytes, formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { revisionBumpSchema, DEFAULT_REVISION_BUMP } from '../../contract/backup.ts';
-import type { RecoveryPreview } from '../../contract/recovery.ts';
-import { describeRestorePoint, type RestoreSource, type OldGenerationData } from '../../contract/restore.ts';
-import { recoveredNodeColumns } from '../../contract/tables.ts';
+import { revisionBumpSchema, DEFAULT_REVISION_BUMP } from '../../contract/changes/backup.ts';
+import type { RecoveryPreview } from '../../contract/changes/recovery.ts';
+import { describeRestorePoint, type RestoreSource, type OldGenerationData } from '../../contract/changes/restore.ts';
+import { recoveredNodeColumns } from '../../shared/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../rerun-command.ts';
 import { resolveBackupLocation, openBackup, backupSourceOptions } from '../backup-source.ts';

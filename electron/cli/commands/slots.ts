@@ -6,7 +6,7 @@ import type {
   DisplaySlotValue,
 } from '../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { SlotCell, SlotDetail, SlotRows } from '../../contract/slots.ts';
+import type { SlotCell, SlotDetail, SlotRows } from '../../contract/monitoring/slots.ts';
 import { defineCommand } from '../command.ts';
 import { printResult, UsageError } from '../context.ts';
 import type { OutputLines } from '../lines.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { ClusterView } from '../../contract/model.ts';
+import type { ClusterView } from '../../contract/model/model.ts';
 import { type Change, NOW, observedExample } from '../../engine/monitoring/status/observed-under-test.ts';
 import { clusterView } from '../../engine/monitoring/status/views.ts';
 import { renderLines } from '../lines.ts';

@@ -6,16 +6,16 @@ import {
   pluralizeWithCommas,
   roundDuration,
 } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { labelKeysOf, labelOf } from '../../contract/labels.ts';
+import { labelKeysOf, labelOf } from '../../contract/model/labels.ts';
 import {
   type ClusterView,
   type FaultView,
   type HostView,
   mayBeActiveFault,
   type NodeView,
-} from '../../contract/model.ts';
-import type { Remedy } from '../../contract/remedies.ts';
-import { couldArchiveLog, describeDataAtRisk, takesBackups } from '../../contract/scheduled-backups.ts';
+} from '../../contract/model/model.ts';
+import type { Remedy } from '../../contract/model/remedies.ts';
+import { couldArchiveLog, describeDataAtRisk, takesBackups } from '../../contract/model/scheduled-backups.ts';
 import { dataDiskUsedRatio, lagSlotsOf } from '../../shared/node-figures.ts';
 import { formatZonedTime } from '../../shared/times.ts';
 import { remedyHintsFor } from '../hints.ts';

@@ -3,10 +3,10 @@ import { formatBallot } from '../../../cluster-node/shared/contract/cluster/ball
 import { clientEndpointOf } from '../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { isProbeFailure, type ProbePathState } from '../../../cluster-node/shared/contract/clients/probes.ts';
 import { formatDuration, roundDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { describeAuthor } from '../../contract/authors.ts';
-import { labelKeysOf, labelOf } from '../../contract/labels.ts';
-import type { ClusterView, NodeView } from '../../contract/model.ts';
-import { withoutStartOrHealRemedies } from '../../contract/remedies.ts';
+import { describeAuthor } from '../../contract/model/authors.ts';
+import { labelKeysOf, labelOf } from '../../contract/model/labels.ts';
+import type { ClusterView, NodeView } from '../../contract/model/model.ts';
+import { withoutStartOrHealRemedies } from '../../contract/model/remedies.ts';
 import {
   couldArchiveLog,
   describeActiveBackupSchedule,
@@ -14,8 +14,8 @@ import {
   describeBackupSchedule,
   takesBackups,
   ENABLE_ARCHIVING_ADVICE,
-} from '../../contract/scheduled-backups.ts';
-import { pendingSettingsOf } from '../../contract/settings.ts';
+} from '../../contract/model/scheduled-backups.ts';
+import { pendingSettingsOf } from '../../contract/model/settings.ts';
 import { formatSynodCommand } from '../rerun-command.ts';
 import { remedyHintsFor } from '../hints.ts';
 import { type OutputLines } from '../lines.ts';

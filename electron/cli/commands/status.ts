@@ -1,8 +1,8 @@
 /** The state of clusters: once, continuously, or as exit code. */
-import { fromJsonDiffs } from '../../contract/json-diff.ts';
+import { fromJsonDiffs } from '../../contract/basics/json-diff.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
-import type { ClusterView, HostView } from '../../contract/model.ts';
-import type { TableColumns } from '../../contract/table-columns.ts';
+import type { ClusterView, HostView } from '../../contract/model/model.ts';
+import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import { defineCommand } from '../command.ts';
 import { type GlobalOptions, printNote, printResult, withReadOnlyEngine } from '../context.ts';
 import { type OutputLines, joinParagraphs } from '../lines.ts';

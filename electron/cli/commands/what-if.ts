@@ -1,5 +1,5 @@
 /** Turns an incident into a drill, and simulates either on variants of its cluster. */
-import { MAX_DRILL_SEED } from '../../contract/drills.ts';
+import { MAX_DRILL_SEED } from '../../contract/drills/drills.ts';
 import {
   whatIfResultColumns,
   incidentDrillCaveats,
@@ -9,7 +9,7 @@ import {
   type WhatIfVariant,
   whatIfVariantKeys,
   type WhatIfRequest,
-} from '../../contract/what-if.ts';
+} from '../../contract/drills/what-if.ts';
 import { writeWholeFileSync } from '../../engine/state/computer/whole-file.ts';
 import { FailureError } from '../../engine/state/failures/failure.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';

@@ -1,16 +1,16 @@
 /** Routes calls to the changes that they preview or begin. Handlers with more logic are in the `*-calls.ts` of their feature. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { implement } from '@orpc/server';
-import { actionCalls } from '../../contract/actions.ts';
-import { backupCalls } from '../../contract/backup.ts';
-import { clusterFileCalls } from '../../contract/cluster-files.ts';
-import { fromRecoveryConsent } from '../../contract/consent.ts';
-import { hostChangeCalls } from '../../contract/host-change.ts';
-import { labCalls } from '../../contract/lab.ts';
-import { maintenanceCalls } from '../../contract/maintenance.ts';
-import { plannedStepsCalls } from '../../contract/planned-steps.ts';
-import { type PreflightRequest, preflightCalls } from '../../contract/preflight.ts';
-import { recoveryCalls } from '../../contract/recovery.ts';
+import { actionCalls } from '../../contract/changes/actions.ts';
+import { backupCalls } from '../../contract/changes/backup.ts';
+import { clusterFileCalls } from '../../contract/changes/cluster-files.ts';
+import { fromRecoveryConsent } from '../../contract/changes/consent.ts';
+import { hostChangeCalls } from '../../contract/changes/host-change.ts';
+import { labCalls } from '../../contract/changes/lab.ts';
+import { maintenanceCalls } from '../../contract/changes/maintenance.ts';
+import { plannedStepsCalls } from '../../contract/changes/planned-steps.ts';
+import { type PreflightRequest, preflightCalls } from '../../contract/changes/preflight.ts';
+import { recoveryCalls } from '../../contract/changes/recovery.ts';
 import type { HostContext } from '../hosts/registry/context.ts';
 import { localMachineIdentity } from '../state/computer/identity.ts';
 import { FailureError } from '../state/failures/failure.ts';

@@ -1,7 +1,7 @@
 /** Routes the calls about drills and their simulation. */
 import { implement } from '@orpc/server';
-import { drillCalls } from '../../contract/drills.ts';
-import { whatIfCalls } from '../../contract/what-if.ts';
+import { drillCalls } from '../../contract/drills/drills.ts';
+import { whatIfCalls } from '../../contract/drills/what-if.ts';
 import type { HostContext } from '../hosts/registry/context.ts';
 import { type IncidentFactsDeps, gatherIncidentFacts } from '../incidents/causes/causes.ts';
 import { drillGrammar } from './file/grammar.ts';

@@ -1,9 +1,9 @@
 /** Routes the calls about hosts, inventories, prompts and terminals. */
 import { implement } from '@orpc/server';
-import { hostCalls } from '../../contract/hosts.ts';
-import { inventoryCalls } from '../../contract/inventory.ts';
-import { promptCalls } from '../../contract/prompts.ts';
-import { terminalCalls } from '../../contract/terminal.ts';
+import { hostCalls } from '../../contract/hosts/hosts.ts';
+import { inventoryCalls } from '../../contract/hosts/inventory.ts';
+import { promptCalls } from '../../contract/hosts/prompts.ts';
+import { terminalCalls } from '../../contract/hosts/terminal.ts';
 import { type InventoryDeps, inventoryView } from './inventory/inventory-view.ts';
 import {
   addHost,

@@ -6,9 +6,9 @@ import {
   type IncidentExplanation,
   type IncidentFacts,
   type PostMortem,
-} from '../../contract/causes.ts';
-import { toJsonDiffs } from '../../contract/json-diff.ts';
-import { incidentCalls } from '../../contract/incidents.ts';
+} from '../../contract/incidents/causes.ts';
+import { toJsonDiffs } from '../../contract/basics/json-diff.ts';
+import { incidentCalls } from '../../contract/incidents/incidents.ts';
 import type { HistoryGapFiller } from '../monitoring/recordings/gap-filler.ts';
 import { type IncidentFactsDeps, gatherIncidentFacts } from './causes/causes.ts';
 import { readPeriodActivity, type IncidentDeps } from './tracking/period-activity.ts';

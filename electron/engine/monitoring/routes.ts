@@ -1,11 +1,11 @@
 /** Routes the calls about health, history, logs, slots and clients. */
 import { implement } from '@orpc/server';
-import { toJsonDiffs } from '../../contract/json-diff.ts';
-import { clientUsageCalls } from '../../contract/clients.ts';
-import { type FaultPeriod, type FaultPeriodsQuery, historyCalls } from '../../contract/history.ts';
-import { hostHealthCalls } from '../../contract/host-health.ts';
-import { type JournalScope, journalCalls, nodeLogCalls } from '../../contract/journal.ts';
-import { slotCalls } from '../../contract/slots.ts';
+import { toJsonDiffs } from '../../contract/basics/json-diff.ts';
+import { clientUsageCalls } from '../../contract/monitoring/clients.ts';
+import { type FaultPeriod, type FaultPeriodsQuery, historyCalls } from '../../contract/monitoring/history.ts';
+import { hostHealthCalls } from '../../contract/monitoring/host-health.ts';
+import { type JournalScope, journalCalls, nodeLogCalls } from '../../contract/monitoring/journal.ts';
+import { slotCalls } from '../../contract/monitoring/slots.ts';
 import type { HostContext } from '../hosts/registry/context.ts';
 import type { HostRegistry } from '../hosts/registry/hosts.ts';
 import { FailureError } from '../state/failures/failure.ts';

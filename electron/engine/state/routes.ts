@@ -1,8 +1,8 @@
 /** Routes the calls about operations, events and the audit log. */
 import { implement } from '@orpc/server';
-import { auditCalls, describeUnreadAudit } from '../../contract/audit.ts';
-import { eventCalls } from '../../contract/events.ts';
-import { operationCalls } from '../../contract/operations.ts';
+import { auditCalls, describeUnreadAudit } from '../../contract/state/audit.ts';
+import { eventCalls } from '../../contract/state/events.ts';
+import { operationCalls } from '../../contract/state/operations.ts';
 import type { AuditLog } from './audit/audit.ts';
 import type { OperationManager } from './operations/operations.ts';
 import type { FleetStore } from './store/store.ts';

@@ -14,7 +14,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { readProcFile } from '../../../cluster-node/monitoring/metrics/read-proc.ts';
 import { STARTED_BY_CLI_SWITCH } from '../../../electron/cli/electron-line.ts';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { APP_ORIGIN } from '../../../electron/desktop/origin.ts';
 import { builtCommand, root } from '../../fixtures/built.ts';
 import { asOrdinaryUser, linkedInto } from '../../fixtures/desktop/ordinary-user.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { DEFAULT_REVISION_BUMP } from '../../../electron/contract/backup.ts';
+import { DEFAULT_REVISION_BUMP } from '../../../electron/contract/changes/backup.ts';
 import { until } from '../../fixtures/until.ts';
 import { run } from '../../lab/command.ts';
 import type { LabHost } from '../../lab/host.ts';

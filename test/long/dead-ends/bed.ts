@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import * as z from 'zod';
 import { AlarmRequest, AlarmResponse, AlarmType } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { type ClusterView, type Failure, failureSchema } from '../../../electron/contract/model.ts';
+import { type ClusterView, type Failure, failureSchema } from '../../../electron/contract/model/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import {
   connectToEngine,

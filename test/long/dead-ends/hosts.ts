@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { NewHost } from '../../../electron/contract/model.ts';
+import type { NewHost } from '../../../electron/contract/model/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { labDown, labUp } from '../../../electron/engine/hosts/lab/lab.ts';
 import { findLabProcesses } from '../../../electron/engine/hosts/lab/lab-processes.ts';

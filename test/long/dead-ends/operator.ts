@@ -3,8 +3,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { remedyHintsFor } from '../../../electron/cli/hints.ts';
 import { createCliProgram } from '../../../electron/cli/program.ts';
-import type { ClusterView } from '../../../electron/contract/model.ts';
-import type { Remedy } from '../../../electron/contract/remedies.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
+import type { Remedy } from '../../../electron/contract/model/remedies.ts';
 import { until } from '../../fixtures/until.ts';
 import type { Bed } from './bed.ts';
 

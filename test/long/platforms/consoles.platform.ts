@@ -9,7 +9,7 @@ import { basename, dirname, join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse, stringify } from 'yaml';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { labDown, labUp } from '../../../electron/engine/hosts/lab/lab.ts';
 import type { LabState } from '../../../electron/engine/hosts/lab/lab-state.ts';
 import { hostRuntimes } from '../../../electron/engine/state/computer/host-runtime.ts';

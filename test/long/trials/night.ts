@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { gunzipSync } from 'node:zlib';
-import type { S3Login } from '../../../electron/contract/scheduled-backups.ts';
+import type { S3Login } from '../../../electron/contract/model/scheduled-backups.ts';
 import { startEngine, succeeded } from '../../fixtures/engine/engine-under-test.ts';
 import { MAIL_LOGIN, startReceivers } from '../../fixtures/alert-receivers.ts';
 import { until } from '../../fixtures/until.ts';

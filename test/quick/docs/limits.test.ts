@@ -7,16 +7,16 @@ import { MAX_JSON_OBJECTS_PER_BODY } from '../../../cluster-node/server/api/plai
 import { MAX_MEMBER_SLOT } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { clusterSettingsSchema, MAX_TLS_SANS } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { MAX_TXN_LEVELS } from '../../../cluster-node/kv/check.ts';
-import { passphraseSchema } from '../../../electron/contract/adoption.ts';
+import { passphraseSchema } from '../../../electron/contract/changes/adoption.ts';
 import {
   MAX_BUNDLE_PERIOD_MS,
   MAX_PACKED_BUNDLE_BYTES,
   MAX_UNPACKED_BUNDLE_BYTES,
-} from '../../../electron/contract/bundle.ts';
-import { MAX_SIMULATED_NODES } from '../../../electron/contract/drills.ts';
-import { keySchema } from '../../../electron/contract/kv.ts';
-import { MAX_HOST_LABELS } from '../../../electron/contract/labels.ts';
-import { folderSchema } from '../../../electron/contract/model.ts';
+} from '../../../electron/contract/incidents/bundle.ts';
+import { MAX_SIMULATED_NODES } from '../../../electron/contract/drills/drills.ts';
+import { keySchema } from '../../../electron/contract/changes/kv/kv.ts';
+import { MAX_HOST_LABELS } from '../../../electron/contract/model/labels.ts';
+import { folderSchema } from '../../../electron/contract/model/model.ts';
 import { MAX_APP_PROBES } from '../../../electron/engine/drills/file/app-probes.ts';
 import { MAX_LOAD_RATE } from '../../../electron/engine/drills/file/load.ts';
 import { MAX_INVENTORY_BYTES } from '../../../electron/engine/hosts/inventory/files.ts';

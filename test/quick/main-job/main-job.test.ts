@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { StatusRequest, StatusResponse } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { DemoWriter } from '../../../electron/cli/demo/writer.ts';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { findLabProcesses } from '../../../electron/engine/hosts/lab/lab-processes.ts';
 import { root } from '../../fixtures/built.ts';

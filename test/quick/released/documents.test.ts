@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterAll, expect, test } from 'vitest';
-import type { PostMortem } from '../../../electron/contract/causes.ts';
+import type { PostMortem } from '../../../electron/contract/incidents/causes.ts';
 import { lastRehearsals } from '../../../electron/engine/changes/restore/point-in-time/last-rehearsals.ts';
 import { IncidentStore } from '../../../electron/engine/incidents/tracking/incident-store.ts';
 import { PostMortems } from '../../../electron/engine/incidents/tracking/post-mortems.ts';

@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { HostView } from '../../../electron/contract/model.ts';
+import type { HostView } from '../../../electron/contract/model/model.ts';
 import { asOrdinaryUser, linkBuild, linkedInto, ownFolder } from '../../fixtures/desktop/ordinary-user.ts';
 import { isBuilt, root } from '../../fixtures/cli/synod.ts';
 

@@ -1,7 +1,7 @@
 /** A cluster of three that an engine has created on lab hosts, for clients that go through an expiry, a restore and a recovery. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { SettingsChange } from '../../../electron/contract/settings.ts';
+import type { SettingsChange } from '../../../electron/contract/model/settings.ts';
 import {
   buildResources,
   cleanUp,

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { CertificateRotationRequest } from '../../../electron/contract/certificates.ts';
+import type { CertificateRotationRequest } from '../../../electron/contract/model/certificates.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { releasedBundle, hasReleased } from '../../fixtures/released-bundle.ts';
 import { until } from '../../fixtures/until.ts';

@@ -1,6 +1,6 @@
 /** The shipped drills pass on five hosts, and fail on nodes with the bug that they look for. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { DrillReport } from '../../../electron/contract/drills.ts';
+import type { DrillReport } from '../../../electron/contract/drills/drills.ts';
 import { parseDrill } from '../../../electron/engine/drills/file/drill-file.ts';
 import { builtInDrills } from '../../../electron/engine/drills/file/library.ts';
 import { expectDrillPassed, forBusyMachine } from '../../fixtures/measured.ts';

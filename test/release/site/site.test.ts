@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { DrillReport } from '../../../electron/contract/drills.ts';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { DrillReport } from '../../../electron/contract/drills/drills.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { until } from '../../fixtures/until.ts';
 import { labObstacle } from '../../lab/obstacle.ts';
 import { DataCentre, ETCDCTL, HAPROXY } from './data-centre.ts';

@@ -8,7 +8,7 @@ import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Random } from '../../../cluster-node/shared/basics/random.ts';
 import { hostPaths } from '../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { Diagnosis } from '../../../electron/contract/diagnoses.ts';
+import type { Diagnosis } from '../../../electron/contract/model/diagnoses.ts';
 import { clientApiLeafRequest, issueCertificate } from '../../../electron/engine/state/certificates/certificates.ts';
 import { serveConsole } from '../../../electron/serve/serve.ts';
 import { Testbed } from '../../long/trials/incidents/testbed.ts';

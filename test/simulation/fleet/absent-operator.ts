@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ORPCError } from '@orpc/server';
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
-import type { Action } from '../../../electron/contract/actions.ts';
-import { type ClusterView, failureSchema } from '../../../electron/contract/model.ts';
+import type { Action } from '../../../electron/contract/changes/actions.ts';
+import { type ClusterView, failureSchema } from '../../../electron/contract/model/model.ts';
 import { splitPemCertificates } from '../../../electron/engine/state/certificates/certificates.ts';
 import type { Checks } from './checks.ts';
 import { Operator, shareKey } from './operator.ts';

@@ -5,7 +5,7 @@ import {
   parseGenerationId,
   isLaterGeneration,
 } from '../../../cluster-node/shared/contract/cluster/generation.ts';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { type Holding, holdingsOf } from './holdings.ts';
 import { type Tls, tlsErrorOf } from './node/certificates.ts';
 import type { AcknowledgedWrite, LockHold } from './node/clients.ts';

@@ -1,6 +1,6 @@
 /** What operators choose from. Actions are drawn from the console's offers. Any other change is one row here. */
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
-import type { AvailableAction } from '../../../electron/contract/actions.ts';
+import type { AvailableAction } from '../../../electron/contract/changes/actions.ts';
 import { type Backup, deleteSetAside, recover, restore, undoRestore } from './data-orders.ts';
 import { restoreToMoments } from './moment-opening.ts';
 import { OPENINGS, type Opening } from './openings.ts';

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createRouterClient, os } from '@orpc/server';
 import { pino } from 'pino';
 import { VERSION } from '../../../cluster-node/shared/basics/version.ts';
-import type { Operation } from '../../../electron/contract/model.ts';
+import type { Operation } from '../../../electron/contract/model/model.ts';
 import { caHandlers } from '../../../electron/engine/changes/access/ca-calls.ts';
 import { OPERATION_LOCK_TTL_SECONDS } from '../../../electron/engine/changes/cluster-record/lock-file.ts';
 import { clusterFileHandlers } from '../../../electron/engine/changes/routes.ts';

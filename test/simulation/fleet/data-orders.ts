@@ -1,10 +1,10 @@
 /** The commands that save or replace a cluster's data, each with the loss that its preview names. */
-import type { BackupManifest } from '../../../electron/contract/backup.ts';
+import type { BackupManifest } from '../../../electron/contract/changes/backup.ts';
 import {
   type ArchiveReplayRequest,
   type RestoreSource,
   awaitReplayResult,
-} from '../../../electron/contract/restore.ts';
+} from '../../../electron/contract/changes/restore.ts';
 import { atCluster, differsBy, type Loss, type Order, type Preview, type SeatAtCluster } from './order.ts';
 import { BEGIN_UNIX_MS } from './virtual/timers.ts';
 import { CLUSTER } from './world.ts';

@@ -1,7 +1,7 @@
 /** One seed's bad day: a cluster is created, some commands meet mishaps, and then the remedies must mend it. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Remedy } from '../../../electron/contract/remedies.ts';
+import type { Remedy } from '../../../electron/contract/model/remedies.ts';
 import { AbsentOperator } from './absent-operator.ts';
 import type { Checks } from './checks.ts';
 import { drawCommand, type Theme } from './commands.ts';

@@ -9,7 +9,7 @@ import { alertItemOf } from '../../../cluster-node/services/alerts/message.ts';
 import { nodeVitalsOf } from '../../../cluster-node/services/alerts/report.ts';
 import { isOutage } from '../../../cluster-node/shared/contract/common/conditions.ts';
 import { ClusterTrend } from '../../../cluster-node/shared/judgement/cluster-trend.ts';
-import { incidentThresholdsSchema } from '../../../electron/contract/incidents.ts';
+import { incidentThresholdsSchema } from '../../../electron/contract/incidents/incidents.ts';
 import { IncidentLog } from '../../../electron/engine/incidents/tracking/pure/incident-log.ts';
 import { currentProblems } from '../../../electron/engine/incidents/tracking/pure/troubles.ts';
 import type { LiveFleet } from '../../../electron/engine/live-fleet.ts';

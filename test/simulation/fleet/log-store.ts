@@ -3,7 +3,7 @@
  * restores to a moment have real files of every generation.
  */
 import assert from 'node:assert/strict';
-import type { BackupManifest } from '../../../electron/contract/backup.ts';
+import type { BackupManifest } from '../../../electron/contract/changes/backup.ts';
 import { backupFiles, pieceFile, type StoreFile } from '../../fixtures/recorded-log.ts';
 import type { SimulatedHost } from './host/host.ts';
 import { LOG_FILE, LogContent } from './node/log-file.ts';

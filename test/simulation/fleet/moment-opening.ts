@@ -1,6 +1,6 @@
 /** An opening in which the log goes to a store, and the cluster is restored to moments that its clients remember. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { BackupManifest } from '../../../electron/contract/backup.ts';
+import type { BackupManifest } from '../../../electron/contract/changes/backup.ts';
 import { restoreMoment } from './data-orders.ts';
 import { checkMoment, LogStore } from './log-store.ts';
 import type { AcknowledgedWrite } from './node/clients.ts';

@@ -3,7 +3,7 @@
  * of the steps that only run there. Then the day goes on as any other.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { NodeView } from '../../../electron/contract/model.ts';
+import type { NodeView } from '../../../electron/contract/model/model.ts';
 import { type Backup, recover, restore, undoRestore } from './data-orders.ts';
 import type { Mishaps, Operator } from './operator.ts';
 import type { Order } from './order.ts';

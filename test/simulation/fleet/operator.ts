@@ -1,8 +1,8 @@
 /** Gives orders at consoles, with whatever goes wrong meanwhile: a late answer, a fault, a kill. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ORPCError } from '@orpc/server';
-import { type Failure, failureSchema } from '../../../electron/contract/model.ts';
-import type { Remedy } from '../../../electron/contract/remedies.ts';
+import { type Failure, failureSchema } from '../../../electron/contract/model/model.ts';
+import type { Remedy } from '../../../electron/contract/model/remedies.ts';
 import type { Checks } from './checks.ts';
 import { type Calls, ConsoleKilled, SimulatedConsole, type Watcher } from './console.ts';
 import { type Order, type Seat } from './order.ts';

@@ -1,7 +1,7 @@
 /** An order is a command with its arguments. It can be given again, and at another console. */
-import type { AvailableAction } from '../../../electron/contract/actions.ts';
-import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
-import type { Remedy } from '../../../electron/contract/remedies.ts';
+import type { AvailableAction } from '../../../electron/contract/changes/actions.ts';
+import type { ClusterView, HostView } from '../../../electron/contract/model/model.ts';
+import type { Remedy } from '../../../electron/contract/model/remedies.ts';
 import type { Calls } from './console.ts';
 
 /** What the operator has in front of them at one console. */

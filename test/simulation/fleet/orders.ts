@@ -1,9 +1,9 @@
 /** The operator's commands, each as the command line gives it: the preview's calls, then the call that says yes. */
-import type { Action, AvailableAction } from '../../../electron/contract/actions.ts';
-import type { CertificateRotationRequest } from '../../../electron/contract/certificates.ts';
-import { consentToRestarts } from '../../../electron/contract/consent.ts';
-import type { MembershipChange } from '../../../electron/contract/members.ts';
-import type { NodeView } from '../../../electron/contract/model.ts';
+import type { Action, AvailableAction } from '../../../electron/contract/changes/actions.ts';
+import type { CertificateRotationRequest } from '../../../electron/contract/model/certificates.ts';
+import { consentToRestarts } from '../../../electron/contract/changes/consent.ts';
+import type { MembershipChange } from '../../../electron/contract/changes/members.ts';
+import type { NodeView } from '../../../electron/contract/model/model.ts';
 import { atCluster, differsBy, hostIdOf, type Order, type Preview, type Seat, type SeatAtCluster } from './order.ts';
 import { CLUSTER } from './world.ts';
 

@@ -1,6 +1,6 @@
 /** Turns the remedies that the engine recommends into orders, as an operator who follows its hints does. */
-import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
-import type { Remedy } from '../../../electron/contract/remedies.ts';
+import type { ClusterView, HostView } from '../../../electron/contract/model/model.ts';
+import type { Remedy } from '../../../electron/contract/model/remedies.ts';
 import { type Backup, recover, restore, restoreMoment, undoRestore } from './data-orders.ts';
 import type { Order } from './order.ts';
 import * as order from './orders.ts';

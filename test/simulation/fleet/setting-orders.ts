@@ -1,6 +1,6 @@
 /** The commands that change a host, or what running nodes are told. */
 import { parse, stringify } from 'yaml';
-import type { ClusterFileHostEntry } from '../../../electron/contract/cluster-file-format.ts';
+import type { ClusterFileHostEntry } from '../../../electron/contract/changes/cluster-file-format.ts';
 import { createCertificateAuthority } from '../../../electron/engine/state/certificates/certificates.ts';
 import { atCluster, differsBy, hostIdOf, type Order, type SeatAtCluster } from './order.ts';
 import { rotate } from './orders.ts';

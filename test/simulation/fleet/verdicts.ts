@@ -1,5 +1,5 @@
 /** Holds a console's status against the record of the writer in its own network, all day long. */
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import type { NodeProcess } from './node/process.ts';
 import type { Operator } from './operator.ts';
 import type { World } from './world.ts';

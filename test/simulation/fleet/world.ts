@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import { type Configuration, votersOf } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
-import type { NewHost } from '../../../electron/contract/model.ts';
+import type { NewHost } from '../../../electron/contract/model/model.ts';
 import { type AgentChannel, mutatingAgentCalls } from '../../../electron/engine/hosts/agents/agent-link.ts';
 import type { AgentTarget } from '../../../electron/engine/hosts/agents/agent-session.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';

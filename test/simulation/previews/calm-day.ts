@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
-import type { MembershipChange } from '../../../electron/contract/members.ts';
+import type { MembershipChange } from '../../../electron/contract/changes/members.ts';
 import type { ChangeStep, AnyChangeStepContext } from '../../../electron/engine/changes/runner/change.ts';
 import { runChangeSteps } from '../../../electron/engine/changes/runner/run-steps.ts';
 import { type Calls, SimulatedConsole } from '../fleet/console.ts';

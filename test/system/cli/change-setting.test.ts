@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { AuditEntry } from '../../../electron/contract/audit.ts';
+import type { AuditEntry } from '../../../electron/contract/state/audit.ts';
 import { commandsIn } from '../../fixtures/cli/synod.ts';
 import { CTRL_C, synodAtTerminal } from './at-terminal.ts';
 

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { SlotDetail } from '../../../electron/contract/slots.ts';
+import type { SlotDetail } from '../../../electron/contract/monitoring/slots.ts';
 import { labStatus } from '../../../electron/engine/hosts/lab/lab.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { until } from '../../fixtures/until.ts';

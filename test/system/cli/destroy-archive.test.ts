@@ -3,7 +3,7 @@ import { globSync, mkdirSync, mkdtempSync, renameSync, rmSync, truncateSync, wri
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { scheduledBackupsSchema } from '../../../electron/contract/scheduled-backups.ts';
+import { scheduledBackupsSchema } from '../../../electron/contract/model/scheduled-backups.ts';
 import { commandsIn } from '../../fixtures/cli/synod.ts';
 
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 120_000 });

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { Failure } from '../../../electron/contract/model.ts';
+import type { Failure } from '../../../electron/contract/model/model.ts';
 import { type AskingHost, startAskingHost } from './asking-host.ts';
 import { isBuilt, startSynod } from '../../fixtures/cli/synod.ts';
 

@@ -4,7 +4,7 @@ import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { labLayout } from '../../../electron/engine/hosts/lab/lab-state.ts';
 import { hostFactsScript, parseHostFacts } from '../../../electron/engine/hosts/registry/facts.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { commandsIn } from '../../fixtures/cli/synod.ts';
 import { until } from '../../fixtures/until.ts';

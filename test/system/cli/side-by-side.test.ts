@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { HostView } from '../../../electron/contract/model.ts';
+import type { HostView } from '../../../electron/contract/model/model.ts';
 import { until } from '../../fixtures/until.ts';
 import { startAskingHost } from './asking-host.ts';
 import { noTerminals, synodAtTerminal } from './at-terminal.ts';

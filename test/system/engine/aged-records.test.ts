@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clientServiceStates } from '../../../cluster-node/shared/contract/clients/client-service.ts';
-import type { Incident } from '../../../electron/contract/incidents.ts';
+import type { Incident } from '../../../electron/contract/incidents/incidents.ts';
 import { backfillPeriod, nextBackfillPeriod } from '../../../electron/engine/monitoring/recordings/backfill.ts';
 import { clusterStateMetricsIn } from '../../../electron/engine/monitoring/recordings/frames.ts';
 import { MetricHistory } from '../../../electron/engine/monitoring/telemetry/history.ts';

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
 import { DemoWriter } from '../../../electron/cli/demo/writer.ts';
-import type { BackupContent } from '../../../electron/contract/backup.ts';
+import type { BackupContent } from '../../../electron/contract/changes/backup.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { ETCDCTL, hasEtcdctl } from '../../fixtures/etcd/real-etcd.ts';

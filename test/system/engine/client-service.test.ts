@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { probeOutagesOf } from '../../../electron/engine/monitoring/health/broken-paths.ts';
 import {

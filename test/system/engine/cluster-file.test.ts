@@ -2,7 +2,10 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { type ApplyClusterFileRequest, isClusterFilePlanEmpty } from '../../../electron/contract/cluster-files.ts';
+import {
+  type ApplyClusterFileRequest,
+  isClusterFilePlanEmpty,
+} from '../../../electron/contract/changes/cluster-files.ts';
 import { AS_AUTHORITY, Company } from '../../fixtures/company-ca.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { buildResources, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';

@@ -1,8 +1,8 @@
 /** A cluster on hosts of this computer, on which tests run drills. */
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import type { DrillRequest, DrillReport } from '../../../electron/contract/drills.ts';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { DrillRequest, DrillReport } from '../../../electron/contract/drills/drills.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { possiblyActiveFaults } from '../../../electron/engine/monitoring/status/observed-cluster.ts';
 import { buildNodeBundle, type Sabotage } from '../../fixtures/node-bundle.ts';

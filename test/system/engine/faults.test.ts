@@ -3,8 +3,8 @@ import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { Fault } from '../../../cluster-node/shared/contract/faults/fault.ts';
-import { type Action, actionSchema } from '../../../electron/contract/actions.ts';
-import type { ClusterView, NodeView } from '../../../electron/contract/model.ts';
+import { type Action, actionSchema } from '../../../electron/contract/changes/actions.ts';
+import type { ClusterView, NodeView } from '../../../electron/contract/model/model.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { isolateMember } from '../../../electron/shared/partitions.ts';
 import {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { HistoryQuery } from '../../../electron/contract/history.ts';
+import type { HistoryQuery } from '../../../electron/contract/monitoring/history.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { HistoryFile } from '../../../electron/engine/monitoring/telemetry/store/history-file.ts';
 import { slowTimeouts } from '../../fixtures/light.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { certificateFileText } from '../../../electron/contract/cas.ts';
+import { certificateFileText } from '../../../electron/contract/changes/cas.ts';
 import { signingRefusalsForMove } from '../../../electron/engine/changes/install/cluster/planned-cas.ts';
 import { isIssuedFor } from '../../../electron/engine/state/certificates/certificates.ts';
 import {

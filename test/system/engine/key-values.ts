@@ -1,8 +1,8 @@
 /** The content of a running cluster, read and changed through the engine: part of the tests that have one. */
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { keyText } from '../../../electron/contract/key-text.ts';
-import type { KeyListRequest } from '../../../electron/contract/kv.ts';
+import { keyText } from '../../../electron/contract/basics/key-text.ts';
+import type { KeyListRequest } from '../../../electron/contract/changes/kv/kv.ts';
 import type { Client } from '../../fixtures/engine/engine-under-test.ts';
 
 export interface ClusterToRead {

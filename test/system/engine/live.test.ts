@@ -6,11 +6,11 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hostPaths } from '../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { Action } from '../../../electron/contract/actions.ts';
-import type { JournalBatch } from '../../../electron/contract/journal.ts';
-import type { ClusterView, Operation } from '../../../electron/contract/model.ts';
-import { type SeriesBatch, seriesKey } from '../../../electron/contract/series.ts';
-import type { TimelineEvent } from '../../../electron/contract/timeline-event.ts';
+import type { Action } from '../../../electron/contract/changes/actions.ts';
+import type { JournalBatch } from '../../../electron/contract/monitoring/journal.ts';
+import type { ClusterView, Operation } from '../../../electron/contract/model/model.ts';
+import { type SeriesBatch, seriesKey } from '../../../electron/contract/monitoring/series.ts';
+import type { TimelineEvent } from '../../../electron/contract/state/timeline-event.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { isolateMember } from '../../../electron/shared/partitions.ts';
 import {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
 import { sleepMs, DemoWriter } from '../../../electron/cli/demo/writer.ts';
-import type { ClusterView, Link } from '../../../electron/contract/model.ts';
+import type { ClusterView, Link } from '../../../electron/contract/model/model.ts';
 import { linksBetweenGroups, majoritiesRingPartition } from '../../../electron/shared/partitions.ts';
 import {
   buildResources,

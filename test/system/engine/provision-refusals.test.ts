@@ -9,7 +9,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { HostView, NewHost } from '../../../electron/contract/model.ts';
+import type { HostView, NewHost } from '../../../electron/contract/model/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { labUp } from '../../../electron/engine/hosts/lab/lab.ts';
 import type { LabState } from '../../../electron/engine/hosts/lab/lab-state.ts';

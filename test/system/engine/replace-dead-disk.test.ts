@@ -5,7 +5,7 @@ import { mkdirSync, readdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { MembershipChange } from '../../../electron/contract/members.ts';
+import type { MembershipChange } from '../../../electron/contract/changes/members.ts';
 import {
   buildResources,
   confirmNameOf,

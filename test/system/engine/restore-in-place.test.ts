@@ -6,7 +6,7 @@ import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSyn
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { PutRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
-import type { RestoreSource } from '../../../electron/contract/restore.ts';
+import type { RestoreSource } from '../../../electron/contract/changes/restore.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { slowTimeouts } from '../../fixtures/light.ts';

@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';

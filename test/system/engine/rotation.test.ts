@@ -9,7 +9,7 @@ import { existsSync, globSync, readdirSync, readFileSync, renameSync, rmSync, wr
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
-import type { CertificateRotationRequest } from '../../../electron/contract/certificates.ts';
+import type { CertificateRotationRequest } from '../../../electron/contract/model/certificates.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { slowTimeouts } from '../../fixtures/light.ts';
 import { expectShortGap } from '../../fixtures/measured.ts';

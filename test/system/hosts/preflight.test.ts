@@ -1,8 +1,8 @@
 /** What a preflight finds on real hosts with something wrong, each named with its figure, and one of them put right. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { HostCheckResult, LinkCheckResult } from '../../../electron/contract/checks.ts';
-import type { HostView, Operation } from '../../../electron/contract/model.ts';
+import type { HostCheckResult, LinkCheckResult } from '../../../electron/contract/changes/checks.ts';
+import type { HostView, Operation } from '../../../electron/contract/model/model.ts';
 import {
   cleanUp,
   type EngineUnderTest,

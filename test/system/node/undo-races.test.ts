@@ -7,7 +7,7 @@ import { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { RevisionSpans } from '../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import type { KeyValue } from '../../../cluster-node/shared/contract/etcd/kv.ts';
 import { CompactionRequest, type RequestOp } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { runKeyUndo } from '../../../electron/contract/key-undo.ts';
+import { runKeyUndo } from '../../../electron/contract/changes/kv/key-undo.ts';
 import { deleteOp, putOp } from '../../../electron/engine/changes/kv/guarded-change.ts';
 import { DEFAULT_ETCD_TIMEOUTS, EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { failureOf } from '../../../electron/engine/state/failures/failure.ts';

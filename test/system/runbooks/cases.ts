@@ -5,7 +5,7 @@ import { expect } from 'vitest';
 import { nodeExitCodes } from '../../../cluster-node/shared/contract/common/exit-codes.ts';
 import { PEER_DISKS_FILE } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Runbook } from '../../../cluster-node/shared/contract/common/runbooks.ts';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import type { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { root } from '../../fixtures/cli/synod.ts';
 import { expireCertificates } from '../../fixtures/engine/expired.ts';

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import ssh2, { type AuthContext } from 'ssh2';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { OperatorPrompt } from '../../../electron/contract/login.ts';
+import type { OperatorPrompt } from '../../../electron/contract/model/login.ts';
 import { loginSecrets } from '../../../electron/engine/hosts/registry/login-secrets.ts';
 import { PromptQueue } from '../../../electron/engine/hosts/registry/prompts.ts';
 import { memorySecretStore } from '../../../electron/engine/hosts/registry/secrets.ts';

@@ -8,9 +8,9 @@ import {
   type AffectedCaller,
   needsPassword,
   ROOT_USER_AND_ROLE_NAME,
-} from '../../../../electron/contract/access.ts';
-import { callerVerdictLabels } from '../../../../electron/contract/access-words.ts';
-import type { TableColumns } from '../../../../electron/contract/table-columns.ts';
+} from '../../../../electron/contract/changes/access.ts';
+import { callerVerdictLabels } from '../../../../electron/contract/changes/access-words.ts';
+import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
 import { ChangeDialog, type TargetCluster } from '../../../dialogs/change-dialog.tsx';
 import { ChangeStepList } from '../../../dialogs/ordered-steps.tsx';
 import { engineCalls, refreshQueries } from '../../../state/calls.ts';

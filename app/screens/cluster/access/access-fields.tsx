@@ -6,8 +6,8 @@ import {
   passwordProblem,
   ROOT_USER_AND_ROLE_NAME,
   accessRights,
-} from '../../../../electron/contract/access.ts';
-import { describePermission, accessRightLabels } from '../../../../electron/contract/access-words.ts';
+} from '../../../../electron/contract/changes/access.ts';
+import { describePermission, accessRightLabels } from '../../../../electron/contract/changes/access-words.ts';
 import { CheckboxField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
 import { useForm } from '../../../ui/use-form.ts';

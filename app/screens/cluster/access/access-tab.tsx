@@ -2,8 +2,8 @@
 import { useQuery } from '@tanstack/react-query';
 import { ShieldCheck, ShieldOff } from 'lucide-react';
 import { useState } from 'react';
-import type { AccessState } from '../../../../electron/contract/access.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { AccessState } from '../../../../electron/contract/changes/access.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';

@@ -2,11 +2,11 @@
 
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
-import type { ListedCertificate } from '../../../../electron/contract/access.ts';
-import { certificateStateLabels } from '../../../../electron/contract/access-words.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
-import type { TableColumns } from '../../../../electron/contract/table-columns.ts';
-import { certificateColumns } from '../../../../electron/contract/tables.ts';
+import type { ListedCertificate } from '../../../../electron/contract/changes/access.ts';
+import { certificateStateLabels } from '../../../../electron/contract/changes/access-words.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
+import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
+import { certificateColumns } from '../../../../electron/shared/tables.ts';
 import { openClusterDialog } from '../../../dialogs/requests.ts';
 import { engineCalls, refetchOnChange } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';

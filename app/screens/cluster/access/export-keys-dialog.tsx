@@ -1,7 +1,7 @@
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
-import { passphraseSchema } from '../../../../electron/contract/adoption.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { passphraseSchema } from '../../../../electron/contract/changes/adoption.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { engineCalls } from '../../../state/calls.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';

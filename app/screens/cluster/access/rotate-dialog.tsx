@@ -1,6 +1,6 @@
 import { type ReactNode, useState } from 'react';
-import type { CertificateRotationRequest } from '../../../../electron/contract/certificates.ts';
-import { consentToRestarts } from '../../../../electron/contract/consent.ts';
+import type { CertificateRotationRequest } from '../../../../electron/contract/model/certificates.ts';
+import { consentToRestarts } from '../../../../electron/contract/changes/consent.ts';
 import { CaChoice } from '../../../dialogs/cas/ca-choice.tsx';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import type { ClusterDialogProps } from '../../../dialogs/requests.ts';

@@ -1,8 +1,8 @@
 /** Whose certificates the cluster admits: its intermediate, further authorities, and issued and revoked certificates. */
 import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import type { ClusterTrust, TrustChange } from '../../../../electron/contract/cas.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterTrust, TrustChange } from '../../../../electron/contract/changes/cas.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { CertificateFilesField } from '../../../dialogs/cas/certificate-files-field.tsx';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { ChangeStepList } from '../../../dialogs/ordered-steps.tsx';

@@ -1,4 +1,4 @@
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { joinLocalPath } from '../../../../electron/shared/local-paths.ts';
 import { FolderBrowser, useFolderBrowser } from '../../../dialogs/backup/folder-view.tsx';
 import { AgeRecipientsField, parseAgeRecipients } from '../../../dialogs/backup/recipients-field.tsx';

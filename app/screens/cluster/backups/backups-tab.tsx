@@ -1,8 +1,8 @@
 import { History } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
-import type { TableColumns } from '../../../../electron/contract/table-columns.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
+import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
 import { openClusterDialog } from '../../../dialogs/requests.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';

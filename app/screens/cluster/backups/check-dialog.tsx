@@ -1,10 +1,10 @@
 /** Checks that backups can be restored. No host is changed. */
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { describeRehearsal, type RestoreRehearsal } from '../../../../electron/contract/rehearsal.ts';
-import { awaitReplayResult } from '../../../../electron/contract/restore.ts';
-import { takesBackups } from '../../../../electron/contract/scheduled-backups.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
+import { describeRehearsal, type RestoreRehearsal } from '../../../../electron/contract/changes/rehearsal.ts';
+import { awaitReplayResult } from '../../../../electron/contract/changes/restore.ts';
+import { takesBackups } from '../../../../electron/contract/model/scheduled-backups.ts';
 import { isLocalPath, joinLocalPath } from '../../../../electron/shared/local-paths.ts';
 import { BackupSourcePicker, BackupSourceProgress, useBackupSource } from '../../../dialogs/backup/backup-source.tsx';
 import { FolderBrowser, useFolderBrowser } from '../../../dialogs/backup/folder-view.tsx';

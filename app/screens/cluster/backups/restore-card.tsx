@@ -5,7 +5,7 @@ import {
   type RestorableRanges,
 } from '../../../../cluster-node/shared/contract/services/periods.ts';
 import { MOUNT_SHARE_ADVICE } from '../../../../cluster-node/shared/contract/services/verification.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import {
   couldArchiveLog,
   describeRestoreGap,
@@ -13,7 +13,7 @@ import {
   restorablePeriodSuffix,
   type DataAtRisk,
   ENABLE_ARCHIVING_ADVICE,
-} from '../../../../electron/contract/scheduled-backups.ts';
+} from '../../../../electron/contract/model/scheduled-backups.ts';
 import { openClusterDialog } from '../../../dialogs/requests.ts';
 import { engineCalls, refetchOnChange } from '../../../state/calls.ts';
 import { useDerivedFromNow } from '../../../state/clock.ts';

@@ -1,7 +1,7 @@
 /** Restores a cluster in place: what would change, a typed confirmation, then the progress. */
 import { FileArchive } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
-import type { RestorePreview, RestoreSource } from '../../../../electron/contract/restore.ts';
+import type { RestorePreview, RestoreSource } from '../../../../electron/contract/changes/restore.ts';
 import {
   DecryptionKeyPrompt,
   BackupSourcePicker,

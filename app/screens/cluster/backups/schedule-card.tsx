@@ -4,7 +4,7 @@ import {
   backupDestinationSchema,
   formatBackupDestination,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import {
   describeActiveBackupSchedule,
   describeBackupSchedule,
@@ -12,8 +12,8 @@ import {
   parseRetention,
   RETENTION_FORMATS,
   takesBackups,
-} from '../../../../electron/contract/scheduled-backups.ts';
-import { parseSetting, settingTexts } from '../../../../electron/contract/settings.ts';
+} from '../../../../electron/contract/model/scheduled-backups.ts';
+import { parseSetting, settingTexts } from '../../../../electron/contract/model/settings.ts';
 import { parseAgeRecipients, AgeRecipientsField } from '../../../dialogs/backup/recipients-field.tsx';
 import {
   EMPTY_S3_LOGIN,

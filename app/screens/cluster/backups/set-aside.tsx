@@ -2,7 +2,7 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { formatBytes, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { stepsPreviewConfig } from '../../../dialogs/steps-preview.tsx';
 import { isOperationRunning, useOperations } from '../../../live/operations.ts';

@@ -1,7 +1,7 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { DAY_MS } from '../../../../electron/contract/period.ts';
-import { describeBackupSettings, describeBackupCopies } from '../../../../electron/contract/scheduled-backups.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
+import { DAY_MS } from '../../../../electron/contract/basics/period.ts';
+import { describeBackupSettings, describeBackupCopies } from '../../../../electron/contract/model/scheduled-backups.ts';
 import { isOperationRunning, useOperations } from '../../../live/operations.ts';
 import { engineCalls, refetchOnChange } from '../../../state/calls.ts';
 

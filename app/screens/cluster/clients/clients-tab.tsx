@@ -9,9 +9,9 @@ import {
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { describeClientLimitEffect } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
 import { activeClientLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
-import type { ClientTrafficQuery, ClientTrafficReport } from '../../../../electron/contract/clients.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
-import type { TableColumns } from '../../../../electron/contract/table-columns.ts';
+import type { ClientTrafficQuery, ClientTrafficReport } from '../../../../electron/contract/monitoring/clients.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
+import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
 import {
   type ClientReportTable,
   prefixSizesTable,

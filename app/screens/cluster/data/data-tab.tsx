@@ -1,7 +1,7 @@
 /** What a cluster stores: keys, their changes and sizes, leases and locks. It is read from the whole cluster or from one node. */
 import { Download, Upload } from 'lucide-react';
 import { useState } from 'react';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { dataTabViews, dataTabViewInQuery } from '../../../route/data-places.ts';
 import { goToQuery, useRouteQuery } from '../../../route/router.ts';
 import { Button } from '../../../ui/button.tsx';

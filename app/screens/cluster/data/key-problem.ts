@@ -1,4 +1,4 @@
-import { keyBytes } from '../../../../electron/contract/key-text.ts';
+import { keyBytes } from '../../../../electron/contract/basics/key-text.ts';
 
 /** What is wrong with a typed key, prefix or text to search for. null: nothing. */
 export function keyInputProblem(text: string): string | null {

@@ -2,7 +2,7 @@
 import { CircleHelp, TriangleAlert } from 'lucide-react';
 import { useEffect, useEffectEvent, useRef } from 'react';
 import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { failureOf } from '../../../state/failure.ts';
 import { Button } from '../../../ui/button.tsx';
 import { cn } from '../../../ui/class-names.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { DrillGrammar } from '../../../../electron/contract/drills.ts';
+import type { DrillGrammar } from '../../../../electron/contract/drills/drills.ts';
 import { drillCompletionsAt } from './completion.ts';
 
 const entry = (name: string, ...values: string[]) => ({ name, about: '', values });

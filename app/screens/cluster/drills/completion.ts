@@ -2,7 +2,7 @@
  * What may be written at the cursor, by the engine's grammar. It reads indentation, because unfinished text rarely
  * parses.
  */
-import type { DrillGrammarEntry, DrillGrammar } from '../../../../electron/contract/drills.ts';
+import type { DrillGrammarEntry, DrillGrammar } from '../../../../electron/contract/drills/drills.ts';
 
 export interface DrillVocabulary {
   readonly grammar: DrillGrammar;

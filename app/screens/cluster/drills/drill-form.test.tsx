@@ -1,6 +1,6 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it } from 'vitest';
-import type { DrillPreview } from '../../../../electron/contract/drills.ts';
+import type { DrillPreview } from '../../../../electron/contract/drills/drills.ts';
 import { DrillPreviewView } from './drill-form.tsx';
 
 it('says where to start the nodes that a drill needs', () => {

@@ -5,8 +5,8 @@ import {
   type DrillInput,
   MAX_DRILL_REPETITIONS,
   MAX_DRILL_SEED,
-} from '../../../../electron/contract/drills.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+} from '../../../../electron/contract/drills/drills.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { startDrillSeries } from '../../../dialogs/drills/series.ts';
 import type { ClusterDialogProps } from '../../../dialogs/requests.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { DrillRun } from '../../../../electron/contract/drills.ts';
+import type { DrillRun } from '../../../../electron/contract/drills/drills.ts';
 import { drillTrendsOf } from './drill-reports.tsx';
 
 const run = (drill: string, writeGapMs?: number) => ({ drill, writeGapMs }) as DrillRun;

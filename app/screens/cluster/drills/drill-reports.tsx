@@ -2,8 +2,8 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type DrillRun, drillVerdictLabels } from '../../../../electron/contract/drills.ts';
-import type { TableColumns } from '../../../../electron/contract/table-columns.ts';
+import { type DrillRun, drillVerdictLabels } from '../../../../electron/contract/drills/drills.ts';
+import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
 import { engineCalls, refetchOnChange } from '../../../state/calls.ts';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';

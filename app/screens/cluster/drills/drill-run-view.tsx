@@ -3,8 +3,8 @@
 import { skipToken, useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { formatDuration, pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { expectationTitle } from '../../../../electron/contract/drills.ts';
-import type { Operation } from '../../../../electron/contract/model.ts';
+import { expectationTitle } from '../../../../electron/contract/drills/drills.ts';
+import type { Operation } from '../../../../electron/contract/model/model.ts';
 import { OperationProgress, StepLine, useWatchedOperation } from '../../../dialogs/operation-progress.tsx';
 import { DrillChart } from '../../../charts/drill-picture.tsx';
 import { isOperationRunning, useOperation } from '../../../live/operations.ts';

@@ -1,8 +1,8 @@
 /** One drill: its description or its file, the form that runs it, and the simulator's prediction beside it. */
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { lazy, Suspense, useEffect, useEffectEvent, useRef, useState } from 'react';
-import type { DrillInput, LibraryDrill } from '../../../../electron/contract/drills.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { DrillInput, LibraryDrill } from '../../../../electron/contract/drills/drills.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { nodeLabelSelectors } from '../../../../electron/shared/targets.ts';
 import { updateDrillDrafts, getDrillDraft, openNewDrillDraft, setDrillDraft } from '../../../dialogs/drills/drafts.ts';
 import { useHosts } from '../../../live/fleet.ts';

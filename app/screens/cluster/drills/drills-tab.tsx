@@ -2,8 +2,8 @@
 import { useQuery } from '@tanstack/react-query';
 import { Plus } from 'lucide-react';
 import { useEffect, useState } from 'react';
-import { type DrillReport, type LibraryDrill, seedOfRepetition } from '../../../../electron/contract/drills.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { type DrillReport, type LibraryDrill, seedOfRepetition } from '../../../../electron/contract/drills/drills.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { updateDrillDrafts, drillDrafts, openNewDrillDraft } from '../../../dialogs/drills/drafts.ts';
 import {
   drillSeriesByCluster,

@@ -1,7 +1,11 @@
 /** Components shared by the views of running, finished and simulated drills. */
 import { type ComponentProps, lazy, Suspense } from 'react';
-import { type DrillOutcome, type DrillVerdict, type DrillExpectation } from '../../../../electron/contract/drills.ts';
-import { expectationColumns, drillStepColumns } from '../../../../electron/contract/tables.ts';
+import {
+  type DrillOutcome,
+  type DrillVerdict,
+  type DrillExpectation,
+} from '../../../../electron/contract/drills/drills.ts';
+import { expectationColumns, drillStepColumns } from '../../../../electron/shared/tables.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { Table } from '../../../ui/table.tsx';
 

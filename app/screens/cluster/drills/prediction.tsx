@@ -6,7 +6,7 @@ import {
   LATE_WRITES_EXPLANATION,
   type DrillPrediction,
   seedOfRepetition,
-} from '../../../../electron/contract/drills.ts';
+} from '../../../../electron/contract/drills/drills.ts';
 import { DrillWhatIfPanel } from '../../../dialogs/drills/what-if.tsx';
 import { engineCalls, debouncedQuery } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';

@@ -1,6 +1,6 @@
 /** The report of one run. It can be saved as a page or as JSON. */
 import { useQuery } from '@tanstack/react-query';
-import type { RenderedDrillReport, DrillReport } from '../../../../electron/contract/drills.ts';
+import type { RenderedDrillReport, DrillReport } from '../../../../electron/contract/drills/drills.ts';
 import { DrillChart } from '../../../charts/drill-picture.tsx';
 import { engineCalls } from '../../../state/calls.ts';
 import { Dialog } from '../../../ui/dialog.tsx';

@@ -1,8 +1,8 @@
 /** Asks the engine about a drill while it is typed, and again when the cluster changes. */
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useMemo } from 'react';
-import type { DrillPreview, DrillInput } from '../../../../electron/contract/drills.ts';
-import type { ClusterView, Failure } from '../../../../electron/contract/model.ts';
+import type { DrillPreview, DrillInput } from '../../../../electron/contract/drills/drills.ts';
+import type { ClusterView, Failure } from '../../../../electron/contract/model/model.ts';
 import { isOperationRunning, useOperations } from '../../../live/operations.ts';
 import { engineCalls, debouncedQuery } from '../../../state/calls.ts';
 import { failureOf } from '../../../state/failure.ts';

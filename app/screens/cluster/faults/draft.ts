@@ -1,5 +1,5 @@
 /** The partition that the operator draws: a set of directed links. */
-import type { Link } from '../../../../electron/contract/model.ts';
+import type { Link } from '../../../../electron/contract/model/model.ts';
 import { linkKey, parseLinkKey } from '../topology/links.ts';
 
 export type PartitionDraft = ReadonlySet<string>;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { partitionPresets } from './fault-form.tsx';
 
 function labelsFor(length: number): string[] {

@@ -11,9 +11,14 @@ import {
   faultLayersOf,
   type FaultSettingName,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { actionSchema } from '../../../../electron/contract/actions.ts';
-import { groupByLabel, labelKeysOf } from '../../../../electron/contract/labels.ts';
-import { type ClusterView, mayBeActiveFault, type Link, type NodeView } from '../../../../electron/contract/model.ts';
+import { actionSchema } from '../../../../electron/contract/changes/actions.ts';
+import { groupByLabel, labelKeysOf } from '../../../../electron/contract/model/labels.ts';
+import {
+  type ClusterView,
+  mayBeActiveFault,
+  type Link,
+  type NodeView,
+} from '../../../../electron/contract/model/model.ts';
 import {
   inDefaultUnit,
   formatSettingRange,

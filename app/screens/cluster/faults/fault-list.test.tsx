@@ -1,6 +1,6 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it } from 'vitest';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { FaultList } from './fault-list.tsx';
 
 it('shows every fault that may hold, and folds all but the newest of those that have ended', () => {

@@ -1,5 +1,5 @@
 /** The faults of a cluster. Active ones show a countdown and how many messages each node has dropped. The status band heals all of them. */
-import { type ClusterView, type FaultView, mayBeActiveFault } from '../../../../electron/contract/model.ts';
+import { type ClusterView, type FaultView, mayBeActiveFault } from '../../../../electron/contract/model/model.ts';
 import { openActionDialog } from '../../../dialogs/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';

@@ -1,6 +1,6 @@
 /** Injects faults. While links are selected, the graph and the consequences show what the fault would do. */
 import { useQuery } from '@tanstack/react-query';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { ActionConsequenceView } from '../../../dialogs/consequence-view.tsx';
 import { useActionPreview } from '../../../dialogs/use-preview.ts';
 import { engineCalls } from '../../../state/calls.ts';

@@ -1,7 +1,7 @@
 /** Selects directed links: rows send, columns receive. Arrow keys move between cells. A header toggles all its links. */
 import { Crown } from 'lucide-react';
 import { type KeyboardEvent, type ReactNode, useRef, useState } from 'react';
-import { type ClusterView, mayBeActiveFault, type NodeView } from '../../../../electron/contract/model.ts';
+import { type ClusterView, mayBeActiveFault, type NodeView } from '../../../../electron/contract/model/model.ts';
 import { cutIncomingLinks, cutOutgoingLinks } from '../../../../electron/shared/partitions.ts';
 import { Button } from '../../../ui/button.tsx';
 import { cn } from '../../../ui/class-names.ts';

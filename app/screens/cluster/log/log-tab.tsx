@@ -4,8 +4,8 @@
  */
 import { memo, useState } from 'react';
 import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
-import type { AcceptorView, SlotVerdict } from '../../../../electron/contract/slots.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
+import type { AcceptorView, SlotVerdict } from '../../../../electron/contract/monitoring/slots.ts';
 import { replaceRoute } from '../../../route/router.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';

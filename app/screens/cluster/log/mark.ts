@@ -1,5 +1,5 @@
 /** The state of one slot on one node, as shown by a mark in the lanes, the legend and the details. */
-import type { AcceptorView, SlotCell } from '../../../../electron/contract/slots.ts';
+import type { AcceptorView, SlotCell } from '../../../../electron/contract/monitoring/slots.ts';
 
 export type SlotMarkKind =
   | 'applied'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { AcceptorView } from '../../../../electron/contract/slots.ts';
+import type { AcceptorView } from '../../../../electron/contract/monitoring/slots.ts';
 import { paxosLogLandmarksOf } from './positions.ts';
 
 const acceptor = (name: string, appliedUpTo: number | null, firstHole: number | null = null) =>

@@ -1,6 +1,6 @@
 /** Important positions in the log, such as its start and the first hole. */
 import type { AcceptorProgress } from '../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
-import type { AcceptorView } from '../../../../electron/contract/slots.ts';
+import type { AcceptorView } from '../../../../electron/contract/monitoring/slots.ts';
 import { formatCount } from '../../../words/format.ts';
 
 export interface PaxosLogLandmark {

@@ -13,8 +13,8 @@ import {
   pluralizeWithCommas,
   upperFirst,
 } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { SlotCell, SlotDetail } from '../../../../electron/contract/slots.ts';
-import type { TableColumns } from '../../../../electron/contract/table-columns.ts';
+import type { SlotCell, SlotDetail } from '../../../../electron/contract/monitoring/slots.ts';
+import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';

@@ -5,7 +5,7 @@
 import { type KeyboardEvent, memo, type PointerEvent, useEffect, useRef } from 'react';
 import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { AcceptorView, SlotRow, SlotRows } from '../../../../electron/contract/slots.ts';
+import type { AcceptorView, SlotRow, SlotRows } from '../../../../electron/contract/monitoring/slots.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { nodeColour } from '../../../ui/node-colour.ts';
 import { formatCount } from '../../../words/format.ts';

@@ -1,4 +1,4 @@
-import type { SlotVerdict } from '../../../../electron/contract/slots.ts';
+import type { SlotVerdict } from '../../../../electron/contract/monitoring/slots.ts';
 import { cn } from '../../../ui/class-names.ts';
 import type { SlotMarkKind } from './mark.ts';
 

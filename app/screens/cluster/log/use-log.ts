@@ -1,8 +1,8 @@
 /** The visible part of a cluster's log, its rows, and the newest slot. */
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useCallback, useEffect, useRef, useState } from 'react';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
-import type { SlotRows } from '../../../../electron/contract/slots.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
+import type { SlotRows } from '../../../../electron/contract/monitoring/slots.ts';
 import { engineCalls, debouncedQuery } from '../../../state/calls.ts';
 import { useLastNonNull } from '../../../ui/use-last.ts';
 import { slotRangeToFetch, clampSlotViewport, scrollToSlot, SLOT_WIDTH_PX, type SlotViewport } from './slot-view.ts';

@@ -2,7 +2,7 @@ import { useMutation } from '@tanstack/react-query';
 import { CONSOLE_MEMBER_SLOT } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 import { isProbeFailure, type ProbePathState } from '../../../../cluster-node/shared/contract/clients/probes.ts';
 import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
+import type { ClusterView, NodeView } from '../../../../electron/contract/model/model.ts';
 import { remedyActionsOf } from '../../../dialogs/remedy-actions.ts';
 import { lastKnownNodeState } from '../../../live/last-known.ts';
 import { engineCalls } from '../../../state/calls.ts';

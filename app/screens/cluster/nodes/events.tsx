@@ -1,4 +1,4 @@
-import type { TimelineEvent } from '../../../../electron/contract/timeline-event.ts';
+import type { TimelineEvent } from '../../../../electron/contract/state/timeline-event.ts';
 import { useTimelineEvents } from '../../../live/events.ts';
 import { Collapsible } from '../../../ui/collapsible.tsx';
 import { EventIcon } from '../../../ui/event-icon.tsx';

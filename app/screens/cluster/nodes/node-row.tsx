@@ -3,7 +3,12 @@ import type { ReactNode } from 'react';
 import { clientEndpointOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { DEFAULT_NODE_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import { type ClusterView, formatBallot, type NodeSample, type NodeView } from '../../../../electron/contract/model.ts';
+import {
+  type ClusterView,
+  formatBallot,
+  type NodeSample,
+  type NodeView,
+} from '../../../../electron/contract/model/model.ts';
 import { openActionDialog, openDialog } from '../../../dialogs/requests.ts';
 import { fleetStore, useHosts } from '../../../live/fleet.ts';
 import { lastKnownNodeState } from '../../../live/last-known.ts';

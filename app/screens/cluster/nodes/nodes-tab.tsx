@@ -1,6 +1,6 @@
 /** What each node reports. For a node that does not answer, the last known values are shown in grey with their age. */
 import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { openDialog } from '../../../dialogs/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';

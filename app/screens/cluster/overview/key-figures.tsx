@@ -1,8 +1,8 @@
 /** The key figures that neither the header nor the charts show. */
 import { describeTimeUntilFull } from '../../../../cluster-node/shared/contract/common/growth.ts';
 import { formatBytes, formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { takesBackups } from '../../../../electron/contract/scheduled-backups.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
+import { takesBackups } from '../../../../electron/contract/model/scheduled-backups.ts';
 import type { ClusterTab } from '../../../route/route.ts';
 import { useLinkKeepingPeriod } from '../../../route/router.ts';
 import { useEngineConnected } from '../../../state/connection.ts';

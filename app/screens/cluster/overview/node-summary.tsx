@@ -1,5 +1,5 @@
 /** One row for each node and its host. A figure is marked only if the engine has diagnosed a problem with it. */
-import { type ClusterView, type NodeView } from '../../../../electron/contract/model.ts';
+import { type ClusterView, type NodeView } from '../../../../electron/contract/model/model.ts';
 import { useHosts } from '../../../live/fleet.ts';
 import { hostDiskUsedRatio } from '../../../live/host-figures.ts';
 import { useHostHealths } from '../../../live/host-health.ts';

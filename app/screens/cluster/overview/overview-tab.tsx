@@ -1,5 +1,5 @@
 /** A cluster's current and recent health at a glance. */
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { ClientConnectionCard } from '../access/connect-card.tsx';
 import { LazyClusterCharts } from '../lazy-charts.tsx';

@@ -1,5 +1,5 @@
 import type { ReactNode } from 'react';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { RemedyButtons } from '../../../dialogs/outage/remedy-buttons.tsx';
 import { type RemedyAction, remedyActionsOf } from '../../../dialogs/remedy-actions.ts';
 import { openClusterDialog } from '../../../dialogs/requests.ts';

@@ -1,6 +1,6 @@
 /** What to try first on the trial cluster, and the switch for its load. */
 import { useReducer } from 'react';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { trialClusterStore } from '../../../live/trial.ts';
 import { formatRoute } from '../../../route/route.ts';
 import { useStore } from '../../../state/store.ts';

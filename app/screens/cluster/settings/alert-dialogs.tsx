@@ -2,7 +2,11 @@ import { type ReactNode } from 'react';
 import type { ZodSafeParseResult } from 'zod';
 import { webhookFormats } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
 import { alertDelayBounds } from '../../../../cluster-node/shared/contract/services/alerts.ts';
-import { type AlertsView, webhookFormatLabels, alertReceiverKinds } from '../../../../electron/contract/alert-view.ts';
+import {
+  type AlertsView,
+  webhookFormatLabels,
+  alertReceiverKinds,
+} from '../../../../electron/contract/model/alert-view.ts';
 import {
   type AlertChange,
   consoleUrlSchema,
@@ -10,9 +14,13 @@ import {
   newAlertReceiverSchema,
   silenceDurationBounds,
   SMTP_URL_FORMATS,
-} from '../../../../electron/contract/alerts.ts';
-import { PROXY_EXCEPTION_FORMS, parseProxyExceptions, newProxySchema } from '../../../../electron/contract/proxy.ts';
-import { parseDurationInput } from '../../../../electron/contract/quantities.ts';
+} from '../../../../electron/contract/changes/alerts.ts';
+import {
+  PROXY_EXCEPTION_FORMS,
+  parseProxyExceptions,
+  newProxySchema,
+} from '../../../../electron/contract/basics/proxy.ts';
+import { parseDurationInput } from '../../../../electron/contract/basics/quantities.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
 import { stepsPreviewConfig } from '../../../dialogs/steps-preview.tsx';

@@ -2,10 +2,10 @@
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { AlertsView } from '../../../../electron/contract/alert-view.ts';
-import type { AlertTestResult } from '../../../../electron/contract/alerts.ts';
-import { concernsCluster } from '../../../../electron/contract/incidents.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { AlertsView } from '../../../../electron/contract/model/alert-view.ts';
+import type { AlertTestResult } from '../../../../electron/contract/changes/alerts.ts';
+import { concernsCluster } from '../../../../electron/contract/incidents/incidents.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { alertDeliveryAdvice } from '../../../../electron/shared/delivery-advice.ts';
 import { incidentsStore, incidentUrl } from '../../../live/incidents/incidents.ts';
 import { engineCalls } from '../../../state/calls.ts';

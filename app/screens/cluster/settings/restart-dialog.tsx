@@ -1,5 +1,5 @@
-import { consentToRestarts } from '../../../../electron/contract/consent.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { consentToRestarts } from '../../../../electron/contract/changes/consent.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { stepsPreviewConfig } from '../../../dialogs/steps-preview.tsx';
 import { engineCalls } from '../../../state/calls.ts';

@@ -1,11 +1,11 @@
 /** The dialogs that change a cluster's settings, and the one that applies them. */
 import { type ReactNode, useState } from 'react';
 import { paxosTimingBounds } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import type { ConfigureClusterRequest } from '../../../../electron/contract/clusters.ts';
-import { consentToRestarts } from '../../../../electron/contract/consent.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { parseDurationInput } from '../../../../electron/contract/quantities.ts';
-import { pendingSettingsOf } from '../../../../electron/contract/settings.ts';
+import type { ConfigureClusterRequest } from '../../../../electron/contract/changes/clusters.ts';
+import { consentToRestarts } from '../../../../electron/contract/changes/consent.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
+import { parseDurationInput } from '../../../../electron/contract/basics/quantities.ts';
+import { pendingSettingsOf } from '../../../../electron/contract/model/settings.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { type ClusterDialogProps, openClusterDialog } from '../../../dialogs/requests.ts';
 import { applyPlan, PLAN_REMAINING_LABEL, planPreviewConfig } from '../../../dialogs/rollout/apply.tsx';

@@ -1,8 +1,8 @@
 /** The settings of a cluster, and its restart. Each opens a dialog first. */
 import { formatDuration, pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { describeProxy } from '../../../../electron/contract/proxy.ts';
-import { type ClusterSettings, pendingSettingsOf, settingTexts } from '../../../../electron/contract/settings.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
+import { describeProxy } from '../../../../electron/contract/basics/proxy.ts';
+import { type ClusterSettings, pendingSettingsOf, settingTexts } from '../../../../electron/contract/model/settings.ts';
 import { openActionDialog, openClusterDialog } from '../../../dialogs/requests.ts';
 import { PendingSettingsNotice } from '../../../dialogs/rollout/apply.tsx';
 import { fleetStore } from '../../../live/fleet.ts';

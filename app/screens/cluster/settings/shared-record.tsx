@@ -1,8 +1,8 @@
 /** Shows what the hosts store for all consoles: who is changing the cluster now, and the last change. */
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import { hasHostMajorityAnswered, type ClusterRecordStatus } from '../../../../electron/contract/adoption.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { hasHostMajorityAnswered, type ClusterRecordStatus } from '../../../../electron/contract/changes/adoption.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { AdoptClusterDialog } from '../../../dialogs/adopt/adopt-dialog.tsx';
 import { isOperationRunning, useOperations } from '../../../live/operations.ts';
 import { engineCalls, refetchOnChange } from '../../../state/calls.ts';

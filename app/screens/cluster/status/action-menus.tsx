@@ -1,7 +1,7 @@
 /** The menu in the head of a cluster's screen. Each action opens a preview first. */
 import { ChevronDown } from 'lucide-react';
-import type { Action } from '../../../../electron/contract/actions.ts';
-import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
+import type { Action } from '../../../../electron/contract/changes/actions.ts';
+import type { ClusterView, NodeView } from '../../../../electron/contract/model/model.ts';
 import { openActionDialog } from '../../../dialogs/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { NodeCondition } from '../../../ui/condition.tsx';

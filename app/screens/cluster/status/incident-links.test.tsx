@@ -1,8 +1,8 @@
 import { QueryClient, QueryClientProvider } from '@tanstack/react-query';
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it, vi } from 'vitest';
-import { type Incident } from '../../../../electron/contract/incidents.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { type Incident } from '../../../../electron/contract/incidents/incidents.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { incidentsStore } from '../../../live/incidents/incidents.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { LastIncidentLink, OpenIncidentLink } from './incident-links.tsx';

@@ -1,8 +1,8 @@
 /** The links from a cluster's status to its incidents. */
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
-import { concernsCluster, type Incident } from '../../../../electron/contract/incidents.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { concernsCluster, type Incident } from '../../../../electron/contract/incidents/incidents.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { incidentsInHeadline, incidentUrl, incidentsStore } from '../../../live/incidents/incidents.ts';
 import { formatRoute } from '../../../route/route.ts';
 import { engineCalls } from '../../../state/calls.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { describeClientLimits } from './status-band.tsx';
 
 it.each([

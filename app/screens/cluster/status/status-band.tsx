@@ -7,7 +7,7 @@ import type { ReactNode } from 'react';
 import { describeClientLimit } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
 import { activeClientLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import { type ClusterView, mayBeActiveFault } from '../../../../electron/contract/model.ts';
+import { type ClusterView, mayBeActiveFault } from '../../../../electron/contract/model/model.ts';
 import { OutageSince } from '../../../dialogs/outage/outage-band.tsx';
 import { unfinishedChangeActions } from '../../../dialogs/outage/recommended-action.ts';
 import { RemedyButtons } from '../../../dialogs/outage/remedy-buttons.tsx';

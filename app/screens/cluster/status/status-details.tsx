@@ -1,7 +1,7 @@
 /** All that the status band has no room for: the whole health, and each diagnosis with its remedies. */
 import { Popover } from '@base-ui/react/popover';
 import { useState } from 'react';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { adviceForOverload } from '../../../dialogs/outage/recommended-action.ts';
 import { RemedyButtons } from '../../../dialogs/outage/remedy-buttons.tsx';
 import { type RemedyAction, remedyActionsOf } from '../../../dialogs/remedy-actions.ts';

@@ -1,6 +1,6 @@
 /** Describes which nodes hear each other. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Link } from '../../../../electron/contract/model.ts';
+import type { Link } from '../../../../electron/contract/model/model.ts';
 import { partitionGroupsTitle } from '../../../../electron/shared/partitions.ts';
 import type { LinkView } from './links.ts';
 

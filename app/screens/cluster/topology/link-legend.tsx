@@ -1,5 +1,5 @@
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { nodeNameOf } from '../node-name.ts';
 import { describeConnectedGroups } from './groups-in-words.ts';
 import { isNodeDown, type LinkState, type LinkView } from './links.ts';

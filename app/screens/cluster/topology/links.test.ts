@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
+import type { ClusterView, NodeView } from '../../../../electron/contract/model/model.ts';
 import { linkKey, linkViews, linkPairsOf } from './links.ts';
 
 function node(

@@ -1,5 +1,5 @@
 /** The states of a cluster's directed links. */
-import type { ClusterView, FaultView, Link, NodeView } from '../../../../electron/contract/model.ts';
+import type { ClusterView, FaultView, Link, NodeView } from '../../../../electron/contract/model/model.ts';
 
 /** `stopped`: one of the two nodes does not run. */
 export type LinkState = 'up' | 'down' | 'cut' | 'stopped' | 'unknown';

@@ -1,5 +1,5 @@
 import type { ComponentProps, ReactNode } from 'react';
-import type { NodeView } from '../../../../electron/contract/model.ts';
+import type { NodeView } from '../../../../electron/contract/model/model.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { NodeColourSwatch } from '../../../ui/swatch.tsx';
 

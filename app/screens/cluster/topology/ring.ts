@@ -1,5 +1,5 @@
 /** Where the nodes are on the ring. Those with the same label are neighbours. */
-import { groupByLabel, type Labelled, labelKeysOf, labelOf } from '../../../../electron/contract/labels.ts';
+import { groupByLabel, type Labelled, labelKeysOf, labelOf } from '../../../../electron/contract/model/labels.ts';
 
 export const TOPOLOGY_RING_WIDTH = 360;
 

@@ -1,4 +1,4 @@
-import { type ClusterView, mayBeActiveFault, type Link } from '../../../../electron/contract/model.ts';
+import { type ClusterView, mayBeActiveFault, type Link } from '../../../../electron/contract/model/model.ts';
 import { useEngineConnected } from '../../../state/connection.ts';
 import { Card } from '../../../ui/card.tsx';
 import { LinkLegend } from './link-legend.tsx';

@@ -3,7 +3,7 @@
  * each has its own line with an arrow. Line patterns show the state, so colour is not needed.
  */
 import { useState } from 'react';
-import { type ClusterView, formatBallot, type NodeView } from '../../../../electron/contract/model.ts';
+import { type ClusterView, formatBallot, type NodeView } from '../../../../electron/contract/model/model.ts';
 import { type NodeDisplayState, nodeDisplayStateOf } from '../../../live/node-state.ts';
 import { nodeColour } from '../../../ui/node-colour.ts';
 import { SegmentedControl } from '../../../ui/segmented.tsx';

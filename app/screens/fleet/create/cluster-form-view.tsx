@@ -1,8 +1,8 @@
 /** The form for a new cluster. Fields with good defaults are folded. */
 import { useState } from 'react';
-import type { NewClusterRequest } from '../../../../electron/contract/clusters.ts';
-import type { HostView } from '../../../../electron/contract/model.ts';
-import { newClusterSettings } from '../../../../electron/contract/settings.ts';
+import type { NewClusterRequest } from '../../../../electron/contract/changes/clusters.ts';
+import type { HostView } from '../../../../electron/contract/model/model.ts';
+import { newClusterSettings } from '../../../../electron/contract/model/settings.ts';
 import { CaChoice } from '../../../dialogs/cas/ca-choice.tsx';
 import { CertificateFilesField } from '../../../dialogs/cas/certificate-files-field.tsx';
 import { folderFieldProblem, nameFieldProblem, portFieldProblem } from '../../../dialogs/field-problems.ts';

@@ -1,6 +1,6 @@
 /** Creates a cluster from a backup or a restore point: select and verify it, then continue as for any new cluster. */
 import { useState } from 'react';
-import { DEFAULT_REVISION_BUMP } from '../../../../electron/contract/backup.ts';
+import { DEFAULT_REVISION_BUMP } from '../../../../electron/contract/changes/backup.ts';
 import { BackupSourcePicker, BackupSourceProgress, useBackupSource } from '../../../dialogs/backup/backup-source.tsx';
 import {
   SelectedRestorePoint,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { HostHealthSummary } from '../../../../electron/contract/host-health.ts';
-import type { HostView } from '../../../../electron/contract/model.ts';
+import type { HostHealthSummary } from '../../../../electron/contract/monitoring/host-health.ts';
+import type { HostView } from '../../../../electron/contract/model/model.ts';
 import type { HostRowData } from '../../../live/host-figures.ts';
 import { sortedHostIds, worstFirstHostSort } from './host-order.ts';
 

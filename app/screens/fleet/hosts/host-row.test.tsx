@@ -1,6 +1,6 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it, vi } from 'vitest';
-import type { HostView } from '../../../../electron/contract/model.ts';
+import type { HostView } from '../../../../electron/contract/model/model.ts';
 import { HostRow } from './host-row.tsx';
 
 vi.mock('../../../ui/use-is-near.ts', () => ({ useIsNearViewport: () => ({ isNear: false }) }));

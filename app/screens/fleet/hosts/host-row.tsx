@@ -5,9 +5,9 @@ import {
   formatList,
   pluralizeWithCommas,
 } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { HealthReason, HostHealthSummary } from '../../../../electron/contract/host-health.ts';
-import { formatLabels } from '../../../../electron/contract/labels.ts';
-import type { HostView, NodeView } from '../../../../electron/contract/model.ts';
+import type { HealthReason, HostHealthSummary } from '../../../../electron/contract/monitoring/host-health.ts';
+import { formatLabels } from '../../../../electron/contract/model/labels.ts';
+import type { HostView, NodeView } from '../../../../electron/contract/model/model.ts';
 import { hostDiskUsedRatio, fsyncP99Ms, type HostRowData, hostMemoryUsedRatio } from '../../../live/host-figures.ts';
 import { isUnsampledHost, lastKnownHostState, lastKnownNodeState } from '../../../live/last-known.ts';
 import { MaintenanceMark } from '../../../live/maintenance.tsx';

@@ -1,7 +1,7 @@
 /** A table of all hosts, the least healthy first or sorted by a column. Problems are described below a host's row. */
 import { ArrowDown, ArrowUp } from 'lucide-react';
 import { useState } from 'react';
-import type { ClusterView, HostView } from '../../../../electron/contract/model.ts';
+import type { ClusterView, HostView } from '../../../../electron/contract/model/model.ts';
 import { useHostHealths } from '../../../live/host-health.ts';
 import { useNowInSeconds } from '../../../state/clock.ts';
 import { useEngineConnected } from '../../../state/connection.ts';

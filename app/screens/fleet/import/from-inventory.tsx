@@ -6,7 +6,7 @@ import {
   type InventoryHost,
   type InventoryRequest,
   inventoryRequestSchema,
-} from '../../../../electron/contract/inventory.ts';
+} from '../../../../electron/contract/hosts/inventory.ts';
 import { hasNewLabels } from '../../../../electron/shared/host-import.ts';
 import { useHosts } from '../../../live/fleet.ts';
 import { engineCalls } from '../../../state/calls.ts';

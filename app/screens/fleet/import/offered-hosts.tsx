@@ -1,7 +1,7 @@
 /** The hosts that can be imported, to choose from, and what was not read. */
 import { useState } from 'react';
 import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { formatLabels } from '../../../../electron/contract/labels.ts';
+import { formatLabels } from '../../../../electron/contract/model/labels.ts';
 import {
   isInGroup,
   describeSkippedHosts,

@@ -7,7 +7,11 @@ import {
   describeStorageLayerState,
   storageLayerStates,
 } from '../../../../cluster-node/shared/contract/host/devices.ts';
-import { networkCardColumns, type DriveHealth, type HostHealth } from '../../../../electron/contract/host-health.ts';
+import {
+  networkCardColumns,
+  type DriveHealth,
+  type HostHealth,
+} from '../../../../electron/contract/monitoring/host-health.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { HostHealthIcon } from '../../../ui/condition.tsx';
 import { TextWithInlineCode } from '../../../ui/prose.tsx';

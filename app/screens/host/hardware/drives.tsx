@@ -2,9 +2,9 @@
 import type { ReactNode } from 'react';
 import { useState } from 'react';
 import { formatBytes, pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { DriveHealth, HostHealth } from '../../../../electron/contract/host-health.ts';
-import type { HostView } from '../../../../electron/contract/model.ts';
-import type { TableColumns } from '../../../../electron/contract/table-columns.ts';
+import type { DriveHealth, HostHealth } from '../../../../electron/contract/monitoring/host-health.ts';
+import type { HostView } from '../../../../electron/contract/model/model.ts';
+import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { engineCalls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';

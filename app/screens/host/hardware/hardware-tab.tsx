@@ -7,8 +7,8 @@ import {
   raidSeverity,
 } from '../../../../cluster-node/shared/contract/host/hardware.ts';
 import { formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { describeHardwareMonitoring, type HostHealth } from '../../../../electron/contract/host-health.ts';
-import type { HostView } from '../../../../electron/contract/model.ts';
+import { describeHardwareMonitoring, type HostHealth } from '../../../../electron/contract/monitoring/host-health.ts';
+import type { HostView } from '../../../../electron/contract/model/model.ts';
 import { isUnsampledHost } from '../../../live/last-known.ts';
 import { Card } from '../../../ui/card.tsx';
 import { HostHealthIcon } from '../../../ui/condition.tsx';

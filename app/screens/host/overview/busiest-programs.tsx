@@ -1,6 +1,6 @@
 /** The programs that use most of a host's resources. They are measured only while this card is shown. */
 import { useQuery } from '@tanstack/react-query';
-import { describeProcessUsage } from '../../../../electron/contract/host-health.ts';
+import { describeProcessUsage } from '../../../../electron/contract/monitoring/host-health.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { Card } from '../../../ui/card.tsx';
 import { UnknownValue } from '../../../ui/figures.tsx';

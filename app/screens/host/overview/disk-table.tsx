@@ -2,9 +2,9 @@
 
 import type { ReactNode } from 'react';
 import { formatBytes, formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { DiskForecast, HostHealth } from '../../../../electron/contract/host-health.ts';
-import type { HostView } from '../../../../electron/contract/model.ts';
-import type { TableColumns } from '../../../../electron/contract/table-columns.ts';
+import type { DiskForecast, HostHealth } from '../../../../electron/contract/monitoring/host-health.ts';
+import type { HostView } from '../../../../electron/contract/model/model.ts';
+import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
 import { lastKnownHostState } from '../../../live/last-known.ts';
 import { useNowInSeconds } from '../../../state/clock.ts';
 import { Card } from '../../../ui/card.tsx';

@@ -1,9 +1,9 @@
 /** A chart of how full a disk was and will be. A default export, because it is loaded lazily. */
 import { Area, CartesianGrid, ComposedChart, Line, ReferenceLine, ResponsiveContainer, XAxis, YAxis } from 'recharts';
 import { formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { DiskForecast } from '../../../../electron/contract/host-health.ts';
-import { diskMetricSubject } from '../../../../electron/contract/metrics.ts';
-import { DAY_MS } from '../../../../electron/contract/period.ts';
+import type { DiskForecast } from '../../../../electron/contract/monitoring/host-health.ts';
+import { diskMetricSubject } from '../../../../electron/contract/monitoring/metrics.ts';
+import { DAY_MS } from '../../../../electron/contract/basics/period.ts';
 import { useChartRecording } from '../../../live/recording.ts';
 import { seriesValueAt, type SampleRow } from '../../../live/rows.ts';
 import { formatClock, formatDay } from '../../../words/format.ts';

@@ -1,7 +1,7 @@
 /** Describes when a disk will be full. */
 
 import { formatDuration, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { DiskForecast } from '../../../../electron/contract/host-health.ts';
+import type { DiskForecast } from '../../../../electron/contract/monitoring/host-health.ts';
 
 export interface DiskForecastText {
   readonly text: string;

@@ -5,8 +5,8 @@ import {
   pluralizeWithCommas,
   upperFirst,
 } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { HostHealth, HostHealthSummary } from '../../../../electron/contract/host-health.ts';
-import type { HostView } from '../../../../electron/contract/model.ts';
+import type { HostHealth, HostHealthSummary } from '../../../../electron/contract/monitoring/host-health.ts';
+import type { HostView } from '../../../../electron/contract/model/model.ts';
 import { fleetStore } from '../../../live/fleet.ts';
 import { isUnsampledHost, lastKnownHostState } from '../../../live/last-known.ts';
 import { nodeDisplayStateOf } from '../../../live/node-state.ts';

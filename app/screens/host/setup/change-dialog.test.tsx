@@ -1,7 +1,7 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it } from 'vitest';
 import type { FleetSnapshot } from '../../../../electron/contract/fleet.ts';
-import type { Operation } from '../../../../electron/contract/model.ts';
+import type { Operation } from '../../../../electron/contract/model/model.ts';
 import { fleetStore } from '../../../live/fleet.ts';
 import { HostChangeResult } from './change-dialog.tsx';
 

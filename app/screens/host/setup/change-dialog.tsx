@@ -1,6 +1,6 @@
 /** Changes the name, address or login of a host: form, preview, then progress. */
 import { useState } from 'react';
-import type { HostView } from '../../../../electron/contract/model.ts';
+import type { HostView } from '../../../../electron/contract/model/model.ts';
 import { ACCEPT_OUTAGE_LABEL, ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { HostLoginFields } from '../../../dialogs/hosts/login-fields.tsx';
 import { hostChangeFromForm, hostLoginFormOf } from '../../../dialogs/hosts/login-form.ts';

@@ -1,7 +1,7 @@
 import { useMutation } from '@tanstack/react-query';
 import { useCallback, useState } from 'react';
-import type { HostCheckResult } from '../../../../electron/contract/checks.ts';
-import type { HostView } from '../../../../electron/contract/model.ts';
+import type { HostCheckResult } from '../../../../electron/contract/changes/checks.ts';
+import type { HostView } from '../../../../electron/contract/model/model.ts';
 import { HostCheckResults } from '../../../dialogs/hosts/check-list.tsx';
 import { engineCalls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';

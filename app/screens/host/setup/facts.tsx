@@ -1,5 +1,5 @@
 import { formatBytes, pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { HostView } from '../../../../electron/contract/model.ts';
+import type { HostView } from '../../../../electron/contract/model/model.ts';
 import { Card } from '../../../ui/card.tsx';
 import { AgeLabel } from '../../../ui/figures.tsx';
 

@@ -1,6 +1,6 @@
 import { useState } from 'react';
-import type { HostRemovalPreview } from '../../../../electron/contract/host-removal.ts';
-import type { ClusterView, HostView } from '../../../../electron/contract/model.ts';
+import type { HostRemovalPreview } from '../../../../electron/contract/hosts/host-removal.ts';
+import type { ClusterView, HostView } from '../../../../electron/contract/model/model.ts';
 import { ChangeDialog, type ChangePreviewConfig } from '../../../dialogs/change-dialog.tsx';
 import { MembersChangeDialog } from '../../../dialogs/members/members-dialog.tsx';
 import { fleetStore } from '../../../live/fleet.ts';

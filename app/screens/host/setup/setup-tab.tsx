@@ -1,9 +1,9 @@
 /** The setup of a host: check, system, connection, labels, and removal from the fleet. */
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
-import { hostNetworkFields, hostNetworkFieldTexts } from '../../../../electron/contract/host-network.ts';
-import { labelKeysOf, parseLabelList, formatLabels } from '../../../../electron/contract/labels.ts';
-import type { HostView } from '../../../../electron/contract/model.ts';
+import { hostNetworkFields, hostNetworkFieldTexts } from '../../../../electron/contract/model/host-network.ts';
+import { labelKeysOf, parseLabelList, formatLabels } from '../../../../electron/contract/model/labels.ts';
+import type { HostView } from '../../../../electron/contract/model/model.ts';
 import { HostLabelsField } from '../../../dialogs/hosts/labels-field.tsx';
 import { sshTransports } from '../../../dialogs/hosts/login-fields.tsx';
 import { engineCalls } from '../../../state/calls.ts';

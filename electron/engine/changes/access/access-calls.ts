@@ -1,5 +1,5 @@
 import { implement } from '@orpc/server';
-import { accessCalls } from '../../../contract/access.ts';
+import { accessCalls } from '../../../contract/changes/access.ts';
 import { clientListsDependenciesOf, fetchClientTraffic } from '../../monitoring/clients/client-lists.ts';
 import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import type { KvDeps } from '../kv/nodes-to-ask.ts';

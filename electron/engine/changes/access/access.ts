@@ -5,8 +5,8 @@ import type {
   AccessPreview,
   AccessPreviewRequest,
   AccessState,
-} from '../../../contract/access.ts';
-import type { ClientTrafficQuery, ClientTrafficReport } from '../../../contract/clients.ts';
+} from '../../../contract/changes/access.ts';
+import type { ClientTrafficQuery, ClientTrafficReport } from '../../../contract/monitoring/clients.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askNodes, type NodesToAsk } from '../kv/ask-nodes.ts';

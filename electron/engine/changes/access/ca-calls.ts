@@ -1,5 +1,5 @@
 import { implement } from '@orpc/server';
-import { type ClusterTrust, caCalls } from '../../../contract/cas.ts';
+import { type ClusterTrust, caCalls } from '../../../contract/changes/cas.ts';
 import { certificateSubjectOf } from '../../state/certificates/ca-files.ts';
 import { listClientCertificates } from '../../state/certificates/client-files.ts';
 import { EMPTY_CLIENT_TRUST } from '../../state/certificates/client-trust.ts';

@@ -10,10 +10,10 @@ import {
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { type NotableRequest } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type AffectedCaller, type Permission, ROOT_USER_AND_ROLE_NAME } from '../../../contract/access.ts';
-import { describePermission } from '../../../contract/access-words.ts';
-import type { ClientTrafficReport } from '../../../contract/clients.ts';
-import { keyText } from '../../../contract/key-text.ts';
+import { type AffectedCaller, type Permission, ROOT_USER_AND_ROLE_NAME } from '../../../contract/changes/access.ts';
+import { describePermission } from '../../../contract/changes/access-words.ts';
+import type { ClientTrafficReport } from '../../../contract/monitoring/clients.ts';
+import { keyText } from '../../../contract/basics/key-text.ts';
 import { scopesOverlap } from './permissions.ts';
 import type { AccessRules } from './read-access.ts';
 import { findRole, findUser } from './steps.ts';

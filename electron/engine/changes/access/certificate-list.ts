@@ -1,7 +1,7 @@
 /** Lists the certificates of a cluster that are on this computer, with their dates. */
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import type { ListedCertificate } from '../../../contract/access.ts';
+import type { ListedCertificate } from '../../../contract/changes/access.ts';
 import { OPERATOR_KEY_PAIR_NAME, USER_CERTIFICATES_FOLDER } from '../../state/certificates/client-files.ts';
 import type { ClusterTlsKeys } from '../../state/certificates/cluster-keys.ts';
 import { hasIntermediateChain } from '../../state/certificates/issuer.ts';

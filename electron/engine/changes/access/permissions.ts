@@ -1,7 +1,7 @@
 /** Converts permissions between etcd's form and the contract's, and compares them. */
 import { Permission_Type as Type } from '../../../../cluster-node/shared/contract/etcd/auth.ts';
-import type { Permission, KeyScope } from '../../../contract/access.ts';
-import { keyText } from '../../../contract/key-text.ts';
+import type { Permission, KeyScope } from '../../../contract/changes/access.ts';
+import { keyText } from '../../../contract/basics/key-text.ts';
 import { keyAfter, rangeOfPrefix } from '../../hosts/etcd/client.ts';
 import { keyTextToBytes } from '../kv/key-forms.ts';
 

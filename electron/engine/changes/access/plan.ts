@@ -1,9 +1,9 @@
 /** Converts a requested change of users, roles or authentication into steps, or into reasons to refuse it. Pure. */
 import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type AccessChange, type Permission, ROOT_USER_AND_ROLE_NAME } from '../../../contract/access.ts';
-import { describePermission, describeKeyScope } from '../../../contract/access-words.ts';
-import { certificateUserSchema } from '../../../contract/clusters.ts';
+import { type AccessChange, type Permission, ROOT_USER_AND_ROLE_NAME } from '../../../contract/changes/access.ts';
+import { describePermission, describeKeyScope } from '../../../contract/changes/access-words.ts';
+import { certificateUserSchema } from '../../../contract/changes/clusters.ts';
 import { isScopeNonEmpty } from './permissions.ts';
 import type { AccessRules } from './read-access.ts';
 import * as step from './steps.ts';

@@ -1,6 +1,6 @@
 /** Reads users and roles from a node. */
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import type { AccessState } from '../../../contract/access.ts';
+import type { AccessState } from '../../../contract/changes/access.ts';
 import { isUnknownMethod } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { permissionOf } from './permissions.ts';

@@ -1,7 +1,7 @@
 /** The individual changes to users and roles, each with its description, request and effect on the rules. */
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import type { Permission, KeyScope } from '../../../contract/access.ts';
-import { describePermission, describeKeyScope } from '../../../contract/access-words.ts';
+import type { Permission, KeyScope } from '../../../contract/changes/access.ts';
+import { describePermission, describeKeyScope } from '../../../contract/changes/access-words.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { isSameScope, permissionTypes, keyRangeOf } from './permissions.ts';
 import type { AccessRules } from './read-access.ts';

@@ -4,8 +4,8 @@
  */
 
 import type { Fault } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import type { Action, ActionConsequence } from '../../../contract/actions.ts';
-import type { Operation } from '../../../contract/model.ts';
+import type { Action, ActionConsequence } from '../../../contract/changes/actions.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import type { FaultLocation } from '../../monitoring/faults/ledger.ts';
 import type { FaultTraits } from '../../monitoring/faults/pure/fault-state.ts';
 import type { NodeAccess } from '../../monitoring/live/node-port.ts';

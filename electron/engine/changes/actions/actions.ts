@@ -1,6 +1,6 @@
 /** Every action is one change. Its kind (`registry.ts`) gives the consequence and the steps. */
-import type { Action, ActionConsequence, AvailableAction } from '../../../contract/actions.ts';
-import type { Operation } from '../../../contract/model.ts';
+import type { Action, ActionConsequence, AvailableAction } from '../../../contract/changes/actions.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import { mutatingAgentCalls } from '../../hosts/agents/agent-link.ts';
 import type { AgentPool } from '../../hosts/agents/agents.ts';
 import { type ClusterStatus, clusterStatusOf } from '../../monitoring/status/cluster-status.ts';

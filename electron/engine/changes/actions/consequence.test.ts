@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type Action, actionConsequenceSchema } from '../../../contract/actions.ts';
+import { type Action, actionConsequenceSchema } from '../../../contract/changes/actions.ts';
 import { linksBetweenGroups, bridgePartition, isolateMember } from '../../../shared/partitions.ts';
 import { type Change, type Example, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { actionConsequenceOf } from './consequence.ts';

@@ -4,9 +4,9 @@
  * also for breaking a cluster on purpose. An action whose goal is already reached is not refused; it does nothing.
  */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Action, ActionConsequence } from '../../../contract/actions.ts';
-import type { Consent } from '../../../contract/consent.ts';
-import type { DomainTolerance } from '../../../contract/survival.ts';
+import type { Action, ActionConsequence } from '../../../contract/changes/actions.ts';
+import type { Consent } from '../../../contract/changes/consent.ts';
+import type { DomainTolerance } from '../../../contract/model/survival.ts';
 import { type ClusterStatus, clusterStatusOf, memberBySlot } from '../../monitoring/status/cluster-status.ts';
 import { availabilityAt, connectivityNow, quorumSummary } from '../../monitoring/status/connectivity.ts';
 import { CutLinks } from '../../monitoring/status/links.ts';

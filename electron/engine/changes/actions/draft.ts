@@ -1,6 +1,6 @@
 import type { FaultLayer } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
-import type { ActionConsequence } from '../../../contract/actions.ts';
-import type { Consent } from '../../../contract/consent.ts';
+import type { ActionConsequence } from '../../../contract/changes/actions.ts';
+import type { Consent } from '../../../contract/changes/consent.ts';
 import type { Connectivity } from '../../monitoring/status/connectivity.ts';
 import { type Advice } from '../../state/failures/pure/advice.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { FaultView } from '../../../contract/model.ts';
+import type { FaultView } from '../../../contract/model/model.ts';
 import {
   type Change,
   type Example,

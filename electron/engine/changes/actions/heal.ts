@@ -1,6 +1,6 @@
 /** Ends faults before their deadline: a single fault, or all faults on all nodes. */
 import type { Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import type { FaultView } from '../../../contract/model.ts';
+import type { FaultView } from '../../../contract/model/model.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow, linksCutByFaults, silentLinks } from '../../monitoring/status/connectivity.ts';
 import { impairmentsOf } from '../../monitoring/status/impairments.ts';

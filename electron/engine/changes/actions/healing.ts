@@ -5,7 +5,7 @@
  */
 import { pluralize, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ActiveFault, Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import type { FaultView } from '../../../contract/model.ts';
+import type { FaultView } from '../../../contract/model/model.ts';
 import { isolateMember } from '../../../shared/partitions.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import { type CommandFaultView, isOpenCommandFault } from '../../monitoring/faults/command-view.ts';

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { Operation } from '../../../contract/model.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import type { RunningOperation } from '../../state/operations/operations.ts';

@@ -2,7 +2,7 @@
  * Keeps the nodes from moving leadership to their preferred site while an operation works on their cluster. A hold is a
  * lease, so it ends by itself if the console does.
  */
-import type { Operation } from '../../../contract/model.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import type { NodeAccess } from '../../monitoring/live/node-port.ts';
 import type { OperationManager } from '../../state/operations/operations.ts';
 import type { BackgroundWork } from '../../state/operations/background.ts';

@@ -1,7 +1,7 @@
 /** Shared by the actions on one node: finds the node, checks that its host answers, and predicts the effect of its loss. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { ActionConsequence } from '../../../contract/actions.ts';
-import type { NodeView } from '../../../contract/model.ts';
+import type { ActionConsequence } from '../../../contract/changes/actions.ts';
+import type { NodeView } from '../../../contract/model/model.ts';
 import { type ClusterStatus, nodeConditionOf, hostNameOf, memberById } from '../../monitoring/status/cluster-status.ts';
 import { availabilityAt, type Connectivity, connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';

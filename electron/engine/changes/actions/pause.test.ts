@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { Action } from '../../../contract/actions.ts';
-import type { ClusterView, FaultView } from '../../../contract/model.ts';
+import type { Action } from '../../../contract/changes/actions.ts';
+import type { ClusterView, FaultView } from '../../../contract/model/model.ts';
 import { healthOf } from '../../monitoring/status/cluster-health.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import {

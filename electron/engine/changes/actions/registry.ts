@@ -6,7 +6,7 @@ import {
   faultDescriptionOf,
   type FaultKindName,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import type { Action } from '../../../contract/actions.ts';
+import type { Action } from '../../../contract/changes/actions.ts';
 import type { FaultLocation } from '../../monitoring/faults/ledger.ts';
 import type { FaultTraits } from '../../monitoring/faults/pure/fault-state.ts';
 import { abandonChangeAction } from './abandon.ts';

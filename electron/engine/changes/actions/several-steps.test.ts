@@ -1,7 +1,7 @@
 /** How the runner carries out the steps of an action. No action has several yet, so a restart gets those of the test. */
 
 import { expect, it, onTestFinished } from 'vitest';
-import type { Action } from '../../../contract/actions.ts';
+import type { Action } from '../../../contract/changes/actions.ts';
 import { nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { unfinishedWorkOf } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';

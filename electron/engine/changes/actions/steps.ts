@@ -1,6 +1,6 @@
 /** Returns an action's steps in one form, however its kind defines them. */
-import type { Action } from '../../../contract/actions.ts';
-import type { Consent } from '../../../contract/consent.ts';
+import type { Action } from '../../../contract/changes/actions.ts';
+import type { Consent } from '../../../contract/changes/consent.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { ChangeOutcome } from '../runner/change.ts';

@@ -4,8 +4,8 @@ import {
   NODE_STOP_LOCK_TTL_MS,
   type MaintenanceLockResult,
 } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
-import type { Action } from '../../../contract/actions.ts';
-import type { Consent } from '../../../contract/consent.ts';
+import type { Action } from '../../../contract/changes/actions.ts';
+import type { Consent } from '../../../contract/changes/consent.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Example, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { failureOf } from '../../state/failures/failure.ts';

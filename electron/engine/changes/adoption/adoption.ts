@@ -2,7 +2,7 @@
  * Adopts a cluster from the record on its hosts. The first step is a read-only preview. The second step adopts exactly
  * what was shown. Only an adoption makes a console trust a new host or a new CA.
  */
-import type { ClusterAdoption, AdoptionRequest } from '../../../contract/adoption.ts';
+import type { ClusterAdoption, AdoptionRequest } from '../../../contract/changes/adoption.ts';
 import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { knownClusterRecord } from '../../state/store/known-records.ts';

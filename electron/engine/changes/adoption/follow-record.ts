@@ -1,7 +1,7 @@
 /** Imports a newer record automatically, unless this console would have to trust something new. */
 import { isDeepStrictEqual } from 'node:util';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Failure } from '../../../contract/model.ts';
+import type { Failure } from '../../../contract/model/model.ts';
 import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';

@@ -3,7 +3,7 @@
  * host's record, so a host is read only when that differs from what this console has seen.
  */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { Failure } from '../../../contract/model.ts';
+import type { Failure } from '../../../contract/model/model.ts';
 import type { OtherConsoleActivity } from '../../monitoring/status/observed-cluster.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { knownClusterRecord } from '../../state/store/known-records.ts';

@@ -2,8 +2,8 @@
 import * as z from 'zod';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { membersInConfig } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { nameSchema } from '../../../contract/model.ts';
-import { settingTexts } from '../../../contract/settings.ts';
+import { nameSchema } from '../../../contract/model/model.ts';
+import { settingTexts } from '../../../contract/model/settings.ts';
 import { parseJsonAs } from '../../state/basics/attempt.ts';
 import { splitPemCertificates } from '../../state/certificates/certificates.ts';
 import { certificateFingerprint } from '../../state/certificates/validity.ts';

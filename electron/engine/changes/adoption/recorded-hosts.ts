@@ -1,6 +1,6 @@
 /** Matches the hosts that a record names with those of this fleet, which may have other names and logins. */
 import { isDeepStrictEqual } from 'node:util';
-import { hasNetworkOverrides, hostNetworkFields, nodeAddressesOf } from '../../../contract/host-network.ts';
+import { hasNetworkOverrides, hostNetworkFields, nodeAddressesOf } from '../../../contract/model/host-network.ts';
 import { knownClusterRecord } from '../../state/store/known-records.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';

@@ -6,7 +6,7 @@
 import { createCipheriv, createDecipheriv, createPrivateKey, randomBytes, scrypt, X509Certificate } from 'node:crypto';
 import { promisify } from 'node:util';
 import * as z from 'zod';
-import { clusterIdSchema, nameSchema } from '../../../contract/model.ts';
+import { clusterIdSchema, nameSchema } from '../../../contract/model/model.ts';
 import { parseJsonAs } from '../../state/basics/attempt.ts';
 import { splitPemCertificates, type KeyPair } from '../../state/certificates/certificates.ts';
 import type { IntermediateIssuer } from '../../state/certificates/issuer.ts';

@@ -1,5 +1,5 @@
 /** Finds a cluster's newest valid record, on the given hosts and on the other hosts of this fleet that it names. */
-import type { AdoptionRequest } from '../../../contract/adoption.ts';
+import type { AdoptionRequest } from '../../../contract/changes/adoption.ts';
 import type { LocalCertificateAuthority } from '../../state/certificates/cluster-keys.ts';
 import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import type { StoredHost } from '../../state/store/records.ts';

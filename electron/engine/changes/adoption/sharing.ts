@@ -1,6 +1,6 @@
 /** Implements the calls that pass clusters and keys to other consoles. */
 import { mkdir } from 'node:fs/promises';
-import type { ClusterAdoption, AdoptionRequest } from '../../../contract/adoption.ts';
+import type { ClusterAdoption, AdoptionRequest } from '../../../contract/changes/adoption.ts';
 import { noAuthorityKeyError } from '../../state/certificates/cluster-keys.ts';
 import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';

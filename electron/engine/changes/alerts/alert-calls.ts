@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { implement } from '@orpc/server';
 import { ALERT_SEND_TIMEOUT_MS } from '../../../../cluster-node/shared/contract/services/alerts.ts';
 import type { NodeDuties } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { type AlertTestResult, alertCalls } from '../../../contract/alerts.ts';
+import { type AlertTestResult, alertCalls } from '../../../contract/changes/alerts.ts';
 import { ignoresSomeDuties } from '../../monitoring/status/alerts.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { NewAlertReceiver } from '../../../contract/alerts.ts';
+import type { NewAlertReceiver } from '../../../contract/changes/alerts.ts';
 import { ignoresSomeDuties } from '../../monitoring/status/alerts.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { splitReceiverSecrets, describeAlertChange } from './changes.ts';

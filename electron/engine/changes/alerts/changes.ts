@@ -10,9 +10,9 @@ import {
 } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
 import type { DutySecrets } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { webhookFormatLabels } from '../../../contract/alert-view.ts';
-import { type AlertChange, parseMailServer, type NewAlertReceiver } from '../../../contract/alerts.ts';
-import { describeProxy } from '../../../contract/proxy.ts';
+import { webhookFormatLabels } from '../../../contract/model/alert-view.ts';
+import { type AlertChange, parseMailServer, type NewAlertReceiver } from '../../../contract/changes/alerts.ts';
+import { describeProxy } from '../../../contract/basics/proxy.ts';
 import { ignoresSomeDuties } from '../../monitoring/status/alerts.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { tryOrNull } from '../../state/basics/attempt.ts';

@@ -1,7 +1,7 @@
 /** What the plan of a change of alerts would store and say. */
 import { expect, it, vi } from 'vitest';
 import { MAX_ALERT_RECEIVERS } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
-import type { AlertChange } from '../../../contract/alerts.ts';
+import type { AlertChange } from '../../../contract/changes/alerts.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { NO_DUTIES, planDuties, type WantedDuties } from '../install/cluster/duties.ts';
 import { cluster, nodes } from '../install/cluster/nodes-under-test.ts';

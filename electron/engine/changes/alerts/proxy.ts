@@ -1,6 +1,6 @@
 /** Sets the proxy in a cluster's duties. Pure. */
 import { PROXY_SECRET_NAME, type ProxySettings } from '../../../../cluster-node/shared/contract/services/outbound.ts';
-import type { NewProxy } from '../../../contract/proxy.ts';
+import type { NewProxy } from '../../../contract/basics/proxy.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { WantedDuties } from '../install/cluster/duties.ts';
 

@@ -6,7 +6,7 @@ import {
 } from '../../../../cluster-node/shared/judgement/judge.ts';
 import { nodeConditions } from '../../../../cluster-node/shared/judgement/node-conditions.ts';
 import { incidentKindOf } from '../../../../cluster-node/shared/judgement/health-problem.ts';
-import type { AlertRule } from '../../../contract/alerts.ts';
+import type { AlertRule } from '../../../contract/changes/alerts.ts';
 
 /** Only a console reports these conditions. Peers see a node that is down as silent, whatever the cause. */
 const OF_CONSOLE: ReadonlySet<HealthConditionName> = new Set([

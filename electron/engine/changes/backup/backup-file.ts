@@ -8,7 +8,7 @@ import {
   MANIFEST_LENGTH_BYTES,
   encodeBackupManifest,
 } from '../../../../cluster-node/shared/formats/backup-format.ts';
-import { type BackupContent, type BackupManifest, backupManifestSchema } from '../../../contract/backup.ts';
+import { type BackupContent, type BackupManifest, backupManifestSchema } from '../../../contract/changes/backup.ts';
 import { errorReason } from '../../state/computer/error-text.ts';
 import { reduceFullGcs } from '../../state/computer/garbage.ts';
 import { AGE_MAGIC, ageIdentityNeededError, type ByteSink } from './age.ts';

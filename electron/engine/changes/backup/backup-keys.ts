@@ -5,8 +5,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { BoltReader } from '../../../../cluster-node/shared/formats/bolt-reader.ts';
 import { readEtcdChanges, readEtcdMetadata } from '../../../../cluster-node/shared/formats/etcd-buckets.ts';
 import { SnapshotKeyReader } from '../../../../cluster-node/shared/formats/snapshot-keys.ts';
-import type { BackupContent } from '../../../contract/backup.ts';
-import type { KeyChangeCounts } from '../../../contract/restore.ts';
+import type { BackupContent } from '../../../contract/changes/backup.ts';
+import type { KeyChangeCounts } from '../../../contract/changes/restore.ts';
 import { BACKUP_MAGIC_BYTES } from './backup-file.ts';
 
 /** The digest of each key's value. Keys are Latin-1 texts, which keep any bytes. */

@@ -2,8 +2,8 @@
 import { open, readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type BackupManifest, type ListedBackup, takenBackupSchema } from '../../../contract/backup.ts';
-import type { Operation } from '../../../contract/model.ts';
+import { type BackupManifest, type ListedBackup, takenBackupSchema } from '../../../contract/changes/backup.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import { lostQuorumAdvice } from '../../monitoring/status/lost-quorum.ts';
 import { UNFINISHED_FILE_PATTERN } from '../../state/computer/whole-file.ts';

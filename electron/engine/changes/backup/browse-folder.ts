@@ -2,7 +2,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import type { LocalFolder } from '../../../contract/backup.ts';
+import type { LocalFolder } from '../../../contract/changes/backup.ts';
 import { errorReason } from '../../state/computer/error-text.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 

@@ -17,7 +17,7 @@ import {
   type ParsedBackupName,
   parseBackupName,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
-import type { BackupFetchRequest } from '../../../contract/backup.ts';
+import type { BackupFetchRequest } from '../../../contract/changes/backup.ts';
 import { isLocalPath } from '../../../shared/local-paths.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { AGE_MAGIC, decryptAgeFile, ageIdentityNeededError } from './age.ts';

@@ -15,7 +15,7 @@ import {
 import type { BackupMetadata } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import { hostPaths, type InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type ListedSegment, parseSegmentListing } from '../../../../cluster-node/shared/formats/segment-listing.ts';
-import type { ScheduledBackup } from '../../../contract/scheduled-backups.ts';
+import type { ScheduledBackup } from '../../../contract/model/scheduled-backups.ts';
 import type { HostLogin } from '../../hosts/port/transport.ts';
 import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import { failureOf } from '../../state/failures/failure.ts';

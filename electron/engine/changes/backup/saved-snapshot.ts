@@ -18,7 +18,7 @@ import {
   readEtcdChanges,
   readEtcdMetadata,
 } from '../../../../cluster-node/shared/formats/etcd-buckets.ts';
-import type { SavedSnapshot } from '../../../contract/backup.ts';
+import type { SavedSnapshot } from '../../../contract/changes/backup.ts';
 import { badBackupError, bytesAt, forEachChunk, type ChunkConsumer } from './file-chunks.ts';
 
 const ALIGNED_BYTES = 512;

@@ -26,7 +26,7 @@ import {
   type ScheduledBackup,
   type ScheduledBackups,
   s3LoginSchema,
-} from '../../../contract/scheduled-backups.ts';
+} from '../../../contract/model/scheduled-backups.ts';
 import { isLocalPath } from '../../../shared/local-paths.ts';
 import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';

@@ -1,6 +1,6 @@
 /** Advice for fixing an unusable backup destination. Pure. */
 import type { MissingBackupSetting } from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
-import type { Remedy } from '../../../contract/remedies.ts';
+import type { Remedy } from '../../../contract/model/remedies.ts';
 
 const remedies: Readonly<Record<MissingBackupSetting, readonly [Remedy['kind'], string]>> = {
   ca: ['giveS3Ca', 'Specify the CA of the S3 endpoint, then try again.'],

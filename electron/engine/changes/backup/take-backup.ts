@@ -4,7 +4,7 @@
  * and everything is on disk. If the transfer fails, the temporary file is removed.
  */
 import { snapshotSizeIn, snapshotSlotIn } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
-import type { BackupManifest } from '../../../contract/backup.ts';
+import type { BackupManifest } from '../../../contract/changes/backup.ts';
 import { NO_NODE_RESPONSE_ADVICE, EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { MemberRoute } from '../../hosts/registry/client-routes.ts';

@@ -5,7 +5,7 @@ import {
   MOUNT_SHARE_ADVICE,
   describeLocalDiskRisk,
 } from '../../../../cluster-node/shared/contract/services/verification.ts';
-import type { Operation } from '../../../contract/model.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';

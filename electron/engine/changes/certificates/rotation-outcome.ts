@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/certificates.ts';
+import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/model/certificates.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { EtcdEndpoint } from '../../hosts/etcd/open-session.ts';

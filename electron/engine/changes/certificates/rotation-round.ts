@@ -4,7 +4,7 @@
  */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { CertificateRotationRequest } from '../../../contract/certificates.ts';
+import type { CertificateRotationRequest } from '../../../contract/model/certificates.ts';
 import { lostHostAdvice } from '../../hosts/registry/host-in-use.ts';
 import type { ClusterTlsKeys } from '../../state/certificates/cluster-keys.ts';
 import type { IntermediateIssuer } from '../../state/certificates/issuer.ts';

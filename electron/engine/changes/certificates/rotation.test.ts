@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { CertificateRotationRequest } from '../../../contract/certificates.ts';
+import type { CertificateRotationRequest } from '../../../contract/model/certificates.ts';
 import type { CaRotation } from '../../state/certificates/key-rotation.ts';
 import type { KeyRotationFacts } from '../../state/certificates/next-round.ts';
 import { cluster } from '../install/cluster/nodes-under-test.ts';

@@ -5,8 +5,8 @@
  */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { CertificateRotationRequest } from '../../../contract/certificates.ts';
-import type { Remedy } from '../../../contract/remedies.ts';
+import type { CertificateRotationRequest } from '../../../contract/model/certificates.ts';
+import type { Remedy } from '../../../contract/model/remedies.ts';
 import { EMPTY_CLIENT_TRUST } from '../../state/certificates/client-trust.ts';
 import { noAuthorityKeyError } from '../../state/certificates/cluster-keys.ts';
 import { checkChainGoCompatibility } from '../../state/certificates/go-rules.ts';

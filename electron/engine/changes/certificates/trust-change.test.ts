@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { TrustChange } from '../../../contract/cas.ts';
+import type { TrustChange } from '../../../contract/changes/cas.ts';
 import { EMPTY_CLIENT_TRUST } from '../../state/certificates/client-trust.ts';
 import { cluster } from '../install/cluster/nodes-under-test.ts';
 import { previewOfPlan } from '../runner/admission.ts';

@@ -4,8 +4,8 @@
  */
 
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { TrustChange, TrustChangeRequest } from '../../../contract/cas.ts';
-import type { ChangePreview } from '../../../contract/preview.ts';
+import type { TrustChange, TrustChangeRequest } from '../../../contract/changes/cas.ts';
+import type { ChangePreview } from '../../../contract/changes/preview.ts';
 import { deleteRevokedCertificates, listClientCertificates } from '../../state/certificates/client-files.ts';
 import {
   EMPTY_CLIENT_TRUST,

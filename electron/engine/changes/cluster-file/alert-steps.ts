@@ -8,19 +8,19 @@ import {
 import { DEFAULT_ALERT_AFTER_MS } from '../../../../cluster-node/shared/contract/services/alerts.ts';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { alertReceiverKinds } from '../../../contract/alert-view.ts';
+import { alertReceiverKinds } from '../../../contract/model/alert-view.ts';
 import {
   type AlertChange,
   parseMailServer,
   mailServerText,
   type NewAlertReceiver,
   newAlertReceiverSchema,
-} from '../../../contract/alerts.ts';
+} from '../../../contract/changes/alerts.ts';
 import {
   type clusterFileAlertsSchema,
   REDACTED_URL_PATH,
   type ClusterFileReceiver,
-} from '../../../contract/cluster-file-alerts.ts';
+} from '../../../contract/changes/cluster-file-alerts.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { alertSettingsChange, splitReceiverSecrets } from '../alerts/changes.ts';
 import { storedDuties } from '../install/cluster/duties.ts';

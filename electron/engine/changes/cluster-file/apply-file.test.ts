@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { ApplyClusterFileRequest } from '../../../contract/cluster-files.ts';
+import type { ApplyClusterFileRequest } from '../../../contract/changes/cluster-files.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { callFailure, fleetContext } from '../runner/fleet-under-test.ts';
 import { beginChange } from '../runner/runner.ts';

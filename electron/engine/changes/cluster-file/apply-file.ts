@@ -3,9 +3,9 @@
  * stored here: the next plan starts from the state that was reached.
  */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { ApplyClusterFileRequest, ClusterFilePlan } from '../../../contract/cluster-files.ts';
-import type { FailureKind } from '../../../contract/failure-kinds.ts';
-import type { Operation } from '../../../contract/model.ts';
+import type { ApplyClusterFileRequest, ClusterFilePlan } from '../../../contract/changes/cluster-files.ts';
+import type { FailureKind } from '../../../contract/model/failure-kinds.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { advice } from '../../state/failures/pure/advice.ts';
 import { CLUSTER_WIDE_STEP } from '../install/cluster/rollout.ts';

@@ -11,7 +11,7 @@ import {
   backupSettingsChangeSchema,
   describeBackupSettings,
   formatRetention,
-} from '../../../contract/scheduled-backups.ts';
+} from '../../../contract/model/scheduled-backups.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { backupSettingsChange, checkBackupSettingsChange, withBackupSettings } from '../clusters/backup-settings.ts';
 import { NO_DUTIES, storedDuties, type WantedDuties } from '../install/cluster/duties.ts';

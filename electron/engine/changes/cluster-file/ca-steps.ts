@@ -1,7 +1,7 @@
 /** The steps that bring a cluster to the file's intermediate and client CAs. */
-import type { TrustChange } from '../../../contract/cas.ts';
-import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
-import { nodeAddressesOf } from '../../../contract/host-network.ts';
+import type { TrustChange } from '../../../contract/changes/cas.ts';
+import type { ClusterFile } from '../../../contract/changes/cluster-file-format.ts';
+import { nodeAddressesOf } from '../../../contract/model/host-network.ts';
 import { certificateSubjectOf } from '../../state/certificates/ca-files.ts';
 import { clientCasIn } from '../../state/certificates/client-trust.ts';
 import { checkChainGoCompatibility } from '../../state/certificates/go-rules.ts';

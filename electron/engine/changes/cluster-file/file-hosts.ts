@@ -1,11 +1,11 @@
 /** Finds a file's hosts in the fleet, and adds those that are missing. */
 import { isAbsolute, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { type ClusterFileHostEntry, clusterFileNetworkKeys } from '../../../contract/cluster-file-format.ts';
-import { hostNetworkFields, hostNetworkOf } from '../../../contract/host-network.ts';
-import { applyLabelsChange } from '../../../contract/labels.ts';
-import type { HostAuth } from '../../../contract/login.ts';
-import type { Failure, HostAddress, HostView } from '../../../contract/model.ts';
+import { type ClusterFileHostEntry, clusterFileNetworkKeys } from '../../../contract/changes/cluster-file-format.ts';
+import { hostNetworkFields, hostNetworkOf } from '../../../contract/model/host-network.ts';
+import { applyLabelsChange } from '../../../contract/model/labels.ts';
+import type { HostAuth } from '../../../contract/model/login.ts';
+import type { Failure, HostAddress, HostView } from '../../../contract/model/model.ts';
 import { duplicateHostsOf } from '../../hosts/registry/duplicate-host.ts';
 import { expandTilde } from '../../hosts/ssh/config/tokens.ts';
 import { FailureError } from '../../state/failures/failure.ts';

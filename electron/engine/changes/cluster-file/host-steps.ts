@@ -1,6 +1,6 @@
 /** The steps that bring the fleet's records of hosts to what the file says. */
-import type { HostChange } from '../../../contract/host-change.ts';
-import { formatLabels } from '../../../contract/labels.ts';
+import type { HostChange } from '../../../contract/changes/host-change.ts';
+import { formatLabels } from '../../../contract/model/labels.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { failureAsAdvice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import { beginHostChange } from '../host-address/host-change.ts';

@@ -1,6 +1,6 @@
 /** The steps that bring a cluster's nodes to the file's hosts, ports and folders, each with its usual preview. */
-import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
-import type { MembershipChange } from '../../../contract/members.ts';
+import type { ClusterFile } from '../../../contract/changes/cluster-file-format.ts';
+import type { MembershipChange } from '../../../contract/changes/members.ts';
 import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
 import { advice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import type { AssumedQuorum } from '../members/facts.ts';

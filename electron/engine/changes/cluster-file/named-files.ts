@@ -1,7 +1,7 @@
 /** Reads the files that a cluster file names, and notes for the plan where each secret goes. */
-import { MAX_CERTIFICATE_FILE_BYTES, certificateFileText } from '../../../contract/cas.ts';
-import type { ReferencedSecretFile } from '../../../contract/cluster-files.ts';
-import { decodeText, MAX_SECRET_FILE_BYTES } from '../../../contract/text-file.ts';
+import { MAX_CERTIFICATE_FILE_BYTES, certificateFileText } from '../../../contract/changes/cas.ts';
+import type { ReferencedSecretFile } from '../../../contract/changes/cluster-files.ts';
+import { decodeText, MAX_SECRET_FILE_BYTES } from '../../../contract/basics/text-file.ts';
 import { readCertificates } from '../../state/certificates/ca-files.ts';
 import { readSmallFile } from '../../state/computer/small-file.ts';
 import { failureOf } from '../../state/failures/failure.ts';

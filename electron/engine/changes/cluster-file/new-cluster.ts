@@ -1,7 +1,7 @@
 /** The step that creates a file's cluster. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
-import { settingsChangeTo } from '../../../contract/settings.ts';
+import type { ClusterFile } from '../../../contract/changes/cluster-file-format.ts';
+import { settingsChangeTo } from '../../../contract/model/settings.ts';
 import { type Advice, advice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import { createClusterChange } from '../clusters/new-cluster.ts';
 import type { ParsedNewClusterRequest } from '../install/cluster/planning.ts';

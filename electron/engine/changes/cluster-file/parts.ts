@@ -1,11 +1,11 @@
 /** The dependencies and the types of a cluster file's plan. */
 import type { ContractRouterClient } from '@orpc/contract';
-import type { ClusterFileStep } from '../../../contract/cluster-files.ts';
-import type { ClusterPlan } from '../../../contract/clusters.ts';
+import type { ClusterFileStep } from '../../../contract/changes/cluster-files.ts';
+import type { ClusterPlan } from '../../../contract/changes/clusters.ts';
 import type { Contract } from '../../../contract/contract.ts';
-import type { Downgrade } from '../../../contract/downgrade.ts';
-import type { Operation } from '../../../contract/model.ts';
-import type { Remedy } from '../../../contract/remedies.ts';
+import type { Downgrade } from '../../../contract/changes/downgrade.ts';
+import type { Operation } from '../../../contract/model/model.ts';
+import type { Remedy } from '../../../contract/model/remedies.ts';
 import type { SshConfigEnvironment } from '../../hosts/ssh/config/world.ts';
 import type { HostChangeDeps } from '../host-address/host-change.ts';
 import type { ProvisioningDeps } from '../install/cluster/rollout.ts';

@@ -1,8 +1,8 @@
 /** Plans the steps from any current state to the state that a cluster file describes. Changes nothing. */
 
-import { type ClusterFile, clusterFileKeyOfSetting } from '../../../contract/cluster-file-format.ts';
-import type { ClusterFilePlan, ClusterFileInput } from '../../../contract/cluster-files.ts';
-import { applySettingsChange } from '../../../contract/settings.ts';
+import { type ClusterFile, clusterFileKeyOfSetting } from '../../../contract/changes/cluster-file-format.ts';
+import type { ClusterFilePlan, ClusterFileInput } from '../../../contract/changes/cluster-files.ts';
+import { applySettingsChange } from '../../../contract/model/settings.ts';
 import { emptyLeaderSiteWarning } from '../../monitoring/status/leader-site.ts';
 import { plannedDomainTolerance, domainLossWarnings } from '../../monitoring/status/survival.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';

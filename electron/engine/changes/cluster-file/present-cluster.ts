@@ -1,11 +1,11 @@
 /** The steps that bring an existing cluster to its file: changes of members, and an apply for everything else. */
-import { type ClusterFile, clusterFileSettingsOf } from '../../../contract/cluster-file-format.ts';
-import type { ClusterFileStep } from '../../../contract/cluster-files.ts';
-import type { ClusterPlan } from '../../../contract/clusters.ts';
-import { describeDowngrade } from '../../../contract/downgrade.ts';
-import { labelOf } from '../../../contract/labels.ts';
-import { hasRestarts } from '../../../contract/plan.ts';
-import { settingsChangeTo } from '../../../contract/settings.ts';
+import { type ClusterFile, clusterFileSettingsOf } from '../../../contract/changes/cluster-file-format.ts';
+import type { ClusterFileStep } from '../../../contract/changes/cluster-files.ts';
+import type { ClusterPlan } from '../../../contract/changes/clusters.ts';
+import { describeDowngrade } from '../../../contract/changes/downgrade.ts';
+import { labelOf } from '../../../contract/model/labels.ts';
+import { hasRestarts } from '../../../contract/changes/plan.ts';
+import { settingsChangeTo } from '../../../contract/model/settings.ts';
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import { lacksItsData } from '../../monitoring/status/lost-quorum.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';

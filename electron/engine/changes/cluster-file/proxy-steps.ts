@@ -1,5 +1,5 @@
 /** The entry `proxy` of a cluster file. */
-import { describeProxy, type NewProxy } from '../../../contract/proxy.ts';
+import { describeProxy, type NewProxy } from '../../../contract/basics/proxy.ts';
 import { alertSettingsChange } from '../alerts/changes.ts';
 import { storedProxyPassword, proxySettingsOf, withProxy } from '../alerts/proxy.ts';
 import { NO_DUTIES, storedDuties, type WantedDuties } from '../install/cluster/duties.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { clusterFileJsonSchema, clusterFileSettingsOf } from '../../../contract/cluster-file-format.ts';
-import { newClusterSettings, settingNames } from '../../../contract/settings.ts';
+import { clusterFileJsonSchema, clusterFileSettingsOf } from '../../../contract/changes/cluster-file-format.ts';
+import { newClusterSettings, settingNames } from '../../../contract/model/settings.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { readClusterFile } from './read-file.ts';
 

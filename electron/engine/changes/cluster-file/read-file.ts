@@ -1,8 +1,12 @@
 /** Reads a cluster file. The schema says which entries there are; an error names the line and the cause. */
 import { isMap, isScalar, isSeq, type Node, type YAMLMap } from 'yaml';
 import type * as z from 'zod';
-import { type ClusterFile, clusterFileJsonSchema, clusterFileSchema } from '../../../contract/cluster-file-format.ts';
-import { encodingProblem } from '../../../contract/text-file.ts';
+import {
+  type ClusterFile,
+  clusterFileJsonSchema,
+  clusterFileSchema,
+} from '../../../contract/changes/cluster-file-format.ts';
+import { encodingProblem } from '../../../contract/basics/text-file.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import {
   unknownKeywordMessage,

@@ -8,8 +8,8 @@ import {
   clusterFileNetworkKeys,
   clusterFileKeyOfSetting,
   clusterFileSettingsOf,
-} from '../../../contract/cluster-file-format.ts';
-import { hostNetworkFields } from '../../../contract/host-network.ts';
+} from '../../../contract/changes/cluster-file-format.ts';
+import { hostNetworkFields } from '../../../contract/model/host-network.ts';
 import { hostKeyFingerprint, type KnownHostLine } from '../../hosts/ssh/basics/known-hosts.ts';
 import type { StoredHost, StoredMember } from '../../state/store/records.ts';
 import { clusterFileAlertsOf } from './alert-steps.ts';

@@ -8,15 +8,15 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { hasNetworkOverrides } from '../../../contract/host-network.ts';
-import { hostAddressSchema } from '../../../contract/model.ts';
+import { hasNetworkOverrides } from '../../../contract/model/host-network.ts';
+import { hostAddressSchema } from '../../../contract/model/model.ts';
 import {
   type ClusterSettings,
   newClusterSettings,
   type SettingName,
   settingNames,
   settingTexts,
-} from '../../../contract/settings.ts';
+} from '../../../contract/model/settings.ts';
 import { parseJsonAs } from '../../state/basics/attempt.ts';
 import type { KeyPair } from '../../state/certificates/certificates.ts';
 import {

@@ -1,6 +1,6 @@
 /** Converts lock and record to the console's view. */
-import type { ClusterRecordStatus } from '../../../contract/adoption.ts';
-import type { Failure } from '../../../contract/model.ts';
+import type { ClusterRecordStatus } from '../../../contract/changes/adoption.ts';
+import type { Failure } from '../../../contract/model/model.ts';
 import { tryOrNull } from '../../state/basics/attempt.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { verifyClusterRecord } from './cluster-record.ts';

@@ -1,6 +1,6 @@
 /** Reads the record and lock on a cluster's hosts for this console. */
 import { majorityOf } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { ClusterRecordStatus } from '../../../contract/adoption.ts';
+import type { ClusterRecordStatus } from '../../../contract/changes/adoption.ts';
 import { consoleLockHolderId } from '../../state/audit/this-console.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { type Advice, failureAsAdvice } from '../../state/failures/pure/advice.ts';

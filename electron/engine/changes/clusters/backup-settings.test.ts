@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type BackupSettingsChange, parseRetention } from '../../../contract/scheduled-backups.ts';
+import { type BackupSettingsChange, parseRetention } from '../../../contract/model/scheduled-backups.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { cluster } from '../install/cluster/nodes-under-test.ts';
 import type { ClusterStepContext } from '../install/cluster/rollout.ts';

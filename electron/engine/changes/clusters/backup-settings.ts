@@ -14,8 +14,8 @@ import {
   type BackupSettingsChange,
   describeBackupSettings,
   formatRetention,
-} from '../../../contract/scheduled-backups.ts';
-import { titleWithChanges } from '../../../contract/settings.ts';
+} from '../../../contract/model/scheduled-backups.ts';
+import { titleWithChanges } from '../../../contract/model/settings.ts';
 import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster } from '../../state/store/records.ts';

@@ -1,6 +1,6 @@
 /** Changes to what this console stores about clusters. They change no node, and are recorded in the audit log. */
-import type { ConfigureClusterRequest, WantedSettings } from '../../../contract/clusters.ts';
-import { applySettingsChange, describeSettingChanges, titleWithChanges } from '../../../contract/settings.ts';
+import type { ConfigureClusterRequest, WantedSettings } from '../../../contract/changes/clusters.ts';
+import { applySettingsChange, describeSettingChanges, titleWithChanges } from '../../../contract/model/settings.ts';
 import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { refusalAndWarningFields } from '../../state/failures/pure/advice.ts';

@@ -1,7 +1,7 @@
 import { implement } from '@orpc/server';
-import type { RestoreRequest } from '../../../contract/backup.ts';
-import { clusterCalls } from '../../../contract/clusters.ts';
-import type { Operation } from '../../../contract/model.ts';
+import type { RestoreRequest } from '../../../contract/changes/backup.ts';
+import { clusterCalls } from '../../../contract/changes/clusters.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import { clusterSeries } from '../../monitoring/telemetry/series.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { previewAdoption } from '../adoption/adoption.ts';

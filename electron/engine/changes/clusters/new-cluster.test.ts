@@ -1,7 +1,7 @@
 /** A restore as a new cluster: which cluster it continues, and whose snapshot it stores. */
 import pLimit from 'p-limit';
 import { expect, it, vi } from 'vitest';
-import type { BackupContent, RestoreRequest } from '../../../contract/backup.ts';
+import type { BackupContent, RestoreRequest } from '../../../contract/changes/backup.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { ScriptedCluster } from '../actions/cluster-under-test.ts';
 import type { ProvisioningDeps } from '../install/cluster/rollout.ts';

@@ -2,8 +2,8 @@
  * Creates a cluster, empty or from a backup. Its desired state (node ids, member slots, ports) is stored before any host
  * is changed. So any apply continues an interrupted creation, and nodes keep their numbers and data.
  */
-import type { BackupContent, RestoreRequest } from '../../../contract/backup.ts';
-import type { ClusterPlan } from '../../../contract/clusters.ts';
+import type { BackupContent, RestoreRequest } from '../../../contract/changes/backup.ts';
+import type { ClusterPlan } from '../../../contract/changes/clusters.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import {

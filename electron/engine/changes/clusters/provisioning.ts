@@ -3,12 +3,12 @@
  * are examined before the first change. They are examined again at the end, and only that decides about success.
  */
 import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { describeAuthor } from '../../../contract/authors.ts';
-import type { ClusterPlan } from '../../../contract/clusters.ts';
-import { downgradeTo } from '../../../contract/downgrade.ts';
-import type { HostAddress } from '../../../contract/model.ts';
-import { hasRestarts } from '../../../contract/plan.ts';
-import { describeSettingChanges, titleWithChanges } from '../../../contract/settings.ts';
+import { describeAuthor } from '../../../contract/model/authors.ts';
+import type { ClusterPlan } from '../../../contract/changes/clusters.ts';
+import { downgradeTo } from '../../../contract/changes/downgrade.ts';
+import type { HostAddress } from '../../../contract/model/model.ts';
+import { hasRestarts } from '../../../contract/changes/plan.ts';
+import { describeSettingChanges, titleWithChanges } from '../../../contract/model/settings.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';

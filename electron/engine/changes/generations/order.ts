@@ -1,7 +1,7 @@
 /** The stored request of a restore or recovery: what the operator asked for, and the state that abandoning restores. */
 import { generationIdOf, nextGeneration } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
-import { nodeAddressesOf } from '../../../contract/host-network.ts';
-import type { ReseedCommand } from '../../../contract/reseed-command.ts';
+import { nodeAddressesOf } from '../../../contract/model/host-network.ts';
+import type { ReseedCommand } from '../../../contract/model/reseed-command.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { withNewAddresses, type StoredReseedRequest, type StoredCluster } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';

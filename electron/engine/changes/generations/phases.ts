@@ -8,7 +8,7 @@
  */
 
 import { majorityOf } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { ReseedCommand } from '../../../contract/reseed-command.ts';
+import type { ReseedCommand } from '../../../contract/model/reseed-command.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import type { OperationStepResult } from '../../state/operations/operations.ts';
 import {

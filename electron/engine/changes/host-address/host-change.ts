@@ -4,9 +4,9 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { LimitFunction } from 'p-limit';
-import type { HostChange, HostChangePreview } from '../../../contract/host-change.ts';
-import { hasNetworkOverrides, nodeAddressesOf } from '../../../contract/host-network.ts';
-import type { Operation } from '../../../contract/model.ts';
+import type { HostChange, HostChangePreview } from '../../../contract/changes/host-change.ts';
+import { hasNetworkOverrides, nodeAddressesOf } from '../../../contract/model/host-network.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import type { GatheredHostFacts } from '../../hosts/registry/facts.ts';
 import { unfinishedGenerationAdvice } from '../../monitoring/status/unfinished-order.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { listenAddressesOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { hostNetworkChangeSchema, nodeAddressesOf } from '../../../contract/host-network.ts';
+import { hostNetworkChangeSchema, nodeAddressesOf } from '../../../contract/model/host-network.ts';
 import type { GatheredHostFacts } from '../../hosts/registry/facts.ts';
 import {
   foundingMemberFields,

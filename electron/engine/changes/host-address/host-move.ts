@@ -6,9 +6,9 @@ import {
   listenAddressesOf,
 } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { HostChange } from '../../../contract/host-change.ts';
-import { hostNetworkFields, nodeAddressesOf } from '../../../contract/host-network.ts';
-import { hostAddressSchema } from '../../../contract/model.ts';
+import type { HostChange } from '../../../contract/changes/host-change.ts';
+import { hostNetworkFields, nodeAddressesOf } from '../../../contract/model/host-network.ts';
+import { hostAddressSchema } from '../../../contract/model/model.ts';
 import { type GatheredHostFacts, listenAddressChecksOf } from '../../hosts/registry/facts.ts';
 import type { StoredHost, StoredMember } from '../../state/store/records.ts';
 import type { ApplyPreviewLines } from '../clusters/provisioning.ts';

@@ -6,7 +6,7 @@ import {
   type KeyChangeListRequest,
   changedKeysText,
   describePutsAndDeletes,
-} from '../../../contract/change-list.ts';
+} from '../../../contract/changes/kv/change-list.ts';
 import { parseTimeInput } from '../../../shared/times.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';

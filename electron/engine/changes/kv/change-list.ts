@@ -11,7 +11,7 @@ import type {
   KeyChangeList,
   KeyChangeListRequest,
   RevisionAtTimeRequest,
-} from '../../../contract/change-list.ts';
+} from '../../../contract/changes/kv/change-list.ts';
 import { formatZonedTime } from '../../../shared/times.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';

@@ -3,7 +3,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
 import { encodeAuthor } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { keyHistory } from '../../../../test/fixtures/key-history.ts';
-import { type LeaseRevocationPreview, runLeaseRevocation } from '../../../contract/client-leases.ts';
+import { type LeaseRevocationPreview, runLeaseRevocation } from '../../../contract/changes/kv/client-leases.ts';
 import { GrpcChannel } from '../../hosts/etcd/grpc-channel.ts';
 import { leaseHandlers } from './kv-calls.ts';
 

@@ -1,13 +1,13 @@
 /** Previews and revokes the leases of one client. The nodes select them, so no list of ids is transferred. */
 import type { RevokedLeases } from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
 import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { formatKeyCount } from '../../../contract/change-list.ts';
+import { formatKeyCount } from '../../../contract/changes/kv/change-list.ts';
 import type {
   LeaseRevocationPreview,
   LeaseRevocationProgress,
   LeaseRevocationRequest,
   LeaseRevocationStep,
-} from '../../../contract/client-leases.ts';
+} from '../../../contract/changes/kv/client-leases.ts';
 import { FailureError, type FailureFacts, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askLeader, askNodes, underlyingRefusal } from './ask-nodes.ts';

@@ -10,7 +10,7 @@ import {
   type RequestOp,
   Compare_CompareTarget as Target,
 } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { keyText } from '../../../contract/key-text.ts';
+import { keyText } from '../../../contract/basics/key-text.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type NodeResponse, askNodes, type NodesToAsk } from './ask-nodes.ts';

@@ -1,5 +1,5 @@
 /** Converts between a key as users type it (`keyText`), its bytes, and the inspection API's one character per byte. */
-import { keyBytes, keyText } from '../../../contract/key-text.ts';
+import { keyBytes, keyText } from '../../../contract/basics/key-text.ts';
 
 /** The contract has already checked that this is key text. */
 export function keyTextToBytes(text: string): Uint8Array {

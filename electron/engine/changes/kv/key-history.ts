@@ -5,7 +5,12 @@ import {
   type KeyVersion,
   formatLeaseId,
 } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
-import type { KeyDiffRequest, KeyVersions, KeyVersionsRequest, ValueDiff } from '../../../contract/key-history.ts';
+import type {
+  KeyDiffRequest,
+  KeyVersions,
+  KeyVersionsRequest,
+  ValueDiff,
+} from '../../../contract/changes/kv/key-history.ts';
 import { hexDump, prettyJson, decodeIfText } from '../../../shared/value-text.ts';
 import { EtcdCallError, isUnknownMethod } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';

@@ -13,8 +13,8 @@ import type {
   KeyImportPreviewRequest,
   KeyValuePair,
   KeyImportCounts,
-} from '../../../contract/key-file.ts';
-import { settingTexts } from '../../../contract/settings.ts';
+} from '../../../contract/changes/kv/key-file.ts';
+import { settingTexts } from '../../../contract/model/settings.ts';
 import { addImportCounts, totalKeyCount, emptyImportCounts } from '../../../shared/key-transfer.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { reduceFullGcs } from '../../state/computer/garbage.ts';

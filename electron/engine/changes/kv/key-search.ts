@@ -1,8 +1,14 @@
 /** Search, sizes and export: a node goes through the keys of a prefix, a bounded number for each request. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { InspectionRequest } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
-import type { KeyExportPage, KeyExportRequest } from '../../../contract/key-file.ts';
-import type { KeySearch, KeySize, KeySizes, KeySizesRequest, KeySearchResult } from '../../../contract/key-search.ts';
+import type { KeyExportPage, KeyExportRequest } from '../../../contract/changes/kv/key-file.ts';
+import type {
+  KeySearch,
+  KeySize,
+  KeySizes,
+  KeySizesRequest,
+  KeySearchResult,
+} from '../../../contract/changes/kv/key-search.ts';
 import { type EtcdClient, rangeOfPrefix } from '../../hosts/etcd/client.ts';
 import { reduceFullGcs } from '../../state/computer/garbage.ts';
 import { failureOf } from '../../state/failures/failure.ts';

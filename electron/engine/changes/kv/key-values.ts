@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import { formatLeaseId } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { KeyRestoreRequest } from '../../../contract/key-history.ts';
-import { keyText } from '../../../contract/key-text.ts';
+import type { KeyRestoreRequest } from '../../../contract/changes/kv/key-history.ts';
+import { keyText } from '../../../contract/basics/key-text.ts';
 import type {
   KeyDeleteRequest,
   KeyList,
@@ -11,7 +11,7 @@ import type {
   KeyPutRequest,
   KeyReadResult,
   KeyReadRequest,
-} from '../../../contract/kv.ts';
+} from '../../../contract/changes/kv/kv.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askNodes } from './ask-nodes.ts';

@@ -5,8 +5,8 @@ import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.t
 import { MAX_REQUEST_BYTES } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import { partsFor, put } from '../../../../test/fixtures/fake-engine/keys.ts';
-import type { AuditEntry } from '../../../contract/audit.ts';
-import { MAX_STORED_VALUE_BYTES } from '../../../contract/kv.ts';
+import type { AuditEntry } from '../../../contract/state/audit.ts';
+import { MAX_STORED_VALUE_BYTES } from '../../../contract/changes/kv/kv.ts';
 import { validateKeyFile } from '../../../shared/key-file-reader.ts';
 import { exportKeyChunks, previewKeyImport, runKeyImport } from '../../../shared/key-transfer.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';

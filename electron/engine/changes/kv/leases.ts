@@ -16,7 +16,7 @@ import {
   type LockList,
   type LockPageRequest,
   MAX_LEASE_ROWS,
-} from '../../../contract/leases.ts';
+} from '../../../contract/changes/kv/leases.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';

@@ -1,8 +1,8 @@
 /** Lists keys below a prefix, and groups them into folders. */
 import type { KeyValue } from '../../../../cluster-node/shared/contract/etcd/kv.ts';
 import type { RangeResponse } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { keyText } from '../../../contract/key-text.ts';
-import type { KeyEntry } from '../../../contract/kv.ts';
+import { keyText } from '../../../contract/basics/key-text.ts';
+import type { KeyEntry } from '../../../contract/changes/kv/kv.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { type EtcdClient, keyAfter, rangeOfPrefix } from '../../hosts/etcd/client.ts';
 import { rawKeyToText } from './key-forms.ts';

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { BEGAN_UNIX_MS, keyHistory } from '../../../../test/fixtures/key-history.ts';
-import { runKeyUndo } from '../../../contract/key-undo.ts';
+import { runKeyUndo } from '../../../contract/changes/kv/key-undo.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import { EMPTY_CHANGE_FILTER } from './selection.ts';
 

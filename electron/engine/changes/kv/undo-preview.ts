@@ -15,15 +15,15 @@ import {
   formatRevisionSpans,
 } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import { pluralize, formatBytes, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { stampAuthorText, formatKeyCount } from '../../../contract/change-list.ts';
+import { stampAuthorText, formatKeyCount } from '../../../contract/changes/kv/change-list.ts';
 import {
   formatExampleKeys,
   undoWriteCount,
   describeSkippedKeys,
   type KeyUndoPreview,
   type KeyUndoPreviewRequest,
-} from '../../../contract/key-undo.ts';
-import { settingTexts } from '../../../contract/settings.ts';
+} from '../../../contract/changes/kv/key-undo.ts';
+import { settingTexts } from '../../../contract/model/settings.ts';
 import { formatZonedTime } from '../../../shared/times.ts';
 import { EtcdCallError, isUnknownMethod } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';

@@ -10,13 +10,13 @@ import {
   type RevisionSpans,
   formatRevisionSpans,
 } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
-import { formatKeyCount } from '../../../contract/change-list.ts';
+import { formatKeyCount } from '../../../contract/changes/kv/change-list.ts';
 import {
   skippedKeyCount,
   type KeyUndoPlan,
   type KeyUndoProgress,
   type KeyUndoStep,
-} from '../../../contract/key-undo.ts';
+} from '../../../contract/changes/kv/key-undo.ts';
 import { nextTransferPageBytes } from '../../../shared/key-transfer.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';

@@ -12,7 +12,7 @@ import {
   type KeyUndoPlan,
   type KeyUndoProgress,
   type KeyUndoPreviewRequest,
-} from '../../../contract/key-undo.ts';
+} from '../../../contract/changes/kv/key-undo.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 

@@ -4,7 +4,7 @@
  */
 import { asSentence, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { hostPaths, type InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { Remedy } from '../../../contract/remedies.ts';
+import type { Remedy } from '../../../contract/model/remedies.ts';
 import type { AgentTarget } from '../../hosts/agents/agent-session.ts';
 import { agentTarget } from '../../hosts/agents/agents.ts';
 import { type HostReader, loginForInstallMode } from '../../hosts/port/host-port.ts';

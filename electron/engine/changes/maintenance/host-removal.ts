@@ -1,5 +1,5 @@
 /** Operators assume that a removed host is empty, so nodes that this console does not know require confirmation. */
-import type { HostRemovalPreview } from '../../../contract/host-removal.ts';
+import type { HostRemovalPreview } from '../../../contract/hosts/host-removal.ts';
 import { type HostNodesDeps, nodesOnHost, describeHostNodes } from './host-nodes.ts';
 
 export async function previewHostRemoval(deps: HostNodesDeps, hostId: string): Promise<HostRemovalPreview> {

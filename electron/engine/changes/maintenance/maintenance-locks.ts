@@ -12,7 +12,7 @@ import {
   type MaintenanceLockResult,
   type MaintenanceLockRequest,
 } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
-import type { FailureKind } from '../../../contract/failure-kinds.ts';
+import type { FailureKind } from '../../../contract/model/failure-kinds.ts';
 import type { AgentPool } from '../../hosts/agents/agents.ts';
 import type { NodeAccess } from '../../monitoring/live/node-port.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';

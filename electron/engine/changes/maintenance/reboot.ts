@@ -1,7 +1,7 @@
 /** Reboots hosts one after another. It reaches them only through `hostOf`, so its tests cannot reboot anything. */
 
 import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { RebootRequest } from '../../../contract/maintenance.ts';
+import type { RebootRequest } from '../../../contract/changes/maintenance.ts';
 import { type MachineIdentity, isSameOsInstallation } from '../../state/computer/identity.ts';
 import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
 import type { UnfinishedChange } from '../../state/store/records.ts';

@@ -2,8 +2,8 @@
 import { majorityOf } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { clientEndpointOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Labels } from '../../../contract/labels.ts';
-import { type MembershipChange, type QuorumAtStage, warningsDuringChange } from '../../../contract/members.ts';
+import type { Labels } from '../../../contract/model/labels.ts';
+import { type MembershipChange, type QuorumAtStage, warningsDuringChange } from '../../../contract/changes/members.ts';
 import { type ClusterStatus, isServing, memberById } from '../../monitoring/status/cluster-status.ts';
 import { emptyLeaderSiteWarning } from '../../monitoring/status/leader-site.ts';
 import { lostQuorumAdvice } from '../../monitoring/status/lost-quorum.ts';

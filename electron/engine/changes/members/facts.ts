@@ -1,6 +1,6 @@
 /** What the plan of a change of members is made from. */
 
-import type { MembershipChange } from '../../../contract/members.ts';
+import type { MembershipChange } from '../../../contract/changes/members.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';

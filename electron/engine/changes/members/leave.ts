@@ -1,6 +1,6 @@
 /** Removes a node: first from the configuration, so that the cluster no longer needs it, then from its host. */
 import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Remedy } from '../../../contract/remedies.ts';
+import type { Remedy } from '../../../contract/model/remedies.ts';
 import { adviceToForgetHost } from '../../hosts/registry/host-in-use.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';

@@ -2,8 +2,8 @@
  * Cleans up after unfinished changes. An apply removes abandoned nodes, and resolves an interrupted move in favour of
  * the folder that has all the data.
  */
-import type { ClusterPlan } from '../../../contract/clusters.ts';
-import type { HostPlan } from '../../../contract/plan.ts';
+import type { ClusterPlan } from '../../../contract/changes/clusters.ts';
+import type { HostPlan } from '../../../contract/changes/plan.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { MembershipChange } from '../../../contract/members.ts';
+import type { MembershipChange } from '../../../contract/changes/members.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStanding } from '../../monitoring/status/member-status.ts';
 import { type Example, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';

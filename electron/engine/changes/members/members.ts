@@ -4,8 +4,8 @@
  * an interrupted change.
  */
 
-import type { MembershipChange, MembershipPreview } from '../../../contract/members.ts';
-import type { Operation } from '../../../contract/model.ts';
+import type { MembershipChange, MembershipPreview } from '../../../contract/changes/members.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import { readClusterRecordStep } from '../install/cluster/phases.ts';
 import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import { planChange, previewOfPlan } from '../runner/admission.ts';

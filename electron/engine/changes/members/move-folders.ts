@@ -1,6 +1,6 @@
 /** What a move does with the folders on the node's host. */
 import type { HostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { FailureKind } from '../../../contract/failure-kinds.ts';
+import type { FailureKind } from '../../../contract/model/failure-kinds.ts';
 import { loginForInstallMode } from '../../hosts/port/host-port.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import { FailureError } from '../../state/failures/failure.ts';

@@ -2,8 +2,8 @@
 import { memberAddressSchema } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { maxDatabaseBytes } from '../../../../cluster-node/shared/contract/cluster/store-memory.ts';
 import { formatDistinctByteSizes } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { nodeAddressesOf } from '../../../contract/host-network.ts';
-import type { MembershipChange } from '../../../contract/members.ts';
+import { nodeAddressesOf } from '../../../contract/model/host-network.ts';
+import type { MembershipChange } from '../../../contract/changes/members.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import { newId } from '../../state/store/ids.ts';

@@ -1,5 +1,5 @@
 /** The steps that add, remove and replace a node, in their order. */
-import type { Remedy } from '../../../contract/remedies.ts';
+import type { Remedy } from '../../../contract/model/remedies.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { ClusterStep, ClusterStepContext } from '../install/cluster/rollout.ts';

@@ -1,6 +1,6 @@
 /** An interrupted change is recognised by these texts, which earlier releases have stored. See runner/progress.ts. */
 import { expect, it } from 'vitest';
-import type { MembershipChange } from '../../../contract/members.ts';
+import type { MembershipChange } from '../../../contract/changes/members.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { foundingMemberFields, type StoredCluster } from '../../state/store/records.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { HostCheckResult } from '../../../contract/checks.ts';
-import type { SshErrorKind } from '../../../contract/failure-kinds.ts';
+import type { HostCheckResult } from '../../../contract/changes/checks.ts';
+import type { SshErrorKind } from '../../../contract/model/failure-kinds.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import { runHostFix } from './fix.ts';

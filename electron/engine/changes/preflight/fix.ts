@@ -2,8 +2,8 @@
  * Applies a fix that a preflight offered. It repeats the check first, and runs only the exact commands that the
  * operator saw. The result comes from a last check, so it is known even if the end of the commands was not seen.
  */
-import type { HostCheckFix, HostCheckResult } from '../../../contract/checks.ts';
-import type { Operation } from '../../../contract/model.ts';
+import type { HostCheckFix, HostCheckResult } from '../../../contract/changes/checks.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import { runRemoteScript } from '../../hosts/ssh/run-script.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';

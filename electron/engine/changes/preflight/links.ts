@@ -8,7 +8,7 @@ import { randomBytes } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { LinkCheckResult } from '../../../contract/checks.ts';
+import type { LinkCheckResult } from '../../../contract/changes/checks.ts';
 import { NO_INTERPRETER_EXIT_CODE } from '../../hosts/registry/interpreted.ts';
 import type { OwnAddressCheck } from '../../hosts/registry/own-address.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';

@@ -1,5 +1,5 @@
 /** Before a node moves: do the hosts of its peers reach it at the new address? */
-import { nodeAddressesOf } from '../../../contract/host-network.ts';
+import { nodeAddressesOf } from '../../../contract/model/host-network.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import type { GatheredHostFacts } from '../../hosts/registry/facts.ts';
 import type { StoredHost } from '../../state/store/records.ts';

@@ -8,9 +8,9 @@ import {
   DEFAULT_ELECTION_TIMEOUT_MS,
   DEFAULT_HEARTBEAT_MS,
 } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import type { HostCheckResult, LinkCheckResult } from '../../../contract/checks.ts';
-import { nodeAddressesOf } from '../../../contract/host-network.ts';
-import type { PreflightRequest } from '../../../contract/preflight.ts';
+import type { HostCheckResult, LinkCheckResult } from '../../../contract/changes/checks.ts';
+import { nodeAddressesOf } from '../../../contract/model/host-network.ts';
+import type { PreflightRequest } from '../../../contract/changes/preflight.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import { type GatheredHostFacts, listenAddressChecksOf } from '../../hosts/registry/facts.ts';
 import { runRemoteScript } from '../../hosts/ssh/run-script.ts';

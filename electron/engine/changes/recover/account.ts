@@ -9,7 +9,7 @@ import {
   formatList,
   roundDuration,
 } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { DataLossReport } from '../../../contract/recovery.ts';
+import type { DataLossReport } from '../../../contract/changes/recovery.ts';
 import { generationOf } from '../../state/store/records.ts';
 import { countSlots } from '../install/plan/salvage-plan.ts';
 import { type SurvivingData, rivalGenerationSince } from './remains.ts';

@@ -4,7 +4,7 @@ import {
   fromRecoveryConsent,
   fromRestoreConsent,
   type RecoveryConsent,
-} from '../../../contract/consent.ts';
+} from '../../../contract/changes/consent.ts';
 import { dataChangeSinceConsent } from '../runner/data-consent.ts';
 
 const accepted: RecoveryConsent = {

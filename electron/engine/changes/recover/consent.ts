@@ -1,5 +1,5 @@
 /** What the operator accepts with a recovery, and whether it still holds. Pure. */
-import { consentToDataLoss, type DataLossConsent } from '../../../contract/consent.ts';
+import { consentToDataLoss, type DataLossConsent } from '../../../contract/changes/consent.ts';
 import { dataLossReportOf } from './account.ts';
 import type { SurvivingData } from './remains.ts';
 

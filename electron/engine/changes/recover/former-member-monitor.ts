@@ -4,7 +4,7 @@
  * learns of the new generation from samples.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { Operation } from '../../../contract/model.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import { newestServedGeneration, describeRivalGeneration } from '../../monitoring/status/generations.ts';
 import { isUnprovenGeneration } from '../../monitoring/status/unfinished-order.ts';
 import { failureOf } from '../../state/failures/failure.ts';

@@ -5,7 +5,7 @@
 import { rm } from 'node:fs/promises';
 import type { SalvagedSnapshot } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { pluralize, formatBytes, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { DEFAULT_REVISION_BUMP } from '../../../contract/backup.ts';
+import { DEFAULT_REVISION_BUMP } from '../../../contract/changes/backup.ts';
 import { describeRivalGeneration } from '../../monitoring/status/generations.ts';
 import { splitPemCertificates } from '../../state/certificates/certificates.ts';
 import type { NodeTlsKeys } from '../../state/certificates/node-keys.ts';

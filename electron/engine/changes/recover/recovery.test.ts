@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { firstConfiguration } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { generationIdOf } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
-import { fromRecoveryConsent, type RecoveryConsent } from '../../../contract/consent.ts';
-import type { RecoveryRequest } from '../../../contract/recovery.ts';
+import { fromRecoveryConsent, type RecoveryConsent } from '../../../contract/changes/consent.ts';
+import type { RecoveryRequest } from '../../../contract/changes/recovery.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Change, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { type StoredCluster } from '../../state/store/records.ts';

@@ -1,8 +1,8 @@
 /** Recovers a cluster from a lost majority, with the nodes and disks that are left. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { asRecoveryConsent } from '../../../contract/consent.ts';
-import { downgradeTo } from '../../../contract/downgrade.ts';
-import type { RecoveryPreviewRequest, RecoveryRequest, RecoveryPreview } from '../../../contract/recovery.ts';
+import { asRecoveryConsent } from '../../../contract/changes/consent.ts';
+import { downgradeTo } from '../../../contract/changes/downgrade.ts';
+import type { RecoveryPreviewRequest, RecoveryRequest, RecoveryPreview } from '../../../contract/changes/recovery.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { asNextStep } from '../../state/failures/pure/advice.ts';

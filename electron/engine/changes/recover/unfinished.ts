@@ -1,6 +1,6 @@
 /** Decides whether a recovery may run while another restore or recovery is unfinished. Pure. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { isSameReseedCommand } from '../../../contract/reseed-command.ts';
+import { isSameReseedCommand } from '../../../contract/model/reseed-command.ts';
 import {
   assessUnfinishedReseed,
   unfinishedGenerationAdvice,

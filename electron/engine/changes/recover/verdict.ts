@@ -3,8 +3,8 @@
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { certificateRenewalRemedy } from '../../../contract/certificates.ts';
-import type { RecoveredNode } from '../../../contract/recovery.ts';
+import { certificateRenewalRemedy } from '../../../contract/model/certificates.ts';
+import type { RecoveredNode } from '../../../contract/changes/recovery.ts';
 import { isServing } from '../../monitoring/status/cluster-status.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { type Advice, advice, joinAdvice } from '../../state/failures/pure/advice.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { asRestoreConsent, fromRestoreConsent, type RestoreConsent } from '../../../contract/consent.ts';
+import { asRestoreConsent, fromRestoreConsent, type RestoreConsent } from '../../../contract/changes/consent.ts';
 import { unfinishedGenerationAdvice } from '../../monitoring/status/unfinished-order.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { dataChangeSinceConsent } from '../runner/data-consent.ts';

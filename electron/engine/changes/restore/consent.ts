@@ -1,7 +1,7 @@
 /** Decides whether a restore is new or resumed, and whether the operator's consent still holds. Pure. */
 import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { DataLossConsent } from '../../../contract/consent.ts';
-import { isSameReseedCommand, type ReseedCommand } from '../../../contract/reseed-command.ts';
+import type { DataLossConsent } from '../../../contract/changes/consent.ts';
+import { isSameReseedCommand, type ReseedCommand } from '../../../contract/model/reseed-command.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { dataChangeSinceConsent } from '../runner/data-consent.ts';

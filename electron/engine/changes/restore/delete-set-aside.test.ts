@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import type { OldGenerationData } from '../../../contract/restore.ts';
+import type { OldGenerationData } from '../../../contract/changes/restore.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { nodes } from '../install/cluster/nodes-under-test.ts';
 import type { ClusterStepContext } from '../install/cluster/rollout.ts';

@@ -1,6 +1,6 @@
 /** Deletes the data of earlier generations at the members whose hosts answer. */
 import { formatBytes, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { OldGenerationData } from '../../../contract/restore.ts';
+import type { OldGenerationData } from '../../../contract/changes/restore.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';

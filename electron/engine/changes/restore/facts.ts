@@ -1,7 +1,7 @@
 /** Reads what a restore in place depends on: its source, the hosts that answer, and any unfinished request. */
 
-import type { ClusterKeysView } from '../../../contract/certificates.ts';
-import type { KeyChangeCounts, InPlaceRestoreRequest } from '../../../contract/restore.ts';
+import type { ClusterKeysView } from '../../../contract/model/certificates.ts';
+import type { KeyChangeCounts, InPlaceRestoreRequest } from '../../../contract/changes/restore.ts';
 import { blockingReseedAdvice } from '../../monitoring/status/unfinished.ts';
 import {
   describeUnfinishedReseed,

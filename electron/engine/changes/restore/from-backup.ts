@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { formatDuration, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { BackupContent } from '../../../contract/backup.ts';
-import { describeRestorePoint } from '../../../contract/restore.ts';
+import type { BackupContent } from '../../../contract/changes/backup.ts';
+import { describeRestorePoint } from '../../../contract/changes/restore.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import { createTransferReporter } from '../../state/operations/transfer.ts';

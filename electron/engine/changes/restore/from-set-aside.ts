@@ -2,7 +2,7 @@
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { formatDuration, formatList, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { OldGenerationData } from '../../../contract/restore.ts';
+import type { OldGenerationData } from '../../../contract/changes/restore.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { type RemoteReadOptions, connectToNodeHost, surveyDataFolder } from '../data-folders/read-folder.ts';

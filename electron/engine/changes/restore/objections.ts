@@ -1,7 +1,7 @@
 /** Finds the objections to an in-place restore. Pure. */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList, formatDistinctByteSizes } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { certificateRenewalRemedy } from '../../../contract/certificates.ts';
+import { certificateRenewalRemedy } from '../../../contract/model/certificates.ts';
 import { type Advice, advice, asLossWarning } from '../../state/failures/pure/advice.ts';
 import { settingLossWarnings } from '../install/cluster/new-settings.ts';
 import { releaseChangeWarnings } from '../runner/downgrade.ts';

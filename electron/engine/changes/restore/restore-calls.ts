@@ -1,6 +1,6 @@
 import { implement } from '@orpc/server';
-import { fromRestoreConsent } from '../../../contract/consent.ts';
-import { restoreCalls } from '../../../contract/restore.ts';
+import { fromRestoreConsent } from '../../../contract/changes/consent.ts';
+import { restoreCalls } from '../../../contract/changes/restore.ts';
 import { mapStreamErrors } from '../../state/failures/failed-calls.ts';
 import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import { planChange } from '../runner/admission.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { fromRestoreConsent } from '../../../contract/consent.ts';
+import { fromRestoreConsent } from '../../../contract/changes/consent.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import { foundingMemberFields, type StoredCluster } from '../../state/store/records.ts';
 import { type ClusterStepContext, type Rollout } from '../install/cluster/rollout.ts';

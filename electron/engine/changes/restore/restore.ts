@@ -3,10 +3,10 @@
  * comes before the nodes are stopped.
  */
 import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { formatKeyCount } from '../../../contract/change-list.ts';
-import { asRestoreConsent, consentToDataLoss, type DataLossConsent } from '../../../contract/consent.ts';
-import { downgradeTo } from '../../../contract/downgrade.ts';
-import type { KeyChangeCounts, RestorePreview } from '../../../contract/restore.ts';
+import { formatKeyCount } from '../../../contract/changes/kv/change-list.ts';
+import { asRestoreConsent, consentToDataLoss, type DataLossConsent } from '../../../contract/changes/consent.ts';
+import { downgradeTo } from '../../../contract/changes/downgrade.ts';
+import type { KeyChangeCounts, RestorePreview } from '../../../contract/changes/restore.ts';
 import { generationOf, type StoredMember } from '../../state/store/records.ts';
 import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { snapshotRevisions } from '../data-folders/salvage-scripts.ts';

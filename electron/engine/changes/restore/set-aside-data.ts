@@ -5,7 +5,7 @@ import {
   OLD_GENERATION_PREFIX,
   oldGenerationFolder,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { OldGenerationData } from '../../../contract/restore.ts';
+import type { OldGenerationData } from '../../../contract/changes/restore.ts';
 import { asNodeUser } from '../../hosts/port/as-node-user.ts';
 import { ignoreScriptOutput, type ReadOnlyShellScript, type HostShellScript } from '../../hosts/port/script.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';

@@ -1,5 +1,5 @@
 /** Where the data of a restore in place comes from: `from-backup.ts` or `from-set-aside.ts`. */
-import type { BackupContent } from '../../../contract/backup.ts';
+import type { BackupContent } from '../../../contract/changes/backup.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import type { StepProgressReporter } from '../../state/operations/operations.ts';

@@ -1,6 +1,6 @@
 /** Plans a change, and decides whether it may begin. */
-import type { Consent } from '../../../contract/consent.ts';
-import type { Remedy } from '../../../contract/remedies.ts';
+import type { Consent } from '../../../contract/changes/consent.ts';
+import type { Remedy } from '../../../contract/model/remedies.ts';
 import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { failureAsAdvice, refusalAndWarningFields, adviceText } from '../../state/failures/pure/advice.ts';

@@ -1,4 +1,4 @@
-import type { Operation } from '../../../contract/model.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import type { StepProgressReporter } from '../../state/operations/operations.ts';
 import { type ChangeRunnerContext, type ChangeStepContext } from './change.ts';
 

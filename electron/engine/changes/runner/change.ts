@@ -4,9 +4,9 @@
  * already done, so repeating the request resumes an interrupted change.
  */
 import type { Logger } from 'pino';
-import { type Consent } from '../../../contract/consent.ts';
-import type { Downgrade } from '../../../contract/downgrade.ts';
-import type { Operation } from '../../../contract/model.ts';
+import { type Consent } from '../../../contract/changes/consent.ts';
+import type { Downgrade } from '../../../contract/changes/downgrade.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import type { HostReader } from '../../hosts/port/host-port.ts';
 import type { NodeAccess, NodeReader } from '../../monitoring/live/node-port.ts';
 import type { AuditLog } from '../../state/audit/audit.ts';

@@ -1,5 +1,5 @@
 /** Detects if another operation is changing a cluster. Commands share the engine, so check right before a change. */
-import type { Operation } from '../../../contract/model.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import {

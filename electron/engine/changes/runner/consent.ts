@@ -1,7 +1,7 @@
 /** Builds the consent that goes with a preview, and explains why a consent no longer holds. Pure. */
 import { describeClientLimit } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type Consent } from '../../../contract/consent.ts';
+import { type Consent } from '../../../contract/changes/consent.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { dataChangeSinceConsent, outdatedPreviewError } from './data-consent.ts';

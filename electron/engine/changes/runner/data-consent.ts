@@ -1,4 +1,4 @@
-import type { Consent } from '../../../contract/consent.ts';
+import type { Consent } from '../../../contract/changes/consent.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
 

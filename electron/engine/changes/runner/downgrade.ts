@@ -1,5 +1,5 @@
 /** A console can install only its own release. These checks handle a cluster that runs a later release. Pure. */
-import { type Downgrade, describeDowngrade, downgradeTo } from '../../../contract/downgrade.ts';
+import { type Downgrade, describeDowngrade, downgradeTo } from '../../../contract/changes/downgrade.ts';
 import { FailureError, type FailureFacts } from '../../state/failures/failure.ts';
 import { type Advice, failureAsAdvice } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';

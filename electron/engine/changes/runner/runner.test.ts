@@ -1,6 +1,6 @@
 /** What the runner does for every change. `cluster.happened` lists locks, steps and calls to the nodes in their order. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { Operation } from '../../../contract/model.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import type { HostReader } from '../../hosts/port/host-port.ts';
 import { nodeIdOf } from '../../monitoring/status/observed-under-test.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';

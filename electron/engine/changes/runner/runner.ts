@@ -3,7 +3,7 @@
  * the consent again before each risky step, and records the result in the audit log and on the hosts.
  */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Operation } from '../../../contract/model.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
 import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';

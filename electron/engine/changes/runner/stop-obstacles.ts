@@ -1,5 +1,5 @@
 /** Finds obstacles to a planned node stop in the engine's own observations. Pure. */
-import type { Consent } from '../../../contract/consent.ts';
+import type { Consent } from '../../../contract/changes/consent.ts';
 import { lostHostAdvice } from '../../hosts/registry/host-in-use.ts';
 import { type ClusterStatus, hostNameOf, isServing, memberById } from '../../monitoring/status/cluster-status.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';

@@ -6,8 +6,8 @@
 import { existsSync } from 'node:fs';
 import type { z } from 'zod';
 import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { labStatusSchema } from '../../../contract/lab.ts';
-import type { Operation } from '../../../contract/model.ts';
+import type { labStatusSchema } from '../../../contract/changes/lab.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import { type LabStatus, labDown, labStatus, labUp } from '../../hosts/lab/lab.ts';
 import type { LabState } from '../../hosts/lab/lab-state.ts';
 import { labResidue, type LabResidueScope, settledLabResidue } from '../../hosts/lab/residue.ts';

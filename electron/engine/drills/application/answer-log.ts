@@ -1,6 +1,6 @@
 /** Turns one probe's results into outages, each from the start of a failed or late attempt to the next success. */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { ProbeMetrics } from '../../../contract/drills.ts';
+import type { ProbeMetrics } from '../../../contract/drills/drills.ts';
 import { type AppProbe, DEFAULT_APP_PROBE_TIMEOUT_MS } from '../file/app-probes.ts';
 
 const MAX_OUTAGES = 100;

@@ -1,6 +1,6 @@
 /** Asks each probe of the operator's application again and again, one attempt at a time, while a drill runs. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { DrillReport, ProbeMetrics } from '../../../contract/drills.ts';
+import type { DrillReport, ProbeMetrics } from '../../../contract/drills/drills.ts';
 import type { AppProbe } from '../file/app-probes.ts';
 import { DRILL_RECOVERY_TIMEOUT_MS } from '../file/actions.ts';
 import { Ended } from '../file/verdict.ts';

@@ -3,8 +3,8 @@
  * runs. The preview, the real run and the simulator all use this, so they interpret a file and a seed in the same way.
  */
 import { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import type { Action } from '../../../contract/actions.ts';
-import type { NodeView } from '../../../contract/model.ts';
+import type { Action } from '../../../contract/changes/actions.ts';
+import type { NodeView } from '../../../contract/model/model.ts';
 import { findTargetNodes } from '../../../shared/targets.ts';
 
 export const drillEvents = ['writes', 'no writes', 'new leader', 'healthy', 'new lock holder'] as const;

@@ -1,6 +1,6 @@
 /** The step `run`: an operator's command on a host, with the command that undoes it. */
 import { faultTtlSetting } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { type Action, actionSchema } from '../../../contract/actions.ts';
+import { type Action, actionSchema } from '../../../contract/changes/actions.ts';
 import { randomDurationMs } from './duration.ts';
 import type { DrillFileSection } from './entries.ts';
 import type { DrillActionOf, CustomFaultCommand, DrillStepPlanner } from './actions.ts';

@@ -3,7 +3,7 @@
  * a value.
  */
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import { parseDurationInput, type ParseFailure } from '../../../contract/quantities.ts';
+import { parseDurationInput, type ParseFailure } from '../../../contract/basics/quantities.ts';
 
 export interface DurationRange {
   readonly fromMs: number;

@@ -1,9 +1,9 @@
 /** Reads the entries of a YAML map. The error for an invalid entry gives its line and the allowed values. */
-import { HOUR_MS } from '../../../contract/period.ts';
+import { HOUR_MS } from '../../../contract/basics/period.ts';
 import { isMap, isScalar, isSeq, type Node, type Pair } from 'yaml';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { parsePercentInput } from '../../../contract/quantities.ts';
-import { encodingProblem } from '../../../contract/text-file.ts';
+import { parsePercentInput } from '../../../contract/basics/quantities.ts';
+import { encodingProblem } from '../../../contract/basics/text-file.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import {
   normalizeKeyword,

@@ -1,7 +1,7 @@
 /** The expectations of a drill. Limits are set by its file; guarantees are checked in every drill. */
 
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { GuaranteeResult, DrillMetrics, DrillExpectation } from '../../../contract/drills.ts';
+import type { GuaranteeResult, DrillMetrics, DrillExpectation } from '../../../contract/drills/drills.ts';
 import type { DrillFileSection } from './entries.ts';
 import { allowedWriteGapMs, type ClusterTiming } from './pace.ts';
 

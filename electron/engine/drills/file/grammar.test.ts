@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { DrillGrammarEntry } from '../../../contract/drills.ts';
+import type { DrillGrammarEntry } from '../../../contract/drills/drills.ts';
 import { parseDrill } from './drill-file.ts';
 import { drillGrammar } from './grammar.ts';
 

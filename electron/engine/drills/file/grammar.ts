@@ -1,5 +1,5 @@
 /** What a drill's file may contain. The entries come from the tables that the parser reads; this file adds examples. */
-import type { DrillGrammarEntry, DrillGrammar } from '../../../contract/drills.ts';
+import type { DrillGrammarEntry, DrillGrammar } from '../../../contract/drills/drills.ts';
 import type { abortConditionKinds } from './aborts.ts';
 import type { AppProbeFileKey } from './app-probes.ts';
 import type { drillFileKeys } from './drill-file.ts';

@@ -1,6 +1,6 @@
 /** The `load` of a drill file: calls at a fixed rate. Every second call is a write. */
 import { formatBytes, formatDistinctByteSizes } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { parseSizeInput } from '../../../contract/quantities.ts';
+import { parseSizeInput } from '../../../contract/basics/quantities.ts';
 import type { DrillFileSection } from './entries.ts';
 import { DRILL_RECOVERY_TIMEOUT_MS } from './actions.ts';
 

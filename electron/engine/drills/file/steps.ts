@@ -12,9 +12,9 @@ import {
   faultTtlSetting,
   faultLayersOf,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { type Action, actionSchema } from '../../../contract/actions.ts';
-import type { DrillGrammarEntry } from '../../../contract/drills.ts';
-import { parseBandwidthInput, parseSizeInput } from '../../../contract/quantities.ts';
+import { type Action, actionSchema } from '../../../contract/changes/actions.ts';
+import type { DrillGrammarEntry } from '../../../contract/drills/drills.ts';
+import { parseBandwidthInput, parseSizeInput } from '../../../contract/basics/quantities.ts';
 import {
   FAULT_CLIENTS_HELP,
   FAULT_LAYER_HELP,

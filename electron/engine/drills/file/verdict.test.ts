@@ -1,6 +1,6 @@
 /** Every limit of a drill, at its value and one step beyond: in the file, in the verdict and in the abort conditions. */
 import { describe, expect, test } from 'vitest';
-import type { DrillMetrics } from '../../../contract/drills.ts';
+import type { DrillMetrics } from '../../../contract/drills/drills.ts';
 import type { DrillVitals } from './aborts.ts';
 import { parseDrill } from './drill-file.ts';
 import { Ended, drillVerdictOf } from './verdict.ts';

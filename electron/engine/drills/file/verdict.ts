@@ -7,7 +7,7 @@ import {
   type DrillVerdict,
   drillVerdictLabels,
   expectationTitle,
-} from '../../../contract/drills.ts';
+} from '../../../contract/drills/drills.ts';
 import { type ExpectationRule, judgeExpectations } from './expectations.ts';
 
 /** Why a drill was not carried out as it is written. */

@@ -1,5 +1,5 @@
 /** The library: the drills that come with Synod, and those that operators saved. Functions throw FailureError. */
-import { type LibraryDrill, libraryDrillSchema } from '../../../contract/drills.ts';
+import { type LibraryDrill, libraryDrillSchema } from '../../../contract/drills/drills.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { parseDrill } from '../file/drill-file.ts';

@@ -8,9 +8,9 @@ import type {
   LiveDrill,
   DrillPrediction,
   SimulationRequest,
-} from '../../../contract/drills.ts';
-import type { FailureKind } from '../../../contract/failure-kinds.ts';
-import type { Operation } from '../../../contract/model.ts';
+} from '../../../contract/drills/drills.ts';
+import type { FailureKind } from '../../../contract/model/failure-kinds.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import { clusterStepName } from '../../changes/actions/node-service.ts';
 import type { ProvisioningDeps } from '../../changes/install/cluster/rollout.ts';
 import { beginMembershipChange } from '../../changes/members/members.ts';

@@ -6,7 +6,7 @@ import {
   formatList,
 } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { faultLayers } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
-import type { DrillPreview } from '../../../contract/drills.ts';
+import type { DrillPreview } from '../../../contract/drills/drills.ts';
 import { NO_CLIENT_SERVED_MESSAGE, servesNoClient } from '../../changes/actions/faults/traffic.ts';
 import { actionKindOf } from '../../changes/actions/registry.ts';
 import { healthOf } from '../../monitoring/status/cluster-health.ts';

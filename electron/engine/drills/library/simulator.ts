@@ -11,8 +11,8 @@ import {
   MAX_SIMULATED_NODES,
   type DrillPrediction,
   drillPredictionSchema,
-} from '../../../contract/drills.ts';
-import { type Labelled, labelsSchema } from '../../../contract/labels.ts';
+} from '../../../contract/drills/drills.ts';
+import { type Labelled, labelsSchema } from '../../../contract/model/labels.ts';
 import { median } from '../../../shared/statistics.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { possiblyActiveFaults } from '../../monitoring/status/observed-cluster.ts';

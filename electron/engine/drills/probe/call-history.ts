@@ -1,7 +1,7 @@
 /** Records the probe's calls, and judges them at the end. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import type { DrillMetrics } from '../../../contract/drills.ts';
+import type { DrillMetrics } from '../../../contract/drills/drills.ts';
 import type { HistoryOperation } from '../checker/history.ts';
 import { type KeyState, type KeyValueOutput, keyValueModel } from '../checker/key-value.ts';
 import { countLateWrites, type SentWrite } from '../checker/late-writes.ts';

@@ -4,7 +4,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { GuaranteeResult } from '../../../contract/drills.ts';
+import type { GuaranteeResult } from '../../../contract/drills/drills.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 
 const LEASE_MS = 2000;

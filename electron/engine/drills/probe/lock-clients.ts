@@ -4,7 +4,7 @@
  * revision at which the lock was taken, the holder's token.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { DrillMetrics, DrillOutcome, CounterexampleCall } from '../../../contract/drills.ts';
+import type { DrillMetrics, DrillOutcome, CounterexampleCall } from '../../../contract/drills/drills.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { DrillActionOf } from '../file/actions.ts';
 import { putIfRevision } from './ask-key.ts';

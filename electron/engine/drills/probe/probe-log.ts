@@ -1,5 +1,5 @@
 /** Figures of a probe's calls. */
-import type { DrillMetrics } from '../../../contract/drills.ts';
+import type { DrillMetrics } from '../../../contract/drills/drills.ts';
 import type { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { ERROR_RATE_WINDOW_CALLS, type DrillVitals } from '../file/aborts.ts';
 

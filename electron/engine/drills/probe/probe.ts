@@ -6,7 +6,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import type { DrillMetrics, DrillReport } from '../../../contract/drills.ts';
+import type { DrillMetrics, DrillReport } from '../../../contract/drills/drills.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient, rangeOfPrefix } from '../../hosts/etcd/client.ts';
 import type { EtcdEndpoint, ConnectionRoute } from '../../hosts/etcd/open-session.ts';

@@ -3,7 +3,7 @@
  * its own revision, so the final read shows exactly which events the watch should have delivered.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { GuaranteeResult } from '../../../contract/drills.ts';
+import type { GuaranteeResult } from '../../../contract/drills/drills.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { EtcdEndpoint } from '../../hosts/etcd/open-session.ts';
 import { receiptKeyOf } from './ask-key.ts';

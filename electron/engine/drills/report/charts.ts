@@ -1,6 +1,6 @@
 /** Charts of a drill over time, with its faults shaded. */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { DrillMetrics, DrillOutcome, DrillReportSvg } from '../../../contract/drills.ts';
+import type { DrillMetrics, DrillOutcome, DrillReportSvg } from '../../../contract/drills/drills.ts';
 import { svgCaption, svgElement, svgPicture, DRILL_CHART_WIDTH } from './markup.ts';
 
 const LEFT = 48;

@@ -1,6 +1,6 @@
 /** What the disks of hosts that went down still held, as a guarantee and as a table. */
 import { pluralize, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { DiskCheckAfterBoot, DrillMetrics, RenderedDrillReport } from '../../../contract/drills.ts';
+import type { DiskCheckAfterBoot, DrillMetrics, RenderedDrillReport } from '../../../contract/drills/drills.ts';
 import type { ExpectationRule } from '../file/expectations.ts';
 
 export const diskDurabilityGuarantee: ExpectationRule = {

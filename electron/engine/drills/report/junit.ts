@@ -1,5 +1,5 @@
 /** Drills as JUnit XML, which job runners display: a suite for each run, with a case for each expectation. */
-import type { DrillReport } from '../../../contract/drills.ts';
+import type { DrillReport } from '../../../contract/drills/drills.ts';
 import { escapeXml } from './markup.ts';
 
 export const JUNIT_HEAD = '<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="Synod drills"';

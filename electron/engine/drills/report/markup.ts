@@ -1,6 +1,6 @@
 /** Markup helpers shared by the report page and its charts. */
 import { escapeDirectionOverrides } from '../../../shared/direction-overrides.ts';
-import type { DrillReportSvg } from '../../../contract/drills.ts';
+import type { DrillReportSvg } from '../../../contract/drills/drills.ts';
 
 export const DRILL_CHART_WIDTH = 960;
 

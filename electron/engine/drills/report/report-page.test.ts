@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { type DrillReport, drillReportSchema } from '../../../contract/drills.ts';
+import { type DrillReport, drillReportSchema } from '../../../contract/drills/drills.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { ProbeCallStats } from '../probe/probe-log.ts';
 import { toJunitXml } from './junit.ts';

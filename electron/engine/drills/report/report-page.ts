@@ -9,7 +9,7 @@ import {
   LATE_WRITES_EXPLANATION,
   type CounterexampleCall,
   drillVerdictLabels,
-} from '../../../contract/drills.ts';
+} from '../../../contract/drills/drills.ts';
 import { longestOutages } from '../application/answer-log.ts';
 import { drillChartsOf, writesChart } from './charts.ts';
 import { diskDurabilityTable } from './disks.ts';

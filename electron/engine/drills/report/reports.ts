@@ -6,7 +6,7 @@ import {
   drillReportSchema,
   drillRunSchema,
   probeSummarySchema,
-} from '../../../contract/drills.ts';
+} from '../../../contract/drills/drills.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 

@@ -2,7 +2,7 @@
  * A step that changes members. The change is an operation of its own, with the usual lock and audit entry. If the drill
  * ends early the change continues, because stopping halfway would leave the cluster a node short.
  */
-import type { MembershipChange } from '../../../contract/members.ts';
+import type { MembershipChange } from '../../../contract/changes/members.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { DrillActionOf } from '../file/actions.ts';

@@ -1,6 +1,6 @@
 /** What a drill sees of the cluster while it runs: its leaders, its health and its faults. */
-import type { DrillOutcome } from '../../../contract/drills.ts';
-import type { FaultView } from '../../../contract/model.ts';
+import type { DrillOutcome } from '../../../contract/drills/drills.ts';
+import type { FaultView } from '../../../contract/model/model.ts';
 import type { ActionDeps } from '../../changes/actions/action-kind.ts';
 import { hasCaughtUp, catchUpTargetSlot } from '../../changes/runner/follow.ts';
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';

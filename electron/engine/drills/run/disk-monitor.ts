@@ -1,6 +1,6 @@
 /** Monitors each running node's durability from a drill's first command on, as any command may cut a host's power. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { DiskCheckAfterBoot } from '../../../contract/drills.ts';
+import type { DiskCheckAfterBoot } from '../../../contract/drills/drills.ts';
 import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
 import { Ended } from '../file/verdict.ts';
 import { DurabilityWitness, type DurabilityWitnessDeps } from './disk-witness.ts';

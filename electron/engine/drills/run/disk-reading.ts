@@ -1,7 +1,7 @@
 /** Asks a node's host for its boot, for the drives under the node's data, and for the log of a node that cannot start. */
 import * as z from 'zod';
 import { dataDirUnder, hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { DiskCheckAfterBoot } from '../../../contract/drills.ts';
+import type { DiskCheckAfterBoot } from '../../../contract/drills/drills.ts';
 import type { HostRegistry } from '../../hosts/registry/hosts.ts';
 import type { HostPrivileges } from '../../hosts/registry/privileges.ts';
 import { type ShellCommand, ShellFragment, sh } from '../../hosts/ssh/basics/shell-command.ts';

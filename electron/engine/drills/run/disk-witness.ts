@@ -4,7 +4,7 @@
  * highest such number away from that disk. The next process says where the log ended before it wrote or fetched anything.
  */
 import type { BriefNodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import type { DiskCheckAfterBoot } from '../../../contract/drills.ts';
+import type { DiskCheckAfterBoot } from '../../../contract/drills/drills.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { NodeDiskReader, LogAfterStop } from './disk-reading.ts';
 

@@ -1,6 +1,6 @@
 /** Follows the faults that had no effect yet when they were injected. A disk fault, for example, waits for a write. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { FaultView } from '../../../contract/model.ts';
+import type { FaultView } from '../../../contract/model/model.ts';
 import type { FaultAccess } from '../../changes/actions/fault-port.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { FaultView } from '../../../contract/model.ts';
+import type { FaultView } from '../../../contract/model/model.ts';
 import type { FaultAccess } from '../../changes/actions/fault-port.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { ExternalHealDetector } from './foreign-heals.ts';

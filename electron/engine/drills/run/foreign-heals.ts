@@ -3,7 +3,7 @@
  * is gone before its deadline, the drill did not end it, and it did not die with its process.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { FaultView } from '../../../contract/model.ts';
+import type { FaultView } from '../../../contract/model/model.ts';
 import type { FaultAccess } from '../../changes/actions/fault-port.ts';
 import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';

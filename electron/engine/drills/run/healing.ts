@@ -1,8 +1,8 @@
 /** Ends all faults of a drill's cluster, and checks that it has recovered. */
 
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { DrillReport } from '../../../contract/drills.ts';
-import type { FaultView } from '../../../contract/model.ts';
+import type { DrillReport } from '../../../contract/drills/drills.ts';
+import type { FaultView } from '../../../contract/model/model.ts';
 import { healAllFaults } from '../../changes/actions/healing.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { nestedOperationRun, type RunningDrill, waitUntil } from './running.ts';

@@ -3,8 +3,8 @@
  * clients' calls. The nodes hold the faults, and end them at their deadlines even if this console is gone.
  */
 import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { DrillOutcome, DrillReport } from '../../../contract/drills.ts';
-import type { Operation } from '../../../contract/model.ts';
+import type { DrillOutcome, DrillReport } from '../../../contract/drills/drills.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import { clusterStepName } from '../../changes/actions/node-service.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { OperationRun, StepProgressReporter, OperationStepResult } from '../../state/operations/operations.ts';

@@ -2,9 +2,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { faultEndsProcess } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Action } from '../../../contract/actions.ts';
-import type { FailureKind } from '../../../contract/failure-kinds.ts';
-import { type Remedy } from '../../../contract/remedies.ts';
+import type { Action } from '../../../contract/changes/actions.ts';
+import type { FailureKind } from '../../../contract/model/failure-kinds.ts';
+import { type Remedy } from '../../../contract/model/remedies.ts';
 import { noOpMessage, actionConsequenceOf } from '../../changes/actions/consequence.ts';
 import { runFailover } from '../../changes/actions/hand-over.ts';
 import { VERIFY_FAULT_STEP } from '../../changes/actions/verify-partition.ts';

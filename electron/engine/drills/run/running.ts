@@ -1,7 +1,7 @@
 /** What the parts of a running drill share. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { DrillRequest } from '../../../contract/drills.ts';
-import type { Operation } from '../../../contract/model.ts';
+import type { DrillRequest } from '../../../contract/drills/drills.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import type { ActionDeps } from '../../changes/actions/action-kind.ts';
 import type { MembershipChangeRequest } from '../../changes/members/members.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';

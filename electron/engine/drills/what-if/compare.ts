@@ -1,14 +1,14 @@
 /** Simulates one drill on a cluster and on variants of it, each with the same seeds. */
 import { paxosTimingBounds } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { MAX_SIMULATED_NODES, type DrillPrediction, seedOfRepetition } from '../../../contract/drills.ts';
+import { MAX_SIMULATED_NODES, type DrillPrediction, seedOfRepetition } from '../../../contract/drills/drills.ts';
 import {
   type WhatIfVariantResult,
   type WhatIfVariant,
   variantTitle,
   type WhatIfResult,
   type WhatIfRequest,
-} from '../../../contract/what-if.ts';
+} from '../../../contract/drills/what-if.ts';
 import { type Drill, parseDrill } from '../file/drill-file.ts';
 import { type DrillStep, NO_WRITES_THRESHOLD_MS } from '../file/actions.ts';
 import type { ClusterModel, SimulatorRequest } from '../library/simulator.ts';

@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from 'vitest';
 import { probePathStates } from '../../../../cluster-node/shared/contract/clients/probes.ts';
-import { incidentDrillCaveats } from '../../../contract/what-if.ts';
+import { incidentDrillCaveats } from '../../../contract/drills/what-if.ts';
 import { at, calmDown, end, facts, hear, node, nothing, suffer } from '../../incidents/causes/records-under-test.ts';
 import { parseDrill } from '../file/drill-file.ts';
 import { drillFromIncident } from './imitate.ts';

@@ -2,9 +2,9 @@
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { faultTtlSetting } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { IncidentFacts } from '../../../contract/causes.ts';
-import type { Period } from '../../../contract/period.ts';
-import { type IncidentDrill, simulatedLatenciesSchema } from '../../../contract/what-if.ts';
+import type { IncidentFacts } from '../../../contract/incidents/causes.ts';
+import type { Period } from '../../../contract/basics/period.ts';
+import { type IncidentDrill, simulatedLatenciesSchema } from '../../../contract/drills/what-if.ts';
 import { periodMs, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
 import { median, lowerQuartile } from '../../../shared/statistics.ts';
 import { type NamedCause } from '../../incidents/causes/cause.ts';

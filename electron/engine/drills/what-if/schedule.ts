@@ -1,7 +1,7 @@
 /** Puts the faults that stand in for causes into an order that a cluster accepts, and that ends in reasonable time. */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { faultTtlSetting } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { episodesOf, periodMs, toPeriod } from '../../../shared/periods.ts';
 import type { StandInFault } from './stand-ins.ts';
 

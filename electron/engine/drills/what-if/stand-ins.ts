@@ -8,7 +8,7 @@ import {
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { linksBetweenGroups, namedPartition } from '../../../shared/partitions.ts';
 import { periodEndingAt, periodMs, toPeriod, overlapMs } from '../../../shared/periods.ts';
 import type { DetectedCause, NamedCause, LinkSilence } from '../../incidents/causes/cause.ts';

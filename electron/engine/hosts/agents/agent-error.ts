@@ -1,7 +1,7 @@
 /** Why a call to an agent failed. */
 import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
-import type { AgentErrorKind } from '../../../contract/failure-kinds.ts';
-import { type Remedy } from '../../../contract/remedies.ts';
+import type { AgentErrorKind } from '../../../contract/model/failure-kinds.ts';
+import { type Remedy } from '../../../contract/model/remedies.ts';
 
 export interface AgentErrorFacts {
   readonly kind: AgentErrorKind;

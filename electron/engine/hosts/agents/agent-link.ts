@@ -17,7 +17,7 @@ import {
   MAX_AGENT_LINE_BYTES,
 } from '../../../../cluster-node/shared/contract/calls/agent.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { AgentErrorKind } from '../../../contract/failure-kinds.ts';
+import type { AgentErrorKind } from '../../../contract/model/failure-kinds.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import { AgentError } from './agent-error.ts';
 import { LineReader } from './line-reader.ts';

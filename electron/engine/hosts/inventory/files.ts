@@ -3,7 +3,7 @@ import type { Stats } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { decodeText } from '../../../contract/text-file.ts';
+import { decodeText } from '../../../contract/basics/text-file.ts';
 import { FileNotRead, readSmallFile } from '../../state/computer/small-file.ts';
 import { refuseInventory } from './problems.ts';
 

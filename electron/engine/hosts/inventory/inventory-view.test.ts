@@ -3,8 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { writeFiles } from '../../../../test/fixtures/inventories/recording.ts';
-import { hostNetworkOf } from '../../../contract/host-network.ts';
-import { type InventoryRequest, inventoryRequestSchema, inventoryViewSchema } from '../../../contract/inventory.ts';
+import { hostNetworkOf } from '../../../contract/model/host-network.ts';
+import {
+  type InventoryRequest,
+  inventoryRequestSchema,
+  inventoryViewSchema,
+} from '../../../contract/hosts/inventory.ts';
 import { describeSkippedHosts } from '../../../shared/host-import.ts';
 import { SshTargetResolver, type SshTargetResolverOptions } from '../registry/host-targets.ts';
 import { localSshConfigEnvironment } from '../ssh/config/world.ts';

@@ -6,9 +6,9 @@ import {
   type InventoryRequest,
   type InventoryView,
   parseInventoryLabelMap,
-} from '../../../contract/inventory.ts';
-import { applyLabelsChange, type Labels } from '../../../contract/labels.ts';
-import { type HostAuth, hostNameFrom } from '../../../contract/login.ts';
+} from '../../../contract/hosts/inventory.ts';
+import { applyLabelsChange, type Labels } from '../../../contract/model/labels.ts';
+import { type HostAuth, hostNameFrom } from '../../../contract/model/login.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { settleEachHost } from '../registry/configured-hosts.ts';
 import type { SshTargetResolver } from '../registry/host-targets.ts';

@@ -1,5 +1,5 @@
 /** The groups, hosts and variables of an inventory, and Ansible's rules for which variable counts. Pure. */
-import { encodingProblem } from '../../../contract/text-file.ts';
+import { encodingProblem } from '../../../contract/basics/text-file.ts';
 import { withSourceLocation, type SourceLocation, refuseInventory } from './problems.ts';
 
 export const MAX_INVENTORY_HOSTS = 10_000;

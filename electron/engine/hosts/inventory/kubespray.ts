@@ -1,7 +1,7 @@
 /** Reads Kubespray's network variables from an inventory. Each is either used or reported as unused. Pure. */
 import { isIP } from 'node:net';
-import { hostNetworkInputSchema, type HostNetwork } from '../../../contract/host-network.ts';
-import type { InventoryHost } from '../../../contract/inventory.ts';
+import { hostNetworkInputSchema, type HostNetwork } from '../../../contract/model/host-network.ts';
+import type { InventoryHost } from '../../../contract/hosts/inventory.ts';
 import type { ResolvedAnsibleHost, InventoryVariable } from './inventory.ts';
 import { variableText, whyVariableUnreadable } from './login.ts';
 import { withSourceLocation } from './problems.ts';

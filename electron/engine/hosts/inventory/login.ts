@@ -1,9 +1,9 @@
 /** Determines from a host's variables how Ansible would log in over SSH. What cannot be known is refused. Pure. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { addressProblem, addressInputSchema } from '../../../contract/address.ts';
-import type { InventoryRequest } from '../../../contract/inventory.ts';
-import { jumpHostsInputSchema } from '../../../contract/login.ts';
-import { encodingProblem } from '../../../contract/text-file.ts';
+import { addressProblem, addressInputSchema } from '../../../contract/basics/address.ts';
+import type { InventoryRequest } from '../../../contract/hosts/inventory.ts';
+import { jumpHostsInputSchema } from '../../../contract/model/login.ts';
+import { encodingProblem } from '../../../contract/basics/text-file.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { ResolvedAnsibleHost, InventoryVariable } from './inventory.ts';
 import { withSourceLocation, refuseInventory } from './problems.ts';

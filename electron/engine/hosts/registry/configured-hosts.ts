@@ -1,6 +1,6 @@
 /** Describes the hosts in the SSH configuration. */
-import type { SshConfigHost } from '../../../contract/login.ts';
-import type { Failure } from '../../../contract/model.ts';
+import type { SshConfigHost } from '../../../contract/model/login.ts';
+import type { Failure } from '../../../contract/model/model.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { type SshTarget, sshTargetLabel } from '../ssh/basics/target.ts';
 

@@ -4,7 +4,7 @@
  * `ApplyContext` and `ProvisioningDeps`.
  */
 import type { Logger } from 'pino';
-import type { HostView } from '../../../contract/model.ts';
+import type { HostView } from '../../../contract/model/model.ts';
 import type { AuditLog } from '../../state/audit/audit.ts';
 import type { CertificateDates } from '../../state/certificates/certificate-dates.ts';
 import type { ClusterTlsKeys } from '../../state/certificates/cluster-keys.ts';

@@ -1,5 +1,5 @@
 /** Finds duplicates: hosts with the same name, or that are reached in the same way. */
-import type { HostAddress } from '../../../contract/model.ts';
+import type { HostAddress } from '../../../contract/model/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { HostFacts } from '../../../contract/host-facts.ts';
+import type { HostFacts } from '../../../contract/model/host-facts.ts';
 import { parseLingerState } from './facts.ts';
 
 const session = 'cgroup=0::/user.slice/user-1000.slice/session-4.scope\n';

@@ -13,7 +13,7 @@ import {
   logindKillsAtLogout,
   logindQueryArguments,
 } from '../../../../cluster-node/shared/formats/logind.ts';
-import { type HostFacts, hostFactsSchema } from '../../../contract/host-facts.ts';
+import { type HostFacts, hostFactsSchema } from '../../../contract/model/host-facts.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import { shellQuote } from '../ssh/basics/shell-command.ts';

@@ -1,8 +1,8 @@
 /** Changes that operators make to the list of hosts. Each one is recorded in the audit log with its result. */
 import { isDeepStrictEqual } from 'node:util';
-import type { HostRemovalPreview } from '../../../contract/host-removal.ts';
-import { applyLabelsChange, type LabelsChange, MAX_HOST_LABELS, formatLabels } from '../../../contract/labels.ts';
-import type { HostAddress, HostView, NewHost, Operation } from '../../../contract/model.ts';
+import type { HostRemovalPreview } from '../../../contract/hosts/host-removal.ts';
+import { applyLabelsChange, type LabelsChange, MAX_HOST_LABELS, formatLabels } from '../../../contract/model/labels.ts';
+import type { HostAddress, HostView, NewHost, Operation } from '../../../contract/model/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster, StoredHost } from '../../state/store/records.ts';
 import type { HostContext } from './context.ts';

@@ -1,6 +1,6 @@
 /** Nodes that prevent a host's removal, and what to do about them. */
 
-import { type Remedy } from '../../../contract/remedies.ts';
+import { type Remedy } from '../../../contract/model/remedies.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep, joinAdvice } from '../../state/failures/pure/advice.ts';
 import type { StoredHost, StoredMember } from '../../state/store/records.ts';

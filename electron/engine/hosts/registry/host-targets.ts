@@ -1,6 +1,6 @@
 /** Determines how to log in to each host, from its record and the SSH configuration. */
 import { join } from 'node:path';
-import type { SshConfigHost } from '../../../contract/login.ts';
+import type { SshConfigHost } from '../../../contract/model/login.ts';
 import { type EngineCaller, currentCaller } from '../../state/computer/caller.ts';
 import { systemSshDir } from '../../state/computer/folders.ts';
 import type { StoredHost } from '../../state/store/records.ts';

@@ -3,8 +3,8 @@
  * state is shown as reachability. A host is only contacted when something needs it.
  */
 import type { Logger } from 'pino';
-import { nodeAddressesOf } from '../../../contract/host-network.ts';
-import { type HostAddress, type HostView, hostAddressSchema, type NewHost } from '../../../contract/model.ts';
+import { nodeAddressesOf } from '../../../contract/model/host-network.ts';
+import { type HostAddress, type HostView, hostAddressSchema, type NewHost } from '../../../contract/model/model.ts';
 import { Listeners } from '../../state/basics/listeners.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';

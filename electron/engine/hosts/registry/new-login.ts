@@ -7,7 +7,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { nodeAddressesOf } from '../../../contract/host-network.ts';
+import { nodeAddressesOf } from '../../../contract/model/host-network.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import { knownHostName, type OfferedHostKey } from '../ssh/basics/known-hosts.ts';

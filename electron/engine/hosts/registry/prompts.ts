@@ -4,7 +4,7 @@
  * to everybody. If nobody is there, the login fails with what was missing. The answers are not kept here.
  */
 import { randomUUID } from 'node:crypto';
-import type { OperatorPrompt } from '../../../contract/login.ts';
+import type { OperatorPrompt } from '../../../contract/model/login.ts';
 import { streamLatestValues } from '../../state/basics/latest.ts';
 import { type EngineCaller, currentCaller, connectedCallers } from '../../state/computer/caller.ts';
 

@@ -1,5 +1,5 @@
 /** Derives a host's reachability from its connection. */
-import type { Failure, HostView } from '../../../contract/model.ts';
+import type { Failure, HostView } from '../../../contract/model/model.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
 import type { HostConnectionState } from '../ssh/connection.ts';

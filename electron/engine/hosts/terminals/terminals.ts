@@ -8,7 +8,7 @@ import type {
   TerminalRequest,
   TerminalResize,
   TerminalAck,
-} from '../../../contract/terminal.ts';
+} from '../../../contract/hosts/terminal.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import type { StoredHost } from '../../state/store/records.ts';

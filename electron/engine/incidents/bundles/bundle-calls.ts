@@ -9,7 +9,7 @@ import {
   MAX_BUNDLE_PERIOD_MS,
   MAX_PACKED_BUNDLE_BYTES,
   MAX_UNPACKED_BUNDLE_BYTES,
-} from '../../../contract/bundle.ts';
+} from '../../../contract/incidents/bundle.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type BundleDeps, gatherBundle } from './gather.ts';
 

@@ -1,8 +1,13 @@
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { healthProblemOf } from '../../../../cluster-node/shared/judgement/health-problem.ts';
-import type { AuditEntry } from '../../../contract/audit.ts';
-import { BUNDLE_FORMAT, type IncidentBundle, MAX_PACKED_BUNDLE_BYTES, readBundle } from '../../../contract/bundle.ts';
+import type { AuditEntry } from '../../../contract/state/audit.ts';
+import {
+  BUNDLE_FORMAT,
+  type IncidentBundle,
+  MAX_PACKED_BUNDLE_BYTES,
+  readBundle,
+} from '../../../contract/incidents/bundle.ts';
 import { facts, node } from '../causes/records-under-test.ts';
 import { addressReplacer, machineNamesIn } from './pure/addresses.ts';
 import { withoutCertificateName, withoutClientNames } from './pure/client-names.ts';

@@ -10,17 +10,17 @@ import {
   type IncidentBundle,
   type BundleRequest,
   MAX_BUNDLE_EXPLANATIONS,
-} from '../../../contract/bundle.ts';
-import type { IncidentFacts } from '../../../contract/causes.ts';
+} from '../../../contract/incidents/bundle.ts';
+import type { IncidentFacts } from '../../../contract/incidents/causes.ts';
 import type { FleetSnapshot } from '../../../contract/fleet.ts';
-import { hostNetworkOf } from '../../../contract/host-network.ts';
+import { hostNetworkOf } from '../../../contract/model/host-network.ts';
 import {
   type ClusterPeriod,
   type PeriodActivity,
   isExplainableIncident,
   INCIDENT_MARGIN_MS,
   periodAroundIncident,
-} from '../../../contract/incidents.ts';
+} from '../../../contract/incidents/incidents.ts';
 import { previewApply } from '../../changes/clusters/provisioning.ts';
 import type { ClusterContext } from '../../changes/install/host/context.ts';
 import type { HostRegistry } from '../../hosts/registry/hosts.ts';

@@ -1,7 +1,7 @@
 /** Finds the periods in which a node was not running, or was frozen. */
 import type { NodeRunEnd } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import type { NodeRecording } from '../../../contract/causes.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { NodeRecording } from '../../../contract/incidents/causes.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { itemsDuring, periodEndingAt, periodMs } from '../../../shared/periods.ts';
 
 /** A period in which the node had no process that served requests. */

@@ -1,7 +1,7 @@
 /** Derives operator actions from drills and faults, which stop nodes and move the leader without a separate operation. */
 import { faultDescriptionOf } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import type { IncidentFacts } from '../../../contract/causes.ts';
-import type { FaultView } from '../../../contract/model.ts';
+import type { IncidentFacts } from '../../../contract/incidents/causes.ts';
+import type { FaultView } from '../../../contract/model/model.ts';
 import { periodEndingAt, periodsOverlap } from '../../../shared/periods.ts';
 import type { AuditedOperation } from '../../state/audit/pure/shared-entry.ts';
 

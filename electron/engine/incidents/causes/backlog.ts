@@ -5,7 +5,7 @@ import {
   hasRequestBacklog,
   type RequestWaits,
 } from '../../../../cluster-node/shared/judgement/stalls.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { itemsDuring, type Episode, periodEndingAt, episodesOf, periodMs } from '../../../shared/periods.ts';
 import { median } from '../../../shared/statistics.ts';
 import { periodsWithoutMajority } from './effect.ts';

@@ -3,10 +3,10 @@ import type { Link } from '../../../../cluster-node/shared/contract/faults/fault
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { CauseDescription } from '../../../../cluster-node/shared/judgement/causes/description.ts';
 import type { CauseSign } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
-import type { CauseEvidence, IncidentFacts } from '../../../contract/causes.ts';
-import type { FaultPeriod } from '../../../contract/history.ts';
-import type { metricDefinitions } from '../../../contract/metrics.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { CauseEvidence, IncidentFacts } from '../../../contract/incidents/causes.ts';
+import type { FaultPeriod } from '../../../contract/monitoring/history.ts';
+import type { metricDefinitions } from '../../../contract/monitoring/metrics.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { toPeriod } from '../../../shared/periods.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import type { IndexedIncidentFacts, NodeIncidentFacts } from './facts.ts';

@@ -1,10 +1,10 @@
 /** Gathers the facts of a period from the hosts and from this console. */
 import { capacitySettingsSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { isClusterCommitting } from '../../../../cluster-node/shared/judgement/signs.ts';
-import { describeAuthor } from '../../../contract/authors.ts';
-import type { ExplainIncidentRequest, IncidentFacts, NodeRecording } from '../../../contract/causes.ts';
-import { clusterKeysViewSchema } from '../../../contract/certificates.ts';
-import type { Incident } from '../../../contract/incidents.ts';
+import { describeAuthor } from '../../../contract/model/authors.ts';
+import type { ExplainIncidentRequest, IncidentFacts, NodeRecording } from '../../../contract/incidents/causes.ts';
+import { clusterKeysViewSchema } from '../../../contract/model/certificates.ts';
+import type { Incident } from '../../../contract/incidents/incidents.ts';
 import { periodsOverlap } from '../../../shared/periods.ts';
 import { probeOutagesOf } from '../../monitoring/health/broken-paths.ts';
 import type { LiveFleetContext } from '../../monitoring/live/context.ts';

@@ -1,6 +1,6 @@
 /** Ranks the signals by how far they moved from their own baseline, and from the other nodes. */
-import type { IncidentSignalChange } from '../../../contract/causes.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { IncidentSignalChange } from '../../../contract/incidents/causes.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import {
   episodesOf,
   itemsDuring,

@@ -1,6 +1,6 @@
 /** The recorded conflicts between clients over leases and locks. */
 import type { ClientConflict } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { itemsDuring, periodsOverlap, toPeriod } from '../../../shared/periods.ts';
 import type { IndexedIncidentFacts } from './facts.ts';
 

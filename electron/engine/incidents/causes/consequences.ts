@@ -1,6 +1,6 @@
 /** Distinguishes the consequences of an injected fault from independent causes. */
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
-import type { FaultPeriod } from '../../../contract/history.ts';
+import type { FaultPeriod } from '../../../contract/monitoring/history.ts';
 import { periodContains } from '../../../shared/periods.ts';
 import type { NamedCause } from './cause.ts';
 import { SAMPLE_SKEW_MS } from './facts.ts';

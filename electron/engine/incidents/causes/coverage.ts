@@ -1,5 +1,5 @@
 /** A cause must account for the effect, so causes are ranked by how much of it they cover. */
-import type { Period } from '../../../contract/period.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { episodesOf, uncoveredPeriods, periodMs } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
 import type { NamedCause } from './cause.ts';

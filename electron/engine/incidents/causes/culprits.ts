@@ -9,7 +9,7 @@ import {
   rankRows,
   type ClientTraffic,
 } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { itemsDuring, periodsOverlap, overlapMs, widenPeriod } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
 import { eventsOf, type NodeIncidentFacts } from './facts.ts';

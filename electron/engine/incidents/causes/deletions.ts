@@ -3,8 +3,8 @@ import type { MassDeletion } from '../../../../cluster-node/shared/contract/call
 import { clientIdentityOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { authorName } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { causeCatalog } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
-import type { CauseFinding } from '../../../contract/causes.ts';
-import type { Remedy } from '../../../contract/remedies.ts';
+import type { CauseFinding } from '../../../contract/incidents/causes.ts';
+import type { Remedy } from '../../../contract/model/remedies.ts';
 import { periodEndingAt } from '../../../shared/periods.ts';
 import { advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import type { NamedCause } from './cause.ts';

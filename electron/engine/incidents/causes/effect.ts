@@ -6,8 +6,8 @@ import {
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
-import type { CauseEvidence } from '../../../contract/causes.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { CauseEvidence } from '../../../contract/incidents/causes.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import {
   clipPeriods,
   episodesOf,

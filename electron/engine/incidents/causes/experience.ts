@@ -12,8 +12,8 @@ import {
   CLIENT_RETRY_GAP_MS,
   MIN_REPEATED_FAILURES,
 } from '../../../../cluster-node/shared/judgement/detectors/lasting-failures.ts';
-import type { IncidentClientImpact } from '../../../contract/causes.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { IncidentClientImpact } from '../../../contract/incidents/causes.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import {
   maxSumRun,
   periodContains,

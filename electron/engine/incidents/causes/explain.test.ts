@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { RecordedSample } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import type { FaultView } from '../../../contract/model.ts';
+import type { FaultView } from '../../../contract/model/model.ts';
 import { subActionsOf } from './acts.ts';
 import { explainIncident } from './explain.ts';
 import { at, calmDown, end, facts, hear, named, node, nothing, slots, suffer } from './records-under-test.ts';

@@ -5,8 +5,8 @@ import {
   diagnose,
   underlyingSignOf,
 } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
-import type { CauseFinding, IncidentExplanation, IncidentFacts } from '../../../contract/causes.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { CauseFinding, IncidentExplanation, IncidentFacts } from '../../../contract/incidents/causes.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import {
   episodesOf,
   overlapMs,

@@ -8,9 +8,9 @@ import {
   CLIENT_RETRY_GAP_MS,
   MIN_REPEATED_FAILURES,
 } from '../../../../cluster-node/shared/judgement/detectors/lasting-failures.ts';
-import type { IncidentFacts, NodeRecording } from '../../../contract/causes.ts';
-import { INCIDENT_MARGIN_MS } from '../../../contract/incidents.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { IncidentFacts, NodeRecording } from '../../../contract/incidents/causes.ts';
+import { INCIDENT_MARGIN_MS } from '../../../contract/incidents/incidents.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import {
   episodesOf,
   itemsDuring,

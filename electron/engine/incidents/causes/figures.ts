@@ -4,8 +4,8 @@ import {
   handshakeCountsIn,
   isCoarseSample,
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import type { IncidentReport } from '../../../contract/causes.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { IncidentReport } from '../../../contract/incidents/causes.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import {
   episodesOf,
   itemsDuring,

@@ -12,7 +12,7 @@ import {
   NODE_AT_FAULT_LINK_RATIO,
   nodesCommonToBadLinks,
 } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import {
   periodContains,
   itemsDuring,

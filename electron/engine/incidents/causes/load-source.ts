@@ -14,7 +14,7 @@ import {
   type ClientTraffic,
 } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { ClientDemand } from '../../../../cluster-node/shared/judgement/causes/description.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { periodEndingAt, periodMs } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
 import type { DetectedCause } from './cause.ts';

@@ -2,8 +2,8 @@
  * Separates problems from the hiccups that a busy host has all the time. Each event is judged by its own seconds and the
  * time before them, so the result does not depend on what else the period contains.
  */
-import { INCIDENT_MARGIN_MS } from '../../../contract/incidents.ts';
-import type { Period } from '../../../contract/period.ts';
+import { INCIDENT_MARGIN_MS } from '../../../contract/incidents/incidents.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { periodEndingAt, periodMs, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
 import { highest, median } from '../../../shared/statistics.ts';
 import type { ClientEffect, NamedCause } from './cause.ts';

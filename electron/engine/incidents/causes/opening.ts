@@ -1,6 +1,6 @@
 /** A post-mortem never drops the cause that the status named when it opened an incident. */
 import { causeCatalog, type CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { periodsOverlap, toPeriod, widenPeriod } from '../../../shared/periods.ts';
 import { advice } from '../../state/failures/pure/advice.ts';
 import { chartEvidence, type DetectedCause } from './cause.ts';

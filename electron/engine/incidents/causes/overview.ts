@@ -1,5 +1,5 @@
 /** Sums up all problems of a period, for the title and the duration of its report. */
-import type { Period } from '../../../contract/period.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { episodesOf, periodEndingAt, periodMs, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
 import type { ClientEffect, NamedCause } from './cause.ts';

@@ -6,8 +6,12 @@ import {
   type NodeRunEnd,
   recordedSampleSchema,
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import { incidentExplanationSchema, type IncidentFacts, type NodeRecording } from '../../../contract/causes.ts';
-import { isSeriesKey } from '../../../contract/metrics.ts';
+import {
+  incidentExplanationSchema,
+  type IncidentFacts,
+  type NodeRecording,
+} from '../../../contract/incidents/causes.ts';
+import { isSeriesKey } from '../../../contract/monitoring/metrics.ts';
 import { explainIncident } from './explain.ts';
 
 /** Records of a minute from 14:02:00. Troubles last from second 20 to second 30. */

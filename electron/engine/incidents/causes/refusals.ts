@@ -29,7 +29,7 @@ import {
   MIN_REPEATED_FAILURES,
   PERSISTENT_FAILURES,
 } from '../../../../cluster-node/shared/judgement/detectors/lasting-failures.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { episodesOf, itemsDuring, periodMs, toPeriod, widenPeriod } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
 import { isTrafficFromBacklog } from './backlog.ts';

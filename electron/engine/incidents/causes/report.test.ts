@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from 'vitest';
-import type { FaultPeriod } from '../../../contract/history.ts';
+import type { FaultPeriod } from '../../../contract/monitoring/history.ts';
 import { incidentFindingsByRole, postMortemMarkdown, incidentReportIn } from '../../../shared/post-mortem.ts';
 import { parseTimeInput } from '../../../shared/times.ts';
 import { explainIncident } from './explain.ts';

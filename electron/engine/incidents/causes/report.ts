@@ -1,9 +1,9 @@
 /** An explanation in the shape of a post-mortem: title, effect in figures, timeline, and the charts that prove it. */
 import { callCountsIn } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import { countFailedCalls } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import type { IncidentReport } from '../../../contract/causes.ts';
-import { splitSeriesKey } from '../../../contract/metrics.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { IncidentReport } from '../../../contract/incidents/causes.ts';
+import { splitSeriesKey } from '../../../contract/monitoring/metrics.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { episodesOf, toPeriod } from '../../../shared/periods.ts';
 import { capitalized } from '../../../shared/post-mortem.ts';
 import { type ClientEffect, type NamedCause, nodeSeriesKeys } from './cause.ts';

@@ -1,8 +1,8 @@
 /** Lists the causes that an explanation rules out, and those that it cannot. */
 import { isCoarseSample } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { IncidentExplanation } from '../../../contract/causes.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { IncidentExplanation } from '../../../contract/incidents/causes.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { periodsOverlap } from '../../../shared/periods.ts';
 import type { NamedCause } from './cause.ts';
 import { eventsOf, type IndexedIncidentFacts } from './facts.ts';

@@ -1,6 +1,6 @@
 /** Puts an effect and its causes into one sentence, without repeating any timestamp. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import type { ClientEffect, DetectedCause } from './cause.ts';
 import { describeDeletedKeyCount, massDeletionsIn } from './deletions.ts';
 import { describeEffect, describeLeadership, leadersIn } from './effect.ts';

@@ -5,7 +5,7 @@ import {
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import { sumCounts } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
-import type { IncidentSignalChange } from '../../../contract/causes.ts';
+import type { IncidentSignalChange } from '../../../contract/incidents/causes.ts';
 import { type ValueGetter, highest } from '../../../shared/statistics.ts';
 import { failedCallCount } from './experience.ts';
 import type { TimedSample } from './facts.ts';

@@ -1,6 +1,6 @@
 /** The times in which no peer heard a node whose own record is missing, and the operator actions that explain them. */
-import type { IncidentFacts } from '../../../contract/causes.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { IncidentFacts } from '../../../contract/incidents/causes.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { episodesOf, periodContains, toPeriod } from '../../../shared/periods.ts';
 import { lowest } from '../../../shared/statistics.ts';
 import { advice } from '../../state/failures/pure/advice.ts';

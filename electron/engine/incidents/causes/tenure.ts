@@ -1,6 +1,6 @@
 /** When a node was a member. Outside that time, it lacks no record, causes nothing and counts towards no majority. */
-import type { NodeRecording } from '../../../contract/causes.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { NodeRecording } from '../../../contract/incidents/causes.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { periodsOverlap } from '../../../shared/periods.ts';
 import { highest, lowest } from '../../../shared/statistics.ts';
 

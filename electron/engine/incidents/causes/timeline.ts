@@ -1,6 +1,6 @@
 /** The course of an incident in a few lines, from the first sign to the recovery. */
-import type { IncidentReport } from '../../../contract/causes.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { IncidentReport } from '../../../contract/incidents/causes.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import {
   episodesOf,
   itemsDuring,

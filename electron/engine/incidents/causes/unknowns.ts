@@ -1,6 +1,6 @@
 /** What the records do not cover. */
 import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { overlapMs, periodMs, periodsOverlap, toPeriod, uncoveredPeriods } from '../../../shared/periods.ts';
 import type { IndexedIncidentFacts, NodeIncidentFacts } from './facts.ts';
 import { membersDuring, SETUP_MS } from './tenure.ts';

@@ -1,8 +1,8 @@
 /** Formats numbers and times for sentences. */
 import { formatDuration, formatPercent, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
-import type { IncidentExplanation } from '../../../contract/causes.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { IncidentExplanation } from '../../../contract/incidents/causes.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { periodMs } from '../../../shared/periods.ts';
 
 const HALF_DAY_MS = 12 * 3_600_000;

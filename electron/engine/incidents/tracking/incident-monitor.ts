@@ -4,8 +4,8 @@
  */
 import { ClusterTrend } from '../../../../cluster-node/shared/judgement/cluster-trend.ts';
 import type { FleetSnapshot } from '../../../contract/fleet.ts';
-import type { UnsearchedPeriod } from '../../../contract/incidents.ts';
-import type { ClusterView } from '../../../contract/model.ts';
+import type { UnsearchedPeriod } from '../../../contract/incidents/incidents.ts';
+import type { ClusterView } from '../../../contract/model/model.ts';
 import type { HostHealthMonitor } from '../../monitoring/health/host-health.ts';
 import type { ObservedCluster, IncidentTrends } from '../../monitoring/status/observed-cluster.ts';
 import type { IncidentDeps } from './period-activity.ts';

@@ -1,5 +1,9 @@
 /** The incidents and their thresholds in the fleet file, and which notifications were sent. */
-import { type Incident, type IncidentThresholds, incidentThresholdsSchema } from '../../../contract/incidents.ts';
+import {
+  type Incident,
+  type IncidentThresholds,
+  incidentThresholdsSchema,
+} from '../../../contract/incidents/incidents.ts';
 import { streamLatestValues } from '../../state/basics/latest.ts';
 import { Listeners } from '../../state/basics/listeners.ts';
 import type { FleetStore } from '../../state/store/store.ts';

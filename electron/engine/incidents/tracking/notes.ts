@@ -5,7 +5,7 @@ import {
   MAX_PERIOD_ACTIVITY_ITEMS,
   type IncidentNote,
   incidentNoteSchema,
-} from '../../../contract/incidents.ts';
+} from '../../../contract/incidents/incidents.ts';
 import { localUserAtHost } from '../../state/audit/this-console.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 

@@ -1,5 +1,5 @@
 /** Collects everything that the fleet file has about a cluster for a period. */
-import { wasMemberDuring } from '../../../contract/history.ts';
+import { wasMemberDuring } from '../../../contract/monitoring/history.ts';
 import {
   type ClusterPeriod,
   concernsCluster,
@@ -7,7 +7,7 @@ import {
   MAX_CLUSTER_OUTLINE_MEMBERS,
   MAX_PERIOD_ACTIVITY_ITEMS,
   type ClusterOutline,
-} from '../../../contract/incidents.ts';
+} from '../../../contract/incidents/incidents.ts';
 import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import { membershipsOf } from '../../monitoring/telemetry/memberships.ts';
 import type { IncidentStore } from './incident-store.ts';

@@ -1,7 +1,7 @@
 /** Reads the logs of a cluster's nodes and the journals of their hosts for a period. */
 import { MAX_LOG_PAGE_LINES } from '../../../../cluster-node/shared/contract/calls/log-page.ts';
-import type { ClusterPeriod, PeriodJournal } from '../../../contract/incidents.ts';
-import type { JournalEntry } from '../../../contract/journal.ts';
+import type { ClusterPeriod, PeriodJournal } from '../../../contract/incidents/incidents.ts';
+import type { JournalEntry } from '../../../contract/monitoring/journal.ts';
 import { mergeJournalEntries } from '../../monitoring/journal/merge.ts';
 import { type JournalDeps, type LogSource, readLogSource, logSourcesOf } from '../../monitoring/journal/source.ts';
 

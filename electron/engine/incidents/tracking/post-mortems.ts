@@ -9,17 +9,17 @@ import {
   type IncidentFacts,
   type PostMortem,
   postMortemSchema,
-} from '../../../contract/causes.ts';
-import { downsample } from '../../../contract/downsample.ts';
+} from '../../../contract/incidents/causes.ts';
+import { downsample } from '../../../contract/monitoring/downsample.ts';
 import {
   type ClusterPeriod,
   isExplainableIncident,
   INCIDENT_MARGIN_MS,
   type Incident,
   periodAroundIncident,
-} from '../../../contract/incidents.ts';
-import { splitSeriesKey } from '../../../contract/metrics.ts';
-import type { Period } from '../../../contract/period.ts';
+} from '../../../contract/incidents/incidents.ts';
+import { splitSeriesKey } from '../../../contract/monitoring/metrics.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { periodContains, periodEndingAt, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
 import { metricFramesOf } from '../../monitoring/recordings/frames.ts';
 import { metricRowLayoutOf } from '../../monitoring/telemetry/rings/row-layout.ts';

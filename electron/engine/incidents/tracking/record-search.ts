@@ -3,10 +3,10 @@
  * and only the windows around those times are read and replayed. An interrupted search continues where it stopped.
  */
 import { ClusterTrend } from '../../../../cluster-node/shared/judgement/cluster-trend.ts';
-import type { IncidentFacts } from '../../../contract/causes.ts';
-import type { IncidentThresholds } from '../../../contract/incidents.ts';
-import type { ClusterView } from '../../../contract/model.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { IncidentFacts } from '../../../contract/incidents/causes.ts';
+import type { IncidentThresholds } from '../../../contract/incidents/incidents.ts';
+import type { ClusterView } from '../../../contract/model/model.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { clipPeriods, mergePeriods } from '../../../shared/periods.ts';
 import { median } from '../../../shared/statistics.ts';
 import { type NodeFlightRecordSummary, summarizeFlightRecords } from '../../monitoring/recordings/surveys.ts';

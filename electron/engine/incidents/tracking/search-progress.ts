@@ -1,7 +1,7 @@
 /** Stores up to when a cluster was observed or searched for incidents, and which earlier periods were left out. */
 import * as z from 'zod';
-import { unsearchedPeriodSchema } from '../../../contract/incidents.ts';
-import type { Period } from '../../../contract/period.ts';
+import { unsearchedPeriodSchema } from '../../../contract/incidents/incidents.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { mergePeriods, subtractPeriod } from '../../../shared/periods.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 

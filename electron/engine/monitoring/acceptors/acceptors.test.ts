@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { StoredSlot } from '../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
-import type { HistoryQuery } from '../../../contract/history.ts';
+import type { HistoryQuery } from '../../../contract/monitoring/history.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import type { NodeObservation } from '../status/observed-cluster.ts';
 import { MetricHistory } from '../telemetry/history.ts';

@@ -5,10 +5,10 @@
 import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/shared/contract/calls/agent.ts';
 import type { SlotWindow } from '../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { HistoryBatch, HistoryQuery } from '../../../contract/history.ts';
-import type { Period } from '../../../contract/period.ts';
-import { seriesKey } from '../../../contract/series.ts';
-import type { AcceptorView, SlotDetail, SlotQuery, SlotRow, SlotRows } from '../../../contract/slots.ts';
+import type { HistoryBatch, HistoryQuery } from '../../../contract/monitoring/history.ts';
+import type { Period } from '../../../contract/basics/period.ts';
+import { seriesKey } from '../../../contract/monitoring/series.ts';
+import type { AcceptorView, SlotDetail, SlotQuery, SlotRow, SlotRows } from '../../../contract/monitoring/slots.ts';
 import type { AgentPool } from '../../hosts/agents/agents.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { mapMetrics, nodeMetricAggregations } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { ClientTraffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
-import type { NodeRecording } from '../../../contract/causes.ts';
+import type { NodeRecording } from '../../../contract/incidents/causes.ts';
 import { topTrafficRows, trafficTables } from '../../../shared/client-tables.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { AgentPool } from '../../hosts/agents/agents.ts';

@@ -9,14 +9,14 @@ import {
   type ClientTraffic,
 } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { formatDuration, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { NodeRecording } from '../../../contract/causes.ts';
+import type { NodeRecording } from '../../../contract/incidents/causes.ts';
 import type {
   PrefixSizesQuery,
   PrefixSizesReport,
   ClientTrafficQuery,
   ClientTrafficReport,
-} from '../../../contract/clients.ts';
-import { MINUTE_MS, type Period } from '../../../contract/period.ts';
+} from '../../../contract/monitoring/clients.ts';
+import { MINUTE_MS, type Period } from '../../../contract/basics/period.ts';
 import { mergePeriods } from '../../../shared/periods.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { AgentPool } from '../../hosts/agents/agents.ts';

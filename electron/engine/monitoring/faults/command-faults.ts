@@ -1,6 +1,6 @@
 /** Starts, follows and heals operators' commands. Their hosts may have no agent, so they are asked over SSH. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { FaultView } from '../../../contract/model.ts';
+import type { FaultView } from '../../../contract/model/model.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import type { ShellCommand } from '../../hosts/ssh/basics/shell-command.ts';
 import { runRemoteScript } from '../../hosts/ssh/run-script.ts';

@@ -2,7 +2,7 @@
  * Derives the state of an operator's command from its host's answer. Unlike a lease, a command never counts as ended
  * just because time has passed.
  */
-import type { Failure, FaultView } from '../../../contract/model.ts';
+import type { Failure, FaultView } from '../../../contract/model/model.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import {
   type CommandFaultLease,

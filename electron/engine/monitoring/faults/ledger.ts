@@ -6,8 +6,8 @@
  */
 import type { AgentResult } from '../../../../cluster-node/shared/contract/calls/agent.ts';
 import { type ActiveFault, type Fault, faultTitle } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import type { FaultPeriod, FaultPeriodsQuery } from '../../../contract/history.ts';
-import type { Failure, FaultView } from '../../../contract/model.ts';
+import type { FaultPeriod, FaultPeriodsQuery } from '../../../contract/monitoring/history.ts';
+import type { Failure, FaultView } from '../../../contract/model/model.ts';
 import { type ReceivedNodeEvents, type ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import {

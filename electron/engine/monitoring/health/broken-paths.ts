@@ -5,7 +5,7 @@ import {
   PROBE_INTERVAL_MS,
   type ProbedPath,
 } from '../../../../cluster-node/shared/contract/clients/probes.ts';
-import { type ProbeOutage, probeOutageSchema } from '../../../contract/causes.ts';
+import { type ProbeOutage, probeOutageSchema } from '../../../contract/incidents/causes.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 
 const BROKEN = 'brokenPaths';

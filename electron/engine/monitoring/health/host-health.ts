@@ -20,8 +20,13 @@ import {
   driveIdentityOf,
   judgeDrive,
 } from '../../../../cluster-node/shared/judgement/drive-verdict.ts';
-import type { DiskForecast, HostHealth, HostHealthSummary, HardwareMonitoring } from '../../../contract/host-health.ts';
-import { diskMetricSubject } from '../../../contract/metrics.ts';
+import type {
+  DiskForecast,
+  HostHealth,
+  HostHealthSummary,
+  HardwareMonitoring,
+} from '../../../contract/monitoring/host-health.ts';
+import { diskMetricSubject } from '../../../contract/monitoring/metrics.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { streamLatestValues } from '../../state/basics/latest.ts';

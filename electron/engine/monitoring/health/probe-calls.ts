@@ -3,7 +3,7 @@ import { CONSOLE_MEMBER_SLOT } from '../../../../cluster-node/shared/contract/cl
 import { isProbeFailure } from '../../../../cluster-node/shared/contract/clients/probes.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { proberName } from '../../../../cluster-node/shared/judgement/client-words.ts';
-import { probeCalls } from '../../../contract/probes.ts';
+import { probeCalls } from '../../../contract/monitoring/probes.ts';
 import type { LiveFleetContext } from '../live/context.ts';
 import { memberNameLookup } from '../status/cluster-status.ts';
 import type { PortProbes } from './port-probes.ts';

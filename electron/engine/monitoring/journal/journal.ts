@@ -8,7 +8,7 @@ import type {
   JournalCursor,
   JournalPageRequest,
   JournalWatchRequest,
-} from '../../../contract/journal.ts';
+} from '../../../contract/monitoring/journal.ts';
 import { abortableSleep } from '../../state/basics/pause.ts';
 import { mergeJournalEntries } from './merge.ts';
 import { type JournalDeps, type LogSource, readLogSource, type LogSourcePage, logSourcesOf } from './source.ts';

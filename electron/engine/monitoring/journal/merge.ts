@@ -1,5 +1,5 @@
 /** Merges the entries of several sources. Pure. */
-import type { JournalEntry } from '../../../contract/journal.ts';
+import type { JournalEntry } from '../../../contract/monitoring/journal.ts';
 
 /**
  * Sorts by time, but keeps the order within each source, because a clock may be set back. Each list comes from one

@@ -8,7 +8,7 @@ import type {
   LogPageRequest,
 } from '../../../../cluster-node/shared/contract/calls/log-page.ts';
 import { journalctlArguments, parseJournalRecord } from '../../../../cluster-node/shared/formats/journalctl.ts';
-import type { JournalCursor, JournalEntry, JournalScope, JournalSource } from '../../../contract/journal.ts';
+import type { JournalCursor, JournalEntry, JournalScope, JournalSource } from '../../../contract/monitoring/journal.ts';
 import type { AgentPool } from '../../hosts/agents/agents.ts';
 import type { HostRegistry } from '../../hosts/registry/hosts.ts';
 import { ShellFragment, sh } from '../../hosts/ssh/basics/shell-command.ts';

@@ -1,6 +1,6 @@
 /** Fills a long gap of the history in small chunks, each at the resolution that the history keeps for its age. */
-import type { NodeRecording } from '../../../contract/causes.ts';
-import { HOUR_MS, type Period } from '../../../contract/period.ts';
+import type { NodeRecording } from '../../../contract/incidents/causes.ts';
+import { HOUR_MS, type Period } from '../../../contract/basics/period.ts';
 import { clipPeriods, splitPeriod, mergePeriods } from '../../../shared/periods.ts';
 import type { LiveFleetContext } from '../live/context.ts';
 import { correctJoinTimes } from '../telemetry/memberships.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { recordedSampleSchema } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import type { NodeRecording } from '../../../contract/causes.ts';
+import type { NodeRecording } from '../../../contract/incidents/causes.ts';
 import { metricRowLayoutOf } from '../telemetry/rings/row-layout.ts';
 import { metricFramesOf } from './frames.ts';
 

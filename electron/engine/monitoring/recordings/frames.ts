@@ -8,8 +8,8 @@ import {
   type RecordedSample,
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import { judgeRecordedClientService } from '../../../../cluster-node/shared/judgement/client-service.ts';
-import type { NodeRecording } from '../../../contract/causes.ts';
-import { mergeSampleValues } from '../../../contract/metrics.ts';
+import type { NodeRecording } from '../../../contract/incidents/causes.ts';
+import { mergeSampleValues } from '../../../contract/monitoring/metrics.ts';
 import { clientRatesOf, clusterRatesOf } from '../telemetry/client-rates.ts';
 import { MetricFrame } from '../telemetry/rings/frame.ts';
 import { metricRowLayoutOf } from '../telemetry/rings/row-layout.ts';

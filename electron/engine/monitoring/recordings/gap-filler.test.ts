@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { Period } from '../../../contract/period.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import type { LiveFleetContext } from '../live/context.ts';
 import { NOW } from '../status/observed-under-test.ts';
 import { MetricHistory } from '../telemetry/history.ts';

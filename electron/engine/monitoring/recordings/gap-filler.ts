@@ -8,8 +8,8 @@ import {
   type FlightRecordRequest,
   recordedPeriodSchema,
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import type { NodeRecording } from '../../../contract/causes.ts';
-import { HOUR_MS, type Period } from '../../../contract/period.ts';
+import type { NodeRecording } from '../../../contract/incidents/causes.ts';
+import { HOUR_MS, type Period } from '../../../contract/basics/period.ts';
 import { clipPeriods, mergePeriods, subtractPeriod } from '../../../shared/periods.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import type { FleetStore } from '../../state/store/store.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type NodeRunEnd, recordedSampleSchema } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import type { NodeRecording } from '../../../contract/causes.ts';
+import type { NodeRecording } from '../../../contract/incidents/causes.ts';
 import { withCorrectedEndTimes } from './recordings.ts';
 
 const names = { nodeId: 'n-00000001', name: 'node', hostId: 'h-00000001', hostName: 'db' };

@@ -7,8 +7,8 @@ import {
   type NodeRunEnd,
   unpackSample,
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import type { NodeRecording } from '../../../contract/causes.ts';
-import { HOUR_MS } from '../../../contract/period.ts';
+import type { NodeRecording } from '../../../contract/incidents/causes.ts';
+import { HOUR_MS } from '../../../contract/basics/period.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import { failureOf } from '../../state/failures/failure.ts';

@@ -1,6 +1,6 @@
 /** Asks the hosts which parts of their flight records may hold an incident. */
 import type { FlightRecordSummary } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import type { Period } from '../../../contract/period.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import { adviceText } from '../../state/failures/pure/advice.ts';

@@ -7,9 +7,9 @@ import {
 } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
 import { DEFAULT_ALERT_AFTER_MS } from '../../../../cluster-node/shared/contract/services/alerts.ts';
 import type { NodeDuties } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { type AlertsView, webhookFormatLabels } from '../../../contract/alert-view.ts';
-import { mailServerText } from '../../../contract/alerts.ts';
-import type { HealthCaution } from '../../../contract/diagnoses.ts';
+import { type AlertsView, webhookFormatLabels } from '../../../contract/model/alert-view.ts';
+import { mailServerText } from '../../../contract/changes/alerts.ts';
+import type { HealthCaution } from '../../../contract/model/diagnoses.ts';
 import { alertDeliveryAdvice } from '../../../shared/delivery-advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';

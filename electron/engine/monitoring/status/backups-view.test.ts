@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { summarizeBackupSettings } from '../../../../cluster-node/shared/contract/services/backups.ts';
-import { describeActiveBackupSchedule, describeDataAtRisk } from '../../../contract/scheduled-backups.ts';
+import { describeActiveBackupSchedule, describeDataAtRisk } from '../../../contract/model/scheduled-backups.ts';
 import { backupCautions, backupsViewOf, describeEffectOnBackups } from './backups-view.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 

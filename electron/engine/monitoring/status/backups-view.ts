@@ -14,14 +14,14 @@ import {
   MOUNT_SHARE_ADVICE,
   describeLocalDiskRisk,
 } from '../../../../cluster-node/shared/contract/services/verification.ts';
-import type { HealthCaution } from '../../../contract/diagnoses.ts';
+import type { HealthCaution } from '../../../contract/model/diagnoses.ts';
 import {
   type BackupsView,
   type DataAtRisk,
   type BackupSchedule,
   describeOffHostBackups,
   takesBackups,
-} from '../../../contract/scheduled-backups.ts';
+} from '../../../contract/model/scheduled-backups.ts';
 import { type ClusterStatus, hostNameOf, leaderMember } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 import type { DesiredCluster } from './observed-cluster.ts';

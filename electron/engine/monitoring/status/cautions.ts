@@ -1,7 +1,7 @@
 /** Conditions that will cause problems later, although the nodes are healthy now. Pure. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { smartTimerUnitsOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { HealthCaution } from '../../../contract/diagnoses.ts';
+import type { HealthCaution } from '../../../contract/model/diagnoses.ts';
 import { type Advice, advice, remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';

@@ -13,7 +13,7 @@ import {
 import { servingNodes } from '../../../../cluster-node/shared/judgement/judge.ts';
 import { isVotingNode } from '../../../../cluster-node/shared/judgement/quorum.ts';
 import { isDueToDisks } from '../../../../cluster-node/shared/judgement/stalls.ts';
-import type { Remedy } from '../../../contract/remedies.ts';
+import type { Remedy } from '../../../contract/model/remedies.ts';
 import { type ClusterStatus, memberNameLookup } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 import { possiblyActiveFaults } from './observed-cluster.ts';

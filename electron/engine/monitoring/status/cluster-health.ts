@@ -4,9 +4,9 @@ import { formatList } from '../../../../cluster-node/shared/contract/common/word
 import { healthHeadlineOf, mainCauseOf, conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
 import { healthConditions, type HealthFinding } from '../../../../cluster-node/shared/judgement/judge.ts';
 import { healthProblemsOf } from '../../../../cluster-node/shared/judgement/health-problem.ts';
-import { certificateRenewalRemedy } from '../../../contract/certificates.ts';
-import type { ClusterView } from '../../../contract/model.ts';
-import type { Remedy } from '../../../contract/remedies.ts';
+import { certificateRenewalRemedy } from '../../../contract/model/certificates.ts';
+import type { ClusterView } from '../../../contract/model/model.ts';
+import type { Remedy } from '../../../contract/model/remedies.ts';
 import { remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import { clientsViewOf, remediesForClients } from './clients-view.ts';
 import { type ClusterStatus, hostNameOf } from './cluster-status.ts';

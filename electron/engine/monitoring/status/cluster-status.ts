@@ -5,7 +5,7 @@
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { NodeEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { type BelievedLeader, quorumStatusOf } from '../../../../cluster-node/shared/judgement/quorum.ts';
-import type { NodeView } from '../../../contract/model.ts';
+import type { NodeView } from '../../../contract/model/model.ts';
 import { memberWithNewerCa } from '../../state/certificates/pure/keys-state.ts';
 import { inNewestGeneration } from './generations.ts';
 import { availabilityOf, CutLinks } from './links.ts';

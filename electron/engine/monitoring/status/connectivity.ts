@@ -3,7 +3,7 @@
  * lead.
  */
 import type { Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import type { ActionConsequence } from '../../../contract/actions.ts';
+import type { ActionConsequence } from '../../../contract/changes/actions.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import { type LinkImpairment, impairmentsOf, unreliableLinks } from './impairments.ts';
 import { type Availability, availabilityOf, CutLinks } from './links.ts';

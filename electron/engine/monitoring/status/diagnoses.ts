@@ -10,8 +10,8 @@ import {
   isCausedByChange,
 } from '../../../../cluster-node/shared/judgement/judge.ts';
 import { peerRefusalConditions } from '../../../../cluster-node/shared/judgement/link-conditions.ts';
-import { certificateRenewalRemedy } from '../../../contract/certificates.ts';
-import type { Diagnosis } from '../../../contract/diagnoses.ts';
+import { certificateRenewalRemedy } from '../../../contract/model/certificates.ts';
+import type { Diagnosis } from '../../../contract/model/diagnoses.ts';
 import {
   type Advice,
   advice,

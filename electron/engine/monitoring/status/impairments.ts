@@ -1,6 +1,6 @@
 /** Finds the links that are so slow or lossy that their nodes may consider each other dead. */
 import type { Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import type { FaultView } from '../../../contract/model.ts';
+import type { FaultView } from '../../../contract/model/model.ts';
 import type { DesiredCluster } from './observed-cluster.ts';
 
 export type LinkImpairment = NonNullable<FaultView['impairs']>;

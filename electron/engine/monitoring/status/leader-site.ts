@@ -1,8 +1,8 @@
 /** Says whether the leader is in the preferred site, and if not, why. Pure. */
 import type { LeaderSiteObstacle } from '../../../../cluster-node/shared/contract/cluster/leader-site.ts';
 import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type Labelled, labelOf } from '../../../contract/labels.ts';
-import type { LeaderSiteView } from '../../../contract/survival.ts';
+import { type Labelled, labelOf } from '../../../contract/model/labels.ts';
+import type { LeaderSiteView } from '../../../contract/model/survival.ts';
 import { type Advice, advice, remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import { type ClusterStatus, leaderMember } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';

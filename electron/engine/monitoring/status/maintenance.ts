@@ -1,7 +1,7 @@
 /** Which node of a cluster is in maintenance. Its host may be down, so any node's report counts. Pure. */
 import { formatDuration, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { HealthCaution } from '../../../contract/diagnoses.ts';
-import type { ClusterView } from '../../../contract/model.ts';
+import type { HealthCaution } from '../../../contract/model/diagnoses.ts';
+import type { ClusterView } from '../../../contract/model/model.ts';
 import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
 
 export function maintenanceOf({ members }: ClusterStatus): ClusterView['maintenance'] {

@@ -1,7 +1,7 @@
 /** What the console knows of one member now. */
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { nodeStrainOf, peerSilenceLimitMs } from '../../../../cluster-node/shared/judgement/evidence.ts';
-import type { FaultView, NodeView } from '../../../contract/model.ts';
+import type { FaultView, NodeView } from '../../../contract/model/model.ts';
 import {
   MAX_OBSERVATION_AGE_MS,
   possiblyActiveFaults,

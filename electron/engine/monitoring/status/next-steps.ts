@@ -6,9 +6,9 @@ import { type CauseName, causeOfAlarm, causeOfExit } from '../../../../cluster-n
 import { adviceOnDiagnosis } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import { causeSignOfQuota } from '../../../../cluster-node/shared/judgement/client-conditions.ts';
 import { causeOfShortage } from '../../../../cluster-node/shared/judgement/signs.ts';
-import { certificateRenewalRemedy } from '../../../contract/certificates.ts';
-import type { FailureKind } from '../../../contract/failure-kinds.ts';
-import type { Remedy } from '../../../contract/remedies.ts';
+import { certificateRenewalRemedy } from '../../../contract/model/certificates.ts';
+import type { FailureKind } from '../../../contract/model/failure-kinds.ts';
+import type { Remedy } from '../../../contract/model/remedies.ts';
 import { type Advice, advice, adviceText } from '../../state/failures/pure/advice.ts';
 import { type ClusterStatus, hostNameOf, memberBySlot } from './cluster-status.ts';
 import { hasLostMajority, isMissingVoter } from './lost-quorum.ts';

@@ -4,7 +4,7 @@ import { faultName } from '../../../../cluster-node/shared/contract/faults/fault
 import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { linkInvolves } from '../../../../cluster-node/shared/judgement/peer-refusals.ts';
 import { reachableUnreportedNodes } from '../../../../cluster-node/shared/judgement/quorum.ts';
-import type { Failure } from '../../../contract/model.ts';
+import type { Failure } from '../../../contract/model/model.ts';
 import { type ClusterStatus, nodeConditionOf } from './cluster-status.ts';
 import { membersReachingQuorum } from './links.ts';
 import { hasLostMajority, isMissingVoter } from './lost-quorum.ts';

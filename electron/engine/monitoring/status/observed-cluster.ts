@@ -8,12 +8,12 @@ import type { ConsoleProbePath } from '../../../../cluster-node/shared/contract/
 import type { Generation } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { NodeAddresses } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { HealthEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
-import type { NodeStop } from '../../../contract/authors.ts';
-import type { HostFacts } from '../../../contract/host-facts.ts';
-import type { HostNetwork } from '../../../contract/host-network.ts';
-import type { Labelled } from '../../../contract/labels.ts';
-import { type Failure, type FaultView, mayBeActiveFault } from '../../../contract/model.ts';
-import type { ReseedCommand } from '../../../contract/reseed-command.ts';
+import type { NodeStop } from '../../../contract/model/authors.ts';
+import type { HostFacts } from '../../../contract/model/host-facts.ts';
+import type { HostNetwork } from '../../../contract/model/host-network.ts';
+import type { Labelled } from '../../../contract/model/labels.ts';
+import { type Failure, type FaultView, mayBeActiveFault } from '../../../contract/model/model.ts';
+import type { ReseedCommand } from '../../../contract/model/reseed-command.ts';
 import type { LoggedOperation } from '../../state/audit/pure/cluster-log.ts';
 import type { ClusterTlsKeysState } from '../../state/certificates/pure/keys-state.ts';
 import type { StoredCluster, StoredHost, StoredMember, UnfinishedChange } from '../../state/store/records.ts';

@@ -2,7 +2,7 @@
 
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { ballotOf } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
-import type { FaultView } from '../../../contract/model.ts';
+import type { FaultView } from '../../../contract/model/model.ts';
 import { linksBetweenGroups } from '../../../shared/partitions.ts';
 import { MAX_OBSERVATION_AGE_MS, type NodeObservation, type ObservedCluster } from './observed-cluster.ts';
 

@@ -2,8 +2,8 @@
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { mainCauseOf } from '../../../../cluster-node/shared/judgement/headline.ts';
 import { healthConditions } from '../../../../cluster-node/shared/judgement/judge.ts';
-import type { Diagnosis } from '../../../contract/diagnoses.ts';
-import type { ClusterView } from '../../../contract/model.ts';
+import type { Diagnosis } from '../../../contract/model/diagnoses.ts';
+import type { ClusterView } from '../../../contract/model/model.ts';
 import {
   type Advice,
   advice,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type Labels, parseLabelList } from '../../../contract/labels.ts';
+import { type Labels, parseLabelList } from '../../../contract/model/labels.ts';
 import { actionConsequenceOf } from '../../changes/actions/consequence.ts';
 import { membershipConsequencesOf } from '../../changes/members/consequences.ts';
 import { foundingMemberFields } from '../../state/store/records.ts';

@@ -1,8 +1,8 @@
 /** Finds the racks, sites and other groups of hosts whose loss stops writes. Pure. */
 import { majorityOf } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { groupByLabel, type Labelled, labelKeysOf, labelOf } from '../../../contract/labels.ts';
-import { type DomainTolerance, survivesAnyDomainLoss } from '../../../contract/survival.ts';
+import { groupByLabel, type Labelled, labelKeysOf, labelOf } from '../../../contract/model/labels.ts';
+import { type DomainTolerance, survivesAnyDomainLoss } from '../../../contract/model/survival.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import { membersReachingQuorum } from './links.ts';
 

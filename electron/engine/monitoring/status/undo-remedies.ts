@@ -1,5 +1,5 @@
 /** What undoes the outages that an operator caused: stopped nodes and injected faults. */
-import type { Remedy } from '../../../contract/remedies.ts';
+import type { Remedy } from '../../../contract/model/remedies.ts';
 import { type ClusterStatus, nodeConditionOf } from './cluster-status.ts';
 import { possiblyActiveFaults } from './observed-cluster.ts';
 import { unfinishedGenerationAdvice } from './unfinished-order.ts';

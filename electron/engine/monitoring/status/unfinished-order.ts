@@ -2,8 +2,8 @@
  * Restores and recoveries that did not finish. Each keeps its request: only the same command continues it, and until it
  * is finished or abandoned, other changes are refused. Pure.
  */
-import type { Remedy } from '../../../contract/remedies.ts';
-import type { ReseedCommand } from '../../../contract/reseed-command.ts';
+import type { Remedy } from '../../../contract/model/remedies.ts';
+import type { ReseedCommand } from '../../../contract/model/reseed-command.ts';
 import { type Advice, advice, joinAdvice } from '../../state/failures/pure/advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import type { DesiredCluster } from './observed-cluster.ts';

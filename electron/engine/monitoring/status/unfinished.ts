@@ -1,8 +1,8 @@
 /** The changes of a cluster that were begun and not finished, each with advice on resuming and abandoning it. Pure. */
 
-import type { Operation } from '../../../contract/model.ts';
-import type { Remedy } from '../../../contract/remedies.ts';
-import { pendingSettingsOf } from '../../../contract/settings.ts';
+import type { Operation } from '../../../contract/model/model.ts';
+import type { Remedy } from '../../../contract/model/remedies.ts';
+import { pendingSettingsOf } from '../../../contract/model/settings.ts';
 import {
   type AuthorityAfterAbandon,
   describeNewerCa,

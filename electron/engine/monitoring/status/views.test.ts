@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { clusterViewSchema, type Failure, type HostView } from '../../../contract/model.ts';
+import { clusterViewSchema, type Failure, type HostView } from '../../../contract/model/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Change, NOW, nodeIdOf, observedExample } from './observed-under-test.ts';
 import { clusterView, hostView } from './views.ts';

@@ -3,9 +3,9 @@
  * separately as last known values.
  */
 import type { HostSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import type { HostFacts } from '../../../contract/host-facts.ts';
-import { hostNetworkOf, nodeAddressesOf } from '../../../contract/host-network.ts';
-import type { ClusterView, Failure, HostAddress, HostView, NodeView } from '../../../contract/model.ts';
+import type { HostFacts } from '../../../contract/model/host-facts.ts';
+import { hostNetworkOf, nodeAddressesOf } from '../../../contract/model/host-network.ts';
+import type { ClusterView, Failure, HostAddress, HostView, NodeView } from '../../../contract/model/model.ts';
 import { describeDamagedKeys, memberWithNewerCa } from '../../state/certificates/pure/keys-state.ts';
 import { remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import { alertsOf, dutyCautions } from './alerts.ts';

@@ -1,7 +1,7 @@
 /** Collects the figures of one second for history. Old observations are left out, which makes a gap. */
 import { clientServiceStates } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { diskMetricSubject, metricSubjectKindOf } from '../../../contract/metrics.ts';
+import { diskMetricSubject, metricSubjectKindOf } from '../../../contract/monitoring/metrics.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { clientStateMetric } from '../status/clients-view.ts';
 import { type ClusterStatus, clusterStatusOf, isServing, writesPerSecondOf } from '../status/cluster-status.ts';

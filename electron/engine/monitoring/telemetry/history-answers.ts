@@ -7,9 +7,9 @@ import type {
   HistoryQuery,
   HistoryStatus,
   MembershipPeriod,
-} from '../../../contract/history.ts';
-import { metricsOf, metricSubjectKindOf, metricSubjectKinds } from '../../../contract/metrics.ts';
-import type { Period } from '../../../contract/period.ts';
+} from '../../../contract/monitoring/history.ts';
+import { metricsOf, metricSubjectKindOf, metricSubjectKinds } from '../../../contract/monitoring/metrics.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { MetricHistory } from './history.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { SeriesBatch } from '../../../contract/series.ts';
+import type { SeriesBatch } from '../../../contract/monitoring/series.ts';
 import { NOW, nodeIdOf, observedExample } from '../status/observed-under-test.ts';
 import { MetricHistory } from './history.ts';
 import { MetricFrame } from './rings/frame.ts';

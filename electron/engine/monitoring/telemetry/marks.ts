@@ -1,10 +1,10 @@
 /** Stores chart marks: all consoles' operations, and upgrades, reboots and data replacements, whoever made them. */
 import * as z from 'zod';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { describeAuthor } from '../../../contract/authors.ts';
-import { type ChartMark, chartMarkSchema } from '../../../contract/history.ts';
-import type { Operation } from '../../../contract/model.ts';
-import { HISTORY_RETENTION_DAYS } from '../../../contract/period.ts';
+import { describeAuthor } from '../../../contract/model/authors.ts';
+import { type ChartMark, chartMarkSchema } from '../../../contract/monitoring/history.ts';
+import type { Operation } from '../../../contract/model/model.ts';
+import { HISTORY_RETENTION_DAYS } from '../../../contract/basics/period.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import { operationEndTime, type LoggedOperation } from '../../state/audit/pure/cluster-log.ts';

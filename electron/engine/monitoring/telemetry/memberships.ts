@@ -1,9 +1,9 @@
 /** Remembers which nodes and hosts a cluster had when, so that their history outlasts them. */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import type { NodeRecording } from '../../../contract/causes.ts';
-import { type MembershipPeriod, membershipPeriodSchema } from '../../../contract/history.ts';
-import type { ClusterPeriod } from '../../../contract/incidents.ts';
+import type { NodeRecording } from '../../../contract/incidents/causes.ts';
+import { type MembershipPeriod, membershipPeriodSchema } from '../../../contract/monitoring/history.ts';
+import type { ClusterPeriod } from '../../../contract/incidents/incidents.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import { HISTORY_RETENTION_SECONDS } from './store/tiers.ts';
 

@@ -4,14 +4,14 @@
  * "MetricFamily"). Where history only has rows for longer intervals, exports the mean.
  */
 
-import { toSeriesColumns } from '../../../contract/downsample.ts';
+import { toSeriesColumns } from '../../../contract/monitoring/downsample.ts';
 import {
   type MetricDefinition,
   metricsOf,
   type MetricSubjectKind,
   metricSubjectKindOf,
   metricSubjectKinds,
-} from '../../../contract/metrics.ts';
+} from '../../../contract/monitoring/metrics.ts';
 import type { MetricHistory } from './history.ts';
 import { readPerSecondHistory, clampToRetention } from './query.ts';
 import type { SeriesColumns } from './rings/rings.ts';

@@ -1,8 +1,8 @@
 /** Answers queries for any period: from memory, from the file, or both. */
 
-import { downsample, type RawSeriesColumns } from '../../../contract/downsample.ts';
-import type { HistoryBatch, HistoryQuery } from '../../../contract/history.ts';
-import type { Period } from '../../../contract/period.ts';
+import { downsample, type RawSeriesColumns } from '../../../contract/monitoring/downsample.ts';
+import type { HistoryBatch, HistoryQuery } from '../../../contract/monitoring/history.ts';
+import type { Period } from '../../../contract/basics/period.ts';
 import type { MetricHistory } from './history.ts';
 import type { SeriesSelection } from './store/messages.ts';
 import { HISTORY_RETENTION_SECONDS, SECONDS_TIER, type HistoryTier, historyTierForAge } from './store/tiers.ts';

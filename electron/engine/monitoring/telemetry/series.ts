@@ -1,5 +1,5 @@
 /** The subscription of charts: first the history of a time window, then one row per second. */
-import { type SeriesBatch, seriesKey } from '../../../contract/series.ts';
+import { type SeriesBatch, seriesKey } from '../../../contract/monitoring/series.ts';
 import { streamLatestValues } from '../../state/basics/latest.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { MetricHistory } from './history.ts';

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { NodeEvent } from '../../../../cluster-node/shared/contract/calls/admin.ts';
 import { ballotOf } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
-import type { Operation } from '../../../contract/model.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { NOW, nodeIdOf } from '../status/observed-under-test.ts';
 import { LeaderChanges } from './leader-changes.ts';

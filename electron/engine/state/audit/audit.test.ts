@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { auditResultOf } from '../../../contract/audit.ts';
+import { auditResultOf } from '../../../contract/state/audit.ts';
 import { FailureError } from '../failures/failure.ts';
 import { OperationManager } from '../operations/operations.ts';
 import { FleetStore } from '../store/store.ts';

@@ -4,8 +4,8 @@
  * console finds those of the others.
  */
 
-import { type AuditEntry, type AuditQuery, auditEntrySchema } from '../../../contract/audit.ts';
-import type { Failure, Operation, OperationStep } from '../../../contract/model.ts';
+import { type AuditEntry, type AuditQuery, auditEntrySchema } from '../../../contract/state/audit.ts';
+import type { Failure, Operation, OperationStep } from '../../../contract/model/model.ts';
 import { tryOrNull } from '../basics/attempt.ts';
 import { failureOf } from '../failures/failure.ts';
 import type { OperationBody, OperationManager } from '../operations/operations.ts';

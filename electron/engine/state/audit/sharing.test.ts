@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { Operation, OperationStep } from '../../../contract/model.ts';
+import type { Operation, OperationStep } from '../../../contract/model/model.ts';
 import { NOW, nodeIdOf } from '../../monitoring/status/observed-under-test.ts';
 import { storeWithCluster } from '../../monitoring/telemetry/store-under-test.ts';
 import type { OperationManager } from '../operations/operations.ts';

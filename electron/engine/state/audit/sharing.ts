@@ -1,7 +1,7 @@
 /** Puts this console's audit entries into the logs of the clusters that they concern, and says when to send them. */
 import * as z from 'zod';
-import type { AuditEntry } from '../../../contract/audit.ts';
-import type { Operation } from '../../../contract/model.ts';
+import type { AuditEntry } from '../../../contract/state/audit.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import type { FleetStore } from '../store/store.ts';
 import type { ClusterAuditLogs } from './cluster-logs.ts';
 import {

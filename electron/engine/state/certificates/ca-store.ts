@@ -7,7 +7,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { CaImportRequest, CaCsrRequest, StoredCa } from '../../../contract/cas.ts';
+import type { CaImportRequest, CaCsrRequest, StoredCa } from '../../../contract/changes/cas.ts';
 import { writeDurably } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
 import { badCaError, readCertificatesAndKeys } from './ca-files.ts';

@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { RENEW_CERTIFICATES_BEFORE_MS, certificateRenewalRemedy } from '../../../contract/certificates.ts';
+import { RENEW_CERTIFICATES_BEFORE_MS, certificateRenewalRemedy } from '../../../contract/model/certificates.ts';
 import { tryOrNull } from '../basics/attempt.ts';
 import { type Advice, advice } from '../failures/pure/advice.ts';
 import { splitPemCertificates } from './certificates.ts';

@@ -17,7 +17,7 @@ import {
 } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { X509Certificate as Issued, JsonGeneralNames } from '@peculiar/x509';
-import { DAY_MS } from '../../../contract/period.ts';
+import { DAY_MS } from '../../../contract/basics/period.ts';
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 const CLOCK_SKEW_MS = DAY_MS;

@@ -11,7 +11,7 @@ import {
   normalizeCertificateSerial,
   type RevokedCertificate,
 } from '../../../../cluster-node/shared/contract/cluster/trust.ts';
-import type { IssuedCertificate } from '../../../contract/cas.ts';
+import type { IssuedCertificate } from '../../../contract/changes/cas.ts';
 import { tryOrNull } from '../basics/attempt.ts';
 import { writeDurably } from '../computer/private-files.ts';
 import { issueCertificate, type KeyPair, userLeafRequest } from './certificates.ts';

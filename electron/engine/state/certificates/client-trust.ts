@@ -7,7 +7,7 @@ import {
   MAX_REVOKED_CERTIFICATES,
 } from '../../../../cluster-node/shared/contract/cluster/trust.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { MAX_CLIENT_CAS, type CertificateRevocation, type TrustChange } from '../../../contract/cas.ts';
+import { MAX_CLIENT_CAS, type CertificateRevocation, type TrustChange } from '../../../contract/changes/cas.ts';
 import type { StoredCluster } from '../store/records.ts';
 import { badCaError, isIssuedBy, readCertificates, certificateSubjectOf } from './ca-files.ts';
 import { commonNameOf, type IssuedClientCertificate, OPERATOR_KEY_PAIR_NAME } from './client-files.ts';

@@ -8,7 +8,7 @@ import { duplexPair } from 'node:stream';
 import tls from 'node:tls';
 import * as z from 'zod';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { IntermediateCaView } from '../../../contract/cas.ts';
+import type { IntermediateCaView } from '../../../contract/changes/cas.ts';
 import { FailureError } from '../failures/failure.ts';
 import { badCaError, isIssuedBy, oneLineDistinguishedName, certificateSubjectOf } from './ca-files.ts';
 import {

@@ -7,7 +7,7 @@
 import { mkdir, readdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { decodeText } from '../../../contract/text-file.ts';
+import { decodeText } from '../../../contract/basics/text-file.ts';
 import { syncFolder, writeDurably } from '../computer/private-files.ts';
 import { splitPemCertificates, type KeyPair } from './certificates.ts';
 

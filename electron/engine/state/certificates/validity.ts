@@ -1,6 +1,6 @@
 /** Questions about certificates in PEM form: who signed them, and when they can be used. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/certificates.ts';
+import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/model/certificates.ts';
 import { tryOrNull } from '../basics/attempt.ts';
 import { type KeyPair, leafValidity } from './certificates.ts';
 

@@ -2,7 +2,7 @@ import { createRouterClient, implement, os } from '@orpc/server';
 import { expect, it } from 'vitest';
 import * as z from 'zod';
 import { installValidationMessages } from '../../../../cluster-node/shared/contract/common/validation-messages.ts';
-import { clusterCalls } from '../../../contract/clusters.ts';
+import { clusterCalls } from '../../../contract/changes/clusters.ts';
 import { failureMiddleware } from './failed-calls.ts';
 
 installValidationMessages();

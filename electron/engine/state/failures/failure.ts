@@ -2,9 +2,9 @@
  * Failures with a next step for the operator. The engine throws them as `FailureError`. The contract's calls return the
  * `Failure` in it.
  */
-import type { FailureKind } from '../../../contract/failure-kinds.ts';
-import { type Failure, failureSchema } from '../../../contract/model.ts';
-import { remediesSchema } from '../../../contract/remedies.ts';
+import type { FailureKind } from '../../../contract/model/failure-kinds.ts';
+import { type Failure, failureSchema } from '../../../contract/model/model.ts';
+import { remediesSchema } from '../../../contract/model/remedies.ts';
 import { errorText } from '../computer/error-text.ts';
 
 const MAX_STDERR_BYTES = 4096;

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Operation } from '../../../contract/model.ts';
+import type { Operation } from '../../../contract/model/model.ts';
 import { FailureError } from '../failures/failure.ts';
 import { FleetStore } from '../store/store.ts';
 import { OperationManager } from './operations.ts';

@@ -6,9 +6,9 @@
  * same state folder marks it `unknown`, because nobody saw its end.
  */
 import type { Logger } from 'pino';
-import type { Operation, OperationStep } from '../../../contract/model.ts';
+import type { Operation, OperationStep } from '../../../contract/model/model.ts';
 import { tryOrNull } from '../basics/attempt.ts';
-import { type Remedy } from '../../../contract/remedies.ts';
+import { type Remedy } from '../../../contract/model/remedies.ts';
 import { streamLatestValues } from '../basics/latest.ts';
 import { FailureError, failureOf, isAbort } from '../failures/failure.ts';
 import { remediesOf } from '../failures/pure/advice.ts';

@@ -1,6 +1,6 @@
 /** Stores the newest record of each cluster that this console has written or taken from the hosts. */
 import * as z from 'zod';
-import { hostAddressSchema } from '../../../contract/model.ts';
+import { hostAddressSchema } from '../../../contract/model/model.ts';
 import type { FleetStore } from './store.ts';
 
 const knownRecordSchema = z.object({

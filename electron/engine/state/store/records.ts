@@ -13,9 +13,9 @@ import {
   type MemberAddress,
   memberAddressSchema,
 } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { certificateRevocationSchema } from '../../../contract/cas.ts';
-import { engineConsentSchema } from '../../../contract/consent.ts';
-import { hostFactsSchema } from '../../../contract/host-facts.ts';
+import { certificateRevocationSchema } from '../../../contract/changes/cas.ts';
+import { engineConsentSchema } from '../../../contract/changes/consent.ts';
+import { hostFactsSchema } from '../../../contract/model/host-facts.ts';
 import {
   clusterIdSchema,
   folderSchema,
@@ -23,9 +23,9 @@ import {
   hostIdSchema,
   nameSchema,
   installModeSchema,
-} from '../../../contract/model.ts';
-import { remedySchema } from '../../../contract/remedies.ts';
-import { reseedCommandSchema } from '../../../contract/reseed-command.ts';
+} from '../../../contract/model/model.ts';
+import { remedySchema } from '../../../contract/model/remedies.ts';
+import { reseedCommandSchema } from '../../../contract/model/reseed-command.ts';
 
 export const hostOriginSchema = z.enum(['operator', 'lab']);
 

@@ -9,9 +9,9 @@
 import { statSync } from 'node:fs';
 import type { DatabaseSync, SQLInputValue } from 'node:sqlite';
 import type { z } from 'zod';
-import type { ClusterPeriod } from '../../../contract/incidents.ts';
-import { type FaultView, faultViewSchema, type Operation, operationSchema } from '../../../contract/model.ts';
-import { type TimelineEvent, timelineEventSchema } from '../../../contract/timeline-event.ts';
+import type { ClusterPeriod } from '../../../contract/incidents/incidents.ts';
+import { type FaultView, faultViewSchema, type Operation, operationSchema } from '../../../contract/model/model.ts';
+import { type TimelineEvent, timelineEventSchema } from '../../../contract/state/timeline-event.ts';
 import { Listeners } from '../basics/listeners.ts';
 import { FailureError } from '../failures/failure.ts';
 import { corruptFleetFileError, openFleetFile } from './fleet-file.ts';

@@ -1,5 +1,5 @@
 /** A subscription to the timeline: first the last events, then each new one. */
-import type { TimelineEvent } from '../../../contract/timeline-event.ts';
+import type { TimelineEvent } from '../../../contract/state/timeline-event.ts';
 import { streamLatestValues } from '../basics/latest.ts';
 import type { FleetStore } from './store.ts';
 

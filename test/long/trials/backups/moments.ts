@@ -17,7 +17,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
 import { restorableRangesSchema } from '../../../../cluster-node/shared/contract/services/periods.ts';
-import { backupManifestSchema } from '../../../../electron/contract/backup.ts';
+import { backupManifestSchema } from '../../../../electron/contract/changes/backup.ts';
 import { until } from '../../../fixtures/until.ts';
 import { buildLoad } from '../../../bench/load/program.ts';
 import { consoleIn } from '../../../bench/backups/console.ts';

@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { remedyHintsFor } from '../../../../electron/cli/hints.ts';
 import { awaitProbedClusters } from '../../../../electron/cli/observed.ts';
-import type { IncidentExplanation } from '../../../../electron/contract/causes.ts';
-import { withoutStartOrHealRemedies, type Remedy } from '../../../../electron/contract/remedies.ts';
+import type { IncidentExplanation } from '../../../../electron/contract/incidents/causes.ts';
+import { withoutStartOrHealRemedies, type Remedy } from '../../../../electron/contract/model/remedies.ts';
 import { sh } from '../../../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import { openEngineSocket } from '../../../../electron/serve/socket-server.ts';
 import { incidentFindingsByRole } from '../../../../electron/shared/post-mortem.ts';

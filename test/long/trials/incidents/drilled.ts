@@ -1,7 +1,7 @@
 /** Runs the drill that Synod writes from an incident, and compares incident, drill and simulator. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { periodAroundIncident } from '../../../../electron/contract/incidents.ts';
-import type { Period } from '../../../../electron/contract/period.ts';
+import { periodAroundIncident } from '../../../../electron/contract/incidents/incidents.ts';
+import type { Period } from '../../../../electron/contract/basics/period.ts';
 import { until } from '../../../fixtures/until.ts';
 import { hasCauses, isNear, writeGapOf } from './judge.ts';
 import type { Kind } from './kinds.ts';

@@ -1,5 +1,5 @@
 /** Whether the independent client failed more after an advice was followed than it did in the trouble alone. */
-import type { Period } from '../../../../electron/contract/period.ts';
+import type { Period } from '../../../../electron/contract/basics/period.ts';
 import type { Call } from './witness.ts';
 
 /** The worst windows are compared, so that a long command cannot hide a short outage. */

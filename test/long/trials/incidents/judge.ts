@@ -1,9 +1,9 @@
 /** Compares what Synod said with what was really done, and with the record of the independent client. */
 import { isOutage } from '../../../../cluster-node/shared/contract/common/conditions.ts';
-import type { IncidentExplanation, CauseFinding } from '../../../../electron/contract/causes.ts';
-import type { Incident } from '../../../../electron/contract/incidents.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
-import type { Period } from '../../../../electron/contract/period.ts';
+import type { IncidentExplanation, CauseFinding } from '../../../../electron/contract/incidents/causes.ts';
+import type { Incident } from '../../../../electron/contract/incidents/incidents.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
+import type { Period } from '../../../../electron/contract/basics/period.ts';
 import type { Call } from './witness.ts';
 
 export const MAX_GREEN_MS = 10_000;

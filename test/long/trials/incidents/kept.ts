@@ -2,10 +2,10 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterTrend } from '../../../../cluster-node/shared/judgement/cluster-trend.ts';
-import { readBundle } from '../../../../electron/contract/bundle.ts';
-import { type IncidentFacts, nodeRecordingSchema } from '../../../../electron/contract/causes.ts';
-import { incidentThresholdsSchema } from '../../../../electron/contract/incidents.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { readBundle } from '../../../../electron/contract/incidents/bundle.ts';
+import { type IncidentFacts, nodeRecordingSchema } from '../../../../electron/contract/incidents/causes.ts';
+import { incidentThresholdsSchema } from '../../../../electron/contract/incidents/incidents.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { explainIncident } from '../../../../electron/engine/incidents/causes/explain.ts';
 import { IncidentLog } from '../../../../electron/engine/incidents/tracking/pure/incident-log.ts';
 import { replaySymptoms } from '../../../../electron/engine/incidents/tracking/pure/replay.ts';

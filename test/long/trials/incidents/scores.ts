@@ -1,5 +1,5 @@
 /** Whether status, alerts and cause were right. The independent client's record decides what was an outage. */
-import type { Period } from '../../../../electron/contract/period.ts';
+import type { Period } from '../../../../electron/contract/basics/period.ts';
 import {
   contradictionsOf,
   type Evidence,

@@ -1,8 +1,8 @@
 /** Makes one incident, follows Synod's advice, heals it, and collects what Synod and the independent client saw of it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import type { IncidentExplanation } from '../../../../electron/contract/causes.ts';
-import type { Period } from '../../../../electron/contract/period.ts';
+import type { IncidentExplanation } from '../../../../electron/contract/incidents/causes.ts';
+import type { Period } from '../../../../electron/contract/basics/period.ts';
 import { succeeded } from '../../../fixtures/engine/engine-under-test.ts';
 import { type FollowedAdvice, followAdvice, removeLimits } from './advice.ts';
 import { type Evidence, type Glance, MAX_GREEN_MS, MAX_RED_MS } from './judge.ts';

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import * as z from 'zod';
-import type { Period } from '../../../../electron/contract/period.ts';
+import type { Period } from '../../../../electron/contract/basics/period.ts';
 import { until } from '../../../fixtures/until.ts';
 import { type ClientFiles, LOAD_PROGRAM, loadArguments } from '../../../bench/load/program.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { CauseFinding } from '../../../../electron/contract/causes.ts';
-import type { Incident } from '../../../../electron/contract/incidents.ts';
+import type { CauseFinding } from '../../../../electron/contract/incidents/causes.ts';
+import type { Incident } from '../../../../electron/contract/incidents/incidents.ts';
 import {
   contradictionsOf,
   type Evidence,

@@ -1,6 +1,6 @@
 /** A console's connection to a simulated host. It fails with the kinds of SshError that the real one has. */
 import type { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
-import type { SshErrorKind } from '../../../../electron/contract/failure-kinds.ts';
+import type { SshErrorKind } from '../../../../electron/contract/model/failure-kinds.ts';
 import { SshError } from '../../../../electron/engine/hosts/ssh/basics/ssh-error.ts';
 import type { HostConnectionState } from '../../../../electron/engine/hosts/ssh/connection.ts';
 import type { SimulatedHost } from './host.ts';

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { listenAddressesOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { nodeAddressesOf } from '../../../../electron/contract/host-network.ts';
+import { nodeAddressesOf } from '../../../../electron/contract/model/host-network.ts';
 import type { HostShellScript, HostScriptName } from '../../../../electron/engine/hosts/port/script.ts';
 import type {
   HostSession,

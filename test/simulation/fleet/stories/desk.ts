@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CertificateRotationRequest } from '../../../../electron/contract/certificates.ts';
-import type { MembershipChange } from '../../../../electron/contract/members.ts';
-import type { ClusterView, NodeView, Operation } from '../../../../electron/contract/model.ts';
-import type { RestoreSource } from '../../../../electron/contract/restore.ts';
+import type { CertificateRotationRequest } from '../../../../electron/contract/model/certificates.ts';
+import type { MembershipChange } from '../../../../electron/contract/changes/members.ts';
+import type { ClusterView, NodeView, Operation } from '../../../../electron/contract/model/model.ts';
+import type { RestoreSource } from '../../../../electron/contract/changes/restore.ts';
 import { until } from '../../../fixtures/until.ts';
 import { type Calls, ConsoleKilled, SimulatedConsole } from '../console.ts';
 import { CLUSTER, type World } from '../world.ts';

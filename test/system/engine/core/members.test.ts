@@ -6,8 +6,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../../../electron/cli/demo/endpoints.ts';
-import type { MembershipChange } from '../../../../electron/contract/members.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { MembershipChange } from '../../../../electron/contract/changes/members.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
 import { FleetStore } from '../../../../electron/engine/state/store/store.ts';
 import { expectShortGap } from '../../../fixtures/measured.ts';

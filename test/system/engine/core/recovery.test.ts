@@ -13,7 +13,7 @@ import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-la
 import { DemoCluster, type DemoNode } from '../../../../electron/cli/demo/endpoints.ts';
 import { DEMO_KEY_PREFIX, DemoWriter } from '../../../../electron/cli/demo/writer.ts';
 import { recoveryHints } from '../../../../electron/cli/stopped.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
 import { labUp } from '../../../../electron/engine/hosts/lab/lab.ts';
 import { labRootFor } from '../../../../electron/engine/hosts/lab/lab-place.ts';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { afterAll, aroundEach, beforeAll, describe, expect, it } from 'vitest';
 import { VERSION } from '../../../../cluster-node/shared/basics/version.ts';
 import { DemoCluster } from '../../../../electron/cli/demo/endpoints.ts';
-import type { Action } from '../../../../electron/contract/actions.ts';
+import type { Action } from '../../../../electron/contract/changes/actions.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
 import { labRootFor } from '../../../../electron/engine/hosts/lab/lab-place.ts';
 import { readLabState } from '../../../../electron/engine/hosts/lab/lab-state.ts';

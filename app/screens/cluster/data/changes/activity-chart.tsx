@@ -2,7 +2,7 @@
 import { useMemo } from 'react';
 import type { WriteActivityBucket } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import { formatDuration, pluralizeWithCommas } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Period } from '../../../../../electron/contract/period.ts';
+import type { Period } from '../../../../../electron/contract/basics/period.ts';
 import { ChartRecordingContext } from '../../../../charts/chart-context.ts';
 import { Crosshair } from '../../../../charts/crosshair.tsx';
 import { positionOnAxis } from '../../../../charts/time-axis.ts';

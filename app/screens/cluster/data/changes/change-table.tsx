@@ -6,8 +6,8 @@ import {
   describePutsAndDeletes,
   NOT_RECORDED_LABEL,
   stampReasonText,
-} from '../../../../../electron/contract/change-list.ts';
-import type { TableColumns } from '../../../../../electron/contract/table-columns.ts';
+} from '../../../../../electron/contract/changes/kv/change-list.ts';
+import type { TableColumns } from '../../../../../electron/contract/basics/table-columns.ts';
 import { linkToKey } from '../../../../route/data-places.ts';
 import { cn } from '../../../../ui/class-names.ts';
 import { Table } from '../../../../ui/table.tsx';

@@ -12,8 +12,8 @@ import {
   type KeyUndoPlan,
   type KeyUndoPreview,
   type KeyUndoProgress,
-} from '../../../../../electron/contract/key-undo.ts';
-import type { Failure } from '../../../../../electron/contract/model.ts';
+} from '../../../../../electron/contract/changes/kv/key-undo.ts';
+import type { Failure } from '../../../../../electron/contract/model/model.ts';
 import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
 import { engineCalls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';

@@ -1,9 +1,9 @@
 /** Imports a file of keys, after comparing it with the cluster. If stopped, it reports how far it got. */
 import { useState } from 'react';
 import { pluralizeWithCommas } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { KeyImportResult } from '../../../../../electron/contract/key-file.ts';
-import type { Failure } from '../../../../../electron/contract/model.ts';
-import { type FileSource, fileSourceOfBlob } from '../../../../../electron/contract/text-file.ts';
+import type { KeyImportResult } from '../../../../../electron/contract/changes/kv/key-file.ts';
+import type { Failure } from '../../../../../electron/contract/model/model.ts';
+import { type FileSource, fileSourceOfBlob } from '../../../../../electron/contract/basics/text-file.ts';
 import { KeyFileError, validateKeyFile } from '../../../../../electron/shared/key-file-reader.ts';
 import {
   type KeyImportPlan,

@@ -1,5 +1,8 @@
 import { pluralizeWithCommas } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { type LeaseRevocationProgress, runLeaseRevocation } from '../../../../../electron/contract/client-leases.ts';
+import {
+  type LeaseRevocationProgress,
+  runLeaseRevocation,
+} from '../../../../../electron/contract/changes/kv/client-leases.ts';
 import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
 import { ChangeStepList } from '../../../../dialogs/ordered-steps.tsx';
 import { engineCalls } from '../../../../state/calls.ts';

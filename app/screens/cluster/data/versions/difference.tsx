@@ -1,5 +1,9 @@
 import { useQuery } from '@tanstack/react-query';
-import { diffMarks, type KeyDiffRequest, describeEmptyDiff } from '../../../../../electron/contract/key-history.ts';
+import {
+  diffMarks,
+  type KeyDiffRequest,
+  describeEmptyDiff,
+} from '../../../../../electron/contract/changes/kv/key-history.ts';
 import { engineCalls } from '../../../../state/calls.ts';
 import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { cn } from '../../../../ui/class-names.ts';

@@ -2,7 +2,11 @@ import { GitCompareArrows } from 'lucide-react';
 import type { KeyVersion } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
 import type { RevisionStamp } from '../../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { stampAuthorText, NOT_RECORDED_LABEL, stampReasonText } from '../../../../../electron/contract/change-list.ts';
+import {
+  stampAuthorText,
+  NOT_RECORDED_LABEL,
+  stampReasonText,
+} from '../../../../../electron/contract/changes/kv/change-list.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { cn } from '../../../../ui/class-names.ts';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Fault } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
 import { faultKinds } from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { actionSchema } from '../../../../contract/actions.ts';
+import { actionSchema } from '../../../../contract/changes/actions.ts';
 import { faultFields } from '../../../../shared/fault-forms.ts';
 import { linksBetweenGroups, isolateMember } from '../../../../shared/partitions.ts';
 import { healthOf } from '../../../monitoring/status/cluster-health.ts';

@@ -16,7 +16,7 @@ import {
   isWildcardAddress,
 } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { formatDuration, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { hostNetworkFields } from '../../../../contract/host-network.ts';
+import { hostNetworkFields } from '../../../../contract/model/host-network.ts';
 import type { FaultTraits } from '../../../monitoring/faults/pure/fault-state.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
 import { availabilityAt, connectivityNow } from '../../../monitoring/status/connectivity.ts';

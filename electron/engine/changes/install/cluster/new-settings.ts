@@ -2,7 +2,7 @@
 import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { DEFAULT_MAX_CONNECTIONS } from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { formatBytes, formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { isSettingLowered, settingNames, settingTexts } from '../../../../contract/settings.ts';
+import { isSettingLowered, settingNames, settingTexts } from '../../../../contract/model/settings.ts';
 import { type ClusterStatus, isServing } from '../../../monitoring/status/cluster-status.ts';
 import { type Advice, advice, asLossWarning } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';

@@ -1,6 +1,6 @@
 /** What a plan says about a company's authorities. */
 import type { NodeAddresses } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../contract/certificates.ts';
+import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../contract/model/certificates.ts';
 import { clientCasIn, describeClientCas } from '../../../state/certificates/client-trust.ts';
 import type { ClusterTlsKeys } from '../../../state/certificates/cluster-keys.ts';
 import { checkChainGoCompatibility } from '../../../state/certificates/go-rules.ts';

@@ -10,11 +10,15 @@ import {
   DEFAULT_HEARTBEAT_MS,
 } from '../../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { serializeDuties } from '../../../../../cluster-node/shared/contract/services/duties.ts';
-import type { ClusterPlan, newClusterRequestSchema } from '../../../../contract/clusters.ts';
-import { describeDowngrade, downgradeTo } from '../../../../contract/downgrade.ts';
-import { nodeAddressesOf } from '../../../../contract/host-network.ts';
-import type { HostAddress } from '../../../../contract/model.ts';
-import { applySettingsChange, newClusterSettings, describeSettingChanges } from '../../../../contract/settings.ts';
+import type { ClusterPlan, newClusterRequestSchema } from '../../../../contract/changes/clusters.ts';
+import { describeDowngrade, downgradeTo } from '../../../../contract/changes/downgrade.ts';
+import { nodeAddressesOf } from '../../../../contract/model/host-network.ts';
+import type { HostAddress } from '../../../../contract/model/model.ts';
+import {
+  applySettingsChange,
+  newClusterSettings,
+  describeSettingChanges,
+} from '../../../../contract/model/settings.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { emptyLeaderSiteWarning } from '../../../monitoring/status/leader-site.ts';
 import { plannedDomainTolerance, domainLossWarnings } from '../../../monitoring/status/survival.ts';

@@ -4,7 +4,7 @@
  * get their previous files back, and those that the quorum can spare are restarted with them.
  */
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Consent } from '../../../../contract/consent.ts';
+import type { Consent } from '../../../../contract/changes/consent.ts';
 import { inRestartOrder } from '../../../../shared/restart-order.ts';
 import type { NodeAccess } from '../../../monitoring/live/node-port.ts';
 import { type ClusterStatus, memberBySlot } from '../../../monitoring/status/cluster-status.ts';

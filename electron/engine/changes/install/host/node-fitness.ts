@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { HostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { listenAddressesOf } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { nodeAddressesOf } from '../../../../contract/host-network.ts';
+import { nodeAddressesOf } from '../../../../contract/model/host-network.ts';
 import type { FileSystemInfo } from '../../../hosts/registry/disk.ts';
 import type { GatheredHostFacts } from '../../../hosts/registry/facts.ts';
 import { isLocalOnlyAddress } from '../../../hosts/registry/own-address.ts';

@@ -1,5 +1,5 @@
 /** The failure of a test write, with the advice that follows from its error. */
-import type { Remedy } from '../../../../contract/remedies.ts';
+import type { Remedy } from '../../../../contract/model/remedies.ts';
 import { EtcdCallError } from '../../../hosts/etcd/call-error.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep, joinAdvice, seeLogAdvice } from '../../../state/failures/pure/advice.ts';

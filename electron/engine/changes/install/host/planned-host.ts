@@ -1,6 +1,6 @@
 /** A host with its last facts, and the ports that a node would get there. */
 import { randomInt } from 'node:crypto';
-import { nodeAddressesOf } from '../../../../contract/host-network.ts';
+import { nodeAddressesOf } from '../../../../contract/model/host-network.ts';
 import { canBind } from '../../../hosts/lab/ports.ts';
 import type { HostRegistry } from '../../../hosts/registry/hosts.ts';
 import { portsOf, type StoredHost } from '../../../state/store/records.ts';

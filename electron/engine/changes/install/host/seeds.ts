@@ -9,7 +9,7 @@ import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import pLimit from 'p-limit';
-import type { BackupContent, RestoreRequest } from '../../../../contract/backup.ts';
+import type { BackupContent, RestoreRequest } from '../../../../contract/changes/backup.ts';
 import { syncFolder } from '../../../state/computer/private-files.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { generationOf, type StoredCluster, seedSnapshotSchema } from '../../../state/store/records.ts';

@@ -5,8 +5,8 @@
 import { randomBytes } from 'node:crypto';
 import { VERIFY_KEY_PREFIX } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import { formatDuration, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { certificateRenewalRemedy } from '../../../../contract/certificates.ts';
-import type { Remedy } from '../../../../contract/remedies.ts';
+import { certificateRenewalRemedy } from '../../../../contract/model/certificates.ts';
+import type { Remedy } from '../../../../contract/model/remedies.ts';
 import { EtcdCallError } from '../../../hosts/etcd/call-error.ts';
 import { DEFAULT_ETCD_TIMEOUTS, EtcdClient } from '../../../hosts/etcd/client.ts';
 import type { PinnedRoute } from '../../../hosts/registry/client-routes.ts';

@@ -1,6 +1,6 @@
 /** Creates the results of checking a host. */
-import type { HostCheckFix, HostCheckResult } from '../../../../contract/checks.ts';
-import type { Failure } from '../../../../contract/model.ts';
+import type { HostCheckFix, HostCheckResult } from '../../../../contract/changes/checks.ts';
+import type { Failure } from '../../../../contract/model/model.ts';
 
 export interface HostCheckFinding extends HostCheckResult {
   /** The node cannot be installed as requested. `found` says why. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { HostFacts } from '../../../../contract/host-facts.ts';
-import type { HostView } from '../../../../contract/model.ts';
+import type { HostFacts } from '../../../../contract/model/host-facts.ts';
+import type { HostView } from '../../../../contract/model/model.ts';
 import { type ClusterPlanInput, type PlannedHost, planCluster } from './cluster-plan.ts';
 
 const facts: HostFacts = {

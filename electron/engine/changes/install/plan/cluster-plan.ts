@@ -17,9 +17,9 @@ import {
   formatList,
   roundDuration,
 } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterPlan } from '../../../../contract/clusters.ts';
-import { nodeAddressesOf } from '../../../../contract/host-network.ts';
-import type { HostView } from '../../../../contract/model.ts';
+import type { ClusterPlan } from '../../../../contract/changes/clusters.ts';
+import { nodeAddressesOf } from '../../../../contract/model/host-network.ts';
+import type { HostView } from '../../../../contract/model/model.ts';
 import type { GatheredHostFacts } from '../../../hosts/registry/facts.ts';
 import { emptyLeaderSiteWarning } from '../../../monitoring/status/leader-site.ts';
 import { plannedDomainTolerance, domainLossWarnings } from '../../../monitoring/status/survival.ts';

@@ -17,7 +17,7 @@ import {
   SYSTEM_USER,
   unitWantsLinkOf,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { type Labelled, labelOf } from '../../../../contract/labels.ts';
+import { type Labelled, labelOf } from '../../../../contract/model/labels.ts';
 import type { NodeTlsKeys } from '../../../state/certificates/node-keys.ts';
 import type { GenerationStart, StoredCluster } from '../../../state/store/records.ts';
 import { backupSenderResources } from './backup-sender.ts';

@@ -1,4 +1,4 @@
-import type { ClusterSettings } from '../../../../contract/settings.ts';
+import type { ClusterSettings } from '../../../../contract/model/settings.ts';
 
 /** Synod does not change firewalls here. These hints contain the commands for the operator. */
 export function firewallHints(

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { HostFacts } from '../../../../contract/host-facts.ts';
+import type { HostFacts } from '../../../../contract/model/host-facts.ts';
 import type { FileSystemInfo } from '../../../hosts/registry/disk.ts';
 import { type HostFitnessInput, judgeHostFitness, objectionsToHost, listenerOverlaps } from './fitness.ts';
 

@@ -4,7 +4,7 @@
  */
 import { isWildcardAddress } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { HostFacts } from '../../../../contract/host-facts.ts';
+import type { HostFacts } from '../../../../contract/model/host-facts.ts';
 import type { GatheredHostFacts } from '../../../hosts/registry/facts.ts';
 import { type Advice, advice, remediesOf, adviceText } from '../../../state/failures/pure/advice.ts';
 import {

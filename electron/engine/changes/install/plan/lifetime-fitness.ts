@@ -1,6 +1,6 @@
 /** Checks whether a node in `home` mode survives a logout and a reboot. */
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { HostView } from '../../../../contract/model.ts';
+import type { HostView } from '../../../../contract/model/model.ts';
 import type { GatheredHostFacts } from '../../../hosts/registry/facts.ts';
 import { type HostCheckFinding, failedCheck, passedCheck, blockingFinding, warningCheck } from './check-item.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ClusterSettings } from '../../../../contract/settings.ts';
+import type { ClusterSettings } from '../../../../contract/model/settings.ts';
 import { firewallHints } from './firewall.ts';
 import { type MetricsPortInput, metricsPortProblem } from './metrics-port.ts';
 

@@ -4,8 +4,8 @@
  */
 import * as z from 'zod';
 import { clusterSettingsSchema } from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { clusterTimeoutsSchema } from '../../../../contract/clusters.ts';
-import { hostNetworkSchema } from '../../../../contract/host-network.ts';
+import { clusterTimeoutsSchema } from '../../../../contract/changes/clusters.ts';
+import { hostNetworkSchema } from '../../../../contract/model/host-network.ts';
 import {
   clusterIdSchema,
   folderSchema,
@@ -13,8 +13,8 @@ import {
   nameSchema,
   nodeIdSchema,
   installModeSchema,
-} from '../../../../contract/model.ts';
-import { planStepSchema } from '../../../../contract/plan.ts';
+} from '../../../../contract/model/model.ts';
+import { planStepSchema } from '../../../../contract/changes/plan.ts';
 import type { HostStep } from './host-plan.ts';
 import type { ObservedHost } from './observed-host.ts';
 import { type HostResource, resourceLabel } from './resources.ts';

@@ -1,7 +1,7 @@
 /** Recognises the steps that a plan shows as changed settings instead of as changed files. */
 import * as z from 'zod';
 import { tryParseJson } from '../../../../../cluster-node/shared/contract/common/parse-json.ts';
-import { type ConfiguredSettings, changedSettingNames, settingValuesOf } from '../../../../contract/settings.ts';
+import { type ConfiguredSettings, changedSettingNames, settingValuesOf } from '../../../../contract/model/settings.ts';
 import { canonicalJson } from './canonical-json.ts';
 import type { HostStep } from './host-plan.ts';
 import type { ObservedHost } from './observed-host.ts';

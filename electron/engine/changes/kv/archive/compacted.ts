@@ -1,6 +1,6 @@
 /** Finds the compaction point of the nodes' history, and has shared helpers for calls that read older revisions. */
-import type { KeyChangeList } from '../../../../contract/change-list.ts';
-import type { ArchiveAccess } from '../../../../contract/kv.ts';
+import type { KeyChangeList } from '../../../../contract/changes/kv/change-list.ts';
+import type { ArchiveAccess } from '../../../../contract/changes/kv/kv.ts';
 import { formatZonedTime } from '../../../../shared/times.ts';
 import { EtcdCallError } from '../../../hosts/etcd/call-error.ts';
 import type { EtcdChannel, EtcdClient } from '../../../hosts/etcd/client.ts';

@@ -4,9 +4,9 @@ import type {
   WriteActivityRequest,
   KeyChangeList,
   KeyChangeListRequest,
-} from '../../../../contract/change-list.ts';
-import type { KeyVersions, KeyVersionsRequest } from '../../../../contract/key-history.ts';
-import type { MissingHistory } from '../../../../contract/kv.ts';
+} from '../../../../contract/changes/kv/change-list.ts';
+import type { KeyVersions, KeyVersionsRequest } from '../../../../contract/changes/kv/key-history.ts';
+import type { MissingHistory } from '../../../../contract/changes/kv/kv.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { MAX_WRITE_IN_FLIGHT_MS, archivePositionsOf } from '../../restore/point-in-time/pure/replay-plan.ts';
 import { writeActivityOf, mergeActivityBuckets, fetchKeyChangeList } from '../change-list.ts';

@@ -1,8 +1,8 @@
 /** Reads keys at a revision or a time from a node, or from the archived log if the node has compacted it. */
 import * as z from 'zod';
 import { RangeRequest } from '../../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import type { RevisionAtTimeRequest } from '../../../../contract/change-list.ts';
-import { ARCHIVE_SOURCE_NAME } from '../../../../contract/kv.ts';
+import type { RevisionAtTimeRequest } from '../../../../contract/changes/kv/change-list.ts';
+import { ARCHIVE_SOURCE_NAME } from '../../../../contract/changes/kv/kv.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import { archivePositionsOf } from '../../restore/point-in-time/pure/replay-plan.ts';
 import { revisionAt } from '../change-list.ts';

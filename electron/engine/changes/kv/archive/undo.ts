@@ -14,7 +14,7 @@ import type {
   KeyUndoProgress,
   KeyUndoPreviewRequest,
   KeyUndoStep,
-} from '../../../../contract/key-undo.ts';
+} from '../../../../contract/changes/kv/key-undo.ts';
 import { type EtcdChannel, EtcdClient } from '../../../hosts/etcd/client.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { previewKeyUndo } from '../undo-preview.ts';

@@ -1,6 +1,6 @@
 /** Checks whether a host's clock is right, and whether a time service keeps it right. */
 import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { HostCheckResult } from '../../../../contract/checks.ts';
+import type { HostCheckResult } from '../../../../contract/changes/checks.ts';
 import { median } from '../../../../shared/statistics.ts';
 import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../install/plan/check-item.ts';
 import { MAX_CLOCK_OFFSET_MS } from '../../install/plan/fitness.ts';

@@ -1,6 +1,6 @@
 /** Checks SELinux, fapolicyd and /tmp. A host on which they prevent nothing has no such items. */
 import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { HostCheckResult } from '../../../../contract/checks.ts';
+import type { HostCheckResult } from '../../../../contract/changes/checks.ts';
 import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../install/plan/check-item.ts';
 import type { HostConfinement } from '../probes/confinement.ts';
 

@@ -1,7 +1,7 @@
 /** Checks the device that holds a node's data: its kind, speed and health. */
 import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { judgeDrive } from '../../../../../cluster-node/shared/judgement/drive-verdict.ts';
-import type { HostCheckResult } from '../../../../contract/checks.ts';
+import type { HostCheckResult } from '../../../../contract/changes/checks.ts';
 import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../install/plan/check-item.ts';
 import type { DiskSyncLatency } from '../probes/disk-sync.ts';
 import type { HostProbeResult } from '../probes/probe.ts';

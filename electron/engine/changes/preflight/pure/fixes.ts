@@ -3,7 +3,7 @@
  * can be repeated, changes only its own file or one setting, and says how to undo it.
  */
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { HostCheckFix } from '../../../../contract/checks.ts';
+import type { HostCheckFix } from '../../../../contract/changes/checks.ts';
 
 const SYSCTL_FILE = '/etc/sysctl.d/60-synod.conf';
 const HUGE_PAGES_FILE = '/etc/tmpfiles.d/synod-huge-pages.conf';

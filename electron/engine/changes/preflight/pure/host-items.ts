@@ -3,9 +3,9 @@ import {
   clientAddressOf,
   isWildcardAddress,
 } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import type { HostCheckResult } from '../../../../contract/checks.ts';
-import { nodeAddressesOf } from '../../../../contract/host-network.ts';
-import type { HostView } from '../../../../contract/model.ts';
+import type { HostCheckResult } from '../../../../contract/changes/checks.ts';
+import { nodeAddressesOf } from '../../../../contract/model/host-network.ts';
+import type { HostView } from '../../../../contract/model/model.ts';
 import type { GatheredHostFacts } from '../../../hosts/registry/facts.ts';
 import type { OwnAddressCheck } from '../../../hosts/registry/own-address.ts';
 import { remediesOf } from '../../../state/failures/pure/advice.ts';

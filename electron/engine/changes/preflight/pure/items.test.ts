@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { parseSmartctlDrive } from '../../../../../cluster-node/shared/formats/smartctl.ts';
-import type { HostFacts } from '../../../../contract/host-facts.ts';
-import type { HostView } from '../../../../contract/model.ts';
+import type { HostFacts } from '../../../../contract/model/host-facts.ts';
+import type { HostView } from '../../../../contract/model/model.ts';
 import type { HostProbeResult } from '../probes/probe.ts';
 import { hostClockChecks, medianClockOffset } from './clock-items.ts';
 import { confinementChecks } from './confinement-items.ts';

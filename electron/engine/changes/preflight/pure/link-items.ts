@@ -1,7 +1,7 @@
 /** Judges connections from one host to another. */
 import { isWildcardAddress } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { LinkCheckResult } from '../../../../contract/checks.ts';
+import type { LinkCheckResult } from '../../../../contract/changes/checks.ts';
 import { median } from '../../../../shared/statistics.ts';
 import type { LinkProbeResult, LinkProbeState } from '../probes/link-probe.ts';
 

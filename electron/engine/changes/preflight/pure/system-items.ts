@@ -5,8 +5,8 @@ import {
   formatDistinctByteSizes,
   formatList,
 } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { HostCheckResult } from '../../../../contract/checks.ts';
-import type { HostFacts } from '../../../../contract/host-facts.ts';
+import type { HostCheckResult } from '../../../../contract/changes/checks.ts';
+import type { HostFacts } from '../../../../contract/model/host-facts.ts';
 import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../install/plan/check-item.ts';
 import type { FirewalldConfig } from '../probes/firewalld.ts';
 import type { HostProbeResult } from '../probes/probe.ts';

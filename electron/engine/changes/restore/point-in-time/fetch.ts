@@ -7,8 +7,8 @@ import type { NamedArchivedSegment } from '../../../../../cluster-node/shared/co
 import type { ReplayJob } from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { MultiFileStreamReader } from '../../../../../cluster-node/shared/formats/file-stream.ts';
-import type { BackupContent } from '../../../../contract/backup.ts';
-import type { ArchiveReplayProgress } from '../../../../contract/restore.ts';
+import type { BackupContent } from '../../../../contract/changes/backup.ts';
+import type { ArchiveReplayProgress } from '../../../../contract/changes/restore.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import { createTransferReporter } from '../../../state/operations/transfer.ts';
 import { decryptAgeFile } from '../../backup/age.ts';

@@ -7,7 +7,7 @@ import {
 } from '../../../../../cluster-node/shared/contract/services/backups.ts';
 import { withPreForkFiles } from '../../../../../cluster-node/shared/contract/services/histories.ts';
 import { bestSegmentCopies, type ListedSegment } from '../../../../../cluster-node/shared/formats/segment-listing.ts';
-import type { ArchiveReplayRequest } from '../../../../contract/restore.ts';
+import type { ArchiveReplayRequest } from '../../../../contract/changes/restore.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import type { BackupLocation } from '../../backup/places.ts';

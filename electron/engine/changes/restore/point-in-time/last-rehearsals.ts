@@ -2,8 +2,12 @@
 import * as z from 'zod';
 import { formatBackupDestination } from '../../../../../cluster-node/shared/contract/services/backups.ts';
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
-import type { Failure } from '../../../../contract/model.ts';
-import { type LastRehearsals, lastRehearsalsSchema, type RestoreRehearsal } from '../../../../contract/rehearsal.ts';
+import type { Failure } from '../../../../contract/model/model.ts';
+import {
+  type LastRehearsals,
+  lastRehearsalsSchema,
+  type RestoreRehearsal,
+} from '../../../../contract/changes/rehearsal.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 

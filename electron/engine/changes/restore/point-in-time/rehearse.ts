@@ -8,8 +8,8 @@ import {
   MOUNT_SHARE_ADVICE,
   describeLocalDiskRisk,
 } from '../../../../../cluster-node/shared/contract/services/verification.ts';
-import type { RestoreRehearsal } from '../../../../contract/rehearsal.ts';
-import type { RestoreRehearsalRequest } from '../../../../contract/restore.ts';
+import type { RestoreRehearsal } from '../../../../contract/changes/rehearsal.ts';
+import type { RestoreRehearsalRequest } from '../../../../contract/changes/restore.ts';
 import { backupsViewOf } from '../../../monitoring/status/backups-view.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';

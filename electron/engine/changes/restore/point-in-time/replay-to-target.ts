@@ -13,7 +13,7 @@ import type {
   UnusableReplayFile,
 } from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import type { ListedSegment } from '../../../../../cluster-node/shared/formats/segment-listing.ts';
-import type { BackupManifest } from '../../../../contract/backup.ts';
+import type { BackupManifest } from '../../../../contract/changes/backup.ts';
 import type { EngineResources } from '../../../state/computer/resources.ts';
 import { ageIdentityNeededError } from '../../backup/age.ts';
 import { fetchSegments, fetchSnapshot, type ArchiveFetchProblem, type ArchiveFetchContext } from './fetch.ts';

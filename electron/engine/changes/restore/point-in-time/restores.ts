@@ -7,13 +7,13 @@ import { generationIdOf, parseGenerationId } from '../../../../../cluster-node/s
 import { generationOfHistory } from '../../../../../cluster-node/shared/contract/services/histories.ts';
 import { archivedSegmentName } from '../../../../../cluster-node/shared/contract/services/segments.ts';
 import type { RestoreTarget } from '../../../../../cluster-node/shared/contract/services/replay.ts';
-import type { BackupManifest } from '../../../../contract/backup.ts';
+import type { BackupManifest } from '../../../../contract/changes/backup.ts';
 import type {
   RestoreRehearsalRequest,
   ArchiveReplayEvent,
   ReplayedBackup,
   ArchiveReplayRequest,
-} from '../../../../contract/restore.ts';
+} from '../../../../contract/changes/restore.ts';
 import { EtcdClient } from '../../../hosts/etcd/client.ts';
 import { BackupWriter } from '../../backup/backup-file.ts';
 import { writeErrorHandler } from '../../backup/backup-place.ts';

@@ -5,8 +5,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { restoreTargetSchema } from '../../../../../cluster-node/shared/contract/services/replay.ts';
-import { type BackupManifest, backupManifestSchema } from '../../../../contract/backup.ts';
-import type { ArchiveReplayRequest } from '../../../../contract/restore.ts';
+import { type BackupManifest, backupManifestSchema } from '../../../../contract/changes/backup.ts';
+import type { ArchiveReplayRequest } from '../../../../contract/changes/restore.ts';
 import { unfinishedReseed } from '../../../monitoring/status/unfinished-order.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import type { ClusterContext } from '../../install/host/context.ts';

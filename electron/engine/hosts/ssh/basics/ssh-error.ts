@@ -1,7 +1,7 @@
 /** All failures of SSH, as one typed error. It says where it happened, which command it was, and what to do next. */
 
-import type { SshErrorKind } from '../../../../contract/failure-kinds.ts';
-import { type Remedy } from '../../../../contract/remedies.ts';
+import type { SshErrorKind } from '../../../../contract/model/failure-kinds.ts';
+import { type Remedy } from '../../../../contract/model/remedies.ts';
 import type { OfferedHostKey } from './known-hosts.ts';
 
 /** Maximum size of stderr in an error, in bytes. The end is kept. */

@@ -6,7 +6,7 @@
  * apply. So it accepts configurations for newer versions of OpenSSH.
  */
 import { BlockList, isIP } from 'node:net';
-import { encodingProblem } from '../../../../contract/text-file.ts';
+import { encodingProblem } from '../../../../contract/basics/text-file.ts';
 import { matchesSshPattern, matchesSshPatternList } from '../basics/patterns.ts';
 import { ConfigError, withSourceLocation } from './config-error.ts';
 import {

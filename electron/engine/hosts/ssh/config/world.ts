@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { lstat, readdir, readFile } from 'node:fs/promises';
 import { homedir, hostname, networkInterfaces } from 'node:os';
 import { join, parse, sep } from 'node:path';
-import { decodeText } from '../../../../contract/text-file.ts';
+import { decodeText } from '../../../../contract/basics/text-file.ts';
 import { callerEnvironment } from '../../../state/computer/caller.ts';
 import { systemSshDir } from '../../../state/computer/folders.ts';
 import { currentOsUser } from '../../../state/computer/own-user.ts';

@@ -3,7 +3,7 @@
  * 6).
  */
 import ssh2, { type BaseAgent, type IdentityCallback, type ParsedKey } from 'ssh2';
-import { decodeText, MAX_SECRET_FILE_BYTES } from '../../../../contract/text-file.ts';
+import { decodeText, MAX_SECRET_FILE_BYTES } from '../../../../contract/basics/text-file.ts';
 import { tryOrNull } from '../../../state/basics/attempt.ts';
 import { readSmallFile } from '../../../state/computer/small-file.ts';
 import { SshWireReader } from '../basics/wire.ts';

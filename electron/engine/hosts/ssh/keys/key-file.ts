@@ -2,7 +2,7 @@
  * Checks the operator's key file before contacting the host. A broken key file should not look like a refusal by the
  * host.
  */
-import { decodeText, MAX_SECRET_FILE_BYTES } from '../../../../contract/text-file.ts';
+import { decodeText, MAX_SECRET_FILE_BYTES } from '../../../../contract/basics/text-file.ts';
 import { readSmallFile } from '../../../state/computer/small-file.ts';
 import { type Advice, advice, asNextStep, joinAdvice } from '../../../state/failures/pure/advice.ts';
 import { SshError } from '../basics/ssh-error.ts';

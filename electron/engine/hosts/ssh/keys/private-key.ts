@@ -4,7 +4,7 @@
  */
 import { createPrivateKey, type KeyObject, randomBytes } from 'node:crypto';
 import ssh2 from 'ssh2';
-import { decodeText } from '../../../../contract/text-file.ts';
+import { decodeText } from '../../../../contract/basics/text-file.ts';
 import { encodeSshWire } from '../basics/wire.ts';
 
 /** `key`: text that ssh2 can read, with `passphrase` if it is encrypted. */

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { decodeText } from '../../../../contract/text-file.ts';
+import { decodeText } from '../../../../contract/basics/text-file.ts';
 import { type HostKeyJudgement, judgeHostKey, type KnownHostLine, type OfferedHostKey } from '../basics/known-hosts.ts';
 import { SshError } from '../basics/ssh-error.ts';
 import { SshWireReader } from '../basics/wire.ts';

@@ -1,6 +1,6 @@
 /** Tries the target's login methods one after the other. Asks for a secret only when it is needed. */
 import ssh2, { type AnyAuthMethod, type AuthenticationType, type ParsedKey } from 'ssh2';
-import { MAX_SECRET_FILE_BYTES } from '../../../../contract/text-file.ts';
+import { MAX_SECRET_FILE_BYTES } from '../../../../contract/basics/text-file.ts';
 import { tryOrNull } from '../../../state/basics/attempt.ts';
 import { defaultSshAgent } from '../../../state/computer/programs.ts';
 import { readSmallFile } from '../../../state/computer/small-file.ts';

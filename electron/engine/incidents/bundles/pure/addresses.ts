@@ -1,6 +1,6 @@
 /** Replaces addresses in texts by "address-1", "address-2" and so on. The same address always gets the same name. */
 import { parseAddedHostAddress } from '../../../../../cluster-node/shared/contract/calls/earlier-releases.ts';
-import type { AuditEntry } from '../../../../contract/audit.ts';
+import type { AuditEntry } from '../../../../contract/state/audit.ts';
 
 const IPV4 = /(?<!\d\.?)\d{1,3}(?:\.\d{1,3}){3}(?!\.?\d)/;
 /** Requires "::" or at least six groups, so it also matches MAC addresses, but not a time of day. */

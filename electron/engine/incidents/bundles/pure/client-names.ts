@@ -6,8 +6,8 @@ import type { RecordedEvent } from '../../../../../cluster-node/shared/contract/
 import { type Client, isConsoleClient } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { RevisionAuthor } from '../../../../../cluster-node/shared/contract/clients/stamp.ts';
 import type { ClientTraffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
-import type { IncidentFacts } from '../../../../contract/causes.ts';
-import type { Incident } from '../../../../contract/incidents.ts';
+import type { IncidentFacts } from '../../../../contract/incidents/causes.ts';
+import type { Incident } from '../../../../contract/incidents/incidents.ts';
 
 export function withoutClientNames(facts: IncidentFacts): IncidentFacts {
   const given = new Map<string, string>();

@@ -1,7 +1,7 @@
 /** Replaces the prefixes of keys by "prefix-1/", "prefix-2/" and so on. Explanations made afterwards cannot name them. */
 import type { RecordedEvent } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { ClientTraffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
-import type { IncidentFacts } from '../../../../contract/causes.ts';
+import type { IncidentFacts } from '../../../../contract/incidents/causes.ts';
 
 export function withoutKeyNames(facts: IncidentFacts): IncidentFacts {
   const given = new Map<string, string>();

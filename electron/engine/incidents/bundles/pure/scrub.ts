@@ -1,7 +1,7 @@
 /** Removes from a bundle what must not leave this computer. */
-import type { AuditEntry } from '../../../../contract/audit.ts';
-import type { IncidentBundle } from '../../../../contract/bundle.ts';
-import type { JournalEntry } from '../../../../contract/journal.ts';
+import type { AuditEntry } from '../../../../contract/state/audit.ts';
+import type { IncidentBundle } from '../../../../contract/incidents/bundle.ts';
+import type { JournalEntry } from '../../../../contract/monitoring/journal.ts';
 import { REDACTED, SECRET_NAME_PATTERN, withoutSecrets } from '../../../state/audit/pure/secrets.ts';
 
 /** Any program can log a secret in any form: sudo logs whole command lines. So only these programs' lines are kept. */

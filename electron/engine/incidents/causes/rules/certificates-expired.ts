@@ -1,8 +1,8 @@
 /** Certificates of the cluster or of a client had expired. Connections that are already open go on. */
 import { isLinkRefusalByPeer } from '../../../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import { adviceOnDiagnosis } from '../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
-import { certificateRenewalRemedy } from '../../../../contract/certificates.ts';
-import type { Period } from '../../../../contract/period.ts';
+import { certificateRenewalRemedy } from '../../../../contract/model/certificates.ts';
+import type { Period } from '../../../../contract/basics/period.ts';
 import { episodesOf, toPeriod } from '../../../../shared/periods.ts';
 import { advice } from '../../../state/failures/pure/advice.ts';
 import { type CauseRule, type DetectedCause, journalEvidence } from '../cause.ts';

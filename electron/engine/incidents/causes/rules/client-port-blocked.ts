@@ -2,7 +2,7 @@
 import { isProbeFailure, type ProbePathState } from '../../../../../cluster-node/shared/contract/clients/probes.ts';
 import { LONG_SYNC_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { requestRefusalDescriptions } from '../../../../../cluster-node/shared/judgement/causes/refusals.ts';
-import type { Period } from '../../../../contract/period.ts';
+import type { Period } from '../../../../contract/basics/period.ts';
 import {
   episodesOf,
   itemsDuring,

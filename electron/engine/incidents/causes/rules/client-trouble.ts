@@ -1,7 +1,7 @@
 /** Problems that only clients feel, while every node is healthy. Each is a lasting rise in what the nodes count for clients. */
 import { clientIdentityOf } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { ClientEventKind } from '../../../../../cluster-node/shared/contract/clients/client-events.ts';
-import type { Period } from '../../../../contract/period.ts';
+import type { Period } from '../../../../contract/basics/period.ts';
 import { itemsDuring, periodEndingAt, periodMs, toPeriod, overlapMs, widenPeriod } from '../../../../shared/periods.ts';
 import { type ValueGetter, highest, median, total } from '../../../../shared/statistics.ts';
 import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from '../cause.ts';

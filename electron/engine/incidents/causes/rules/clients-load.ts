@@ -13,7 +13,7 @@ import {
   type ClientTraffic,
 } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { pluralize, formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Period } from '../../../../contract/period.ts';
+import type { Period } from '../../../../contract/basics/period.ts';
 import {
   itemsDuring,
   type Episode,

@@ -1,7 +1,7 @@
 /** A client repeatedly compacted recent history, so watches could not resume and reads of a revision failed. */
 import { isConsoleClient } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { mergeClientCompactions } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
-import type { Period } from '../../../../contract/period.ts';
+import type { Period } from '../../../../contract/basics/period.ts';
 import { itemsDuring, episodesOf, widenPeriod } from '../../../../shared/periods.ts';
 import { total } from '../../../../shared/statistics.ts';
 import { type CauseRule, chartEvidence, nodeSeriesKeys } from '../cause.ts';

@@ -1,5 +1,5 @@
 /** A link stalled at its first large message, and new connections at their handshake, while small packets passed. */
-import type { Period } from '../../../../contract/period.ts';
+import type { Period } from '../../../../contract/basics/period.ts';
 import { periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { type CauseRule, journalEvidence } from '../cause.ts';
 import type { IndexedIncidentFacts } from '../facts.ts';

@@ -2,7 +2,7 @@
 import { clientName } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { ClientEventKind } from '../../../../../cluster-node/shared/contract/clients/client-events.ts';
 import { type ClientConflict, clientConflictKey } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
-import type { Period } from '../../../../contract/period.ts';
+import type { Period } from '../../../../contract/basics/period.ts';
 import {
   itemsDuring,
   periodEndingAt,

@@ -5,7 +5,7 @@ import {
   LONG_EVENT_LOOP_PAUSE_MS,
 } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { isCgroupFull, isMemoryFull, CPU_STARVED_RATIO } from '../../../../../cluster-node/shared/judgement/stalls.ts';
-import type { Period } from '../../../../contract/period.ts';
+import type { Period } from '../../../../contract/basics/period.ts';
 import { episodesOf, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { highest, total } from '../../../../shared/statistics.ts';
 import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from '../cause.ts';

@@ -7,7 +7,7 @@ import {
 import { FULL_QUOTA_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { asSentence } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClientDemand } from '../../../../../cluster-node/shared/judgement/causes/description.ts';
-import type { Period } from '../../../../contract/period.ts';
+import type { Period } from '../../../../contract/basics/period.ts';
 import { episodesOf, itemsDuring, periodEndingAt, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { highest, total } from '../../../../shared/statistics.ts';
 import { type CauseRule, chartEvidence, type DetectedCause, journalEvidence, nodeSeriesKeys } from '../cause.ts';

@@ -8,7 +8,7 @@ import {
 } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { MAX_IDLE_MS, SlowDiskDetector } from '../../../../../cluster-node/shared/judgement/detectors/slow-disk.ts';
 import { pausesExplainSyncs } from '../../../../../cluster-node/shared/judgement/stalls.ts';
-import type { Period } from '../../../../contract/period.ts';
+import type { Period } from '../../../../contract/basics/period.ts';
 import { type Episode, episodesOf, periodMs, toPeriod } from '../../../../shared/periods.ts';
 import { highest, median, total, lowerQuartile } from '../../../../shared/statistics.ts';
 import { type CauseRule, type DetectedCause, hostSeriesKeys, chartEvidence, nodeSeriesKeys } from '../cause.ts';

@@ -1,7 +1,7 @@
 /** Every unplanned exit is a symptom, however short it was. A node's crashes that follow each other are one symptom. */
 import { isCrash } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { incidentKindOf } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
-import type { IncidentFacts, NodeRecording } from '../../../../contract/causes.ts';
+import type { IncidentFacts, NodeRecording } from '../../../../contract/incidents/causes.ts';
 import { episodesOf, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { type NodeAbsence, nodeAbsencesOf } from '../../causes/absences.ts';
 import { operatorActionAt } from '../../causes/facts.ts';

@@ -4,8 +4,8 @@
  */
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { healthConditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
-import { type Incident, MAX_SYMPTOMS } from '../../../../contract/incidents.ts';
-import type { Period } from '../../../../contract/period.ts';
+import { type Incident, MAX_SYMPTOMS } from '../../../../contract/incidents/incidents.ts';
+import type { Period } from '../../../../contract/basics/period.ts';
 import { periodContains, periodMs, periodsOverlap, widenPeriod } from '../../../../shared/periods.ts';
 import type { TrackedSymptom } from './tracked-symptom.ts';
 

@@ -1,6 +1,6 @@
 /** Derives incidents from symptoms. An incident keeps its number when symptoms join or leave it. */
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import type { Incident } from '../../../../contract/incidents.ts';
+import type { Incident } from '../../../../contract/incidents/incidents.ts';
 import { type SymptomGroup, groupSymptoms, incidentOfGroup } from './grouping.ts';
 import { type TrackedSymptom, incidentNumberOf } from './tracked-symptom.ts';
 import { newestFirst, SymptomLog } from './symptom-log.ts';

@@ -20,7 +20,7 @@ import {
   SlowDiskDetector,
   type SlowSyncReport,
 } from '../../../../../cluster-node/shared/judgement/detectors/slow-disk.ts';
-import type { NodeRecording } from '../../../../contract/causes.ts';
+import type { NodeRecording } from '../../../../contract/incidents/causes.ts';
 
 export const FLIGHT_REPLAY_STEP_MS = 1000;
 

@@ -1,8 +1,8 @@
 /** What an operator has planned opens no incident, unless clients suffer. */
 import { healthConditions } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import type { HealthProblem } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
-import type { Operation } from '../../../../contract/model.ts';
-import type { Period } from '../../../../contract/period.ts';
+import type { Operation } from '../../../../contract/model/model.ts';
+import type { Period } from '../../../../contract/basics/period.ts';
 
 /** Faults, drills and kills are meant to look like the real thing, so they are not among these. */
 const plannedKinds: ReadonlySet<string> = new Set<Operation['kind']>([

@@ -14,7 +14,7 @@ import {
   peerSilenceLimitMs,
 } from '../../../../../cluster-node/shared/judgement/evidence.ts';
 import { isMemoryFull, waitsForCpu } from '../../../../../cluster-node/shared/judgement/stalls.ts';
-import type { ClusterView } from '../../../../contract/model.ts';
+import type { ClusterView } from '../../../../contract/model/model.ts';
 import type { ReplayedNodeState } from './node-player.ts';
 
 interface Setting {

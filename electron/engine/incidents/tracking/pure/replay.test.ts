@@ -5,9 +5,9 @@ import {
   recordedSampleSchema,
 } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { ClusterTrend } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
-import type { IncidentFacts, NodeRecording } from '../../../../contract/causes.ts';
-import { incidentThresholdsSchema } from '../../../../contract/incidents.ts';
-import type { NodeView } from '../../../../contract/model.ts';
+import type { IncidentFacts, NodeRecording } from '../../../../contract/incidents/causes.ts';
+import { incidentThresholdsSchema } from '../../../../contract/incidents/incidents.ts';
+import type { NodeView } from '../../../../contract/model/model.ts';
 import { replaySymptoms } from './replay.ts';
 
 const thresholds = incidentThresholdsSchema.parse({});

@@ -6,9 +6,9 @@ import type { HealthEvidence } from '../../../../../cluster-node/shared/judgemen
 import { hostHealthProblems } from '../../../../../cluster-node/shared/judgement/host-problems.ts';
 import { judgeHealth, type HealthVerdict } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type HealthProblem, healthProblemsOf } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
-import type { IncidentFacts, NodeRecording } from '../../../../contract/causes.ts';
-import type { IncidentThresholds } from '../../../../contract/incidents.ts';
-import type { ClusterView } from '../../../../contract/model.ts';
+import type { IncidentFacts, NodeRecording } from '../../../../contract/incidents/causes.ts';
+import type { IncidentThresholds } from '../../../../contract/incidents/incidents.ts';
+import type { ClusterView } from '../../../../contract/model/model.ts';
 import { crashesIn } from './crashes.ts';
 import type { TrackedSymptom } from './tracked-symptom.ts';
 import {

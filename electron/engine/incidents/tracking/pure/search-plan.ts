@@ -3,8 +3,8 @@ import {
   SLOW_COMMIT_THRESHOLDS,
   type FlightRecordSummary,
 } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
-import type { IncidentThresholds } from '../../../../contract/incidents.ts';
-import { HOUR_MS, MINUTE_MS, type Period } from '../../../../contract/period.ts';
+import type { IncidentThresholds } from '../../../../contract/incidents/incidents.ts';
+import { HOUR_MS, MINUTE_MS, type Period } from '../../../../contract/basics/period.ts';
 import {
   clipPeriods,
   periodEndingAt,

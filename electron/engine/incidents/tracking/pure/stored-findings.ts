@@ -1,8 +1,8 @@
 /** Completes the explanation of a period with stored post-mortems, which outlast the flight records. */
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import type { CauseFinding, IncidentExplanation, IncidentReport } from '../../../../contract/causes.ts';
-import type { Incident } from '../../../../contract/incidents.ts';
-import type { Period } from '../../../../contract/period.ts';
+import type { CauseFinding, IncidentExplanation, IncidentReport } from '../../../../contract/incidents/causes.ts';
+import type { Incident } from '../../../../contract/incidents/incidents.ts';
+import type { Period } from '../../../../contract/basics/period.ts';
 import {
   episodesOf,
   overlapMs,

@@ -2,7 +2,7 @@
 import { healthConditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type ProblemRecurrence, RecurrenceTracker } from '../../../../../cluster-node/shared/judgement/recurrence.ts';
 import type { HealthProblem } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
-import type { Symptom } from '../../../../contract/incidents.ts';
+import type { Symptom } from '../../../../contract/incidents/incidents.ts';
 import { isSameCrashSeries, mergeCrashSeries } from './crashes.ts';
 import { type TrackedSymptom, incidentNumberOf } from './tracked-symptom.ts';
 

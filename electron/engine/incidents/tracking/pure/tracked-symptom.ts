@@ -1,7 +1,7 @@
 /** A symptom as the fleet file holds it. Earlier releases kept each as an incident, without the optional fields. */
 import * as z from 'zod';
 import { healthConditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
-import { incidentSchema } from '../../../../contract/incidents.ts';
+import { incidentSchema } from '../../../../contract/incidents/incidents.ts';
 
 /** `incidentId` numbers the symptoms here. */
 export const trackedSymptomSchema = incidentSchema.omit({ symptoms: true }).extend({

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { ClusterTrend } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
-import type { HostHealthSummary } from '../../../../contract/host-health.ts';
-import { incidentThresholdsSchema } from '../../../../contract/incidents.ts';
-import type { HostView, Operation } from '../../../../contract/model.ts';
+import type { HostHealthSummary } from '../../../../contract/monitoring/host-health.ts';
+import { incidentThresholdsSchema } from '../../../../contract/incidents/incidents.ts';
+import type { HostView, Operation } from '../../../../contract/model/model.ts';
 import type { ObservedCluster } from '../../../monitoring/status/observed-cluster.ts';
 import { type Change, NOW, nodeIdOf, observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { clusterView } from '../../../monitoring/status/views.ts';

@@ -5,11 +5,11 @@ import type { ClusterTrend, CommitLatencySample } from '../../../../../cluster-n
 import type { SlowCommits } from '../../../../../cluster-node/shared/judgement/evidence.ts';
 import { hostHealthProblems } from '../../../../../cluster-node/shared/judgement/host-problems.ts';
 import { type HealthProblem, healthProblemsOf } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
-import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../contract/certificates.ts';
+import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../contract/model/certificates.ts';
 import type { FleetSnapshot } from '../../../../contract/fleet.ts';
-import type { HostHealthSummary } from '../../../../contract/host-health.ts';
-import type { IncidentThresholds } from '../../../../contract/incidents.ts';
-import type { ClusterView, HostView, NodeView } from '../../../../contract/model.ts';
+import type { HostHealthSummary } from '../../../../contract/monitoring/host-health.ts';
+import type { IncidentThresholds } from '../../../../contract/incidents/incidents.ts';
+import type { ClusterView, HostView, NodeView } from '../../../../contract/model/model.ts';
 import { type DeduplicatedHostReasons, deduplicateHostReasons } from '../../../../shared/one-computer.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import { isSilentPeer } from '../../../monitoring/status/member-status.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ballotOf } from '../../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { AcceptorProgress, StoredSlot } from '../../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
-import type { SlotVerdict } from '../../../../contract/slots.ts';
+import type { SlotVerdict } from '../../../../contract/monitoring/slots.ts';
 import { type AcceptorAnswer, slotRows } from './slot-rows.ts';
 
 const SLOT = 10;

@@ -11,7 +11,7 @@ import { type Ballot, formatBallot } from '../../../../../cluster-node/shared/co
 import { majorityOf } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { AcceptorProgress } from '../../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { AcceptorView, SlotVerdict, SlotCell } from '../../../../contract/slots.ts';
+import type { AcceptorView, SlotVerdict, SlotCell } from '../../../../contract/monitoring/slots.ts';
 
 type Value = Extract<SlotCell, { state: 'value' }>;
 type Configuration = AcceptorProgress['configuration'];

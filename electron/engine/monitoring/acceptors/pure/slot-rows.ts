@@ -1,6 +1,6 @@
 /** Combines the answers of several acceptors into one row per slot. */
 import type { AcceptorProgress, StoredSlot } from '../../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
-import type { AcceptorView, SlotCell, SlotRow } from '../../../../contract/slots.ts';
+import type { AcceptorView, SlotCell, SlotRow } from '../../../../contract/monitoring/slots.ts';
 import { judgeSlot } from './judge-slot.ts';
 
 export interface AcceptorAnswer {

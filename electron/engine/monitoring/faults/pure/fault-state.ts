@@ -4,7 +4,7 @@
  * node's own clock, at the latest `ttl` after the engine received its confirmation.
  */
 import type { ActiveFault, Link } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
-import type { Failure, FaultView } from '../../../../contract/model.ts';
+import type { Failure, FaultView } from '../../../../contract/model/model.ts';
 
 export type NodeFault = FaultView['nodes'][number];
 

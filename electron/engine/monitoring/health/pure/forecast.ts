@@ -4,7 +4,7 @@
  * interval, and the slopes of the two halves of the time, because disk usage is not independent from minute to minute.
  * There is no forecast if the usage may also be constant, or for more than ten times the observed time.
  */
-import type { DiskForecast } from '../../../../contract/host-health.ts';
+import type { DiskForecast } from '../../../../contract/monitoring/host-health.ts';
 
 /** One of several points at equal intervals. `value` is the used share, from 0 to 1. null: unknown. */
 export interface UsagePoint {

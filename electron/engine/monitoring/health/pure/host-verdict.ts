@@ -31,8 +31,8 @@ import {
   usedRatioOf,
   diskSpaceProblems,
 } from '../../../../../cluster-node/shared/judgement/host-problems.ts';
-import type { DiskForecast, HealthReason, HostHealthSummary } from '../../../../contract/host-health.ts';
-import { DAY_MS } from '../../../../contract/period.ts';
+import type { DiskForecast, HealthReason, HostHealthSummary } from '../../../../contract/monitoring/host-health.ts';
+import { DAY_MS } from '../../../../contract/basics/period.ts';
 import type { DiskSyncVerdict } from './sync-verdict.ts';
 
 export interface HostFindings {

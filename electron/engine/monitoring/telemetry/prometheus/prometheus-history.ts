@@ -2,8 +2,8 @@
  * Reads history from a Prometheus server, in the format of Synod's own history. A notice names the metrics that it does
  * not have.
  */
-import type { HistoryBatch, HistoryQuery } from '../../../../contract/history.ts';
-import { splitSeriesKey, metricSubjectKindOf } from '../../../../contract/metrics.ts';
+import type { HistoryBatch, HistoryQuery } from '../../../../contract/monitoring/history.ts';
+import { splitSeriesKey, metricSubjectKindOf } from '../../../../contract/monitoring/metrics.ts';
 import { diskMetricSources, hostMetricSources, nodeMetricSources } from '../rings/sources.ts';
 import type { PrometheusServer } from './server.ts';
 

@@ -1,5 +1,5 @@
 /** All figures of one second: a row of values for each observed host, disk, node and cluster. */
-import { type MetricSubjectKind, metricSubjectKindOf } from '../../../../contract/metrics.ts';
+import { type MetricSubjectKind, metricSubjectKindOf } from '../../../../contract/monitoring/metrics.ts';
 import { metricRowLayoutOf } from './row-layout.ts';
 
 export interface MetricFrameRow {

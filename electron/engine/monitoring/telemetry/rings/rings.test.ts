@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../../../cluster-node/shared/basics/random.ts';
-import { downsample, type RawSeriesColumns } from '../../../../contract/downsample.ts';
+import { downsample, type RawSeriesColumns } from '../../../../contract/monitoring/downsample.ts';
 import { ratePerSecond } from '../observations.ts';
 import { MetricFrame } from './frame.ts';
 import { MetricRings } from './rings.ts';

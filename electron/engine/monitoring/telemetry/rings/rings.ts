@@ -4,7 +4,7 @@
  * with the first observation of its subject, and freed when all its rows are too old. So memory does not grow with
  * time.
  */
-import { splitSeriesKey } from '../../../../contract/metrics.ts';
+import { splitSeriesKey } from '../../../../contract/monitoring/metrics.ts';
 import type { MetricFrame } from './frame.ts';
 import { metricRowLayoutOf, type MetricRowLayout } from './row-layout.ts';
 

@@ -9,7 +9,7 @@ import {
   metricsOf,
   type MetricSubjectKind,
   metricSubjectKinds,
-} from '../../../../contract/metrics.ts';
+} from '../../../../contract/monitoring/metrics.ts';
 
 interface Field {
   readonly name: string;

@@ -3,7 +3,7 @@ import type { RecordedSample } from '../../../../../cluster-node/shared/contract
 import type { DiskSample, HostSample, NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { callOutcomes, callOutcomeNames } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { usedRatioOf } from '../../../../../cluster-node/shared/judgement/host-problems.ts';
-import type { MetricName } from '../../../../contract/metrics.ts';
+import type { MetricName } from '../../../../contract/monitoring/metrics.ts';
 
 type Value = number | null | undefined;
 type NumericField<Sample> = { [Name in keyof Sample]-?: Sample[Name] extends Value ? Name : never }[keyof Sample];

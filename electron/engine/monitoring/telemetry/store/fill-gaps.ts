@@ -1,6 +1,6 @@
 /** Adds past seconds to the history file. Known values are kept, but an outage in an added second is merged into its interval. */
 import type { DatabaseSync } from 'node:sqlite';
-import type { MetricSubjectKind } from '../../../../contract/metrics.ts';
+import type { MetricSubjectKind } from '../../../../contract/monitoring/metrics.ts';
 import { metricRowLayoutOf, type MetricRowLayout } from '../rings/row-layout.ts';
 import { type PackedMetricRow, packMetricRows, unpackMetricRows } from './packed-second.ts';
 import { MetricRollup } from './rollup.ts';

@@ -4,7 +4,7 @@
  * killed, the next one combines the remaining seconds. They are kept longer than any unfinished interval.
  */
 import type { DatabaseSync } from 'node:sqlite';
-import { type MetricSubjectKind, metricSubjectKindOf } from '../../../../contract/metrics.ts';
+import { type MetricSubjectKind, metricSubjectKindOf } from '../../../../contract/monitoring/metrics.ts';
 import { metricRowLayoutOf } from '../rings/row-layout.ts';
 import { fillHistoryGaps, type BackfillSecond } from './fill-gaps.ts';
 import { HistoryReader } from './history-reader.ts';

@@ -1,6 +1,6 @@
 /** Reads columns from the history file. */
 import type { DatabaseSync } from 'node:sqlite';
-import { splitSeriesKey, metricSubjectKindOf } from '../../../../contract/metrics.ts';
+import { splitSeriesKey, metricSubjectKindOf } from '../../../../contract/monitoring/metrics.ts';
 import { metricRowLayoutOf, type MetricRowLayout } from '../rings/row-layout.ts';
 import { rollUpHours, readRollupRows } from './hours.ts';
 import { findPackedMetricRow } from './packed-second.ts';

@@ -4,7 +4,7 @@
  */
 import { existsSync, renameSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
-import { metricsOf, metricSubjectKinds } from '../../../../contract/metrics.ts';
+import { metricsOf, metricSubjectKinds } from '../../../../contract/monitoring/metrics.ts';
 import { makePrivateFile } from '../../../state/computer/private-files.ts';
 
 const VERSION = 2;

@@ -1,6 +1,6 @@
 /** The thread of the history file. SQLite blocks while it waits for the disk. Here, that does not delay the engine. */
 import { parentPort, workerData } from 'node:worker_threads';
-import { downsample } from '../../../../contract/downsample.ts';
+import { downsample } from '../../../../contract/monitoring/downsample.ts';
 import { HistoryFile } from './history-file.ts';
 import type {
   HistoryFileFacts,

@@ -1,5 +1,5 @@
 /** The tiers of history: how detailed the data is, how long it is kept, and which tier answers a query. */
-import { HISTORY_RETENTION_DAYS } from '../../../../contract/period.ts';
+import { HISTORY_RETENTION_DAYS } from '../../../../contract/basics/period.ts';
 
 export interface HistoryTier {
   readonly name: 'seconds' | 'tens' | 'minutes' | 'hours';

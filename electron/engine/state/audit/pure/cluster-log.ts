@@ -1,5 +1,5 @@
 /** What follows from the entries of a cluster's audit log: its operations, its stopped nodes, and what the hosts keep. */
-import type { NodeStop } from '../../../../contract/authors.ts';
+import type { NodeStop } from '../../../../contract/model/authors.ts';
 import {
   OPERATION_LIVENESS_TIMEOUT_MS,
   type LocalAuditEntry,

@@ -4,10 +4,10 @@
  */
 import * as z from 'zod';
 import { parseStepVerb } from '../../../../../cluster-node/shared/contract/calls/earlier-releases.ts';
-import { type AuditEntry, auditEntrySchema } from '../../../../contract/audit.ts';
-import { auditSignatureSchema } from '../../../../contract/authors.ts';
-import { unixMsSchema } from '../../../../contract/incidents.ts';
-import { clusterIdSchema, nodeIdSchema, type Operation, type OperationStep } from '../../../../contract/model.ts';
+import { type AuditEntry, auditEntrySchema } from '../../../../contract/state/audit.ts';
+import { auditSignatureSchema } from '../../../../contract/model/authors.ts';
+import { unixMsSchema } from '../../../../contract/incidents/incidents.ts';
+import { clusterIdSchema, nodeIdSchema, type Operation, type OperationStep } from '../../../../contract/model/model.ts';
 import { withoutSecrets } from './secrets.ts';
 
 /** An operation whose console says nothing for this long no longer counts as running. */

@@ -1,7 +1,7 @@
 /** What is unfinished about a cluster's certificates, with advice on finishing it. Pure. */
 import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { type ClusterKeysView, certificateRenewalRemedy } from '../../../../contract/certificates.ts';
+import { type ClusterKeysView, certificateRenewalRemedy } from '../../../../contract/model/certificates.ts';
 import { type Advice, advice } from '../../failures/pure/advice.ts';
 
 /** The authority that the cluster has after a replacement is abandoned. */

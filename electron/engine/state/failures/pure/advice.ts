@@ -1,7 +1,7 @@
 /** Texts for the operator that keep their remedies while they are combined into failures, plans and previews. */
 import { asSentence } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Failure } from '../../../../contract/model.ts';
-import type { Remedy } from '../../../../contract/remedies.ts';
+import type { Failure } from '../../../../contract/model/model.ts';
+import type { Remedy } from '../../../../contract/model/remedies.ts';
 
 interface WithRemedies {
   readonly remedies?: readonly Remedy[] | undefined;

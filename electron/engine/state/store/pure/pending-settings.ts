@@ -6,7 +6,7 @@ import {
   changedSettingNames,
   describeSetting,
   settingValuesOf,
-} from '../../../../contract/settings.ts';
+} from '../../../../contract/model/settings.ts';
 import type { StoredCluster } from '../records.ts';
 
 type Applied = NonNullable<StoredCluster['lastApplied']>;

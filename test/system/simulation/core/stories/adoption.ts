@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
-import type { Operation } from '../../../../../electron/contract/model.ts';
+import type { Operation } from '../../../../../electron/contract/model/model.ts';
 import {
   type ClusterRecord,
   signClusterRecord,

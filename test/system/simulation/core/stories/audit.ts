@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
 import { ClusterTrend } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
 import { auditLogPathOf } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { incidentThresholdsSchema } from '../../../../../electron/contract/incidents.ts';
+import { incidentThresholdsSchema } from '../../../../../electron/contract/incidents/incidents.ts';
 import { currentProblems } from '../../../../../electron/engine/incidents/tracking/pure/troubles.ts';
 import { MAX_AUDIT_LOG_BYTES } from '../../../../../electron/engine/state/audit/pure/cluster-log.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';

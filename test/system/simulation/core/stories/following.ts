@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
-import type { AlertChange } from '../../../../../electron/contract/alerts.ts';
-import type { SettingsChange } from '../../../../../electron/contract/settings.ts';
+import type { AlertChange } from '../../../../../electron/contract/changes/alerts.ts';
+import type { SettingsChange } from '../../../../../electron/contract/model/settings.ts';
 import {
   type ClusterRecord,
   signClusterRecord,

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
-import type { MembershipChange } from '../../../../../electron/contract/members.ts';
+import type { MembershipChange } from '../../../../../electron/contract/changes/members.ts';
 import { printed } from '../../../../fixtures/engine/printed.ts';
 import { until } from '../../../../fixtures/until.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';

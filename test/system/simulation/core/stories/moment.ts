@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { describe, expect } from 'vitest';
-import { type ArchiveReplayRequest, awaitReplayResult } from '../../../../../electron/contract/restore.ts';
+import { type ArchiveReplayRequest, awaitReplayResult } from '../../../../../electron/contract/changes/restore.ts';
 import { RecordedLog } from '../../../../fixtures/recorded-log.ts';
 import { LogStore } from '../../../../simulation/fleet/log-store.ts';
 import { CLUSTER } from '../../../../simulation/fleet/world.ts';

@@ -1,5 +1,5 @@
 import { describe, expect } from 'vitest';
-import type { Operation } from '../../../../../electron/contract/model.ts';
+import type { Operation } from '../../../../../electron/contract/model/model.ts';
 import { until } from '../../../../fixtures/until.ts';
 import { expectNothingToApply, story } from '../../../../simulation/fleet/stories/story.ts';
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
-import { consentToRestarts } from '../../../../../electron/contract/consent.ts';
-import type { SettingsChange } from '../../../../../electron/contract/settings.ts';
+import { consentToRestarts } from '../../../../../electron/contract/changes/consent.ts';
+import type { SettingsChange } from '../../../../../electron/contract/model/settings.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
 

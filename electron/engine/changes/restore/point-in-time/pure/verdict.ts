@@ -1,6 +1,6 @@
 /** Decides whether a rehearsal that has restored some data counts as a success. */
 import { formatDuration, roundDuration } from '../../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { RestoreRehearsal } from '../../../../../contract/rehearsal.ts';
+import type { RestoreRehearsal } from '../../../../../contract/changes/rehearsal.ts';
 import type { ArchivePosition } from './replay-plan.ts';
 
 /** An idle cluster archives a segment every ten minutes. The other five minutes allow for transfers and clock skew. */

@@ -1,0 +1,92 @@
+/** Calls that write a cluster as a file, and bring a cluster to what a file says. */
+import * as z from 'zod';
+import { baseCall } from '../model/call.ts';
+import { MAX_CLUSTER_FILE_CHARACTERS } from './cluster-file-format.ts';
+import { clusterPlanSchema } from './clusters.ts';
+import { acceptedDowngradeSchema } from './downgrade.ts';
+import { membershipPreviewSchema } from './members.ts';
+import { clusterIdSchema, hostViewSchema, nameSchema } from '../model/model.ts';
+import { operationStartedSchema } from '../state/operations.ts';
+import { objectionsSchema } from './preview.ts';
+
+const clusterFileInputSchema = z.object({
+  text: z.string().max(MAX_CLUSTER_FILE_CHARACTERS),
+  /** Name of the file in messages. */
+  source: z.string().max(4096),
+  /** The folder on the engine's computer at which relative paths start. Missing: they are refused. */
+  folder: z.string().max(4096).optional(),
+});
+export type ClusterFileInput = z.infer<typeof clusterFileInputSchema>;
+
+/** One step, which is an ordinary change with its preview. Its quorums assume that the earlier steps are done. */
+const clusterFileStepSchema = membershipPreviewSchema.pick({
+  title: true,
+  runs: true,
+  quorums: true,
+  stopsWrites: true,
+});
+export type ClusterFileStep = z.infer<typeof clusterFileStepSchema>;
+
+/** `path`: the file on the engine's computer. `goesTo`: the server to which the nodes present the file's secret. */
+const secretFileSchema = z.object({ path: z.string(), goesTo: z.string() });
+export type ReferencedSecretFile = z.infer<typeof secretFileSchema>;
+
+const clusterFilePlanSchema = objectionsSchema.extend({
+  name: nameSchema,
+  /** null: the cluster does not exist yet. */
+  clusterId: clusterIdSchema.nullable(),
+  /** Hosts that `addHosts` must bring into the fleet first. Only then can the steps on them be checked. */
+  newHosts: z.array(z.object({ name: nameSchema, login: z.string(), fingerprint: z.string().nullable() })),
+  /** In execution order. Without steps and new hosts, there is nothing to do. */
+  steps: z.array(clusterFileStepSchema),
+  /** Each file that a secret was read from. */
+  secretFiles: z.array(secretFileSchema).optional(),
+  /** The changes of files and processes, if the hosts were examined for a step. */
+  onHosts: clusterPlanSchema.nullable(),
+  /** Names of the nodes that are deleted with their data. */
+  deletes: z.array(z.string()),
+  stopsWrites: z.boolean(),
+  /** The fault tolerance of a cluster on the file's hosts. */
+  survival: clusterPlanSchema.shape.survival,
+  /** Identifies the plan. null when there are refusals. */
+  hash: z.string().nullable(),
+});
+export type ClusterFilePlan = z.infer<typeof clusterFilePlanSchema>;
+
+export const isClusterFilePlanEmpty = ({ steps, newHosts }: ClusterFilePlan): boolean =>
+  steps.length + newHosts.length === 0;
+
+export function describeSecretFiles({ secretFiles = [] }: ClusterFilePlan): string[] {
+  return secretFiles.map(
+    ({ path, goesTo }) => `The secret in ${path} is sent to the hosts, which use it for ${goesTo}.`,
+  );
+}
+
+/** Calls that read a file fail with `badClusterFile`. */
+export const clusterFileCalls = {
+  /** The wanted state as YAML, without secrets. Contacts no host. */
+  write: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(z.object({ text: z.string() })),
+  /** Changes nothing, neither on hosts nor in the fleet. */
+  plan: baseCall.input(clusterFileInputSchema).output(clusterFilePlanSchema),
+  /**
+   * Adds the file's hosts that the fleet lacks, and trusts the keys whose fingerprints the file gives. Returns those of
+   * them that wait for an answer about their key or login. A host that cannot be reached, or has another key, is not
+   * added, and the call fails.
+   */
+  addHosts: baseCall.input(clusterFileInputSchema).output(z.object({ waiting: z.array(hostViewSchema) })),
+  /** Runs the steps in order under one lock, each as its own operation. Applying the same file again resumes. */
+  apply: baseCall
+    .input(
+      clusterFileInputSchema.extend({
+        /** The hash of the plan that was shown. Refused if the plan has changed since. */
+        plan: z.string().max(64),
+        /** Must repeat each name in `deletes`. */
+        confirmNames: z.array(z.string().max(100)).max(100),
+        acceptOutage: z.boolean(),
+        acceptDowngrade: acceptedDowngradeSchema,
+        why: z.string().max(500).nullable(),
+      }),
+    )
+    .output(operationStartedSchema),
+};
+export type ApplyClusterFileRequest = z.infer<NonNullable<(typeof clusterFileCalls.apply)['~orpc']['inputSchema']>>;

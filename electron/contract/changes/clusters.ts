@@ -1,0 +1,210 @@
+/** Calls that plan, create, change and share clusters. */
+import { eventIterator } from '@orpc/contract';
+import * as z from 'zod';
+import { clusterSettingsSchema } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { paxosTimingBounds, boundedIntSchema } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
+import {
+  adoptionRequestSchema,
+  clusterAdoptionSchema,
+  passphraseSchema,
+  encryptedCaKeySchema,
+  clusterRecordStatusSchema,
+} from './adoption.ts';
+import { baseCall, optionalWhySchema } from '../model/call.ts';
+import { certificateFilesSchema } from './cas.ts';
+import { certificateRotationRequestSchema } from '../model/certificates.ts';
+import { consentSchema } from './consent.ts';
+import { acceptedDowngradeSchema } from './downgrade.ts';
+import { hostNetworkSchema } from '../model/host-network.ts';
+import { membershipChangeSchema, membershipPreviewSchema } from './members.ts';
+import { clusterIdSchema, folderSchema, hostIdSchema, nameSchema, installModeSchema } from '../model/model.ts';
+import { operationStartedSchema } from '../state/operations.ts';
+import { hostPlanSchema } from './plan.ts';
+import { objectionsSchema, changePreviewSchema } from './preview.ts';
+import { seriesBatchSchema } from '../monitoring/series.ts';
+import { settingsChangeSchema } from '../model/settings.ts';
+import { domainToleranceSchema } from '../model/survival.ts';
+
+export const clusterPlanSchema = objectionsSchema.extend({
+  name: nameSchema,
+  members: z.array(
+    z.object({
+      hostId: hostIdSchema,
+      host: z.string(),
+      nodeName: z.string(),
+      address: z.string(),
+      ...hostNetworkSchema.omit({ peerAddress: true }).shape,
+      peerPort: z.number().int(),
+      clientPort: z.number().int(),
+    }),
+  ),
+  /** What will be installed on the hosts, one line each. */
+  puts: z.array(z.string()),
+  /** Fault tolerance with all nodes working. Its risks also appear in `warnings`. Missing: the hosts have no labels. */
+  survival: z.array(domainToleranceSchema).optional(),
+  /** Identifies the plan: a hash of the hosts' observed and desired state. null when there are refusals. */
+  hash: z.string().nullable(),
+  /** Empty when there are refusals. Hosts are changed in parallel, but running nodes are restarted one at a time. */
+  hosts: z.array(hostPlanSchema),
+  /** Missing when there are refusals, and from engines of earlier releases. */
+  runs: changePreviewSchema.shape.runs.optional(),
+  /** The restarts may lose the quorum, even with three or more voters. The consent must accept that. */
+  stopsWrites: z.boolean().optional(),
+  /** One line for each setting that changes. Missing for a new cluster, and from engines of earlier releases. */
+  settingChanges: z.array(z.string()).optional(),
+  /** Number of steps on all hosts. 0: nothing to do. */
+  changes: z.number().int(),
+});
+export type ClusterPlan = z.infer<typeof clusterPlanSchema>;
+
+const portSchema = z.number().int().min(1).max(65535).nullable();
+
+export const clusterTimeoutsSchema = z
+  .object({
+    heartbeatMs: boundedIntSchema(paxosTimingBounds.heartbeatMs),
+    electionTimeoutMs: boundedIntSchema(paxosTimingBounds.electionTimeoutMs),
+  })
+  .refine((wanted) => wanted.electionTimeoutMs >= 3 * wanted.heartbeatMs, {
+    message: 'the election timeout must be at least three heartbeats',
+  });
+
+export const newClusterRequestSchema = z.object({
+  name: nameSchema,
+  hostIds: z.array(hostIdSchema).min(1).max(31),
+  /** null: 2380 and 2379, or free ports on lab hosts. */
+  peerPort: portSchema,
+  clientPort: portSchema,
+  place: installModeSchema.default('home'),
+  /** Data folder for each host that should not use the default one. */
+  dataFolders: z.record(hostIdSchema, folderSchema).default({}),
+  /** Ports for each host that should not use those above. */
+  ports: z.record(hostIdSchema, z.object({ peerPort: portSchema, clientPort: portSchema })).optional(),
+  timeouts: clusterTimeoutsSchema.optional(),
+  /** Changes to `newClusterSettings`. */
+  settings: settingsChangeSchema.optional(),
+  /** The name of an intermediate that this console keeps. It signs the certificates that nodes show to clients. */
+  ca: nameSchema.optional(),
+  /** Files with further authorities, whose clients are admitted. */
+  clientCas: certificateFilesSchema.optional(),
+});
+
+/** The input type: fields with a default are optional. */
+export type NewClusterRequest = z.input<typeof newClusterRequestSchema>;
+
+const wantedSettingsSchema = clusterTimeoutsSchema.extend({ settings: settingsChangeSchema.optional() });
+export type WantedSettings = z.infer<typeof wantedSettingsSchema>;
+
+const configureRequestSchema = wantedSettingsSchema.extend({ clusterId: clusterIdSchema, why: optionalWhySchema });
+export type ConfigureClusterRequest = z.infer<typeof configureRequestSchema>;
+
+/** The user name is also used in file names. It cannot be the console's name, which contains a colon. */
+export const certificateUserSchema = z
+  .string()
+  .regex(/^\w[\w.@-]{0,63}$/, 'use up to 64 letters, digits and _ . @ -, starting with a letter or digit');
+
+/** The facts that the operator was shown. Missing: the cluster's state when the operation begins is accepted. */
+const consent = consentSchema.optional();
+
+export const clusterCalls = {
+  /** Plans a new cluster or changes to an existing one. `configure`: as if these values were saved. Changes nothing. */
+  plan: baseCall
+    .input(
+      z.union([
+        newClusterRequestSchema,
+        z.object({ clusterId: clusterIdSchema, configure: wantedSettingsSchema.optional() }),
+      ]),
+    )
+    .output(clusterPlanSchema),
+  /**
+   * Carries out the plan for the cluster of this name. `plan`: the hash of that plan; refused if the hosts or the
+   * desired state have changed since. null: whatever needs doing now.
+   */
+  apply: baseCall
+    .input(
+      z.object({
+        name: nameSchema,
+        plan: z
+          .string()
+          .regex(/^[0-9a-f]{4,64}$/, 'specify the hash of the plan, or at least its first 4 characters')
+          .nullable(),
+        why: z.string().max(500).nullable(),
+        consent,
+        acceptDowngrade: acceptedDowngradeSchema,
+      }),
+    )
+    .output(operationStartedSchema.extend({ clusterId: clusterIdSchema })),
+  create: baseCall
+    .input(newClusterRequestSchema.extend({ why: optionalWhySchema }))
+    .output(operationStartedSchema.extend({ clusterId: clusterIdSchema })),
+  /** Continues provisioning from the step that failed. */
+  resume: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(operationStartedSchema),
+  /** Restarts the nodes one at a time, the leader last. Refused while changes are pending. */
+  restart: baseCall
+    .input(z.object({ clusterId: clusterIdSchema, why: z.string().max(500).nullable(), consent }))
+    .output(operationStartedSchema),
+  /**
+   * Gives the nodes new keys and certificates while they run, and the clients too if theirs are due. It continues a
+   * replacement that was interrupted or paused.
+   */
+  rotateCertificates: baseCall
+    .input(certificateRotationRequestSchema.extend({ clusterId: clusterIdSchema, consent }))
+    .output(operationStartedSchema),
+  /** What a change of members would do, or why it is refused, from the latest observations. Changes nothing. */
+  previewMembers: baseCall.input(membershipChangeSchema).output(membershipPreviewSchema),
+  /** Makes one change of members. The same call again continues an interrupted one. */
+  changeMembers: baseCall
+    .input(
+      z.object({
+        change: membershipChangeSchema,
+        /** Must repeat the name of the node whose data is deleted. null when none is. */
+        confirmName: z.string().nullable(),
+        acceptOutage: z.boolean(),
+        consent,
+        why: z.string().max(500).nullable(),
+      }),
+    )
+    .output(operationStartedSchema),
+  /** Sets the desired timeouts and settings. `plan` shows the effect, and `apply` restarts the nodes one at a time. */
+  configure: baseCall.input(configureRequestSchema).output(
+    z.object({
+      heartbeatMs: z.number().int(),
+      electionTimeoutMs: z.number().int(),
+      settings: clusterSettingsSchema.optional(),
+    }),
+  ),
+  /** Endpoints and certificate files for etcd clients. The files are on the engine's computer. With `user`, issues a certificate in that name. */
+  access: baseCall.input(z.object({ clusterId: clusterIdSchema, user: certificateUserSchema.optional() })).output(
+    z.object({
+      endpoints: z.array(z.string()),
+      tls: z.object({ ca: z.string(), cert: z.string(), key: z.string() }).nullable(),
+    }),
+  ),
+  /** Who is changing the cluster now, and whether this console knows the last change. Changes nothing. */
+  shared: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(clusterRecordStatusSchema),
+  /** Shows what `adopt` would take over. Changes nothing in this console or on the hosts. */
+  lookToAdopt: baseCall.input(adoptionRequestSchema).output(clusterAdoptionSchema),
+  /**
+   * Adds the cluster and its hosts to this fleet. `digest` identifies the record that was shown, and the call is
+   * refused if that record has changed. Changes nothing on any host.
+   */
+  adopt: baseCall.input(adoptionRequestSchema.extend({ digest: z.string() })).output(clusterAdoptionSchema),
+  /** The authority's private key for another console, encrypted with the passphrase. */
+  exportKeys: baseCall
+    .input(z.object({ clusterId: clusterIdSchema, passphrase: passphraseSchema }))
+    .output(z.object({ sealed: encryptedCaKeySchema, authority: z.string() })),
+  /** The result of `exportKeys` is in a file now, so this computer no longer has the only copy of that key. */
+  noteKeysSaved: baseCall
+    .input(z.object({ clusterId: clusterIdSchema, authority: z.string().max(200) }))
+    .output(z.void()),
+  /** Works before and after adopting the cluster. */
+  importKeys: baseCall
+    .input(z.object({ sealed: encryptedCaKeySchema, passphrase: z.string().max(1000) }))
+    .output(z.object({ clusterId: clusterIdSchema, name: nameSchema, authority: z.string() })),
+  /**
+   * First the history of the last `windowMs`, then one sample a second. The console itself calls `history.live`; this
+   * call is kept for other clients.
+   */
+  series: baseCall
+    .input(z.object({ clusterId: clusterIdSchema, windowMs: z.number().int().min(60_000).max(3_600_000) }))
+    .output(eventIterator(seriesBatchSchema)),
+};

@@ -1,0 +1,61 @@
+/** Changing a host's name, address or login, and the effect on the clusters whose nodes it carries. */
+import * as z from 'zod';
+import { addressInputSchema } from '../basics/address.ts';
+import { baseCall, optionalWhySchema } from '../model/call.ts';
+import { consentSchema } from './consent.ts';
+import { hostNetworkChangeSchema } from '../model/host-network.ts';
+import { jumpHostsInputSchema, hostAuthSchema, sshTransportSchema } from '../model/login.ts';
+import { hostAddressSchema, hostIdSchema, hostViewSchema, operationIdSchema } from '../model/model.ts';
+import { changePreviewSchema } from './preview.ts';
+import { remediesSchema } from '../model/remedies.ts';
+
+const { name, port, user } = hostAddressSchema.shape;
+
+export const hostChangeSchema = z.object({
+  hostId: hostIdSchema,
+  /** Omitted fields stay as they are. */
+  name: name.optional(),
+  address: addressInputSchema.optional(),
+  port: port.optional(),
+  user: user.optional(),
+  auth: hostAuthSchema.optional(),
+  alias: z.string().min(1).max(253).nullable().optional(),
+  via: jumpHostsInputSchema.nullable().optional(),
+  transport: sshTransportSchema.optional(),
+  ...hostNetworkChangeSchema.shape,
+  /** Password or passphrase for the new login. The engine keeps it in memory only. */
+  secret: z.string().min(1).optional(),
+  /** Expected host key, when none is known yet. A key that differs from a known one is refused anyway. */
+  fingerprint: z.string().optional(),
+  /** The consents that the preview returned. */
+  consents: z.array(consentSchema).max(1000).optional(),
+  why: optionalWhySchema,
+});
+export type HostChange = z.infer<typeof hostChangeSchema>;
+
+export const hostChangePreviewSchema = changePreviewSchema.extend({
+  /** Writes stop while the change is made. */
+  stopsWrites: z.boolean(),
+  /** Absent: the engine is of an earlier release. */
+  restartsNodes: z.boolean().optional(),
+  /** One for each cluster whose nodes restart, to pass back with the request. Absent for earlier releases. */
+  consents: z.array(consentSchema).optional(),
+});
+export type HostChangePreview = z.infer<typeof hostChangePreviewSchema>;
+
+export const hostChangeResultSchema = z.object({
+  host: hostViewSchema,
+  /** One operation for each cluster that is updated. */
+  operationIds: z.array(operationIdSchema),
+  /** Clusters that cannot be updated yet: the reason and what to do. */
+  waiting: z.array(z.string()),
+  remedies: remediesSchema,
+});
+
+/** In the contract's group `hosts`. */
+export const hostChangeCalls = {
+  /** What the change would do. Logs in with the new settings, but changes nothing. */
+  previewChange: baseCall.input(hostChangeSchema).output(hostChangePreviewSchema),
+  /** Refused unless the new settings lead to the same machine. */
+  change: baseCall.input(hostChangeSchema).output(hostChangeResultSchema),
+};

@@ -1,0 +1,47 @@
+/** Input for checking hosts before nodes are created on them. */
+import * as z from 'zod';
+import { baseCall } from '../model/call.ts';
+import { hostCheckResultSchema, linkCheckResultSchema } from './checks.ts';
+import { hostIdSchema, hostViewSchema } from '../model/model.ts';
+import { operationStartedSchema } from '../state/operations.ts';
+
+const port = z.number().int().min(1).max(65535);
+export const preflightRequestSchema = z.object({
+  hostIds: z.array(hostIdSchema).min(1).max(100),
+  /** Planned data folder. null: below the login's home. */
+  dataDir: z.string().startsWith('/').max(4096).nullable(),
+  /** null: 2380 and 2379. */
+  peerPort: port.nullable(),
+  clientPort: port.nullable(),
+  /** Planned timeouts; disk and links must be fast enough for them. null: the defaults. */
+  heartbeatMs: z.number().int().min(1).max(10_000).nullable(),
+  electionTimeoutMs: z.number().int().min(10).max(60_000).nullable(),
+});
+export type PreflightRequest = z.infer<typeof preflightRequestSchema>;
+
+/** In the contract's group `hosts`. */
+export const preflightCalls = {
+  check: baseCall
+    .input(z.object({ hostId: hostIdSchema }))
+    .output(z.object({ host: hostViewSchema, items: z.array(hostCheckResultSchema) })),
+  /** Checks several hosts, compares them, and tests the connections between them on a cluster's ports. */
+  preflight: baseCall.input(preflightRequestSchema).output(
+    z.object({
+      hosts: z.array(z.object({ host: hostViewSchema, items: z.array(hostCheckResultSchema) })),
+      links: z.array(linkCheckResultSchema),
+    }),
+  ),
+  /** Runs the fix of one item and checks again. `commands` must equal the ones that were shown for these ports. */
+  fix: baseCall
+    .input(
+      z.object({
+        hostId: hostIdSchema,
+        check: z.string(),
+        fixId: z.string(),
+        commands: z.array(z.string()),
+        peerPort: port.nullish(),
+        clientPort: port.nullish(),
+      }),
+    )
+    .output(operationStartedSchema),
+};

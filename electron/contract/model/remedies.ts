@@ -1,0 +1,125 @@
+/**
+ * A remedy is a step that one of the engine's texts recommends, as data. The texts name no commands or buttons. The
+ * command line turns each remedy into a command, and the window says where to find it.
+ */
+import * as z from 'zod';
+import { capacitySettingsSchema } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { runbookSchema } from '../../../cluster-node/shared/contract/common/runbooks.ts';
+import { reseedCommandSchema } from './reseed-command.ts';
+
+/** A name is missing if the operator chooses it, or if the engine does not know it at that point. */
+export const remedySchema = z.object({
+  kind: z.enum([
+    'showStatus',
+    'showAccess',
+    'showClients',
+    'showChanges',
+    'showLog',
+    'showPlan',
+    'showHost',
+    'showDrillReport',
+    'readRunbook',
+    'planNewCluster',
+    'applyPlan',
+    'continueChange',
+    'abandonChange',
+    'raiseQuota',
+    'raiseSetting',
+    'revokeLeases',
+    'limitClient',
+    'unlimitClient',
+    'recordChanges',
+    'disarmAlarms',
+    'destroyCluster',
+    'backUpFromNode',
+    'scheduleBackups',
+    'giveS3Ca',
+    'giveS3Login',
+    'setProxy',
+    'restoreBackup',
+    'restoreInPlace',
+    'restoreRevision',
+    'undoRestore',
+    'undoDeletion',
+    'showSetAside',
+    'recoverCluster',
+    'adoptCluster',
+    'exportKeys',
+    'importKeys',
+    'saveKeys',
+    'rotateCertificates',
+    'replaceAuthority',
+    'replaceLostAuthority',
+    'continueAuthority',
+    'finishAuthority',
+    'importCa',
+    'useCa',
+    'useOwnCa',
+    'replaceRoot',
+    'addNode',
+    'removeNode',
+    'replaceNode',
+    'replaceWithOtherPorts',
+    'moveNode',
+    'startNode',
+    'restartNode',
+    'restartCluster',
+    'healFaults',
+    'unwatchPorts',
+    'testAlerts',
+    'checkHosts',
+    'endMaintenance',
+    'removeHost',
+    'forgetHost',
+    'changeKeyFile',
+    'changeUser',
+    'useOpenSsh',
+    'trustHostKey',
+    'removeLab',
+    'setPrometheus',
+  ]),
+  cluster: z.string().optional(),
+  node: z.string().optional(),
+  host: z.string().optional(),
+  client: z.string().optional(),
+  hosts: z.array(z.string()).readonly().optional(),
+  /** Fingerprint of a certificate authority. */
+  authority: z.string().optional(),
+  /** The name of an intermediate. */
+  ca: z.string().optional(),
+  /** The node is no longer a member, and only its files are left. */
+  isRemoved: z.boolean().optional(),
+  /** A node's data folder. */
+  folder: z.string().optional(),
+  /** A generation that is set aside. */
+  generation: z.number().int().optional(),
+  /** A revision that can be restored or undone. */
+  revision: z.number().int().optional(),
+  /** The deletions to undo, if they span several revisions. `client` is their author. */
+  prefix: z.string().optional(),
+  sinceUnixMs: z.number().optional(),
+  untilRevision: z.number().int().optional(),
+  /** The advised limit, in requests per second. */
+  rate: z.number().int().optional(),
+  /** The setting to raise, and its advised value. */
+  setting: capacitySettingsSchema.keyof().optional(),
+  value: z.number().optional(),
+  operationId: z.string().optional(),
+  runbook: runbookSchema.optional(),
+  /** The restore or recovery that is to be continued. */
+  command: reseedCommandSchema.optional(),
+  /** The action that is to be continued, for `actionSchema`. */
+  action: z.unknown().optional(),
+});
+export type Remedy = z.infer<typeof remedySchema>;
+
+/** Omits the remedies that start nodes or heal faults. A status offers those separately, if writes have stopped. */
+export function withoutStartOrHealRemedies(remedies: readonly Remedy[] = []): Remedy[] {
+  return remedies.filter(({ kind }) => kind !== 'startNode' && kind !== 'healFaults');
+}
+
+/**
+ * In the order of the texts that they accompany. Missing if there are none, or if an older release wrote the data. A
+ * list with a kind from a later release is dropped, so that the enclosing failure or operation still parses.
+ */
+export const remediesSchema = z.array(remedySchema).readonly().optional().catch(undefined);

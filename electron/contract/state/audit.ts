@@ -1,0 +1,87 @@
+/** The audit log: who changed what, when and why. */
+import * as z from 'zod';
+import { baseCall } from '../model/call.ts';
+import { auditSignatureSchema } from '../model/authors.ts';
+import { stepStateSchema } from '../model/model.ts';
+import { remediesSchema } from '../model/remedies.ts';
+
+export const auditEntrySchema = z.object({
+  operationId: z.string(),
+  kind: z.string(),
+  title: z.string(),
+  /** Names at the time of the operation. null: none was involved. */
+  cluster: z.string().nullable(),
+  host: z.string().nullable().default(null),
+  /** The address of a host that was added. */
+  address: z.string().optional(),
+  /** Login and computer of the console. */
+  who: z.string(),
+  /** Missing: the entry is not in the log of a cluster's hosts. */
+  signature: auditSignatureSchema.optional(),
+  /** The entry was read from the hosts, which keep no steps or commands. */
+  isOfOtherConsole: z.literal(true).optional(),
+  /** Says that entries next to this one may be missing, and why. */
+  gap: z.string().optional(),
+  /** The operator's reason. null: none given. */
+  why: z.string().nullable(),
+  /** Hash of the plan that was approved. null: none. */
+  plan: z.string().nullable(),
+  startedAtUnixMs: z.number(),
+  /** null: the console did not see the operation end. */
+  endedAtUnixMs: z.number().nullable(),
+  result: z.enum(['succeeded', 'failed', 'unknown']),
+  /** The operator has stopped it. Its result is then not known, because it may have stopped in the middle of a step. */
+  isCancelled: z.literal(true).optional(),
+  /** One sentence. */
+  outcome: z.string().nullable(),
+  /** What the failure recommended at that time. Missing if there was no failure, and in entries of older releases. */
+  nextStep: z.string().optional(),
+  remedies: remediesSchema,
+  steps: z
+    .array(
+      z.object({
+        /** null: the step belongs to no single host. */
+        host: z.string().nullable(),
+        step: z.string(),
+        state: stepStateSchema,
+        detail: z.string().nullable(),
+        tookMs: z.number().nullable(),
+      }),
+    )
+    .default([]),
+  commands: z.array(
+    z.object({
+      host: z.string(),
+      command: z.string(),
+      /** null: the command never ran, or the console did not see it end. */
+      exitCode: z.number().int().nullable(),
+      startedAtUnixMs: z.number(),
+      tookMs: z.number(),
+    }),
+  ),
+});
+export type AuditEntry = z.infer<typeof auditEntrySchema>;
+
+export const auditResultOf = ({ result, isCancelled }: Pick<AuditEntry, 'result' | 'isCancelled'>) =>
+  isCancelled ? 'cancelled' : result;
+
+export const describeUnreadAudit = (cluster: string) =>
+  `No host of ${cluster} has answered, so newer entries of other consoles may be missing.`;
+
+export const auditQuerySchema = z.object({
+  limit: z.number().int().min(1).max(10_000),
+  /** Finds entries that contain all these words, also in their commands. Ignores case. */
+  search: z.string().max(200).default(''),
+  /** Name of the cluster. null: any. */
+  cluster: z.string().nullable().default(null),
+  result: auditEntrySchema.shape.result.nullable().default(null),
+  /** Does not ask the hosts first, so the newest entries of other consoles may be missing. */
+  isFromCopy: z.boolean().default(false),
+});
+/** The input type: fields with a default are optional. */
+export type AuditQuery = z.input<typeof auditQuerySchema>;
+
+export const auditCalls = {
+  /** Newest first. */
+  list: baseCall.input(auditQuerySchema).output(z.array(auditEntrySchema)),
+};
