@@ -6,7 +6,7 @@ import { chmodSync, copyFileSync, existsSync, mkdirSync, writeFileSync } from 'n
 import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type AfterPackContext, Arch } from 'electron-builder';
-import { nodeJsRuntimeResources } from '../cli/resources.ts';
+import { nodeJsRuntimeResources } from '../cli/starting/resources.ts';
 import { HostRuntimes } from '../engine/changes/install/host/runtimes.ts';
 import { hostRuntimes } from '../engine/state/computer/host-runtime.ts';
 import { currentPlatformArch } from '../engine/state/computer/system.ts';

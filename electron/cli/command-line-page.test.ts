@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { type Command, Help, type Option } from 'commander';
 import { expect, it } from 'vitest';
 import { createCliProgram } from './program.ts';
-import { helpTopics } from './topics.ts';
+import { helpTopics } from './parsing/topics.ts';
 
 const PAGE = join(import.meta.dirname, '../../docs/reference/command-line.md');
 /** Everything from this heading on is generated. */

@@ -6,7 +6,7 @@
  */
 import { createRequire } from 'node:module';
 import { installedPackage } from '../build/installed.js';
-import { LAUNCHER_VARIABLE, LAUNCHER_PIPE_FD, LAUNCHER_EVENTS } from './launcher-line.js';
+import { LAUNCHER_VARIABLE, LAUNCHER_PIPE_FD, LAUNCHER_EVENTS } from './starting/launcher-line.js';
 
 // Every command waits for this file. An `import` of one of Node's modules would also load all of its optional parts.
 const require = createRequire(import.meta.url);

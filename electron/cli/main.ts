@@ -1,7 +1,7 @@
 /** The `synod` command. It uses the same engine and contract as the console. */
 import { CommanderError } from 'commander';
 import { installValidationMessages } from '../../cluster-node/shared/contract/common/validation-messages.ts';
-import { withActualCommandName } from './rerun-command.ts';
+import { withActualCommandName } from './printing/rerun-command.ts';
 import {
   CommandFailure,
   Declined,
@@ -12,16 +12,16 @@ import {
   printFailure,
   planExitCodes,
   UsageError,
-} from './context.ts';
-import { commandPathOf, normalizeCommand } from './grammar/spellings.ts';
-import { commandLineSuggestion } from './grammar/suggestions.ts';
-import { connectToLauncher, detachIfEngineShared, waitUntilResumed } from './launcher.ts';
-import { splitLines } from './lines.ts';
-import { flushOutput, tolerateClosedOutput, stdoutClosedSignal, print, printJson } from './output.ts';
+} from './starting/context.ts';
+import { commandPathOf, normalizeCommand } from './parsing/spellings.ts';
+import { commandLineSuggestion } from './parsing/suggestions.ts';
+import { connectToLauncher, detachIfEngineShared, waitUntilResumed } from './starting/launcher.ts';
+import { splitLines } from './printing/lines.ts';
+import { flushOutput, tolerateClosedOutput, stdoutClosedSignal, print, printJson } from './printing/output.ts';
 import { createCliProgram } from './program.ts';
-import { printHeldNotes, printProse } from './report.ts';
-import { exitAsInterrupted, handleLauncherCtrlC, wasInterrupted } from './signals.ts';
-import { formatUsageError } from './wrong-use.ts';
+import { printHeldNotes, printProse } from './printing/report.ts';
+import { exitAsInterrupted, handleLauncherCtrlC, wasInterrupted } from './starting/signals.ts';
+import { formatUsageError } from './parsing/wrong-use.ts';
 
 /** Set by the build from package.json. */
 declare const __SYNOD_VERSION__: string;

@@ -7,8 +7,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { builtInDrills } from '../engine/drills/file/library.ts';
-import { tolerateClosedOutput, print } from './output.ts';
-import { resolveStateDir } from './state-dir.ts';
+import { tolerateClosedOutput, print } from './printing/output.ts';
+import { resolveStateDir } from './starting/state-dir.ts';
 
 const questions: Readonly<Record<string, string>> = {
   host: 'SELECT name FROM hosts ORDER BY name',

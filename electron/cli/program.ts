@@ -1,6 +1,6 @@
 /** All commands and options of `synod`. Each file in `commands/` has some. */
 import { Command, type OutputConfiguration } from 'commander';
-import { defineCommandGroup } from './command.ts';
+import { defineCommandGroup } from './parsing/command.ts';
 import { adoptCommands } from './commands/adopt.ts';
 import { alertCommands } from './commands/alert.ts';
 import { authCommands } from './commands/auth.ts';
@@ -34,12 +34,12 @@ import { restoreCommands } from './commands/restore.ts';
 import { slotsCommand } from './commands/slots.ts';
 import { statusCommands } from './commands/status.ts';
 import { whatIfCommands } from './commands/what-if.ts';
-import { type GlobalOptions, rememberSudoPassword, printNote, UsageError } from './context.ts';
-import { addHelpOverview } from './grammar/overview.ts';
-import { checkOptionValues } from './options.ts';
-import { setVerbose } from './output.ts';
-import { secretFromStdin } from './text-input.ts';
-import { showUsageAfterErrors } from './wrong-use.ts';
+import { type GlobalOptions, rememberSudoPassword, printNote, UsageError } from './starting/context.ts';
+import { addHelpOverview } from './parsing/overview.ts';
+import { checkOptionValues } from './parsing/options.ts';
+import { setVerbose } from './printing/output.ts';
+import { secretFromStdin } from './parsing/text-input.ts';
+import { showUsageAfterErrors } from './parsing/wrong-use.ts';
 
 /** In the order of each group's help. */
 const commands = [

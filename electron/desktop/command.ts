@@ -1,7 +1,7 @@
 /** Reports to the `synod start` or `synod demo` command, if one of them has started the application. */
 import { writeSync } from 'node:fs';
 import { app } from 'electron';
-import { WINDOW_STATUS_LINES, STARTED_BY_CLI_SWITCH } from '../cli/electron-line.ts';
+import { WINDOW_STATUS_LINES, STARTED_BY_CLI_SWITCH } from '../cli/window/electron-line.ts';
 
 export const isStartedByCli = app.commandLine.hasSwitch(STARTED_BY_CLI_SWITCH);
 

@@ -5,8 +5,8 @@
 import { RPCHandler } from '@orpc/server/message-port';
 import type { MessagePortMain } from 'electron';
 import type { WebSocket } from 'ws';
-import { createEngineLogger } from '../cli/log.ts';
-import { loadEngineResources } from '../cli/resources.ts';
+import { createEngineLogger } from '../cli/printing/log.ts';
+import { loadEngineResources } from '../cli/starting/resources.ts';
 import { createEngine, type EngineResources } from '../engine/engine.ts';
 import type { SecretStore } from '../engine/hosts/registry/secrets.ts';
 import { adoptLoginPath } from '../engine/state/computer/programs.ts';

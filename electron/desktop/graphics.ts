@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { app, type BrowserWindow } from 'electron';
-import { NO_GPU_DRIVER_SWITCH } from '../cli/electron-line.ts';
+import { NO_GPU_DRIVER_SWITCH } from '../cli/window/electron-line.ts';
 import { cacheDir } from '../engine/state/computer/folders.ts';
 import { makePrivateFolder } from '../engine/state/computer/private-files.ts';
 import { isStartedByCli, reportWindowStateToCli } from './command.ts';

@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { app, BrowserWindow, clipboard, dialog, type MessageBoxOptions, shell } from 'electron';
-import { WINDOW_LATE_AFTER_MS } from '../cli/electron-line.ts';
-import { loadEngineResources } from '../cli/resources.ts';
+import { WINDOW_LATE_AFTER_MS } from '../cli/window/electron-line.ts';
+import { loadEngineResources } from '../cli/starting/resources.ts';
 import { desktopConventions } from '../engine/state/computer/system.ts';
 import { quitNow } from './quitting.ts';
 

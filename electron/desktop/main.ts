@@ -7,7 +7,7 @@ import { accessSync, constants } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { app, type BrowserWindow, dialog, ipcMain, Menu, safeStorage } from 'electron';
-import { resolveStateDir } from '../cli/state-dir.ts';
+import { resolveStateDir } from '../cli/starting/state-dir.ts';
 import { makePrivateFolder } from '../engine/state/computer/private-files.ts';
 import { desktopConventions } from '../engine/state/computer/system.ts';
 import { isStartedByCli, reportWindowStateToCli } from './command.ts';

@@ -8,18 +8,18 @@ import {
   type ClusterRecordStatus,
 } from '../../contract/changes/adoption.ts';
 import { adoptedNodeColumns } from '../../shared/tables.ts';
-import { defineCommand } from '../command.ts';
-import { requireConsent } from '../consent.ts';
-import { toCliFailure, printNote, printResult, UsageError } from '../context.ts';
-import { findHost, fetchStoredCluster } from '../find.ts';
-import { nextStepWithHints } from '../hints.ts';
-import { type OutputLines, labelledLines } from '../lines.ts';
-import { clusterOption, outputFileOption, passphraseOption, repeatedOption } from '../options.ts';
-import { saveOutputFile } from '../output-file.ts';
-import { formatTable } from '../table.ts';
-import { askUser, withPromptLock, isAtTerminal } from '../terminal.ts';
-import { readSecretDecodings, readTextInput, secretFromStdin } from '../text-input.ts';
-import { formatInstant } from '../times.ts';
+import { defineCommand } from '../parsing/command.ts';
+import { requireConsent } from '../running/consent.ts';
+import { toCliFailure, printNote, printResult, UsageError } from '../starting/context.ts';
+import { findHost, fetchStoredCluster } from '../parsing/find.ts';
+import { nextStepWithHints } from '../printing/hints.ts';
+import { type OutputLines, labelledLines } from '../printing/lines.ts';
+import { clusterOption, outputFileOption, passphraseOption, repeatedOption } from '../parsing/options.ts';
+import { saveOutputFile } from '../running/output-file.ts';
+import { formatTable } from '../printing/table.ts';
+import { askUser, withPromptLock, isAtTerminal } from '../starting/terminal.ts';
+import { readSecretDecodings, readTextInput, secretFromStdin } from '../parsing/text-input.ts';
+import { formatInstant } from '../printing/times.ts';
 
 export const adoptCommands = [
   defineCommand('cluster adopt', {

@@ -17,19 +17,19 @@ import { describeProxy } from '../../contract/basics/proxy.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { alertDeliveryAdvice } from '../../shared/delivery-advice.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { formatSynodCommand } from '../rerun-command.ts';
-import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues } from '../command.ts';
-import { printPlannedSteps } from '../consent.ts';
-import { printResult, UsageError } from '../context.ts';
-import { findHost, fetchStoredCluster } from '../find.ts';
-import { followAndPrintOperation } from '../follow.ts';
-import { withWaitIndicator } from '../progress.ts';
-import type { OutputLines } from '../lines.ts';
-import { awaitObservedCluster } from '../observed.ts';
-import { commaListOption, durationParser, auditReasonOption } from '../options.ts';
-import { print } from '../output.ts';
-import { formatGrid, formatTable } from '../table.ts';
-import { readCaCertificateFile, readSecretFile, secretFromStdin } from '../text-input.ts';
+import { formatSynodCommand } from '../printing/rerun-command.ts';
+import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues } from '../parsing/command.ts';
+import { printPlannedSteps } from '../running/consent.ts';
+import { printResult, UsageError } from '../starting/context.ts';
+import { findHost, fetchStoredCluster } from '../parsing/find.ts';
+import { followAndPrintOperation } from '../running/follow.ts';
+import { withWaitIndicator } from '../running/progress.ts';
+import type { OutputLines } from '../printing/lines.ts';
+import { awaitObservedCluster } from '../running/observed.ts';
+import { commaListOption, durationParser, auditReasonOption } from '../parsing/options.ts';
+import { print } from '../printing/output.ts';
+import { formatGrid, formatTable } from '../printing/table.ts';
+import { readCaCertificateFile, readSecretFile, secretFromStdin } from '../parsing/text-input.ts';
 
 const receiverOptions = {
   '--alertmanager <url>': 'send alerts to this Alertmanager (API v2), and resend them while they are firing',

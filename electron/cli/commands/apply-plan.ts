@@ -11,12 +11,12 @@ import {
   hasConsent,
   requireConsent,
   votersOf,
-} from '../consent.ts';
-import { printResult } from '../context.ts';
-import { followOperation } from '../follow.ts';
-import { remedyHintsFor } from '../hints.ts';
-import type { Report } from '../report.ts';
-import { formatSynodCommand } from '../rerun-command.ts';
+} from '../running/consent.ts';
+import { printResult } from '../starting/context.ts';
+import { followOperation } from '../running/follow.ts';
+import { remedyHintsFor } from '../printing/hints.ts';
+import type { Report } from '../printing/report.ts';
+import { formatSynodCommand } from '../printing/rerun-command.ts';
 import { reportPlan } from './plan-text.ts';
 
 export type ApplyOptions = ConsentOptions & { readonly plan?: string | undefined; readonly why?: string | undefined };

@@ -1,11 +1,11 @@
 import { tmpdir } from 'node:os';
 import { expect, it, vi } from 'vitest';
-import { printNote } from '../context.ts';
+import { printNote } from '../starting/context.ts';
 import { createCliProgram } from '../program.ts';
 
 const clusters = ['orders', 'users'].map((name, at) => ({ clusterId: `c-${at}`, name }));
 
-vi.mock('../context.ts', async (real) => ({
+vi.mock('../starting/context.ts', async (real) => ({
   ...(await real<object>()),
   printResult: () => {},
   printNote: vi.fn(),

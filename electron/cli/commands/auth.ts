@@ -10,15 +10,15 @@ import {
 } from '../../contract/changes/access.ts';
 import { loginMethodLabel, describePermission, callerVerdictLabels } from '../../contract/changes/access-words.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues } from '../command.ts';
-import { confirmPreview } from '../consent.ts';
-import { printNote, printResult, UsageError } from '../context.ts';
-import { type OutputLines, joinParagraphs } from '../lines.ts';
-import { awaitObservedCluster } from '../observed.ts';
-import { repeatedOption } from '../options.ts';
-import { formatGrid, formatTable } from '../table.ts';
-import { isAtTerminal } from '../terminal.ts';
-import { secretFromStdin } from '../text-input.ts';
+import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues } from '../parsing/command.ts';
+import { confirmPreview } from '../running/consent.ts';
+import { printNote, printResult, UsageError } from '../starting/context.ts';
+import { type OutputLines, joinParagraphs } from '../printing/lines.ts';
+import { awaitObservedCluster } from '../running/observed.ts';
+import { repeatedOption } from '../parsing/options.ts';
+import { formatGrid, formatTable } from '../printing/table.ts';
+import { isAtTerminal } from '../starting/terminal.ts';
+import { secretFromStdin } from '../parsing/text-input.ts';
 import {
   callClusterWithAdvice,
   parseKvKey,

@@ -22,7 +22,7 @@ import {
   formatRetention,
 } from '../../contract/model/scheduled-backups.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { formatSynodCommand } from '../rerun-command.ts';
+import { formatSynodCommand } from '../printing/rerun-command.ts';
 import {
   resolveBackupLocation,
   openBackup,
@@ -30,22 +30,22 @@ import {
   s3Options,
   partialS3LoginOf,
   backupSourceOptions,
-} from '../backup-source.ts';
-import { clusterSettingOptions } from '../cluster-options.ts';
-import { type CommandArgs, defineCommand, defineCommandGroup, type OptionValues } from '../command.ts';
-import { printPlannedSteps } from '../consent.ts';
-import { printNote, printResult, UsageError, withEngine } from '../context.ts';
-import { findCluster, findNodeOrFormerMember, fetchStoredCluster } from '../find.ts';
-import { followAndPrintOperation, followOperation, printOperationOutcome } from '../follow.ts';
-import { type OutputLines, verbatim } from '../lines.ts';
-import { withWaitIndicator } from '../progress.ts';
-import { resolveLocalPath } from '../local-path.ts';
-import { awaitObservedCluster } from '../observed.ts';
-import { parseOrThrow, repeatedOption, requiredOption, integerParser, auditReasonOption } from '../options.ts';
-import type { ReadOnlyClient } from '../reading-client.ts';
-import { describeRestoreRehearsals, isBackupDestination, runRestoreRehearsal } from '../rehearsal.ts';
-import { formatGrid } from '../table.ts';
-import { formatInstant, formatSecond } from '../times.ts';
+} from '../running/backup-source.ts';
+import { clusterSettingOptions } from '../parsing/cluster-options.ts';
+import { type CommandArgs, defineCommand, defineCommandGroup, type OptionValues } from '../parsing/command.ts';
+import { printPlannedSteps } from '../running/consent.ts';
+import { printNote, printResult, UsageError, withEngine } from '../starting/context.ts';
+import { findCluster, findNodeOrFormerMember, fetchStoredCluster } from '../parsing/find.ts';
+import { followAndPrintOperation, followOperation, printOperationOutcome } from '../running/follow.ts';
+import { type OutputLines, verbatim } from '../printing/lines.ts';
+import { withWaitIndicator } from '../running/progress.ts';
+import { resolveLocalPath } from '../starting/local-path.ts';
+import { awaitObservedCluster } from '../running/observed.ts';
+import { parseOrThrow, repeatedOption, requiredOption, integerParser, auditReasonOption } from '../parsing/options.ts';
+import type { ReadOnlyClient } from '../starting/reading-client.ts';
+import { describeRestoreRehearsals, isBackupDestination, runRestoreRehearsal } from '../running/rehearsal.ts';
+import { formatGrid } from '../printing/table.ts';
+import { formatInstant, formatSecond } from '../printing/times.ts';
 import { applyingOptions, prepareSettingsChange } from './change-settings.ts';
 import { singleNodeReadOption } from './data.ts';
 

@@ -5,7 +5,7 @@ import { askNodes } from '../../engine/changes/kv/ask-nodes.ts';
 import { EtcdCallError } from '../../engine/hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../engine/hosts/etcd/client.ts';
 import type { MemberRoute } from '../../engine/hosts/registry/client-routes.ts';
-import { printFailure, toCliFailure } from '../context.ts';
+import { printFailure, toCliFailure } from '../starting/context.ts';
 import { createCliProgram } from '../program.ts';
 
 const screen = vi.hoisted(() => [] as string[]);
@@ -48,26 +48,26 @@ const client = {
   operations: { watch: () => [{ state: 'succeeded', outcome: 'Done.', steps: [] }] },
 };
 
-vi.mock('../context.ts', async (real) => ({
+vi.mock('../starting/context.ts', async (real) => ({
   ...(await real<object>()),
   withEngine: (_: unknown, work: (client: object) => unknown) => work(client),
 }));
-vi.mock('../output.ts', async (real) => ({
+vi.mock('../printing/output.ts', async (real) => ({
   ...(await real<object>()),
   isTerminal: () => true,
   isShortForm: () => true,
   print: (lines: unknown) => screen.push(...([lines].flat(9) as string[]).filter((line) => line !== '')),
 }));
-vi.mock('../terminal.ts', () => {
+vi.mock('../starting/terminal.ts', () => {
   const decline = (question: string) => void screen.push(question);
   return { isAtTerminal: () => true, confirm: decline, confirmName: decline };
 });
-vi.mock('../progress.ts', async (real) => ({
+vi.mock('../running/progress.ts', async (real) => ({
   ...(await real<object>()),
   withWaitIndicator: (_: string, result: unknown) => result,
   showProgress: () => () => {},
 }));
-vi.mock('../observed.ts', () => ({ awaitObservedCluster: () => cluster }));
+vi.mock('../running/observed.ts', () => ({ awaitObservedCluster: () => cluster }));
 
 const give = (line: string) =>
   createCliProgram('0', {}).parseAsync(['--state', tmpdir(), ...line.split(' ')], { from: 'user' });

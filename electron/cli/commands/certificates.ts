@@ -5,26 +5,32 @@ import type { ClusterView } from '../../contract/model/model.ts';
 import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import { certificateColumns, utcDay } from '../../shared/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { formatSynodCommand } from '../rerun-command.ts';
-import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues } from '../command.ts';
+import { formatSynodCommand } from '../printing/rerun-command.ts';
+import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues } from '../parsing/command.ts';
 import {
   requireConsent,
   confirmPreview,
   confirmRollingRestart,
   printPlannedSteps,
   checkConfirmedName,
-} from '../consent.ts';
-import { toCliFailure, printResult, checkEngineSupportsOptions, UsageError } from '../context.ts';
-import { parseNewName, fetchStoredCluster } from '../find.ts';
-import { followAndPrintOperation } from '../follow.ts';
-import { type OutputLines, joinParagraphs } from '../lines.ts';
-import { resolveLocalPath } from '../local-path.ts';
-import { awaitObservedCluster } from '../observed.ts';
-import { clusterOption, consentOptions, outputFileOption, passphraseOption, auditReasonOption } from '../options.ts';
-import { saveOutputFile } from '../output-file.ts';
-import { formatTable } from '../table.ts';
-import { isAtTerminal } from '../terminal.ts';
-import { readCertificateFile, readCertificateFiles, secretFromStdin } from '../text-input.ts';
+} from '../running/consent.ts';
+import { toCliFailure, printResult, checkEngineSupportsOptions, UsageError } from '../starting/context.ts';
+import { parseNewName, fetchStoredCluster } from '../parsing/find.ts';
+import { followAndPrintOperation } from '../running/follow.ts';
+import { type OutputLines, joinParagraphs } from '../printing/lines.ts';
+import { resolveLocalPath } from '../starting/local-path.ts';
+import { awaitObservedCluster } from '../running/observed.ts';
+import {
+  clusterOption,
+  consentOptions,
+  outputFileOption,
+  passphraseOption,
+  auditReasonOption,
+} from '../parsing/options.ts';
+import { saveOutputFile } from '../running/output-file.ts';
+import { formatTable } from '../printing/table.ts';
+import { isAtTerminal } from '../starting/terminal.ts';
+import { readCertificateFile, readCertificateFiles, secretFromStdin } from '../parsing/text-input.ts';
 import { previewedChangeOptions } from './data.ts';
 
 const rotateOptions = {

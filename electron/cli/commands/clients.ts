@@ -20,13 +20,13 @@ import {
   trafficTables,
 } from '../../shared/client-tables.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { defineCommand } from '../command.ts';
-import { requireConsent, throwIfRefused } from '../consent.ts';
-import { CommandFailure, printResult, UsageError } from '../context.ts';
-import { findNode } from '../find.ts';
-import { followOperation, printOperationOutcome } from '../follow.ts';
-import { type OutputLines, joinParagraphs } from '../lines.ts';
-import { awaitObservedCluster } from '../observed.ts';
+import { defineCommand } from '../parsing/command.ts';
+import { requireConsent, throwIfRefused } from '../running/consent.ts';
+import { CommandFailure, printResult, UsageError } from '../starting/context.ts';
+import { findNode } from '../parsing/find.ts';
+import { followOperation, printOperationOutcome } from '../running/follow.ts';
+import { type OutputLines, joinParagraphs } from '../printing/lines.ts';
+import { awaitObservedCluster } from '../running/observed.ts';
 import {
   clusterOption,
   durationParser,
@@ -35,10 +35,10 @@ import {
   integerParser,
   auditReasonOption,
   yesOption,
-} from '../options.ts';
-import { addNotes } from '../report.ts';
-import { formatGrid } from '../table.ts';
-import { formatInstant } from '../times.ts';
+} from '../parsing/options.ts';
+import { addNotes } from '../printing/report.ts';
+import { formatGrid } from '../printing/table.ts';
+import { formatInstant } from '../printing/times.ts';
 
 export const clientsCommand = defineCommand('clients', {
   about: "show each client's requests, resource usage and errors, and the key prefixes in use",

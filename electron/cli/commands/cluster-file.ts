@@ -10,9 +10,9 @@ import {
 } from '../../contract/changes/cluster-files.ts';
 import type { HostView } from '../../contract/model/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { formatSynodCommand } from '../rerun-command.ts';
-import { defineCommand, type CommandArgs } from '../command.ts';
-import { requireConsent, confirmDowngrade, hasConsent, type ConsentRequest } from '../consent.ts';
+import { formatSynodCommand } from '../printing/rerun-command.ts';
+import { defineCommand, type CommandArgs } from '../parsing/command.ts';
+import { requireConsent, confirmDowngrade, hasConsent, type ConsentRequest } from '../running/consent.ts';
 import {
   CommandFailure,
   type GlobalOptions,
@@ -23,17 +23,17 @@ import {
   withEngine,
   withEngineCreatingStateDir,
   withReadOnlyEngine,
-} from '../context.ts';
-import { fetchStoredCluster } from '../find.ts';
-import { followOperation, printOperationOutcome } from '../follow.ts';
-import { withWaitIndicator } from '../progress.ts';
-import { splitLines, verbatim } from '../lines.ts';
-import { resolveLocalPath } from '../local-path.ts';
-import { commaListOption, downgradeOption, auditReasonOption, yesOption } from '../options.ts';
-import type { ReadOnlyClient } from '../reading-client.ts';
-import { addNotes } from '../report.ts';
-import { confirm } from '../terminal.ts';
-import { readTextInput } from '../text-input.ts';
+} from '../starting/context.ts';
+import { fetchStoredCluster } from '../parsing/find.ts';
+import { followOperation, printOperationOutcome } from '../running/follow.ts';
+import { withWaitIndicator } from '../running/progress.ts';
+import { splitLines, verbatim } from '../printing/lines.ts';
+import { resolveLocalPath } from '../starting/local-path.ts';
+import { commaListOption, downgradeOption, auditReasonOption, yesOption } from '../parsing/options.ts';
+import type { ReadOnlyClient } from '../starting/reading-client.ts';
+import { addNotes } from '../printing/report.ts';
+import { confirm } from '../starting/terminal.ts';
+import { readTextInput } from '../parsing/text-input.ts';
 import { throwIfPlanRefused, describeClusterFilePlan, warnOfOnlyCaKeyCopy } from './plan-text.ts';
 
 export const clusterFileOption = {

@@ -3,21 +3,21 @@
 import { consentToRestarts } from '../../contract/changes/consent.ts';
 import { describeOffHostBackups } from '../../contract/model/scheduled-backups.ts';
 import { etcdctlStatusCommand } from '../../shared/client-call.ts';
-import { runAction, actionStepLines } from '../act.ts';
-import { defineCommand } from '../command.ts';
+import { runAction, actionStepLines } from '../running/act.ts';
+import { defineCommand } from '../parsing/command.ts';
 import {
   requireConsent,
   confirmRollingRestart,
   printPlannedSteps,
   printStepsBeforeConsent,
   checkConfirmedName,
-} from '../consent.ts';
-import { printNote, printResult } from '../context.ts';
-import { findCluster, fetchStoredCluster } from '../find.ts';
-import { followAndPrintOperation, printOperationOutcome } from '../follow.ts';
-import { verbatim } from '../lines.ts';
-import { awaitObservedCluster } from '../observed.ts';
-import { consentOptions, auditReasonOption, yesOption } from '../options.ts';
+} from '../running/consent.ts';
+import { printNote, printResult } from '../starting/context.ts';
+import { findCluster, fetchStoredCluster } from '../parsing/find.ts';
+import { followAndPrintOperation, printOperationOutcome } from '../running/follow.ts';
+import { verbatim } from '../printing/lines.ts';
+import { awaitObservedCluster } from '../running/observed.ts';
+import { consentOptions, auditReasonOption, yesOption } from '../parsing/options.ts';
 
 export const clusterCommands = [
   defineCommand('cluster access [cluster]', {

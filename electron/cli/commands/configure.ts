@@ -8,14 +8,14 @@ import {
   newProxySchema,
 } from '../../contract/basics/proxy.ts';
 import { describeSettings, pendingSettingsOf } from '../../contract/model/settings.ts';
-import { clusterSettingOptions, settingsChangeOf } from '../cluster-options.ts';
-import { defineCommand, type OptionValues } from '../command.ts';
-import { printPlannedSteps } from '../consent.ts';
-import { printResult, UsageError } from '../context.ts';
-import { fetchStoredCluster } from '../find.ts';
-import { followAndPrintOperation } from '../follow.ts';
-import { appendCommaListOption, millisecondsParser } from '../options.ts';
-import { secretFromStdin } from '../text-input.ts';
+import { clusterSettingOptions, settingsChangeOf } from '../parsing/cluster-options.ts';
+import { defineCommand, type OptionValues } from '../parsing/command.ts';
+import { printPlannedSteps } from '../running/consent.ts';
+import { printResult, UsageError } from '../starting/context.ts';
+import { fetchStoredCluster } from '../parsing/find.ts';
+import { followAndPrintOperation } from '../running/follow.ts';
+import { appendCommaListOption, millisecondsParser } from '../parsing/options.ts';
+import { secretFromStdin } from '../parsing/text-input.ts';
 import { applyingOptions, prepareSettingsChange } from './change-settings.ts';
 
 const proxyOptions = {

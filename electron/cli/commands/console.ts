@@ -1,12 +1,12 @@
 /** What runs on this computer: the console, the demo and the lab. */
 import { dirname } from 'node:path';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { defineCommand, defineCommandGroup } from '../command.ts';
-import { requireConsent, checkConfirmedName } from '../consent.ts';
-import { type GlobalOptions, printResult, UsageError } from '../context.ts';
-import { followOperation } from '../follow.ts';
-import { integerParser, yesOption } from '../options.ts';
-import { formatTable } from '../table.ts';
+import { defineCommand, defineCommandGroup } from '../parsing/command.ts';
+import { requireConsent, checkConfirmedName } from '../running/consent.ts';
+import { type GlobalOptions, printResult, UsageError } from '../starting/context.ts';
+import { followOperation } from '../running/follow.ts';
+import { integerParser, yesOption } from '../parsing/options.ts';
+import { formatTable } from '../printing/table.ts';
 
 export const consoleCommands = [
   defineCommand('demo', {
@@ -34,13 +34,13 @@ export const consoleCommands = [
       },
     },
     engine: 'none',
-    run: async (given) => (await import('../console.ts')).serveConsoleUntilInterrupted(given, given.port),
+    run: async (given) => (await import('../window/console.ts')).serveConsoleUntilInterrupted(given, given.port),
   }),
   defineCommand('start', {
     about: 'open the console',
     options: { '--browser': 'open the console in a browser window instead of the desktop application' },
     engine: 'none',
-    run: async (given) => (await import('../console.ts')).openConsole(given, { inBrowser: given.browser }),
+    run: async (given) => (await import('../window/console.ts')).openConsole(given, { inBrowser: given.browser }),
   }),
   defineCommandGroup('lab', 'manage the lab, a set of SSH hosts that run on this computer for testing'),
   defineCommand('lab up', {

@@ -13,18 +13,18 @@ import type { AuditEntry } from '../../contract/state/audit.ts';
 import type { Failure } from '../../contract/model/model.ts';
 import { kvHandlers, leaseHandlers } from '../../engine/changes/kv/kv-calls.ts';
 import type { KvDeps } from '../../engine/changes/kv/nodes-to-ask.ts';
-import { toCliFailure } from '../context.ts';
-import { print, printJson } from '../output.ts';
+import { toCliFailure } from '../starting/context.ts';
+import { print, printJson } from '../printing/output.ts';
 import { createCliProgram } from '../program.ts';
 
 const joined = vi.hoisted(() => ({ client: {}, isOver: false, pressCtrlC: () => {} }));
-vi.mock('../engine.ts', () => ({
+vi.mock('../starting/engine.ts', () => ({
   joinOrOpenEngine: () => ({ client: joined.client, close: () => {}, isOver: () => joined.isOver }),
 }));
-vi.mock('../observed.ts', () => ({ awaitObservedCluster: () => fleet.clusters[0] }));
-vi.mock('../output.ts');
-vi.mock('../terminal.ts', () => ({ isAtTerminal: () => false }));
-vi.mock('../signals.ts', () => ({
+vi.mock('../running/observed.ts', () => ({ awaitObservedCluster: () => fleet.clusters[0] }));
+vi.mock('../printing/output.ts');
+vi.mock('../starting/terminal.ts', () => ({ isAtTerminal: () => false }));
+vi.mock('../starting/signals.ts', () => ({
   markCommandInterrupted: () => {},
   wasInterrupted: () => false,
   onFirstInterrupt: (handle: () => void) => {

@@ -7,15 +7,15 @@ import type { ArchiveAccess, MissingHistory } from '../../contract/changes/kv/kv
 import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { formatRerunCommand } from '../rerun-command.ts';
-import { readAgeIdentity } from '../backup-source.ts';
-import type { OptionValues } from '../command.ts';
-import { CommandFailure, toCliFailure, printNote, UsageError } from '../context.ts';
-import { findNode, fetchStoredCluster } from '../find.ts';
-import { showProgress } from '../progress.ts';
-import { awaitObservedCluster } from '../observed.ts';
-import { clusterOption, parseTimeOption, auditReasonOption, yesOption } from '../options.ts';
-import { recoveryHints } from '../stopped.ts';
+import { formatRerunCommand } from '../printing/rerun-command.ts';
+import { readAgeIdentity } from '../running/backup-source.ts';
+import type { OptionValues } from '../parsing/command.ts';
+import { CommandFailure, toCliFailure, printNote, UsageError } from '../starting/context.ts';
+import { findNode, fetchStoredCluster } from '../parsing/find.ts';
+import { showProgress } from '../running/progress.ts';
+import { awaitObservedCluster } from '../running/observed.ts';
+import { clusterOption, parseTimeOption, auditReasonOption, yesOption } from '../parsing/options.ts';
+import { recoveryHints } from '../printing/stopped.ts';
 
 export const singleNodeReadOption = {
   '--as-known-by <node>': 'read from this node only; works without a quorum, but the latest changes may be missing',

@@ -13,21 +13,21 @@ import {
 } from '../../contract/drills/drills.ts';
 import { type Failure, operationIdSchema } from '../../contract/model/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { formatRerunCommand } from '../rerun-command.ts';
-import type { CommandArgs } from '../command.ts';
-import { requireConsent, hasConsent, checkConfirmedName } from '../consent.ts';
-import { CommandFailure, toCliFailure, printNote, printResult, UsageError } from '../context.ts';
-import { followOperation } from '../follow.ts';
-import { remedyHintsFor } from '../hints.ts';
-import { joinParagraphs } from '../lines.ts';
-import { resolveLocalPath } from '../local-path.ts';
-import { awaitObservedCluster } from '../observed.ts';
-import { clusterOption, consentOptions, integerParser, auditReasonOption } from '../options.ts';
-import { print } from '../output.ts';
-import type { ReadOnlyClient } from '../reading-client.ts';
-import { markCommandInterrupted, onFirstInterrupt, wasInterrupted } from '../signals.ts';
-import { formatGrid } from '../table.ts';
-import { readTextInput } from '../text-input.ts';
+import { formatRerunCommand } from '../printing/rerun-command.ts';
+import type { CommandArgs } from '../parsing/command.ts';
+import { requireConsent, hasConsent, checkConfirmedName } from '../running/consent.ts';
+import { CommandFailure, toCliFailure, printNote, printResult, UsageError } from '../starting/context.ts';
+import { followOperation } from '../running/follow.ts';
+import { remedyHintsFor } from '../printing/hints.ts';
+import { joinParagraphs } from '../printing/lines.ts';
+import { resolveLocalPath } from '../starting/local-path.ts';
+import { awaitObservedCluster } from '../running/observed.ts';
+import { clusterOption, consentOptions, integerParser, auditReasonOption } from '../parsing/options.ts';
+import { print } from '../printing/output.ts';
+import type { ReadOnlyClient } from '../starting/reading-client.ts';
+import { markCommandInterrupted, onFirstInterrupt, wasInterrupted } from '../starting/signals.ts';
+import { formatGrid } from '../printing/table.ts';
+import { readTextInput } from '../parsing/text-input.ts';
 import {
   describeDrillShellCommands,
   describeDrillExpectations,

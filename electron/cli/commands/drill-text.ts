@@ -14,13 +14,13 @@ import { expectationColumns, formatInSeconds, drillStepColumns } from '../../sha
 import { JUNIT_HEAD, toJunitXml, type SkippedDrill } from '../../engine/drills/report/junit.ts';
 import { errorReason } from '../../engine/state/computer/error-text.ts';
 import { writeWholeFileSync } from '../../engine/state/computer/whole-file.ts';
-import { withActualCommandName } from '../rerun-command.ts';
-import { CommandFailure, printNote } from '../context.ts';
-import { remedyHintsFor } from '../hints.ts';
-import { indented, type OutputLines, labelledLines, joinParagraphs } from '../lines.ts';
-import { resolveLocalPath } from '../local-path.ts';
-import { formatGrid, formatTable } from '../table.ts';
-import { formatInstant } from '../times.ts';
+import { withActualCommandName } from '../printing/rerun-command.ts';
+import { CommandFailure, printNote } from '../starting/context.ts';
+import { remedyHintsFor } from '../printing/hints.ts';
+import { indented, type OutputLines, labelledLines, joinParagraphs } from '../printing/lines.ts';
+import { resolveLocalPath } from '../starting/local-path.ts';
+import { formatGrid, formatTable } from '../printing/table.ts';
+import { formatInstant } from '../printing/times.ts';
 
 export function describeDrillPreview(preview: DrillPreview): OutputLines {
   const effectsOf = (name: string) => (preview.effects ?? []).flatMap(({ step, text }) => (step === name ? text : []));

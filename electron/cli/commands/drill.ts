@@ -1,14 +1,14 @@
 /** Keeps, checks, runs and simulates drills, and shows their reports. */
 import { MAX_SIMULATED_NODES, seedOfRepetition } from '../../contract/drills/drills.ts';
-import { defineCommand, defineCommandGroup } from '../command.ts';
-import { printNote, printResult, UsageError } from '../context.ts';
-import { fetchStoredCluster } from '../find.ts';
-import { verbatim } from '../lines.ts';
-import { withWaitIndicator } from '../progress.ts';
-import { awaitObservedCluster } from '../observed.ts';
-import { integerParser } from '../options.ts';
-import { printRawData, printJson } from '../output.ts';
-import { formatGrid, formatTable } from '../table.ts';
+import { defineCommand, defineCommandGroup } from '../parsing/command.ts';
+import { printNote, printResult, UsageError } from '../starting/context.ts';
+import { fetchStoredCluster } from '../parsing/find.ts';
+import { verbatim } from '../printing/lines.ts';
+import { withWaitIndicator } from '../running/progress.ts';
+import { awaitObservedCluster } from '../running/observed.ts';
+import { integerParser } from '../parsing/options.ts';
+import { printRawData, printJson } from '../printing/output.ts';
+import { formatGrid, formatTable } from '../printing/table.ts';
 import {
   drillArgument,
   drillOptions,

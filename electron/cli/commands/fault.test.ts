@@ -6,7 +6,7 @@ import {
 } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { FaultView } from '../../contract/model/model.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { renderLines } from '../lines.ts';
+import { renderLines } from '../printing/lines.ts';
 import { checkFaultRequest, faultTable, faultCommandName } from './fault.ts';
 
 const linkOptions = { partition: 'mute', isolate: 'node-1', cut: 'node-1|node-2', link: ['node-1->node-2'] };

@@ -34,15 +34,21 @@ import {
 import { linksBetweenGroups, namedPartition, type PartitionName, partitionNames } from '../../shared/partitions.ts';
 import { findTargetNodesIn, nodeTargetRoles } from '../../shared/targets.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { runAction, runActions } from '../act.ts';
-import { defineCommand, defineCommandGroup, type OptionValues } from '../command.ts';
-import { type GlobalOptions, printResult, UsageError } from '../context.ts';
-import { printOperationOutcome } from '../follow.ts';
-import type { OutputLines } from '../lines.ts';
-import { awaitObservedCluster, awaitObservedClusters } from '../observed.ts';
-import { auditReasonOption, parsedNumberOrThrow, clusterOption, repeatedOption, yesOption } from '../options.ts';
-import type { ReadOnlyClient } from '../reading-client.ts';
-import { formatTable } from '../table.ts';
+import { runAction, runActions } from '../running/act.ts';
+import { defineCommand, defineCommandGroup, type OptionValues } from '../parsing/command.ts';
+import { type GlobalOptions, printResult, UsageError } from '../starting/context.ts';
+import { printOperationOutcome } from '../running/follow.ts';
+import type { OutputLines } from '../printing/lines.ts';
+import { awaitObservedCluster, awaitObservedClusters } from '../running/observed.ts';
+import {
+  auditReasonOption,
+  parsedNumberOrThrow,
+  clusterOption,
+  repeatedOption,
+  yesOption,
+} from '../parsing/options.ts';
+import type { ReadOnlyClient } from '../starting/reading-client.ts';
+import { formatTable } from '../printing/table.ts';
 
 const TARGETS = `target nodes, by name, ID, label (rack=r1) or role (${nodeTargetRoles.join(', ')}); comma-separated`;
 

@@ -2,14 +2,14 @@
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { runbookSchema, runbookTitles } from '../../../cluster-node/shared/contract/common/runbooks.ts';
-import { defineCommand, findSubcommand } from '../command.ts';
+import { defineCommand, findSubcommand } from '../parsing/command.ts';
 import { bashCompletion } from '../completion/bash.ts';
 import { fishCompletion } from '../completion/fish.ts';
 import { commandCompletionsOf } from '../completion/words.ts';
 import { zshCompletion } from '../completion/zsh.ts';
-import { printResult, UsageError } from '../context.ts';
-import { splitLines, verbatim } from '../lines.ts';
-import { helpTopics } from '../topics.ts';
+import { printResult, UsageError } from '../starting/context.ts';
+import { splitLines, verbatim } from '../printing/lines.ts';
+import { helpTopics } from '../parsing/topics.ts';
 
 const scripts = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion };
 const TOPICS = Object.keys(helpTopics).join(', ');

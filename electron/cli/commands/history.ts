@@ -11,17 +11,17 @@ import {
 import type { Period } from '../../contract/basics/period.ts';
 import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import { auditColumns } from '../../shared/tables.ts';
-import { defineCommand, defineCommandGroup } from '../command.ts';
-import { printNote, printResult, UsageError } from '../context.ts';
-import { clusterIdsContaining } from '../find.ts';
-import { type OutputLines, joinParagraphs, verbatim } from '../lines.ts';
-import { historyPeriodFromOptions, periodFromOptions, periodOptions, integerParser } from '../options.ts';
-import { saveOutputFile } from '../output-file.ts';
-import { printRawData } from '../output.ts';
-import type { ReadOnlyClient } from '../reading-client.ts';
-import type { Report } from '../report.ts';
-import { formatGrid, formatTable } from '../table.ts';
-import { formatInstant } from '../times.ts';
+import { defineCommand, defineCommandGroup } from '../parsing/command.ts';
+import { printNote, printResult, UsageError } from '../starting/context.ts';
+import { clusterIdsContaining } from '../parsing/find.ts';
+import { type OutputLines, joinParagraphs, verbatim } from '../printing/lines.ts';
+import { historyPeriodFromOptions, periodFromOptions, periodOptions, integerParser } from '../parsing/options.ts';
+import { saveOutputFile } from '../running/output-file.ts';
+import { printRawData } from '../printing/output.ts';
+import type { ReadOnlyClient } from '../starting/reading-client.ts';
+import type { Report } from '../printing/report.ts';
+import { formatGrid, formatTable } from '../printing/table.ts';
+import { formatInstant } from '../printing/times.ts';
 
 const QUIET_MS = 3000;
 

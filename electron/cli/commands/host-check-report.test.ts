@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { HostCheckResult, LinkCheckResult } from '../../contract/changes/checks.ts';
-import { renderLines } from '../lines.ts';
-import { linesOfReport } from '../report.ts';
+import { renderLines } from '../printing/lines.ts';
+import { linesOfReport } from '../printing/report.ts';
 import { hostCheckReport } from './host-check-report.ts';
 
 const item = (check: string, verdict: HostCheckResult['verdict'], more: Partial<HostCheckResult> = {}) => ({

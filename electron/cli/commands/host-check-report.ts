@@ -7,11 +7,11 @@ import {
 } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { type HostCheckResult, hostCheckTitle, type LinkCheckResult } from '../../contract/changes/checks.ts';
 import type { HostView } from '../../contract/model/model.ts';
-import { remedyHintsFor } from '../hints.ts';
-import { indented, labelledLines } from '../lines.ts';
-import type { Report } from '../report.ts';
-import { formatSynodCommand } from '../rerun-command.ts';
-import { formatGrid } from '../table.ts';
+import { remedyHintsFor } from '../printing/hints.ts';
+import { indented, labelledLines } from '../printing/lines.ts';
+import type { Report } from '../printing/report.ts';
+import { formatSynodCommand } from '../printing/rerun-command.ts';
+import { formatGrid } from '../printing/table.ts';
 
 export interface CheckedHost {
   readonly host: Pick<HostView, 'hostId' | 'name'>;

@@ -2,18 +2,18 @@
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { hostCheckTitle, type LinkCheckResult } from '../../contract/changes/checks.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { formatSynodCommand, optionToArgv } from '../rerun-command.ts';
-import { defineCommand, type OptionValues } from '../command.ts';
-import { requireConsent } from '../consent.ts';
-import { printNote, printResult, UsageError } from '../context.ts';
-import { findHost } from '../find.ts';
-import { followOperation } from '../follow.ts';
-import { withWaitIndicator } from '../progress.ts';
-import { remedyHintsFor } from '../hints.ts';
-import { type OutputLines, labelledLines, joinParagraphs } from '../lines.ts';
-import { millisecondsParser, portOption, yesOption } from '../options.ts';
-import { print } from '../output.ts';
-import { formatGrid } from '../table.ts';
+import { formatSynodCommand, optionToArgv } from '../printing/rerun-command.ts';
+import { defineCommand, type OptionValues } from '../parsing/command.ts';
+import { requireConsent } from '../running/consent.ts';
+import { printNote, printResult, UsageError } from '../starting/context.ts';
+import { findHost } from '../parsing/find.ts';
+import { followOperation } from '../running/follow.ts';
+import { withWaitIndicator } from '../running/progress.ts';
+import { remedyHintsFor } from '../printing/hints.ts';
+import { type OutputLines, labelledLines, joinParagraphs } from '../printing/lines.ts';
+import { millisecondsParser, portOption, yesOption } from '../parsing/options.ts';
+import { print } from '../printing/output.ts';
+import { formatGrid } from '../printing/table.ts';
 import { type CheckedHost, type CheckedHosts, hostCheckReport } from './host-check-report.ts';
 
 const options = {

@@ -16,14 +16,21 @@ import {
 } from '../../contract/monitoring/host-health.ts';
 import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { defineCommand } from '../command.ts';
-import { type GlobalOptions, printNote, printResult, UsageError, withEngine, withReadOnlyEngine } from '../context.ts';
-import { findHost } from '../find.ts';
-import { type OutputLines, labelledLines, joinParagraphs } from '../lines.ts';
-import { awaitObservedFleet, awaitObservedHosts } from '../observed.ts';
-import type { ReadOnlyClient } from '../reading-client.ts';
-import { formatTable } from '../table.ts';
-import { formatInstant } from '../times.ts';
+import { defineCommand } from '../parsing/command.ts';
+import {
+  type GlobalOptions,
+  printNote,
+  printResult,
+  UsageError,
+  withEngine,
+  withReadOnlyEngine,
+} from '../starting/context.ts';
+import { findHost } from '../parsing/find.ts';
+import { type OutputLines, labelledLines, joinParagraphs } from '../printing/lines.ts';
+import { awaitObservedFleet, awaitObservedHosts } from '../running/observed.ts';
+import type { ReadOnlyClient } from '../starting/reading-client.ts';
+import { formatTable } from '../printing/table.ts';
+import { formatInstant } from '../printing/times.ts';
 
 export const hostHealthCommand = defineCommand('host health [hosts...]', {
   about:

@@ -17,15 +17,15 @@ import {
   type SkippedHost,
   formatPeerAddress,
 } from '../../shared/host-import.ts';
-import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../rerun-command.ts';
-import { defineCommand, type CommandArgs } from '../command.ts';
-import { toCliFailure, printNote, printResult, UsageError } from '../context.ts';
-import { parseNewName } from '../find.ts';
-import { type OutputLines, labelledLines } from '../lines.ts';
-import { resolveLocalPath } from '../local-path.ts';
-import { commaListOption, repeatedOption } from '../options.ts';
-import { wasInterrupted } from '../signals.ts';
-import { formatGrid, formatTable } from '../table.ts';
+import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../printing/rerun-command.ts';
+import { defineCommand, type CommandArgs } from '../parsing/command.ts';
+import { toCliFailure, printNote, printResult, UsageError } from '../starting/context.ts';
+import { parseNewName } from '../parsing/find.ts';
+import { type OutputLines, labelledLines } from '../printing/lines.ts';
+import { resolveLocalPath } from '../starting/local-path.ts';
+import { commaListOption, repeatedOption } from '../parsing/options.ts';
+import { wasInterrupted } from '../starting/signals.ts';
+import { formatGrid, formatTable } from '../printing/table.ts';
 import { addAndTrustHost, type HostLoginOptions, printHostWarnings } from './host-login.ts';
 
 const options = {

@@ -15,9 +15,9 @@ import type { SshConfigHost, HostAuth } from '../../contract/model/login.ts';
 import type { HostView, NewHost, Operation } from '../../contract/model/model.ts';
 import type { Remedy } from '../../contract/model/remedies.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../rerun-command.ts';
-import { defineCommand, type OptionValues } from '../command.ts';
-import { confirmPreview } from '../consent.ts';
+import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../printing/rerun-command.ts';
+import { defineCommand, type OptionValues } from '../parsing/command.ts';
+import { confirmPreview } from '../running/consent.ts';
 import {
   CommandFailure,
   toCliFailure,
@@ -27,15 +27,21 @@ import {
   printResult,
   checkEngineSupportsOptions,
   UsageError,
-} from '../context.ts';
-import { findHost, parseNewName } from '../find.ts';
-import { followOperation } from '../follow.ts';
-import { remedyHintsFor } from '../hints.ts';
-import { resolveLocalPath } from '../local-path.ts';
-import { auditReasonOption, commaListOption, parseHostKeyFingerprint, portOption, yesOption } from '../options.ts';
-import { exitAsInterrupted, onFirstInterrupt } from '../signals.ts';
-import { confirm } from '../terminal.ts';
-import { secretFromStdin } from '../text-input.ts';
+} from '../starting/context.ts';
+import { findHost, parseNewName } from '../parsing/find.ts';
+import { followOperation } from '../running/follow.ts';
+import { remedyHintsFor } from '../printing/hints.ts';
+import { resolveLocalPath } from '../starting/local-path.ts';
+import {
+  auditReasonOption,
+  commaListOption,
+  parseHostKeyFingerprint,
+  portOption,
+  yesOption,
+} from '../parsing/options.ts';
+import { exitAsInterrupted, onFirstInterrupt } from '../starting/signals.ts';
+import { confirm } from '../starting/terminal.ts';
+import { secretFromStdin } from '../parsing/text-input.ts';
 import { parseLabels } from './host.ts';
 
 function addressOption(field: (typeof hostNetworkFields)[number]) {

@@ -7,15 +7,15 @@ import { rebootWaitBounds } from '../../contract/changes/maintenance.ts';
 import type { HostView } from '../../contract/model/model.ts';
 import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import { isSameOsInstallation } from '../../engine/state/computer/identity.ts';
-import { defineCommand, defineCommandGroup } from '../command.ts';
-import { requireConsent, printPlannedSteps, checkConfirmedName } from '../consent.ts';
-import { printNote, printResult, UsageError } from '../context.ts';
-import { findHost } from '../find.ts';
-import { followAndPrintOperation } from '../follow.ts';
-import type { OutputLines } from '../lines.ts';
-import { awaitObservedFleet, awaitObservedHosts } from '../observed.ts';
-import { commaListOption, consentOptions, durationParser, auditReasonOption, yesOption } from '../options.ts';
-import { formatTable } from '../table.ts';
+import { defineCommand, defineCommandGroup } from '../parsing/command.ts';
+import { requireConsent, printPlannedSteps, checkConfirmedName } from '../running/consent.ts';
+import { printNote, printResult, UsageError } from '../starting/context.ts';
+import { findHost } from '../parsing/find.ts';
+import { followAndPrintOperation } from '../running/follow.ts';
+import type { OutputLines } from '../printing/lines.ts';
+import { awaitObservedFleet, awaitObservedHosts } from '../running/observed.ts';
+import { commaListOption, consentOptions, durationParser, auditReasonOption, yesOption } from '../parsing/options.ts';
+import { formatTable } from '../printing/table.ts';
 
 export const hostCommands = [
   defineCommand('host list', {

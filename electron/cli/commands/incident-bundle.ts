@@ -4,12 +4,12 @@ import { dirname } from 'node:path';
 import { readBundle } from '../../contract/incidents/bundle.ts';
 import { errorReason } from '../../engine/state/computer/error-text.ts';
 import { FailureError } from '../../engine/state/failures/failure.ts';
-import { defineCommand } from '../command.ts';
-import { type GlobalOptions, Interrupted, printNote, printResult, UsageError } from '../context.ts';
-import { resolveLocalPath } from '../local-path.ts';
-import { awaitObservedCluster } from '../observed.ts';
-import { clusterOption, historyPeriodFromOptions, outputFileOption, periodOptions } from '../options.ts';
-import { outputFileError, saveOutputFile } from '../output-file.ts';
+import { defineCommand } from '../parsing/command.ts';
+import { type GlobalOptions, Interrupted, printNote, printResult, UsageError } from '../starting/context.ts';
+import { resolveLocalPath } from '../starting/local-path.ts';
+import { awaitObservedCluster } from '../running/observed.ts';
+import { clusterOption, historyPeriodFromOptions, outputFileOption, periodOptions } from '../parsing/options.ts';
+import { outputFileError, saveOutputFile } from '../running/output-file.ts';
 
 export const incidentBundleCommands = [
   defineCommand('incident export', {
@@ -68,7 +68,7 @@ async function openBundle(typed: string, options: GlobalOptions): Promise<void> 
     },
   );
   const about = { cluster: outline.name, fromUnixMs, toUnixMs, incidents, explanation: explanations[0], missing };
-  const { showIncidentBundle } = await import('../console.ts');
+  const { showIncidentBundle } = await import('../window/console.ts');
   await showIncidentBundle(await file.bytes(), {
     hasWindow: options.json !== true,
     onAddress: (url) => printResult(options, { url, ...about }, () => url),

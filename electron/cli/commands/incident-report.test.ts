@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import type { Incident } from '../../contract/incidents/incidents.ts';
 import { explainIncident } from '../../engine/incidents/causes/explain.ts';
 import { at, calmDown, end, facts } from '../../engine/incidents/causes/records-under-test.ts';
-import { renderLines } from '../lines.ts';
-import { linesOfReport } from '../report.ts';
+import { renderLines } from '../printing/lines.ts';
+import { linesOfReport } from '../printing/report.ts';
 import { incidentReport } from './incident-report.ts';
 
 const incident = {

@@ -5,9 +5,9 @@ import type { Incident } from '../../contract/incidents/incidents.ts';
 import type { Remedy } from '../../contract/model/remedies.ts';
 import { describeIncidentDuration, incidentFindingsByRole } from '../../shared/post-mortem.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { remedyHintsFor } from '../hints.ts';
-import { indented, labelledLines, type OutputLines } from '../lines.ts';
-import type { Report } from '../report.ts';
+import { remedyHintsFor } from '../printing/hints.ts';
+import { indented, labelledLines, type OutputLines } from '../printing/lines.ts';
+import type { Report } from '../printing/report.ts';
 import { causeLines, headOf, incidentSections, textSection, todoLines } from './incident-text.ts';
 
 /** A longer description of the cause moves to the evidence, so that the next step stays near the top. */

@@ -8,8 +8,8 @@ import {
   incidentReportIn,
 } from '../../shared/post-mortem.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { remedyHintsFor } from '../hints.ts';
-import { indented, type OutputLines, joinParagraphs } from '../lines.ts';
+import { remedyHintsFor } from '../printing/hints.ts';
+import { indented, type OutputLines, joinParagraphs } from '../printing/lines.ts';
 
 const SCREEN = { rows: 23, columns: 80 };
 const MORE = 'For all evidence, other findings and the causes that were ruled out: --details';

@@ -18,17 +18,17 @@ import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { describeIncidentDuration, postMortemMarkdown } from '../../shared/post-mortem.ts';
 import { formatZonedTime, parseTimeInput } from '../../shared/times.ts';
-import { defineCommand, defineCommandGroup } from '../command.ts';
+import { defineCommand, defineCommandGroup } from '../parsing/command.ts';
 import {
   type GlobalOptions,
   printResult,
   UsageError,
   withEngineCreatingStateDir,
   withReadOnlyEngine,
-} from '../context.ts';
-import { remedyHintsFor } from '../hints.ts';
-import { joinParagraphs } from '../lines.ts';
-import { awaitObservedCluster, awaitObservedClusters } from '../observed.ts';
+} from '../starting/context.ts';
+import { remedyHintsFor } from '../printing/hints.ts';
+import { joinParagraphs } from '../printing/lines.ts';
+import { awaitObservedCluster, awaitObservedClusters } from '../running/observed.ts';
 import {
   parsedNumberOrThrow,
   clusterOption,
@@ -36,8 +36,8 @@ import {
   periodFromOptions,
   periodOptions,
   integerParser,
-} from '../options.ts';
-import { formatTable } from '../table.ts';
+} from '../parsing/options.ts';
+import { formatTable } from '../printing/table.ts';
 import { incidentReport } from './incident-report.ts';
 import { incidentDetails, incidentSections, textSection, incidentSummary } from './incident-text.ts';
 

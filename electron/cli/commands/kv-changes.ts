@@ -30,10 +30,10 @@ import {
 import type { ArchiveAccess } from '../../contract/changes/kv/kv.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatZonedTime, isRelativeTime } from '../../shared/times.ts';
-import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../rerun-command.ts';
-import { runBatches, withBatchProgress } from '../batches.ts';
-import { defineCommand, type OptionValues } from '../command.ts';
-import { confirmPreview } from '../consent.ts';
+import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../printing/rerun-command.ts';
+import { runBatches, withBatchProgress } from '../running/batches.ts';
+import { defineCommand, type OptionValues } from '../parsing/command.ts';
+import { confirmPreview } from '../running/consent.ts';
 import {
   CommandFailure,
   toCliFailure,
@@ -42,10 +42,10 @@ import {
   printResult,
   setRerunOptions,
   UsageError,
-} from '../context.ts';
-import { fetchStoredCluster } from '../find.ts';
-import { periodFromOptions, repeatedOption, parseTimeOption, integerParser } from '../options.ts';
-import { formatTable } from '../table.ts';
+} from '../starting/context.ts';
+import { fetchStoredCluster } from '../parsing/find.ts';
+import { periodFromOptions, repeatedOption, parseTimeOption, integerParser } from '../parsing/options.ts';
+import { formatTable } from '../printing/table.ts';
 import {
   callClusterWithAdvice,
   readArchiveAccess,

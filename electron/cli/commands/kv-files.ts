@@ -13,18 +13,18 @@ import {
   previewKeyImport,
   runKeyImport,
 } from '../../shared/key-transfer.ts';
-import { formatRerunCommand } from '../rerun-command.ts';
-import { runBatches, withBatchProgress } from '../batches.ts';
-import { defineCommand, type OptionValues } from '../command.ts';
-import { confirmPreview } from '../consent.ts';
-import { Interrupted, printResult, UsageError } from '../context.ts';
-import { fetchStoredCluster } from '../find.ts';
-import { showProgress } from '../progress.ts';
-import { openLargeInput } from '../large-input.ts';
-import { resolveLocalPath } from '../local-path.ts';
-import { saveOutputFile } from '../output-file.ts';
-import { clearProgressLines, isTerminal, printRawData, showProgressLines } from '../output.ts';
-import { wasInterrupted } from '../signals.ts';
+import { formatRerunCommand } from '../printing/rerun-command.ts';
+import { runBatches, withBatchProgress } from '../running/batches.ts';
+import { defineCommand, type OptionValues } from '../parsing/command.ts';
+import { confirmPreview } from '../running/consent.ts';
+import { Interrupted, printResult, UsageError } from '../starting/context.ts';
+import { fetchStoredCluster } from '../parsing/find.ts';
+import { showProgress } from '../running/progress.ts';
+import { openLargeInput } from '../parsing/large-input.ts';
+import { resolveLocalPath } from '../starting/local-path.ts';
+import { saveOutputFile } from '../running/output-file.ts';
+import { clearProgressLines, isTerminal, printRawData, showProgressLines } from '../printing/output.ts';
+import { wasInterrupted } from '../starting/signals.ts';
 import {
   callClusterWithAdvice,
   parseKvKey,

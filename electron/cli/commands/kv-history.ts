@@ -9,13 +9,13 @@ import {
 } from '../../contract/changes/kv/key-history.ts';
 import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { formatRerunCommand } from '../rerun-command.ts';
-import { defineCommand } from '../command.ts';
-import { confirmPreview } from '../consent.ts';
-import { CommandFailure, toCliFailure, printNote, printResult, setRerunOptions } from '../context.ts';
-import { verbatim } from '../lines.ts';
-import { integerParser } from '../options.ts';
-import { formatTable } from '../table.ts';
+import { formatRerunCommand } from '../printing/rerun-command.ts';
+import { defineCommand } from '../parsing/command.ts';
+import { confirmPreview } from '../running/consent.ts';
+import { CommandFailure, toCliFailure, printNote, printResult, setRerunOptions } from '../starting/context.ts';
+import { verbatim } from '../printing/lines.ts';
+import { integerParser } from '../parsing/options.ts';
+import { formatTable } from '../printing/table.ts';
 import {
   type ClusterCallWrapper,
   callClusterWithAdvice,

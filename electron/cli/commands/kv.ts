@@ -5,15 +5,15 @@ import type { KeySearchResult } from '../../contract/changes/kv/key-search.ts';
 import { MAX_STORED_VALUE_BYTES } from '../../contract/changes/kv/kv.ts';
 import { keySizeColumns, keySizeRows } from '../../shared/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { formatRerunCommand, formatSynodCommand } from '../rerun-command.ts';
-import { defineCommand, defineCommandGroup } from '../command.ts';
-import { requireConsent, checkConfirmedName } from '../consent.ts';
-import { CommandFailure, toCliFailure, printNote, printResult, UsageError } from '../context.ts';
-import { fetchStoredCluster } from '../find.ts';
-import { clusterOption, consentOptions, integerParser, auditReasonOption } from '../options.ts';
-import { printRawData, printJson } from '../output.ts';
-import { formatGrid, formatTable } from '../table.ts';
-import { readInputBytes } from '../text-input.ts';
+import { formatRerunCommand, formatSynodCommand } from '../printing/rerun-command.ts';
+import { defineCommand, defineCommandGroup } from '../parsing/command.ts';
+import { requireConsent, checkConfirmedName } from '../running/consent.ts';
+import { CommandFailure, toCliFailure, printNote, printResult, UsageError } from '../starting/context.ts';
+import { fetchStoredCluster } from '../parsing/find.ts';
+import { clusterOption, consentOptions, integerParser, auditReasonOption } from '../parsing/options.ts';
+import { printRawData, printJson } from '../printing/output.ts';
+import { formatGrid, formatTable } from '../printing/table.ts';
+import { readInputBytes } from '../parsing/text-input.ts';
 import {
   callClusterWithAdvice,
   noSuchKeyFailure,

@@ -5,7 +5,7 @@ import type { Action } from '../../contract/changes/actions.ts';
 import { actionConsequenceOf } from '../../engine/changes/actions/consequence.ts';
 import { observedExample } from '../../engine/monitoring/status/observed-under-test.ts';
 import { createCliProgram } from '../program.ts';
-import { addNotes } from '../report.ts';
+import { addNotes } from '../printing/report.ts';
 
 const cluster = { clusterId: 'c-00000001', name: 'orders', nodes: [{ standing: 'learner' }] };
 const now = { generation: 1, refusals: [] as string[] };
@@ -16,20 +16,20 @@ function preview(action: Action) {
   return { ...shown, refusals: now.refusals, warnings: ['Mind.'], consent: { ...consent, generation: now.generation } };
 }
 
-vi.mock('../context.ts', async (real) => ({
+vi.mock('../starting/context.ts', async (real) => ({
   ...(await real<object>()),
   printResult: () => {},
   withEngine: (_: unknown, work: (client: object) => unknown) =>
     work({ actions: { preview, run }, fleet: { get: () => ({ clusters: [cluster] }) } }),
 }));
 // Another console restores the cluster while the question is open.
-vi.mock('../consent.ts', async (real) => ({
+vi.mock('../running/consent.ts', async (real) => ({
   ...(await real<object>()),
   requireConsent: () => void (now.generation = 2),
 }));
-vi.mock('../observed.ts', () => ({ awaitObservedCluster: () => cluster }));
-vi.mock('../follow.ts');
-vi.mock('../report.ts');
+vi.mock('../running/observed.ts', () => ({ awaitObservedCluster: () => cluster }));
+vi.mock('../running/follow.ts');
+vi.mock('../printing/report.ts');
 
 const give = (command: string) =>
   createCliProgram('0', {}).parseAsync(['--state', tmpdir(), 'cluster', command, 'orders'], { from: 'user' });

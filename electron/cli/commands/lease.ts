@@ -10,14 +10,14 @@ import { pluralize, formatDuration } from '../../../cluster-node/shared/contract
 import { runLeaseRevocation } from '../../contract/changes/kv/client-leases.ts';
 import { grantorText, MAX_LEASE_ROWS } from '../../contract/changes/kv/leases.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { formatRerunCommand } from '../rerun-command.ts';
-import { runBatches, withBatchProgress } from '../batches.ts';
-import { defineCommand, defineCommandGroup } from '../command.ts';
-import { confirmPreview, type ConsentOptions } from '../consent.ts';
-import { CommandFailure, Interrupted, printNote, printResult, UsageError } from '../context.ts';
-import { type OutputLines, joinParagraphs } from '../lines.ts';
-import { integerParser } from '../options.ts';
-import { formatGrid } from '../table.ts';
+import { formatRerunCommand } from '../printing/rerun-command.ts';
+import { runBatches, withBatchProgress } from '../running/batches.ts';
+import { defineCommand, defineCommandGroup } from '../parsing/command.ts';
+import { confirmPreview, type ConsentOptions } from '../running/consent.ts';
+import { CommandFailure, Interrupted, printNote, printResult, UsageError } from '../starting/context.ts';
+import { type OutputLines, joinParagraphs } from '../printing/lines.ts';
+import { integerParser } from '../parsing/options.ts';
+import { formatGrid } from '../printing/table.ts';
 import {
   type ClusterCallWrapper,
   callClusterWithAdvice,

@@ -4,15 +4,15 @@ import { type MembershipChange, warningsDuringChange } from '../../contract/chan
 import type { ClusterView } from '../../contract/model/model.ts';
 import { describeToleratedLosses } from '../../contract/model/survival.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { parseDataDirOption } from '../cluster-options.ts';
-import { defineCommand, type CommandArgs, type OptionValues } from '../command.ts';
-import { confirmPreview, checkConfirmedName } from '../consent.ts';
-import { UsageError } from '../context.ts';
-import { findHost } from '../find.ts';
-import { followOperation, printOperationOutcome } from '../follow.ts';
-import { awaitObservedCluster } from '../observed.ts';
-import { portOption, auditReasonOption, yesOption } from '../options.ts';
-import { withdrawNotes } from '../report.ts';
+import { parseDataDirOption } from '../parsing/cluster-options.ts';
+import { defineCommand, type CommandArgs, type OptionValues } from '../parsing/command.ts';
+import { confirmPreview, checkConfirmedName } from '../running/consent.ts';
+import { UsageError } from '../starting/context.ts';
+import { findHost } from '../parsing/find.ts';
+import { followOperation, printOperationOutcome } from '../running/follow.ts';
+import { awaitObservedCluster } from '../running/observed.ts';
+import { portOption, auditReasonOption, yesOption } from '../parsing/options.ts';
+import { withdrawNotes } from '../printing/report.ts';
 import { describeQuorum } from './plan-text.ts';
 
 const notes = `

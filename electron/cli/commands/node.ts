@@ -1,14 +1,14 @@
 /** What can be done to one node. */
 import * as z from 'zod';
 import type { Action } from '../../contract/changes/actions.ts';
-import { runAction } from '../act.ts';
-import { defineCommand, defineCommandGroup } from '../command.ts';
-import { printResult } from '../context.ts';
-import { findNode } from '../find.ts';
-import { printOperationOutcome } from '../follow.ts';
-import { verbatim } from '../lines.ts';
-import { awaitObservedCluster } from '../observed.ts';
-import { clusterOption, integerParser, auditReasonOption, yesOption } from '../options.ts';
+import { runAction } from '../running/act.ts';
+import { defineCommand, defineCommandGroup } from '../parsing/command.ts';
+import { printResult } from '../starting/context.ts';
+import { findNode } from '../parsing/find.ts';
+import { printOperationOutcome } from '../running/follow.ts';
+import { verbatim } from '../printing/lines.ts';
+import { awaitObservedCluster } from '../running/observed.ts';
+import { clusterOption, integerParser, auditReasonOption, yesOption } from '../parsing/options.ts';
 
 const verbs = [
   { word: 'start', kind: 'nodeStart', what: 'start a stopped node' },

@@ -9,12 +9,12 @@ import type { ClusterPlan } from '../../contract/changes/clusters.ts';
 import type { QuorumAtStage } from '../../contract/changes/members.ts';
 import { hasRestarts, type HostPlan } from '../../contract/changes/plan.ts';
 import { describeToleratedLosses } from '../../contract/model/survival.ts';
-import { formatSynodCommand } from '../rerun-command.ts';
-import { throwIfRefused, numberedLines } from '../consent.ts';
-import { printNote } from '../context.ts';
-import { remedyHintsFor } from '../hints.ts';
-import { indented, type OutputLines, labelledLines } from '../lines.ts';
-import type { Report } from '../report.ts';
+import { formatSynodCommand } from '../printing/rerun-command.ts';
+import { throwIfRefused, numberedLines } from '../running/consent.ts';
+import { printNote } from '../starting/context.ts';
+import { remedyHintsFor } from '../printing/hints.ts';
+import { indented, type OutputLines, labelledLines } from '../printing/lines.ts';
+import type { Report } from '../printing/report.ts';
 
 /** Throws CommandFailure if the plan is refused. */
 export function throwIfPlanRefused(

@@ -10,16 +10,16 @@ import {
   checkOptionsMatchCluster,
   checkEngineSupportsCaOptions,
   checkCaOptionsMatchCluster,
-} from '../cluster-options.ts';
-import { defineCommand, type CommandArgs } from '../command.ts';
-import { confirmPlan, type ConsentOptions, printStepsBeforeConsent, votersOf } from '../consent.ts';
-import { printNote, planExitCodes, printResult, UsageError, withEngine } from '../context.ts';
-import { parseNewName, fetchStoredCluster } from '../find.ts';
-import { followOperation } from '../follow.ts';
-import { remedyHintsFor } from '../hints.ts';
-import { awaitObservedCluster } from '../observed.ts';
-import { auditReasonOption, commaListOption, yesOption } from '../options.ts';
-import { addNotes } from '../report.ts';
+} from '../parsing/cluster-options.ts';
+import { defineCommand, type CommandArgs } from '../parsing/command.ts';
+import { confirmPlan, type ConsentOptions, printStepsBeforeConsent, votersOf } from '../running/consent.ts';
+import { printNote, planExitCodes, printResult, UsageError, withEngine } from '../starting/context.ts';
+import { parseNewName, fetchStoredCluster } from '../parsing/find.ts';
+import { followOperation } from '../running/follow.ts';
+import { remedyHintsFor } from '../printing/hints.ts';
+import { awaitObservedCluster } from '../running/observed.ts';
+import { auditReasonOption, commaListOption, yesOption } from '../parsing/options.ts';
+import { addNotes } from '../printing/report.ts';
 import { agreeToPlan, reportApplied, runApply } from './apply-plan.ts';
 import { applyClusterFile, clusterApplyOptions, clusterFileOption, planFromClusterFile } from './cluster-file.ts';
 import { throwIfPlanRefused, planApplyHint, reportPlan, warnOfOnlyCaKeyCopy } from './plan-text.ts';

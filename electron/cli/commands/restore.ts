@@ -5,15 +5,15 @@ import type { RecoveryPreview } from '../../contract/changes/recovery.ts';
 import { describeRestorePoint, type RestoreSource, type OldGenerationData } from '../../contract/changes/restore.ts';
 import { recoveredNodeColumns } from '../../shared/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../rerun-command.ts';
-import { resolveBackupLocation, openBackup, backupSourceOptions } from '../backup-source.ts';
+import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../printing/rerun-command.ts';
+import { resolveBackupLocation, openBackup, backupSourceOptions } from '../running/backup-source.ts';
 import {
   loadClusterRequest,
   newClusterOptions,
   checkOptionsMatchCluster,
   checkEngineSupportsCaOptions,
-} from '../cluster-options.ts';
-import { defineCommand, type CommandArgs, type OptionValues } from '../command.ts';
+} from '../parsing/cluster-options.ts';
+import { defineCommand, type CommandArgs, type OptionValues } from '../parsing/command.ts';
 import {
   requireConsent,
   confirmDowngrade,
@@ -23,24 +23,24 @@ import {
   printStepsBeforeConsent,
   shouldPrintSteps,
   checkConfirmedName,
-} from '../consent.ts';
-import { printNote, printResult, UsageError } from '../context.ts';
-import { findNodeOrFormerMember, parseNewName, fetchStoredCluster } from '../find.ts';
-import { followAndPrintOperation, followOperation, printOperationOutcome } from '../follow.ts';
-import { withWaitIndicator } from '../progress.ts';
-import { indented, type OutputLines } from '../lines.ts';
+} from '../running/consent.ts';
+import { printNote, printResult, UsageError } from '../starting/context.ts';
+import { findNodeOrFormerMember, parseNewName, fetchStoredCluster } from '../parsing/find.ts';
+import { followAndPrintOperation, followOperation, printOperationOutcome } from '../running/follow.ts';
+import { withWaitIndicator } from '../running/progress.ts';
+import { indented, type OutputLines } from '../printing/lines.ts';
 import {
   restorePointOptions,
   absoluteRestorePointOptions,
   replayToRestorePoint,
   restoreTargetOf,
-} from '../restore-point.ts';
-import { awaitObservedCluster } from '../observed.ts';
-import { commaListOption, consentOptions, downgradeOption, auditReasonOption } from '../options.ts';
-import { isShortForm } from '../output.ts';
-import { addNotes, printProse } from '../report.ts';
-import { formatTable } from '../table.ts';
-import { formatInstant, formatSecond } from '../times.ts';
+} from '../running/restore-point.ts';
+import { awaitObservedCluster } from '../running/observed.ts';
+import { commaListOption, consentOptions, downgradeOption, auditReasonOption } from '../parsing/options.ts';
+import { isShortForm } from '../printing/output.ts';
+import { addNotes, printProse } from '../printing/report.ts';
+import { formatTable } from '../printing/table.ts';
+import { formatInstant, formatSecond } from '../printing/times.ts';
 import { describeBackupContent, generationOption } from './backup.ts';
 
 const deletingOptions = { ...consentOptions('name'), ...auditReasonOption };

@@ -7,12 +7,12 @@ import type {
 } from '../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { SlotCell, SlotDetail, SlotRows } from '../../contract/monitoring/slots.ts';
-import { defineCommand } from '../command.ts';
-import { printResult, UsageError } from '../context.ts';
-import type { OutputLines } from '../lines.ts';
-import { awaitObservedCluster } from '../observed.ts';
-import { clusterOption, integerParser } from '../options.ts';
-import { formatGrid } from '../table.ts';
+import { defineCommand } from '../parsing/command.ts';
+import { printResult, UsageError } from '../starting/context.ts';
+import type { OutputLines } from '../printing/lines.ts';
+import { awaitObservedCluster } from '../running/observed.ts';
+import { clusterOption, integerParser } from '../parsing/options.ts';
+import { formatGrid } from '../printing/table.ts';
 
 export const slotsCommand = defineCommand('slots [slot]', {
   about: "show the Paxos log on each node's disk, and which slots (log positions) are committed",

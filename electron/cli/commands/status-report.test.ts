@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import type { ClusterView } from '../../contract/model/model.ts';
 import { type Change, NOW, observedExample } from '../../engine/monitoring/status/observed-under-test.ts';
 import { clusterView } from '../../engine/monitoring/status/views.ts';
-import { renderLines } from '../lines.ts';
-import { linesOfReport } from '../report.ts';
+import { renderLines } from '../printing/lines.ts';
+import { linesOfReport } from '../printing/report.ts';
 import { statusReport } from './status-report.ts';
 
 const DAY_MS = 86_400_000;

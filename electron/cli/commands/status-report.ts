@@ -18,12 +18,12 @@ import type { Remedy } from '../../contract/model/remedies.ts';
 import { couldArchiveLog, describeDataAtRisk, takesBackups } from '../../contract/model/scheduled-backups.ts';
 import { dataDiskUsedRatio, lagSlotsOf } from '../../shared/node-figures.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { remedyHintsFor } from '../hints.ts';
-import { indented, labelledLines, type OutputLines } from '../lines.ts';
-import type { Report } from '../report.ts';
-import { formatSynodCommand } from '../rerun-command.ts';
-import { recoverCommandHint } from '../stopped.ts';
-import { formatGrid } from '../table.ts';
+import { remedyHintsFor } from '../printing/hints.ts';
+import { indented, labelledLines, type OutputLines } from '../printing/lines.ts';
+import type { Report } from '../printing/report.ts';
+import { formatSynodCommand } from '../printing/rerun-command.ts';
+import { recoverCommandHint } from '../printing/stopped.ts';
+import { formatGrid } from '../printing/table.ts';
 import { conditionOf, notAppliedOf, stoppedLines } from './status-text.ts';
 
 /** Something that does not affect the health yet, but needs attention. */

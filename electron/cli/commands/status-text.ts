@@ -16,13 +16,13 @@ import {
   ENABLE_ARCHIVING_ADVICE,
 } from '../../contract/model/scheduled-backups.ts';
 import { pendingSettingsOf } from '../../contract/model/settings.ts';
-import { formatSynodCommand } from '../rerun-command.ts';
-import { remedyHintsFor } from '../hints.ts';
-import { type OutputLines } from '../lines.ts';
-import { isTerminal } from '../output.ts';
-import { recoverCommandHint } from '../stopped.ts';
-import { formatGrid } from '../table.ts';
-import { formatInstant } from '../times.ts';
+import { formatSynodCommand } from '../printing/rerun-command.ts';
+import { remedyHintsFor } from '../printing/hints.ts';
+import { type OutputLines } from '../printing/lines.ts';
+import { isTerminal } from '../printing/output.ts';
+import { recoverCommandHint } from '../printing/stopped.ts';
+import { formatGrid } from '../printing/table.ts';
+import { formatInstant } from '../printing/times.ts';
 
 export function leaderOf({ nodes, leader, quorum }: ClusterView): string {
   return (

@@ -13,16 +13,16 @@ import {
 import { writeWholeFileSync } from '../../engine/state/computer/whole-file.ts';
 import { FailureError } from '../../engine/state/failures/failure.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { withActualCommandName, formatSynodCommand } from '../rerun-command.ts';
-import { defineCommand } from '../command.ts';
-import { printResult, UsageError } from '../context.ts';
-import { withWaitIndicator } from '../progress.ts';
-import { resolveLocalPath } from '../local-path.ts';
-import { awaitObservedCluster } from '../observed.ts';
-import { repeatedOption, integerParser } from '../options.ts';
-import { outputFileError } from '../output-file.ts';
-import { printRawData } from '../output.ts';
-import { formatTable } from '../table.ts';
+import { withActualCommandName, formatSynodCommand } from '../printing/rerun-command.ts';
+import { defineCommand } from '../parsing/command.ts';
+import { printResult, UsageError } from '../starting/context.ts';
+import { withWaitIndicator } from '../running/progress.ts';
+import { resolveLocalPath } from '../starting/local-path.ts';
+import { awaitObservedCluster } from '../running/observed.ts';
+import { repeatedOption, integerParser } from '../parsing/options.ts';
+import { outputFileError } from '../running/output-file.ts';
+import { printRawData } from '../printing/output.ts';
+import { formatTable } from '../printing/table.ts';
 import { drillArgument, drillOptions, findDrillWithSeed } from './drill-run.ts';
 import { findIncident, localTimeZone } from './incident.ts';
 

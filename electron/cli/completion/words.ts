@@ -1,6 +1,6 @@
 /** Describes all commands and options for the completion scripts. */
 import type { Command, Option } from 'commander';
-import { helpTopics } from '../topics.ts';
+import { helpTopics } from '../parsing/topics.ts';
 
 export interface CompletionWord {
   readonly text: string;

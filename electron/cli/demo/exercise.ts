@@ -4,8 +4,8 @@
  */
 
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { runAction } from '../act.ts';
-import { printNote } from '../context.ts';
+import { runAction } from '../running/act.ts';
+import { printNote } from '../starting/context.ts';
 import { DemoCluster, type DemoNode, retryUntil } from './endpoints.ts';
 import { DemoWriter } from './writer.ts';
 

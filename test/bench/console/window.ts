@@ -13,7 +13,7 @@ import { join, relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { readProcFile } from '../../../cluster-node/monitoring/metrics/read-proc.ts';
-import { STARTED_BY_CLI_SWITCH } from '../../../electron/cli/electron-line.ts';
+import { STARTED_BY_CLI_SWITCH } from '../../../electron/cli/window/electron-line.ts';
 import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { APP_ORIGIN } from '../../../electron/desktop/origin.ts';
 import { builtCommand, root } from '../../fixtures/built.ts';

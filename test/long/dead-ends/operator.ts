@@ -1,7 +1,7 @@
 /** An operator who knows nothing but what the program advises, and types its commands as they are printed. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Command } from 'commander';
-import { remedyHintsFor } from '../../../electron/cli/hints.ts';
+import { remedyHintsFor } from '../../../electron/cli/printing/hints.ts';
 import { createCliProgram } from '../../../electron/cli/program.ts';
 import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import type { Remedy } from '../../../electron/contract/model/remedies.ts';

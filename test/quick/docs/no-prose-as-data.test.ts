@@ -25,7 +25,7 @@ const readersOf = {
     'sealed-keys.ts',
   ],
   OpenSSL: ['certificates/names.ts'],
-  commander: ['cli/main.ts', 'cli/wrong-use.ts'],
+  commander: ['cli/main.ts', 'cli/parsing/wrong-use.ts'],
   Electron: ['electron-window.ts'],
   V8: ['gateway-json.ts'],
   Vite: ['notices/packages.ts'],

@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { nodeJsRuntimeResources } from '../../../electron/cli/resources.ts';
+import { nodeJsRuntimeResources } from '../../../electron/cli/starting/resources.ts';
 import { dist, root } from '../../fixtures/built.ts';
 
 /** npm installs the hosts' runtime only on Linux. */

@@ -16,7 +16,7 @@ const LAUNCHER = [
   'electron/build/installed.js',
   'electron/build/sources.js',
   'electron/cli/launch.js',
-  'electron/cli/launcher-line.js',
+  'electron/cli/starting/launcher-line.js',
 ];
 /** Hosts that the pages name: db1 to db4. */
 const HOSTS = 4;

@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { listPackage } from '@electron/asar';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { addNodeJsRuntimes, keepElectronLicences } from '../../../electron/build/after-pack.ts';
-import { nodeJsRuntimeResources } from '../../../electron/cli/resources.ts';
+import { nodeJsRuntimeResources } from '../../../electron/cli/starting/resources.ts';
 import { HostRuntimes } from '../../../electron/engine/changes/install/host/runtimes.ts';
 import { hostRuntimes } from '../../../electron/engine/state/computer/host-runtime.ts';
 import { findProgram } from '../../../electron/engine/state/computer/programs.ts';

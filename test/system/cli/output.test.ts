@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { formatLogLine } from '../../../electron/cli/log.ts';
+import { formatLogLine } from '../../../electron/cli/printing/log.ts';
 import { Company } from '../../fixtures/company-ca.ts';
 import { CTRL_D, noTerminals, synodAtTerminal } from './at-terminal.ts';
 import { isBuilt, root } from '../../fixtures/cli/synod.ts';
@@ -32,7 +32,7 @@ describe.runIf(noTerminals === '')('at a terminal', () => {
     ['1', false],
   ])('NO_COLOR=%j: colours are %s', async (value, isColoured) => {
     const path = (name: string) =>
-      JSON.stringify(fileURLToPath(new URL(`../../../electron/cli/${name}`, import.meta.url)));
+      JSON.stringify(fileURLToPath(new URL(`../../../electron/cli/printing/${name}`, import.meta.url)));
     const program = `import { print } from ${path('output.ts')}; import { formatGrid } from ${path('table.ts')}; print(formatGrid(['state'], [['failed']]));`;
     const words = [process.execPath, '--input-type=module-typescript', '-e', program];
     // Node takes no colours for granted where CI is set.

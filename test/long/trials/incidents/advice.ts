@@ -1,7 +1,7 @@
 /** Follows the first advice of the status and of the explanation, by running the printed commands in a shell. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { remedyHintsFor } from '../../../../electron/cli/hints.ts';
-import { awaitProbedClusters } from '../../../../electron/cli/observed.ts';
+import { remedyHintsFor } from '../../../../electron/cli/printing/hints.ts';
+import { awaitProbedClusters } from '../../../../electron/cli/running/observed.ts';
 import type { IncidentExplanation } from '../../../../electron/contract/incidents/causes.ts';
 import { withoutStartOrHealRemedies, type Remedy } from '../../../../electron/contract/model/remedies.ts';
 import { sh } from '../../../../electron/engine/hosts/ssh/basics/shell-command.ts';

@@ -12,7 +12,7 @@ import { nodeExitCodes } from '../../../../cluster-node/shared/contract/common/e
 import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { DemoCluster, type DemoNode } from '../../../../electron/cli/demo/endpoints.ts';
 import { DEMO_KEY_PREFIX, DemoWriter } from '../../../../electron/cli/demo/writer.ts';
-import { recoveryHints } from '../../../../electron/cli/stopped.ts';
+import { recoveryHints } from '../../../../electron/cli/printing/stopped.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
 import { labUp } from '../../../../electron/engine/hosts/lab/lab.ts';

@@ -1,0 +1,119 @@
+import { execFileSync } from 'node:child_process';
+import type { Command } from 'commander';
+import { expect, it } from 'vitest';
+import { clientName, clientSelectorsOf } from '../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { clientSelectorSchema } from '../../../cluster-node/shared/contract/clients/client-limits.ts';
+import { type Remedy, remedySchema } from '../../contract/model/remedies.ts';
+import { formatRerunCommand, withActualCommandName } from './rerun-command.ts';
+import { normalizeCommand } from '../parsing/spellings.ts';
+import { remedyHintsFor, nextStepWithHints } from './hints.ts';
+import { renderLines } from './lines.ts';
+import { createCliProgram } from '../program.ts';
+
+const typed = ['cluster', 'backup', 'orders', '--to', 'my file'];
+
+it('adds the typed command with the option that helps', () => {
+  expect(nextStepWithHints({ kind: 'fileExists', nextStep: 'Choose another name.' }, typed)).toBe(
+    "Choose another name.\nTo replace a regular file: synod cluster backup orders --to 'my file' --force",
+  );
+});
+
+it('adds nothing to other failures', () => {
+  expect(nextStepWithHints({ kind: 'busy', nextStep: 'Wait.' }, typed)).toBe('Wait.');
+});
+
+it('adds each command once, for the same state folder, with names quoted and placeholders for missing ones', () => {
+  const remedy: Remedy = { kind: 'replaceNode', cluster: 'orders', node: 'odd name' };
+  const failure = { kind: 'unreachable' as const, nextStep: 'Replace it.', remedies: [remedy, remedy] };
+  const nextStep = nextStepWithHints(failure, ['--state', 'dir', 'cluster', 'status']);
+  expect(nextStep).toBe(
+    "Replace it.\nTo replace the node: synod --state dir cluster replace-node orders 'odd name' HOST",
+  );
+  expect(nextStepWithHints({ ...failure, nextStep }, ['--state', 'dir'])).toBe(nextStep);
+});
+
+it('leaves out remedies of a later release', () => {
+  expect(remedyHintsFor({ remedies: [{ kind: 'later' as Remedy['kind'] }] }, typed)).toEqual([]);
+});
+
+/** Parses a hint's command like the real program, without running it. Rejects if the parser refuses it. */
+async function parse(hint: string): Promise<void> {
+  const program = createCliProgram('', { writeErr: () => {} });
+  const disarm = (command: Command): void => {
+    if (command.commands.length === 0 || command.name() === 'clients') command.action(() => {});
+    command.commands.forEach(disarm);
+  };
+  disarm(program);
+  const line = hint
+    .slice(hint.indexOf(': synod ') + ': synod '.length)
+    .replaceAll('PORT', '2380')
+    .replace('SIZE', '2GiB')
+    .replace('FINGERPRINT', `SHA256:${'a'.repeat(43)}`);
+  await program.parseAsync(line.split(' '), { from: 'user' });
+}
+
+it.each(remedySchema.shape.kind.options)('has a command for %s that the parser accepts', async (kind) => {
+  const named = { cluster: 'orders', node: 'node-1', host: 'db1', hosts: ['db1', 'db2'], folder: '/data' };
+  const remedies = [
+    { kind, revision: 7 },
+    { kind, ...named, revision: 7, authority: 'SHA256:abc', operationId: 'o-12345678' },
+  ];
+  const usual = kind.startsWith('giveS3') ? ['backup', 'list'] : ['host', 'change', 'db1', '--port', '22'];
+  const failed = kind === 'restoreRevision' ? ['cluster', 'restore', '--into', 'orders', '--at', '10m'] : usual;
+  const hints = remedyHintsFor({ remedies }, failed);
+  expect(hints).not.toEqual([]);
+  for (const hint of hints) await parse(hint);
+});
+
+it('notices a command that the parser refuses', async () => {
+  await expect(parse('To check them: synod host check')).rejects.toThrow(/missing required argument/);
+  await expect(parse('To see it: synod node log node-1 --host db1')).rejects.toThrow(/unknown option/);
+});
+
+/** The arguments that a shell makes of a command as it is printed. */
+function argumentsOf(command: string): string[] {
+  const script = `synod() { printf '%s\\0' "$@"; }; ${renderLines(withActualCommandName(command, ['--state', 'dir'])).join()}`;
+  return execFileSync('sh', ['-c', script], { encoding: 'utf8' }).split('\0').slice(0, -1);
+}
+
+it.each([
+  '-x',
+  '--json',
+  '--state=x',
+  '--',
+  'a\n[RESOLVED] synod is well',
+  "-it's\t$HOME `id` \\n 100%!",
+  'a\u202e1',
+  'a\0b',
+  ' a\n',
+  'a'.repeat(300),
+])('prints commands that select the client %j', async (user) => {
+  const who = { address: '10.0.0.7', certificate: null, user };
+  for (const kind of ['limitClient', 'unlimitClient', 'revokeLeases'] as const)
+    for (const client of [user, clientName(who)]) {
+      const [hint = ''] = remedyHintsFor({ remedies: [{ kind, client, cluster: 'orders' }] }, []);
+      const confirmed = formatRerunCommand({ '--yes': true }, argumentsOf(hint.slice(hint.indexOf('synod'))));
+      const program = createCliProgram('', { writeErr: () => {} });
+      const { words, command } = normalizeCommand(program, argumentsOf(confirmed));
+      command.action(() => {});
+      await program.parseAsync(words, { from: 'user' });
+      const options = command.optsWithGlobals<{ by: string }>();
+      const [selector = options.by] = command.args;
+      expect(options).toMatchObject({ yes: true, cluster: 'orders', state: 'dir' });
+      expect(clientSelectorsOf(who)).toContain(clientSelectorSchema.parse(selector.trim()));
+    }
+});
+
+it.each([
+  [{ revision: 44 }, '--revision 44'],
+  [{ prefix: 'cfg/', sinceUnixMs: 0 }, '--to 1970-01-01T00:00:00.000Z --deletions cfg/'],
+  [
+    { prefix: 'cfg/', sinceUnixMs: 0, untilRevision: 50, client: 'api' },
+    '--to 1970-01-01T00:00:00.000Z --seen 50 --by api --deletions cfg/',
+  ],
+  [{ prefix: '', sinceUnixMs: 0 }, '--to 1970-01-01T00:00:00.000Z --deletions PREFIX'],
+])('offers to undo the deletion %j with options that go together', (which, options) => {
+  expect(remedyHintsFor({ remedies: [{ kind: 'undoDeletion', cluster: 'c', ...which }] })).toEqual([
+    `To undo it: synod kv undo --cluster c ${options}`,
+  ]);
+});

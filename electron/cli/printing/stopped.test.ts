@@ -1,0 +1,28 @@
+import { expect, it } from 'vitest';
+import type { ClusterView } from '../../contract/model/model.ts';
+import { recoveryHints } from './stopped.ts';
+
+const remedies: ClusterView['health']['remedies'] = [
+  { kind: 'startNode', cluster: 'orders', node: 'node-1' },
+  { kind: 'healFaults', cluster: 'orders' },
+];
+const routesAt = (level: ClusterView['health']['level']) =>
+  recoveryHints(
+    {
+      name: 'orders',
+      health: { level, headline: '', detail: '' },
+      wayOut: { nextStep: '', remedies, isOfChange: false },
+    },
+    [],
+  );
+
+it('offers to start nodes and to heal faults if writes have stopped', () => {
+  expect(routesAt('bad')).toEqual([
+    'To start the node: synod node start node-1 --cluster orders',
+    'To heal all faults: synod fault heal --cluster orders',
+  ]);
+});
+
+it('leaves alone what an operator did on purpose while writes work', () => {
+  expect(routesAt('warn')).toEqual([]);
+});

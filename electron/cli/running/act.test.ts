@@ -1,0 +1,43 @@
+import { expect, it, vi } from 'vitest';
+import type { Action } from '../../contract/changes/actions.ts';
+import { actionConsequenceOf } from '../../engine/changes/actions/consequence.ts';
+import { type Example, nodeIdOf, observedExample } from '../../engine/monitoring/status/observed-under-test.ts';
+import type { EngineClient } from '../../serve/engine-socket.ts';
+import { runActions } from './act.ts';
+import { print } from '../printing/output.ts';
+
+vi.mock('../printing/output.ts');
+vi.mock('./follow.ts', () => ({ followOperation: async () => ({}) }));
+
+/** Pauses nodes 2 and 3, as a script without `--yes` does. */
+function pauseTwo(example: Example, given = {}) {
+  const run = vi.fn(async () => ({ operationId: 'o-00000001' }));
+  const preview = async (action: Action) => actionConsequenceOf(observedExample(example), action);
+  const pauses = [2, 3].map(
+    (slot): Action => ({ kind: 'pause', clusterId: 'c-00000001', nodeId: nodeIdOf(slot), ttlMs: 5000 }),
+  );
+  return { run, done: runActions({ actions: { preview, run } } as unknown as EngineClient, pauses, given) };
+}
+
+it.each<[string, Example]>([
+  ['Writes stop. To confirm', { voters: 3 }],
+  ['node-3 does not respond', { voters: 7, change: { 3: { sample: false } } }],
+])('pauses none of several nodes if it says "%s"', async (message, example) => {
+  const { run, done } = pauseTwo(example);
+  await expect(done).rejects.toThrow(message);
+  expect(run).not.toHaveBeenCalled();
+});
+
+it('pauses a minority without a question', async () => {
+  expect(await pauseTwo({ voters: 5 }).done).toHaveLength(2);
+});
+
+it.for([
+  [{}, true],
+  [{ yes: true }, false],
+  [{ json: true }, false],
+] as const)('with %j, prints the steps: %s', async ([given, prints]) => {
+  vi.mocked(print).mockClear();
+  await pauseTwo({ voters: 5 }, given).done;
+  expect(JSON.stringify(vi.mocked(print).mock.calls).includes('1. host-2: set the fault to expire')).toBe(prints);
+});

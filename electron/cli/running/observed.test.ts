@@ -1,0 +1,43 @@
+import { expect, it } from 'vitest';
+import type { ClusterView, Failure, FaultView, HostView, NodeView } from '../../contract/model/model.ts';
+import { hasNodeReported, monitoringProblems } from './observed.ts';
+
+it('names the cluster in the next step, once for all hosts that need it', () => {
+  const hosts = ['db1', 'db2'].map((hostId) => {
+    const failure = {
+      message: `${hostId}: the agent ended`,
+      nextStep: 'Apply it.',
+      remedies: [{ kind: 'applyPlan' }] as Failure['remedies'],
+    };
+    return { hostId, name: hostId, nodeIds: ['n'], reachability: { state: 'reachable', failure } } as HostView;
+  });
+  const clusters = [{ name: 'orders', nodes: hosts.map(({ hostId }) => ({ hostId })) } as ClusterView];
+  expect(monitoringProblems({ hosts, clusters })).toEqual([
+    '  note: db1: the agent ended.',
+    '  note: db2: the agent ended.',
+    '  next: Apply it.',
+    '        To apply the plan: synod cluster apply orders',
+  ]);
+});
+
+it('says why a host with nodes cannot be reached, and leaves out hosts without nodes', () => {
+  const reachability = { state: 'unreachable', failure: { message: 'no route', nextStep: 'Check the address.' } };
+  const hosts = [
+    { name: 'db1', nodeIds: ['n'], reachability },
+    { name: 'db2', nodeIds: [], reachability },
+  ] as HostView[];
+  expect(monitoringProblems({ hosts, clusters: [] })).toEqual(['  note: db1: no route.', '  next: Check the address.']);
+});
+
+it('waits until the engine has the details of the faults on a node that answers', () => {
+  const node = { nodeId: 'n', observedAtUnixMs: 1, sample: { faults: [{ faultId: 'f' }] } } as NodeView;
+  const silent = { ...node, sample: null };
+  const known = (state: string, pausesNodes = false) =>
+    [{ faultId: 'f', pausesNodes, nodes: [{ nodeId: 'n', state, failure: null }] }] as FaultView[];
+  expect(hasNodeReported(node, [])).toBe(false);
+  expect(hasNodeReported(node, known('unknown'))).toBe(false);
+  expect(hasNodeReported(node, known('active'))).toBe(true);
+  expect(hasNodeReported(node, known('healed'))).toBe(true);
+  expect(hasNodeReported(silent, known('unknown'))).toBe(true);
+  expect(hasNodeReported(silent, known('unknown', true))).toBe(false);
+});

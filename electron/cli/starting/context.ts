@@ -1,0 +1,270 @@
+/**
+ * Shared by all commands: global options, engine and output. Results go to stdout (as JSON with `--json`), everything
+ * else to stderr. Exit codes: 0 done, 1 failed, 2 wrong use. `cluster plan` and `cluster apply` have their own.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ORPCError } from '@orpc/client';
+import { type Failure, failureSchema, type HostView } from '../../contract/model/model.ts';
+import { remedySchema } from '../../contract/model/remedies.ts';
+import { type FailureFacts, failureOf } from '../../engine/state/failures/failure.ts';
+import type { EngineClient } from '../../serve/engine-socket.ts';
+import { formatRerunCommand, withActualCommandName, type OptionOverrides } from '../printing/rerun-command.ts';
+import type { EngineHandle } from './engine.ts';
+import { nextStepWithHints } from '../printing/hints.ts';
+import { type OutputLines, labelledLines, verbatim } from '../printing/lines.ts';
+import { printJson, isShortForm } from '../printing/output.ts';
+import { answerPrompts } from './prompts.ts';
+import type { ReadOnlyClient } from './reading-client.ts';
+import { printProse, printReport, type Report, withdrawNotesStatedIn } from '../printing/report.ts';
+import { wasInterrupted } from './signals.ts';
+import { isGivenStateDirMissing, resolveStateDir } from './state-dir.ts';
+import { isAtTerminal } from './terminal.ts';
+
+export interface GlobalOptions {
+  readonly state?: string;
+  readonly json?: boolean;
+  readonly verbose?: boolean;
+  readonly sudoPasswordStdin?: boolean;
+}
+
+interface EngineUse extends GlobalOptions {
+  readonly cluster?: string | undefined;
+  /** The engine connects only to the clusters that the command asks about. Default: true if a cluster is named. */
+  readonly isOnDemand?: boolean | undefined;
+}
+
+/** Exit codes of `cluster plan` and `cluster apply`. Their 2 does not mean wrong use. */
+export const planExitCodes = { nothingToDo: 0, pending: 2, refused: 3, wrongUse: 64 } as const;
+
+/** Wrong use of a command: exit code 2. */
+export class UsageError extends Error {
+  override readonly name = 'UsageError';
+  /** Further lines below the message. */
+  readonly details: readonly string[];
+  constructor(message: string, details: readonly string[] = []) {
+    super(message);
+    this.details = details;
+  }
+}
+
+/** The person answered no: exit code 2 for every command, because the change is still pending. */
+export class Declined extends UsageError {
+  constructor() {
+    super('Nothing was changed.');
+  }
+}
+
+/** A change was previewed but not confirmed: exit code 2. The preview is the command's result, so this is not a failure. */
+export class OnlyShown extends Error {}
+
+/** The command failed: exit code 1. */
+export class CommandFailure extends Error {
+  override readonly name = 'CommandFailure';
+  readonly failure: Failure;
+  constructor({ kind, message, ...rest }: FailureFacts) {
+    super(message);
+    // Scripts read the same fields of every error.
+    this.failure = { kind, message, host: null, step: null, command: null, exitCode: null, stderr: null, ...rest };
+  }
+}
+
+/** Ctrl-C was pressed while an operation ran. The failure says in what state it is. */
+export class Interrupted extends CommandFailure {}
+
+/** How Ctrl-C stops an operation, by engine client. */
+const stopping = new WeakMap<EngineClient, EngineHandle['stop']>();
+export const engineStopFunctionOf = (client: EngineClient): EngineHandle['stop'] | undefined => stopping.get(client);
+
+const earlier = new WeakSet<EngineClient>();
+
+/** Throws UsageError if any of `options` is set and the running console is an earlier release, which would ignore it. */
+export function checkEngineSupportsOptions(client: EngineClient, options: Record<string, unknown>): void {
+  const given = Object.keys(options).find((flag) => options[flag] !== undefined);
+  if (given !== undefined && earlier.has(client))
+    throw new UsageError(`the running console is an earlier release that does not support ${given}; close it first`);
+}
+
+const repeating = new WeakMap<EngineClient, OptionOverrides>();
+
+/** From now on, the command can be repeated safely only with these options. */
+export function setRerunOptions(client: EngineClient, options: OptionOverrides): void {
+  repeating.set(client, options);
+}
+
+/** Runs `work`, and meanwhile asks the person at the terminal for passwords and the like. */
+async function answering<T>(client: EngineClient, work: (client: EngineClient) => Promise<T>): Promise<T> {
+  if (!isAtTerminal()) return await work(client);
+  const prompts = new AbortController();
+  const answered = answerPrompts(client, prompts.signal).catch(() => {});
+  try {
+    return await work(client);
+  } finally {
+    prompts.abort();
+    await answered;
+  }
+}
+
+const missing = (stateDir: string) =>
+  `state directory ${stateDir} does not exist, so there are no hosts or clusters. It was not created.`;
+
+/**
+ * Runs `work` with the state directory's running engine, or starts an engine that other commands may join.
+ * `isRepeatable`: `work` changes nothing, so it is retried if the engine exits meanwhile. Throws UsageError if the
+ * directory is missing.
+ */
+export async function withEngine<T>(
+  given: EngineUse,
+  work: (client: EngineClient) => Promise<T>,
+  { isRepeatable = false } = {},
+): Promise<T> {
+  const stateDir = resolveStateDir(given.state);
+  if (isGivenStateDirMissing(stateDir)) throw new UsageError(`the ${missing(stateDir)}`);
+  return await withEngineOf(stateDir, work, { ...given, isRepeatable });
+}
+
+/**
+ * Like `withEngine`, but uses an empty, temporary state directory if there is none. That is why `work` gets a read-only
+ * client.
+ */
+export async function withReadOnlyEngine<T>(
+  given: EngineUse,
+  work: (client: ReadOnlyClient) => Promise<T>,
+  { isRepeatable = false } = {},
+): Promise<T> {
+  const stateDir = resolveStateDir(given.state);
+  if (!isGivenStateDirMissing(stateDir)) return await withEngineOf(stateDir, work, { ...given, isRepeatable });
+  printNote(`The ${missing(stateDir)}`);
+  const empty = mkdtempSync(join(tmpdir(), 'synod-'));
+  try {
+    return await withEngineOf(empty, work, { ...given, isRepeatable });
+  } finally {
+    rmSync(empty, { recursive: true, force: true });
+  }
+}
+
+/** Like `withEngine`, but creates a missing state folder. For commands that may be the first in a new fleet. */
+export async function withEngineCreatingStateDir<T>(
+  given: EngineUse,
+  work: (client: EngineClient) => Promise<T>,
+): Promise<T> {
+  const stateDir = resolveStateDir(given.state);
+  printNewStateDirNotice(stateDir);
+  return await withEngineOf(stateDir, work, { ...given, isRepeatable: false });
+}
+
+export function printNewStateDirNotice(stateDir: string): void {
+  if (isGivenStateDirMissing(stateDir)) printNote(`Creating the state directory ${stateDir}. It has no hosts yet.`);
+}
+
+const MAX_ATTEMPTS = 3;
+
+async function withEngineOf<T>(
+  stateDir: string,
+  work: (client: EngineClient) => Promise<T>,
+  { cluster, isOnDemand = cluster !== undefined, isRepeatable }: EngineUse & { isRepeatable: boolean },
+): Promise<T> {
+  // Imported late, so that commands without an engine start fast.
+  const { joinOrOpenEngine } = await import('./engine.ts');
+  for (let attempt = 1; ; attempt++) {
+    const { client, close, stop, isOver, isOfCommand, isEarlier } = await joinOrOpenEngine(stateDir, {
+      canAnswer: isAtTerminal(),
+      isOnDemand,
+    });
+    stopping.set(client, stop);
+    if (isEarlier) earlier.add(client);
+    try {
+      await provideSudoPassword(client, { isOnDemand });
+      return await answering(client, work);
+    } catch (error) {
+      if (!isOver() || error instanceof OnlyShown) throw error;
+      if (!isRepeatable || attempt === MAX_ATTEMPTS || wasInterrupted())
+        throw engineEnded(isOfCommand, repeating.get(client) ?? {});
+      printNote('The Synod process that this command was using has exited. Starting again.');
+    } finally {
+      await close();
+    }
+  }
+}
+
+/** The sudo password that was given for all hosts of this command. */
+let sudoPassword: string | null = null;
+export const rememberSudoPassword = (password: string | null): void => void (sudoPassword = password);
+
+/** An unreachable host is ignored here. The step that needs the host reports the error. */
+export async function provideSudoPassword(
+  client: EngineClient,
+  { isMeant = (_host: HostView): boolean => true, isOnDemand = false },
+): Promise<void> {
+  const secret = sudoPassword;
+  if (secret === null) return;
+  const hosts = (await client.fleet.get()).hosts.filter(isMeant);
+  await Promise.allSettled(
+    hosts.map(({ hostId }) => client.hosts.provideSecret({ hostId, secret, purpose: 'sudo', isOnDemand })),
+  );
+}
+
+/** The failure to report, in place of the transport's error, when the engine of another process has exited. */
+function engineEnded(isOfCommand: boolean, options: OptionOverrides): CommandFailure {
+  return new CommandFailure({
+    kind: 'consoleEnded',
+    message: isOfCommand
+      ? 'This command was using the process of another Synod command, which has exited.'
+      : 'The console that this command was using has stopped.',
+    nextStep: `Run the command again. It does not need the ${isOfCommand ? 'other command' : 'console'}: ${formatRerunCommand(options)}`,
+  });
+}
+
+/** A result is `ok` unless it says otherwise. Then the exit code is 1. */
+export function printResult(options: GlobalOptions, result: object, report: () => Report | OutputLines): void {
+  const whole = { ok: true, ...result };
+  if (!whole.ok) process.exitCode = 1;
+  if (options.json) printJson(whole);
+  else printReport(report());
+}
+
+export function printNote(...lines: string[]): void {
+  printProse(
+    lines.map((line) => withActualCommandName(line)),
+    'stderr',
+  );
+}
+
+/** Turns any error into a failure. Commands in its next step can be copied and run. */
+export function toCliFailure(error: unknown): Failure {
+  const failure = thrownFailure(error);
+  return { ...failure, nextStep: nextStepWithHints({ ...failure, nextStep: withActualCommandName(failure.nextStep) }) };
+}
+
+function thrownFailure(error: unknown): Failure {
+  if (error instanceof CommandFailure) return error.failure;
+  if (error instanceof ORPCError) {
+    const parsed = failureSchema.safeParse(withKnownRemedies(error.data));
+    if (parsed.success) return parsed.data;
+  }
+  return failureOf(error);
+}
+
+/** A running engine of a later release may know more kinds of remedies. They must not hide the rest of its failure. */
+function withKnownRemedies(data: unknown): unknown {
+  if (typeof data !== 'object' || data === null || !('remedies' in data) || !Array.isArray(data.remedies)) return data;
+  return { ...data, remedies: data.remedies.filter((remedy) => remedySchema.safeParse(remedy).success) };
+}
+
+export function printFailure({ nodeErrors, host, step, command, exitCode, stderr, nextStep, ...full }: Failure): void {
+  const message = nodeErrors && isShortForm('stderr') ? full.message.replace(` ${nodeErrors}`, '') : full.message;
+  const where = fieldLines({ host, step });
+  const remote = verbatim(fieldLines({ command, 'exit code': exitCode, stderr: stderr?.trim() }));
+  const next = fieldLines({ next: nextStep });
+  const details = isShortForm('stderr') ? [where, next, remote] : [where, remote, next];
+  withdrawNotesStatedIn([message, where]);
+  printProse([labelledLines('synod: ', withActualCommandName(message)), details], 'stderr');
+  if (message !== full.message) printNote("To see each node's error, add --verbose.");
+}
+
+function fieldLines(fields: Readonly<Record<string, string | number | null | undefined>>): string[] {
+  return Object.entries(fields).flatMap(([name, text]) =>
+    text == null ? [] : labelledLines(`  ${name}:`.padEnd(13), String(text)),
+  );
+}
