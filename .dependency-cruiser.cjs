@@ -66,6 +66,8 @@ const ordersWithin = {
   state: ['certificates', 'audit', 'operations', 'store', 'yaml', 'failures', 'computer', 'basics'],
 };
 
+const cliOrder = ['commands', 'demo', 'completion', 'window', 'running', 'parsing', 'starting', 'printing'];
+
 const nodeOrder = ['main', 'programs', 'services', 'server', 'monitoring', 'kv', 'storage', 'paxos', 'shared'];
 
 const nodeOrdersWithin = {
@@ -225,6 +227,8 @@ module.exports = {
     ...Object.entries(nodeOrdersWithin).flatMap(([folder, order]) =>
       strictOrder(`${folder}-order-in-node`, `cluster-node/${folder}`, order),
     ),
+    ...strictOrder('cli-order', 'electron/cli', cliOrder),
+    ...strictOrder('contract-order', 'electron/contract', [...engineOrder, 'model', 'basics']),
     ...strictOrder('engine-order', 'electron/engine', engineOrder),
     ...Object.entries(ordersWithin).flatMap(([folder, order]) =>
       strictOrder(`${folder}-order`, `electron/engine/${folder}`, order),
