@@ -35,13 +35,13 @@ test.for([1, 2])('members at one revision share one cursor, which stops at the n
   expect([cursors.pick(), cursors.pick()]).toEqual([undefined, undefined]);
 });
 
-test('the oldest cursor gets every second turn, and the others take turns', () => {
+test('the oldest cursor is picked every second time, and the others in rotation', () => {
   const cursors = new WatchCursors<KeyTextRange>();
   for (const revision of [30, 10, 20]) cursors.add(member(revision), revision);
   expect(times(8, () => cursors.pick()?.next)).toEqual([10, 30, 10, 20, 10, 30, 10, 20]);
 });
 
-test.for([10, 20])('a merge moves the fewer members, here to those at revision %i', (crowded) => {
+test.for([10, 20])('merging two cursors keeps the cursor with more members, here at revision %i', (crowded) => {
   const cursors = new WatchCursors<KeyTextRange>();
   [10, 20, crowded].forEach((revision, at) => cursors.add(member(at), revision));
   const behind = cursors.pick() as WatchCursor<KeyTextRange>;

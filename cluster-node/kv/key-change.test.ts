@@ -27,7 +27,7 @@ test('reading by key finds the changes between two revisions, and gives up beyon
   expect([found({ maxChanges: 1 }), found({ maxVisits: 4 })]).toEqual([undefined, undefined]);
 });
 
-test('a piece ends with the revision that fills it, and replaced values count', () => {
+test('an event batch ends with the revision that fills it, and previous values count towards its size', () => {
   const store = write([...'abcde'], 0, write([...'abcd', 'efg', 'h'], QUARTER));
   const changes = changesByKey(store, span('a', 'z'), unlimited) ?? [];
   expect([0, 1, 4, 8, 12].map((from) => endOfEventBatch(changes, from, store.versions))).toEqual([4, 7, 8, 12, 13]);
@@ -39,7 +39,7 @@ test.for([
   { watched: 'abcdefghijkl', revisions: 3 },
   { watched: 'z', revisions: 6 },
 ])(
-  'one step reads whole revisions, about a piece for each of up to eight ranges: $watched',
+  'one step reads whole revisions, about one event batch for each of up to eight ranges: $watched',
   ({ watched, revisions }) => {
     const store = write(
       times(6, () => 'abcdefghijkl'),

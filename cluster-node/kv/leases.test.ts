@@ -36,7 +36,7 @@ class Subject {
   }
 }
 
-test('a clock cannot end a lease that was renewed since', () => {
+test('an expiry does not end a lease that was renewed after the expiry was computed', () => {
   const subject = new Subject();
   subject.put('a', 5n);
   const reckonedFrom = subject.renewedAt;
@@ -57,7 +57,7 @@ test('each lease that ends has a revision of its own', () => {
   expect(subject.machine.revision).toBe(revision + 2);
 });
 
-test('a key hangs on the lease that it was put under last', () => {
+test('a key is attached to the lease of its last put', () => {
   const subject = new Subject();
   subject.put('a', 5n);
   subject.put('a', 6n);
@@ -85,7 +85,7 @@ test('a truncated list of renewals or expiries is refused', () => {
   expect(() => decodeLeaseExpiries(Buffer.alloc(24))).toThrow(RangeError);
 });
 
-test('the exported content has the leases and the revision of the moment', () => {
+test('an export keeps the leases and the revision from the time when it was opened', () => {
   const subject = new Subject();
   subject.put('a', 5n);
   const { view, leases } = subject.machine.openContent();

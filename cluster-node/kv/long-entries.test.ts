@@ -45,7 +45,7 @@ describe.for<[string, KvOperation]>([
   ['a revocation', { kind: 'leaseRevoke', request: { ID: LEASE } }],
   ['an expiry', { kind: 'leaseEnd', request: [{ id: LEASE, renewedAt: 1 }] }],
 ])('%s of many keys', ([, operation]) => {
-  test('is invisible between its steps, and ends as if it had taken one', async () => {
+  test('is invisible between its steps, and has the same result as in a single step', async () => {
     const [machine, reference] = [filled(), filled()];
     const before = seenIn(machine);
     let steps = 1;
@@ -68,7 +68,7 @@ describe.for<[string, KvOperation]>([
     expect(machine.leases.keysOf(LEASE)).toEqual([]);
   });
 
-  test('reaches a watcher that begins in the middle whole, and by ascending key', () => {
+  test('is delivered complete and in key order to a watcher that starts between its steps', () => {
     const machine = filled();
     const watches = new WatchRegistry({ history: () => machine.history, nowMs: () => 0, later: () => undefined });
     const reported: string[][] = [];

@@ -68,12 +68,12 @@ const transactions = Object.entries({
   'reads of single keys': txnOf({ success: times(KEYS, (at) => read({ key: keyOf(at) })) }),
 });
 
-test.for(transactions)('short steps beside a put: %s', ([, request]) => {
+test.for(transactions)('a transaction that writes runs in short steps: %s', ([, request]) => {
   const result = inShortSteps(applying({ ...request, success: [put, ...request.success] }));
   expect(result).toMatchObject({ kind: 'txn', response: { succeeded: true } });
 });
 
-test.for(transactions)('short steps if nothing is written: %s', ([, request]) => {
+test.for(transactions)('a read-only transaction runs in short steps: %s', ([, request]) => {
   const reading = shared.openReading(() => undefined);
   expect(inShortSteps(reading.transaction(request))).toMatchObject({ kind: 'txn', succeeded: true });
   reading.close();

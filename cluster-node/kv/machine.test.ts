@@ -90,7 +90,7 @@ describe('revisions', () => {
     expect(subject.range('\0', end('\0')).kvs.map((pair) => pair.modRevision)).toEqual([2n, 2n, 2n]);
   });
 
-  test('an empty deletion and a transaction without changes do not raise it', () => {
+  test('an empty deletion and a transaction without changes do not raise the revision', () => {
     const subject = filled('a');
     subject.delete('nothing');
     subject.txn({ success: [op.range('a'), op.delete('nothing')] });
@@ -138,7 +138,7 @@ describe('compaction', () => {
     expect(compact(5n)).toEqual({ kind: 'error', error: etcdErrors.futureRevision });
   });
 
-  test('what a later read sees survives, also of keys that were deleted and made again', () => {
+  test('keeps the versions that later reads need, also for keys that were deleted and created again', () => {
     const subject = filled('a', 'b');
     subject.delete('a');
     subject.put('a', 'again');
@@ -171,7 +171,7 @@ describe('range', () => {
     expect(subject.keys('b', end('b'))).toEqual([]);
   });
 
-  test('the limit cuts after filter and sort; more comes from it, count does not know it', () => {
+  test('the limit applies after filtering and sorting, sets "more", and does not change the count', () => {
     const subject = filled('a', 'b', 'c', 'd');
     const answer = subject.range('\0', {
       ...all,
@@ -189,7 +189,7 @@ describe('range', () => {
     expect(subject.keys('\0', { ...all, sortTarget: pb.RangeRequest_SortTarget.CREATE })).toEqual(['c', 'a', 'b']);
   });
 
-  test('keys only and count only', () => {
+  test('keysOnly omits the values, and countOnly omits the pairs', () => {
     const subject = filled('a', 'b');
     expect(subject.range('\0', { ...all, keysOnly: true }).kvs.map((pair) => pair.value.length)).toEqual([0, 0]);
     expect(subject.range('a').kvs[0]?.value.length).toBeGreaterThan(0);
@@ -212,7 +212,7 @@ describe('compare', () => {
     expect(subject.succeeds(compareOf('a', { ...createdAt(0n), result: EQUAL }))).toBe(false);
   });
 
-  test('but its value never compares, not even as unequal', () => {
+  test('every comparison with the value of a missing key fails, even "not equal"', () => {
     const subject = filled('a');
     for (const result of [0, 1, 2, 3] as const) {
       const compare = { target: VALUE, targetUnion: { $case: 'value', value: bytes('') }, result } as const;
@@ -255,7 +255,7 @@ describe('transactions', () => {
     ['a nested put of the same key', [op.put('a'), op.txn({ failure: [op.put('a')] })], false],
     ['the two branches of a nested transaction', [op.txn({ success: [op.put('a')], failure: [op.put('a')] })], true],
     ['two nested transactions', [op.txn({ success: [op.put('a')] }), op.txn({ failure: [op.put('a')] })], false],
-  ])('%s', (_, success, allowed) => {
+  ])('a key may not be changed twice: %s', (_, success, allowed) => {
     expect(new Subject().txn({ success })).toMatchObject(allowed ? { succeeded: true } : duplicate);
   });
 
@@ -281,12 +281,12 @@ describe('transactions', () => {
 });
 
 describe('put', () => {
-  test('gives the previous pair when asked', () => {
+  test('returns the previous pair on request', () => {
     expect(filled('a').put('a', 'new', { prevKv: true })).toMatchObject({ prevKv: { version: 1n } });
     expect(new Subject().put('a', 'new', { prevKv: true })).toMatchObject({ prevKv: undefined });
   });
 
-  test('can keep the value, of a key that exists', () => {
+  test('ignoreValue keeps the value, and requires an existing key and no new value', () => {
     const subject = filled('a');
     subject.put('a', '', { ignoreValue: true });
     expect(text(subject.range('a').kvs[0]?.value ?? bytes(''))).toBe('value of a');
@@ -315,17 +315,17 @@ describe('the log', () => {
     expect(machine).toMatchObject({ revision: 3, appliedUpTo: 4 });
   });
 
-  test('a no-op takes its slot and nothing else', () => {
+  test('a no-op uses its slot without raising the revision', () => {
     const machine = new KeyValueMachine();
     expect(machine.apply(1, new Uint8Array(0))).toBeNull();
     expect(machine).toMatchObject({ revision: 1, appliedUpTo: 1 });
   });
 
-  test('a slot out of order is a bug', () => {
+  test('applying a slot out of order throws', () => {
     expect(() => new KeyValueMachine().apply(2, new Uint8Array(0))).toThrow('cannot follow');
   });
 
-  test('bytes that are no command are refused', () => {
+  test('bytes that are not a command are refused', () => {
     expect(() => decodeCommand(bytes('garbage'))).toThrow(CommandFormatError);
     const unknownKind = command(1, 'a');
     unknownKind[1] = 99;
@@ -340,7 +340,7 @@ describe('the log', () => {
     expect(one.stateHash()).not.toBe(other.stateHash());
   });
 
-  test('a stored value does not share the bytes it came in', () => {
+  test('a stored value is a copy, and does not share memory with its command', () => {
     const machine = new KeyValueMachine();
     const value = command(1, 'a');
     machine.apply(1, value);
@@ -350,7 +350,7 @@ describe('the log', () => {
   });
 });
 
-describe('what may be read at once', () => {
+describe('the read limit', () => {
   const MIB = 1024 * 1024;
   function large(): Subject {
     const subject = new Subject();

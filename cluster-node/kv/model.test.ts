@@ -102,7 +102,7 @@ async function* history(seed: number): AsyncGenerator<KeyValueMachine> {
   }
 }
 
-test.for([1, 2, 3, 4, 6, 7])('responses, keys and leases are those of the model (seed %i)', async (seed) => {
+test.for([1, 2, 3, 4, 6, 7])('responses, keys and leases match the reference model (seed %i)', async (seed) => {
   const machines: KeyValueMachine[] = [];
   for await (const machine of history(seed)) machines.push(machine);
   expect(machines.at(-1)?.revision).toBeGreaterThan(STEPS / 4);

@@ -35,7 +35,7 @@ test('keeps thousands of keys in order through additions and deletions', () => {
   expect(entriesIn(map, '', null)).toEqual([['again', 'there']]);
 });
 
-test('a walk goes on at the next key whatever was added or deleted around it', () => {
+test('an iteration continues at the next key, even if keys around it are added or deleted', () => {
   const map = new OrderedMap<number>();
   for (let key = 0; key < 5000; key++) map.set(String(key).padStart(4, '0'), key);
   const seen: number[] = [];

@@ -14,7 +14,7 @@ function storeWith(keys: number): MvccStore {
   return store;
 }
 
-test('pages of several lists, in any order and between changes, are what they are when counted anew', () => {
+test('cached page counts equal fresh counts, across several lists and between changes', () => {
   const store = storeWith(1500);
   const pages = new RangeCountCache(store);
   for (let step = 0; step < 600; step++) {

@@ -16,7 +16,7 @@ function outcome(decode: (bytes: Uint8Array) => PutRequest, bytes: Uint8Array): 
   }
 }
 
-test('writes what the general codec writes, and reads whole, damaged and arbitrary requests exactly as that does', () => {
+test('the fast codec matches the general codec for valid, damaged and random requests', () => {
   let state = 2024;
   const random = (below: number) => {
     state = (Math.imul(state, 1103515245) + 12345) >>> 0;

@@ -27,7 +27,7 @@ test.each([1, 2, 3])('counts what a full read finds, at any revision and through
   }
 });
 
-test('the first page visits about its own keys, although the others were written since', () => {
+test('reading the first page visits few other keys, even if all keys have changed since its revision', () => {
   const store = new MvccStore();
   for (let round = 0; round < 2; round++) {
     for (let at = 0; at < 50_000; at++) store.put({ key: keyOf(at), value: keyOf(round), lease: 0n });

@@ -26,7 +26,7 @@ test.each([
   [65, true, refused],
   [63, true, { response: { deleted: 63n } }],
   [65, false, { response: { deleted: 65n } }],
-])('a deletion of %s MiB that asks for the pairs: %s', (keys, prevKv, expected) => {
+])('a deletion is refused only if it returns more than 64 MiB (%s MiB, prevKv: %s)', (keys, prevKv, expected) => {
   const machine = filled(keys);
   const { revision } = machine;
   const request = pb.DeleteRangeRequest.create({ key: Buffer.from('k'), rangeEnd: Buffer.from('l'), prevKv });
@@ -34,7 +34,7 @@ test.each([
   expect(machine.revision).toBe(expected === refused ? revision : revision + 1);
 });
 
-test('the pairs before the puts of a transaction count where they are asked for, nested ones too', () => {
+test("previous pairs count towards a transaction's read limit only if requested, also in nested puts", () => {
   const machine = filled(65);
   const { revision } = machine;
   const puts = (prevKv: boolean) =>

@@ -24,26 +24,26 @@ function after(...operations: KvOperation[]): KeyValueMachine {
   return machine;
 }
 
-it('differs after other keys or leases, also when the same requests have followed', () => {
+it('the checksum differs for different keys or leases, even after the same later requests', () => {
   const checksums = [put('alice'), put('bob'), grant(1n), grant(2n)].map(
     (first) => after(first, put('carol')).checksum,
   );
   expect(new Set(checksums).size).toBe(4);
 });
 
-it('differs after a request that changed nothing', () => {
+it('a request that changes no key still changes the checksum', () => {
   const idle = new KeyValueMachine();
   idle.apply(1, new Uint8Array(0));
   expect(after(revoke(1n)).checksum).not.toBe(idle.checksum);
 });
 
-it('holds the hash that earlier releases compare, and is the same in every release', () => {
+it('the checksum contains the hash that earlier releases compare, and is the same in every release', () => {
   const machine = after(put('alice'), grant(-5n));
   expect(changesHashIn(machine.checksum)).toBe(Number.parseInt(machine.stateHash(), 16));
   expect(machine.checksum).toMatchInlineSnapshot(`7482081186158154`);
 });
 
-it('is the same after a snapshot, whatever was repeated, ended or forgotten before', async () => {
+it('the checksum survives a snapshot, also after repeated requests, revoked leases and evicted sessions', async () => {
   const machine = after(put('alice'), grant(1n), grant(-2n), revoke(1n));
   for (let step = 0; step < 3 * MAX_BOOTS_PER_ORIGIN; step++) {
     apply(machine, put(`${step}`), { boot: 1 + (step >> 1), sequence: 1 + ((step * 7) % 5) });

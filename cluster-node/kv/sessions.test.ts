@@ -20,7 +20,7 @@ test('a request is admitted once, in whatever order requests come', () => {
   ]);
 });
 
-test('what its origin has finished is never admitted again, even if it was never seen', () => {
+test("a request below its origin's acknowledged sequence is never admitted, even if it was never seen", () => {
   const sessions = new ClientSessions();
   expect(sessions.admit(envelope(10, 9))).toBe(true);
   expect(sessions.admit(envelope(8, 1))).toBe(false);
@@ -28,7 +28,7 @@ test('what its origin has finished is never admitted again, even if it was never
   expect(sessions.admit(envelope(9, 9))).toBe(false);
 });
 
-test('another life of the origin counts anew, and a late command of an earlier life does not end it', () => {
+test('each boot of an origin has its own sequence, which a late command of an earlier boot does not reset', () => {
   const sessions = new ClientSessions();
   expect(sessions.admit(envelope(5, 5, 1))).toBe(true);
   expect(sessions.admit(envelope(1, 1, 2))).toBe(true);
@@ -37,7 +37,7 @@ test('another life of the origin counts anew, and a late command of an earlier l
   expect(sessions.admit(envelope(1, 1, 2))).toBe(false);
 });
 
-test('a life in use outlives any number of others', () => {
+test('the session of an active boot is kept, however many other boots appear', () => {
   const sessions = new ClientSessions();
   for (let boot = 2; boot < 500; boot++) {
     expect(sessions.admit(envelope(boot, 0, 1))).toBe(true);

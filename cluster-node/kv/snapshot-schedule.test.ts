@@ -17,14 +17,14 @@ function snapshotsOf(puts: { slots: number; valueBytes: number }) {
   return { due, bytesPerPut: writtenBytes / puts.slots, state: schedule.state };
 }
 
-test('small entries get snapshots in between, less often as the machine grows', () => {
+test('small entries cause additional snapshots, less often as the machine grows', () => {
   const { due, state } = snapshotsOf({ slots: 550_000, valueBytes: 16 });
   expect(due).toEqual([128, 256, 384, 512]);
   // Earlier releases compare this state, and know nothing of these snapshots.
   expect(state).toEqual({ lastDueSlot: 0, bytesThen: 0, bytesSince: 550_000 * 56 });
 });
 
-test('larger entries get none, so their puts pay no more for snapshots', () => {
+test('larger entries cause no additional snapshots, so the snapshot cost per put stays bounded', () => {
   const { due, bytesPerPut } = snapshotsOf({ slots: 2_000_000, valueBytes: 256 });
   expect(due.slice(0, 5)).toEqual([111, 222, 342, 526, 809]);
   expect(bytesPerPut).toBeLessThan(3 * (256 + 62));
@@ -56,14 +56,14 @@ test('a node that starts from one of those snapshots takes the same ones as the 
   expect(afterLargeEntries(() => 20, 52)).toEqual(afterLargeEntries(() => 20));
 });
 
-test('only a small machine gets extra snapshots, the smaller the more', () => {
+test('only a small machine gets extra snapshots, and a smaller machine gets them more often', () => {
   const schedule = new SnapshotSchedule(defaultSnapshotRule);
   const extrasAt = (mib: number) =>
     Array.from({ length: 70 }, (_, at) => at).filter((at) => schedule.isExtraDue(at * 1024, mib * 2 ** 20));
   expect([1, 8, 16, 17].map(extrasAt)).toEqual([[16, 32, 48, 64], [32, 64], [64], []]);
 });
 
-test('a machine tells its scheduled snapshots from the extra ones', () => {
+test('a machine distinguishes scheduled snapshots from extra snapshots', () => {
   const machine = new KeyValueMachine({ ...defaultSnapshotRule, maxSlots: 20 * 1024 });
   const due = { scheduled: [] as number[], extra: [] as number[] };
   for (let slot = 1; slot <= 21 * 1024; slot++) {

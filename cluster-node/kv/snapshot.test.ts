@@ -141,7 +141,7 @@ function* recut(bytes: Buffer, random: (below: number) => number): Generator<Uin
 }
 
 test.each([1, 2, 3, 4, 5, 6])(
-  'seed %i: a snapshot read while the machine goes on restores what it was',
+  'a snapshot that is read during later writes restores the state at its start (seed %i)',
   async (seed) => {
     const random = randomOf(seed + 1000);
     const history = new History(seed);
@@ -186,7 +186,7 @@ test.each([1, 2, 3, 4, 5, 6])(
   },
 );
 
-describe('a view', () => {
+describe('a snapshot view', () => {
   function filled(keys: number): { machine: KeyValueMachine; run: (operation: KvOperation) => void } {
     const machine = new KeyValueMachine();
     let sequence = 0;
@@ -210,7 +210,7 @@ describe('a view', () => {
     request: { revision: BigInt(revision), physical: true },
   });
 
-  test('is whole although everything is deleted, compacted and swept meanwhile', async () => {
+  test('stays complete even if all keys are deleted, compacted and swept while it is read', async () => {
     const { machine, run } = filled(5000);
     const before = observable(machine);
     const chunks = machine.snapshot().chunks();
@@ -247,7 +247,7 @@ describe('a view', () => {
     expect(streamOf(restored).equals(streamOf(machine))).toBe(true);
   });
 
-  test('that is left early lets go of what it held', () => {
+  test('releases its versions when it is closed early', () => {
     const { machine, run } = filled(100);
     for (const chunk of machine.snapshot().chunks()) if (chunk.length > 0) break;
     machine.snapshot().close();
@@ -258,7 +258,7 @@ describe('a view', () => {
     expect(machine.sweep(1000)).toBe(false);
   });
 
-  test('looks at a bounded number of versions for each chunk', () => {
+  test('visits a bounded number of versions for each chunk', () => {
     const { machine, run } = filled(1);
     const view = machine.snapshot();
     for (let count = 0; count < 20_000; count++) run(putOf('key 0'));
@@ -267,7 +267,7 @@ describe('a view', () => {
     expect(lengths.reduce((sum, length) => sum + length)).toBeLessThan(300);
   });
 
-  test('keeps one key with a long history apart in bounded steps', () => {
+  test('sweeps the long history of one key in bounded steps', () => {
     const { machine, run } = filled(1);
     for (let count = 0; count < 5000; count++) run(putOf('key 0', String(count)));
     run(compactAt(machine.revision));
@@ -296,7 +296,7 @@ describe('damage', () => {
       SnapshotFormatError,
     );
 
-  test('a stream that is cut short, or goes on behind its end, is refused', async () => {
+  test('a truncated stream, or a stream with trailing bytes, is refused', async () => {
     const bytes = await sample();
     const random = randomOf(5);
     for (let round = 0; round < 200; round++) await refusal(bytes.subarray(0, random(bytes.length)));
@@ -316,7 +316,7 @@ describe('damage', () => {
     }
   });
 
-  test('another format is refused by name', async () => {
+  test('an unknown format is refused, and the error names the supported formats', async () => {
     const bytes = await sample();
     bytes.writeUInt32LE(4, 5);
     await expect(KeyValueMachine.restore([bytes])).rejects.toThrow(
@@ -325,7 +325,7 @@ describe('damage', () => {
   });
 });
 
-test('a snapshot is due by bytes, by half of what the last one held, and by slots', () => {
+test('a snapshot is due after enough bytes, at least half the size of the last snapshot, or after enough slots', () => {
   const machine = new KeyValueMachine({ slotInterval: 10, minBytes: 1000, maxSlots: 100 });
   const due: number[] = [];
   const put = (slot: number, valueBytes: number) => {

@@ -31,7 +31,7 @@ function sweepAll(machine: KeyValueMachine): void {
   while (machine.sweep(10_000));
 }
 
-test('a command carries its stamp beside its user, and is refused if it ends inside', () => {
+test('a command encodes its stamp and its user, and a truncated command is refused', () => {
   const stamp = { atUnixMs: 1_798_000_000_000, author: '["10.0.0.7","api",null]' };
   const envelope = { request: { origin: 1, boot: 2, sequence: 3 }, acknowledgedBelow: 3, user: 'änn', stamp };
   const bytes = encodeCommand(envelope, clock(77));
@@ -40,7 +40,7 @@ test('a command carries its stamp beside its user, and is refused if it ends ins
     expect(() => decodeCommand(bytes.subarray(0, length))).toThrow(CommandFormatError);
 });
 
-test('a time is never before the one of the revision before, and only changes get a stamp', () => {
+test('the times of revisions never decrease, and only changes get a stamp', () => {
   const machine = new KeyValueMachine();
   run(machine, put('a'), 5000);
   run(machine, remove('missing'), 9000, 'eve');
@@ -58,7 +58,7 @@ test('stamps change neither hash nor checksum, and a machine without them keeps 
   expect([stamped, plain].map((machine) => bytesOf(machine).readUInt32LE(5))).toEqual([3, 1]);
 });
 
-test('a time gives a revision only where the history proves it', () => {
+test('a time resolves to a revision only if the recorded history covers that time', () => {
   const machine = new KeyValueMachine();
   run(machine, put('a'));
   expect(machine.revisionAt(9000)).toEqual({ kind: 'tooEarly', earliestUnixMs: null });
@@ -96,7 +96,7 @@ test('a present value keeps its stamp through compaction and a restore that rais
   expect(restored.stamps.of(restored.revision)?.atUnixMs).toBe(machine.stamps.lastUnixMs);
 });
 
-test('times in the future are set back only by an order that has seen the last one', () => {
+test('future times are corrected only by a clock command that names the latest time', () => {
   const machine = new KeyValueMachine();
   run(machine, put('a'), 1000);
   run(machine, put('a'), 9e12);
@@ -109,7 +109,7 @@ test('times in the future are set back only by an order that has seen the last o
   expect(timesOf(machine, 2, 3, 4, 5)).toEqual([1000, 3000, 3000, 4000]);
 });
 
-test('a revision of a thousand clients costs at most 16 bytes more', () => {
+test('stamps of a thousand clients add at most 16 bytes to each revision', () => {
   const [stamped, plain] = [new KeyValueMachine(), new KeyValueMachine()];
   for (let at = 0; at < 40_000; at++) {
     run(stamped, put('a'), at + 1, `["10.0.${at % 1000}","api",null]`);

@@ -42,10 +42,13 @@ it.for<[object, boolean]>([
   [{ result: 9 }, true],
   [{ target: 9 }, true],
   [{ target: 9, result: 3 }, false],
-])('an unknown operator holds, and an unknown target compares as equal: %j', ([unknown, succeeded]) => {
-  const request = txnOf({ compare: [Compare.create({ ...span('a'), ...unknown })] });
-  expect(run(new KeyValueMachine(), { kind: 'txn', request })).toMatchObject({ response: { succeeded } });
-});
+])(
+  'a compare with an unknown operator succeeds, and an unknown target compares as equal: %j',
+  ([unknown, succeeded]) => {
+    const request = txnOf({ compare: [Compare.create({ ...span('a'), ...unknown })] });
+    expect(run(new KeyValueMachine(), { kind: 'txn', request })).toMatchObject({ response: { succeeded } });
+  },
+);
 
 const operands: Compare['targetUnion'][] = [
   { $case: 'version', value: 1n },

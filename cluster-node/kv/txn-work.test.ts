@@ -52,7 +52,7 @@ test('only the compares of a read-only transaction count', () => {
   expect(check(machine, { compare: times(600, () => pb.Compare.create(many)) })).toBe(grpcCode.invalidArgument);
 });
 
-test('four ranges are allowed without a look at the keys, unless one of them is sorted', () => {
+test('four ranges are allowed without counting their keys, unless a range is sorted', () => {
   const machine = new KeyValueMachine();
   run(machine, batch(times(7000, (at) => op.put(`k${at}`))));
   const unsorted = txnOf({ success: [op.put('a'), ...times(4, () => op.range(many))] });

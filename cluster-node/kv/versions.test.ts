@@ -23,7 +23,7 @@ function read(store: MvccStore, revision = store.revision): string[] {
   });
 }
 
-test('what a compaction drops gives its memory back, also where single versions stay in every slab', () => {
+test('a compaction frees memory, even if a few versions remain in every slab', () => {
   const store = new MvccStore();
   // 3000 versions of 1 KB, one in fifty of which is the only one of its key.
   for (let number = 0; number < 3000; number++) put(store, number % 50 === 0 ? `lone ${number}` : 'often', 1000);
@@ -46,7 +46,7 @@ test('what a compaction drops gives its memory back, also where single versions 
   expect(read(store)).toEqual(before);
 });
 
-test('a view keeps what it sees, and only that: others that come and go do not hold it back', () => {
+test('a view retains only the versions that it sees, so overlapping views do not accumulate memory', () => {
   const store = new MvccStore();
   const fill = () => {
     for (let number = 0; number < 1000; number++) put(store, `key ${number % 10}`, 1000);
@@ -71,7 +71,7 @@ test('a view keeps what it sees, and only that: others that come and go do not h
   expect(store.held.versionBytes).toBeLessThan(3 * SLAB_BYTES);
 });
 
-test('a store that is emptied again and again takes no more than one that is full', () => {
+test('a store that is repeatedly filled and emptied does not grow', () => {
   const store = new MvccStore();
   for (let round = 0; round < 50; round++) {
     for (let number = 0; number < 8; number++) put(store, `key ${number}`, 30_000);
@@ -86,7 +86,7 @@ test('a store that is emptied again and again takes no more than one that is ful
   }
 });
 
-test('what a view has come by can be read until it is closed, though it was moved and dropped', () => {
+test('versions that a view has visited stay readable until it is closed, even if they are moved or dropped', () => {
   const store = new MvccStore();
   for (let number = 0; number < 3000; number++) put(store, number % 50 === 0 ? `lone ${number}` : 'often', 1000);
   store.compact(store.revision);
@@ -105,7 +105,7 @@ test('what a view has come by can be read until it is closed, though it was move
   expect(store.held.versionBytes).toBeLessThan(3_000_000 + 4 * SLAB_BYTES);
 });
 
-test('large values have slabs of their own, which go with them', () => {
+test('a large value has its own slab, which is freed with the value', () => {
   const store = new MvccStore();
   put(store, 'large', 1_000_000);
   put(store, 'small', 10);
@@ -118,7 +118,7 @@ test('large values have slabs of their own, which go with them', () => {
   expect(read(store)).toEqual(['large: 500000 lar', 'small: 10 sma']);
 });
 
-test('deleting every third key frees memory, and needs little more meanwhile', () => {
+test('deleting every third key frees memory, and the sweep needs little extra memory', () => {
   const store = new MvccStore();
   for (let number = 0; number < 18_000; number++) put(store, `${number % 3} ${(number * 7919) % 18_000}`, 1000);
   runToCompletion(store.deleteRange({ key: Buffer.from('0'), rangeEnd: Buffer.from('1') }));
@@ -132,7 +132,7 @@ test('deleting every third key frees memory, and needs little more meanwhile', (
   expect(read(store)).toEqual(before);
 });
 
-test('versions read the same on both sides of each limit of the short head', () => {
+test('versions read back correctly on both sides of each limit of the short header', () => {
   const sizes = [
     [1, 0],
     [1, 32_766],
@@ -167,7 +167,7 @@ test('a small version costs 24 bytes besides key and value', () => {
   expect(store.held.versionBytes - store.held.unusedBytes).toBe(24 + 16 + 256);
 });
 
-test('a large store counts what it has filled, and closes the gaps in its large slabs in short steps', () => {
+test('a large store counts only the used part of its slabs, and defragments them in short steps', () => {
   const store = new MvccStore();
   for (let number = 0; number < 500; number++) put(store, `${number % 2} ${number}`, 100_000);
   const full = store.held.versionBytes;

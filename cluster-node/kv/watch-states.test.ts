@@ -61,7 +61,7 @@ describe.for<[string, number, () => Partial<Client>]>([
     expect([deliveries, client.timesInStep, other.heard]).toEqual([1, 0, all]);
   });
 
-  test.for([2, 3])('is lost only if a compaction at %i drops its next revision', (revision) => {
+  test.for([2, 3])('is cancelled only if a compaction at %i drops its next revision', (revision) => {
     const { node, client, finish, all } = begin();
     if (missed === 0) node.putEach(['b/1', 'b/2']);
     node.compact(revision);
@@ -72,7 +72,7 @@ describe.for<[string, number, () => Partial<Client>]>([
   });
 });
 
-describe('changes that the watches have not been told of yet', () => {
+describe('changes that the watch registry has not been notified of yet', () => {
   function putSilently({ store }: Node, keys: readonly string[]): void {
     for (const key of keys) {
       store.put({ key: bytes(key), value: bytes(''), lease: 0n });
@@ -80,7 +80,7 @@ describe('changes that the watches have not been told of yet', () => {
     }
   }
 
-  test('reach a new watcher at once, and one that catches up only once', () => {
+  test('reach a new watcher immediately, and a catching-up watcher exactly once', () => {
     const node = new Node();
     const behind = node.watch('a', node.putEach(keysOf('a', 300)));
     putSilently(node, ['a/x']);
@@ -104,14 +104,14 @@ describe('changes that the watches have not been told of yet', () => {
   });
 });
 
-test('a watcher gets one key, a range, or all keys from one on', () => {
+test('a watcher can select one key, a range, or all keys from a given key on', () => {
   const node = new Node();
   const clients = ['', 'c', '\0'].map((end) => node.watch('', 2, { range: span('b', end) }));
   node.change(['a', 'b', 'bb', 'c']);
   expect(clients.map(({ heard }) => heard.join())).toEqual(['b', 'b,bb', 'b,bb,c']);
 });
 
-test('watchers that refuse share one timer, each time', () => {
+test('watchers that refuse a delivery share one retry timer', () => {
   const node = new Node();
   const clients = times(2, () => node.watch('a', 2));
   for (const key of ['a/1', 'a/2']) {
@@ -152,7 +152,7 @@ test.for([
   },
 );
 
-describe('a turn', () => {
+describe('a time slice of catch-up', () => {
   /** The watcher has missed 100 changes, of which a step delivers one. */
   function farBehind(stepMs: number) {
     const node = Object.assign(new Node(), { stepMs });

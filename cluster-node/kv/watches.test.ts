@@ -2,22 +2,25 @@
 import { describe, expect, test } from 'vitest';
 import { keysOf, Node, prefix } from './watches-under-test.ts';
 
-describe('a resume costs', () => {
-  test.each(['nothing', 'a snapshot', 'a compaction'])('what was missed, for a slow reader after %s', async (after) => {
-    const node = new Node();
-    node.putEach(keysOf('a/still', 20_000));
-    const missed = keysOf('a/busy', 500).reverse();
-    const from = node.putEach(missed, 4000);
-    if (after === 'a snapshot') await node.reload();
-    if (after === 'a compaction') node.compact(from);
-    const meter = node.meter();
-    const client = node.watch('a', from, { stream: { room: 0 } });
-    node.readSlowly(client.stream);
-    expect(client.heard).toEqual(missed);
-    expect(meter.visits).toBeLessThan(6000);
-  });
+describe('resuming a watch', () => {
+  test.each(['nothing', 'a snapshot', 'a compaction'])(
+    'visits only the missed changes, for a slow reader after %s',
+    async (after) => {
+      const node = new Node();
+      node.putEach(keysOf('a/still', 20_000));
+      const missed = keysOf('a/busy', 500).reverse();
+      const from = node.putEach(missed, 4000);
+      if (after === 'a snapshot') await node.reload();
+      if (after === 'a compaction') node.compact(from);
+      const meter = node.meter();
+      const client = node.watch('a', from, { stream: { room: 0 } });
+      node.readSlowly(client.stream);
+      expect(client.heard).toEqual(missed);
+      expect(meter.visits).toBeLessThan(6000);
+    },
+  );
 
-  test('little for small ranges, however much else was missed and however many wait on the stream', () => {
+  test('visits few versions for a small range, regardless of other changes and waiting watchers', () => {
     const node = new Node();
     const names = keysOf('a', 2000);
     const from = node.putEach(names.map((name) => `${name}/task`));
@@ -29,7 +32,7 @@ describe('a resume costs', () => {
     expect(meter.visits).toBeLessThan(20 * names.length);
   });
 
-  test('about one pass for all large ranges, wherever each begins', () => {
+  test('takes about one pass for all large ranges together, whatever their start revisions', () => {
     const node = new Node();
     const keys = Array.from({ length: 20_000 }, (_, at) => `${at % 40}/${at}`);
     const from = node.putEach(keys);
@@ -51,7 +54,7 @@ describe('a watcher', () => {
     expect([far, near].map((client) => node.watches.isUpToDate(client))).toEqual([false, true]);
   });
 
-  test('is lost when what it would be told next is compacted while it takes nothing', () => {
+  test('is cancelled if its next revision is compacted while its stream is full', () => {
     const node = new Node();
     const client = node.watch('a', node.putEach(keysOf('a', 600), 1000), { stream: { room: 1 } });
     node.work();
@@ -62,7 +65,7 @@ describe('a watcher', () => {
     expect([client.lostAt, client.heard.length]).toEqual([601, length]);
   });
 
-  test('is not asked again at once when it took nothing', () => {
+  test('is retried after a delay if it refuses a delivery', () => {
     const node = new Node();
     const client = node.watch('a', node.putEach(keysOf('a', 5)), { isRefusing: true });
     expect(node.tasks.map(({ delayMs }) => delayMs)).toEqual([100]);
@@ -71,24 +74,27 @@ describe('a watcher', () => {
     expect(client.heard).toHaveLength(5);
   });
 
-  test.each([0, 100])('hears of a key that one transaction put and deleted, beside %i others', async (others) => {
-    const node = new Node();
-    const from = node.change(keysOf('a', others)) + 1;
-    const live = node.watch('a', from);
-    const resumed = () => {
-      const { heard } = node.watch('a', from);
-      node.work();
-      return heard;
-    };
-    node.change(['a/b/c'], { deleted: prefix('a/b') });
-    for (const heard of [live.heard, resumed()]) expect(heard).toEqual(['a/b/c', '-a/b/c']);
-    await node.reload();
-    expect(resumed()).toEqual(['a/b/c', '-a/b/c']);
-    node.compact(from);
-    expect(resumed()).toEqual(['-a/b/c']);
-    await node.reload();
-    expect(resumed()).toEqual(['-a/b/c']);
-  });
+  test.each([0, 100])(
+    'receives both events of a key that one transaction put and deleted, among %i other keys',
+    async (others) => {
+      const node = new Node();
+      const from = node.change(keysOf('a', others)) + 1;
+      const live = node.watch('a', from);
+      const resumed = () => {
+        const { heard } = node.watch('a', from);
+        node.work();
+        return heard;
+      };
+      node.change(['a/b/c'], { deleted: prefix('a/b') });
+      for (const heard of [live.heard, resumed()]) expect(heard).toEqual(['a/b/c', '-a/b/c']);
+      await node.reload();
+      expect(resumed()).toEqual(['a/b/c', '-a/b/c']);
+      node.compact(from);
+      expect(resumed()).toEqual(['-a/b/c']);
+      await node.reload();
+      expect(resumed()).toEqual(['-a/b/c']);
+    },
+  );
 
   test('finds versions that were moved to free their slabs', async () => {
     const node = new Node();
@@ -104,7 +110,7 @@ describe('a watcher', () => {
     expect(client.heard).toEqual(keys);
   });
 
-  test('gets its part of a huge revision, and is lost if that part is too large', () => {
+  test('receives its part of a huge revision, and is cancelled if that part is too large', () => {
     const node = new Node();
     const [large, small] = [node.watch('a', 2), node.watch('b', 2)];
     node.change([...keysOf('a', 250_001), ...keysOf('b', 300)]);
@@ -113,7 +119,7 @@ describe('a watcher', () => {
     expect([large.lostAt, small.heard]).toEqual([null, [...keysOf('b', 300), 'b/last']]);
   });
 
-  test('that begins in the future is not up to date before it has begun', () => {
+  test('with a future start revision is not up to date before that revision is next', () => {
     const node = new Node();
     const client = node.watch('a', 3);
     const wasUpToDate = ['a/2', 'a/3', 'a/4'].map((key) => {
@@ -126,7 +132,7 @@ describe('a watcher', () => {
   });
 });
 
-test('a watcher gains on writers that add more in each turn than one step reads', () => {
+test('a watcher catches up even if writers add more between time slices than one step reads', () => {
   const node = new Node();
   const keys = keysOf('a', 5000);
   const client = node.watch('a', node.putEach(keys.slice(0, 1000), 256));

@@ -58,7 +58,7 @@ describe('a promise', () => {
   it.for([
     [4, [0, 1, 2, 3]],
     [5, [0, 1, 2, MORE_PROMISE_PAGES_MARKER]],
-  ] as const)('of %i pages begins with four', ([count, numbers]) => {
+  ] as const)('of %i pages sends at most four pages at first', ([count, numbers]) => {
     const node = new LoneCore({ accepted: entries(1, count, LOW) }, { maxBatchBytes: 64 });
     expect(
       node
@@ -86,7 +86,7 @@ describe('a promise', () => {
 });
 
 describe('an acceptance', () => {
-  it.for([0, 1])('of %i entries binds like a promise', (count) => {
+  it.for([0, 1])('of %i entries also promises its ballot', (count) => {
     const node = new LoneCore();
     expect(node.accept(MID, entries(1, count, MID)).records[0]).toEqual({ kind: 'promised', ballot: MID });
     expect(node.accept(LOW, entries(1, 2, LOW), 2).all).toMatchObject([{ message: { kind: 'nack' } }]);

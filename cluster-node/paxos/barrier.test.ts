@@ -65,7 +65,7 @@ describe('a new leader', () => {
     expect(node.accepted(2, seedSlot + 1).written).toEqual(['p2']);
   });
 
-  it('writes nothing by itself while a voter is absent or ahead, which may have slots that a disk forgot', () => {
+  it('proposes no barrier unprompted while a voter is absent or ahead, because a disk may have lost slots', () => {
     const node = new LoneCore({ promised: LOW, decidedUpTo: 4 });
     node.hear(2, { kind: 'transferLeadership', ballot: LOW });
     node.sync();
@@ -176,7 +176,7 @@ describe('writes that failed at a leader that was cut off', () => {
     return cluster.delivered(old);
   }
 
-  it.each(Object.entries(stories))('stay out after %s', (_, story) => {
+  it.each(Object.entries(stories))('are never applied after %s', (_, story) => {
     expect(play(story)).toEqual(['first', 'final']);
     expect(play(story, { ...PAXOS_RULES, needsBarrier: () => false }).at(-1)).toBe('failed 17');
   });

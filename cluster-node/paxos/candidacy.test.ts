@@ -153,7 +153,7 @@ describe('a report in pages', () => {
     [0, 490],
     [1, 910],
     [5, 2000],
-  ] as const)('of which %i pages came slowly is given up after %i ms', ([pages, ms]) => {
+  ] as const)('of which %i pages came slowly times out after %i ms', ([pages, ms]) => {
     const node = candidate();
     for (const slot of range(1, pages)) {
       node.run(400);
@@ -180,7 +180,7 @@ describe('a slot that a disk has lost', () => {
     { lost: MID, shown: MID, role: 'leader' },
     { lost: LOW, shown: MID, role: 'leader' },
     { lost: null, shown: MID, role: 'candidate' },
-  ])('under $lost, with a copy under $shown, leaves a $role', ({ lost, shown, role }) => {
+  ])('under ballot $lost, with a copy under ballot $shown, leaves the node a $role', ({ lost, shown, role }) => {
     const [faulty, copy] = [[{ slot: 1, ballot: lost }], [entry(1, shown)]];
     const [damaged, intact] = [candidate({ faulty }), candidate({ accepted: copy })];
     damaged.promise(2, { entries: copy });
@@ -188,7 +188,7 @@ describe('a slot that a disk has lost', () => {
     expect([damaged.status.role, intact.status.role]).toEqual([role, role]);
   });
 
-  it('blocks until those who lost it and those who are silent are no quorum', () => {
+  it('blocks the election while the voters that lost it and the silent voters form a quorum', () => {
     const node = candidate({}, FIVE);
     for (const member of [2, 3]) node.promise(member, { faulty: [2, 4].map((slot) => ({ slot, ballot: LOW })) });
     node.promise(4);
@@ -210,7 +210,7 @@ describe('a slot that a disk has lost', () => {
     { slots: [3], role: 'candidate' },
     { slots: [4], role: 'leader' },
     { slots: [2, 4], role: 'candidate' },
-  ])('at $slots leaves a $role, with slot 1 decided and a stop entry in slot 3', ({ slots, role }) => {
+  ])('at $slots leaves the node a $role, with slot 1 decided and a stop entry in slot 3', ({ slots, role }) => {
     const node = candidate({ decidedUpTo: 1, accepted: [entry(3, LOW, voters(3, 2))] });
     node.promise(2, { faulty: slots.map((slot) => ({ slot, ballot: MID })) });
     expect(node.status.role).toBe(role);

@@ -31,7 +31,7 @@ function boast(decidedUpTo: number) {
 }
 
 describe('an accept far ahead of the decided slots', () => {
-  it('is not taken, and what is near is', () => {
+  it('is ignored beyond four times the limit of undecided slots', () => {
     const { cluster, leader, others } = led();
     const [follower] = others;
     const { leaderBallot: ballot } = cluster.status(leader);
@@ -45,7 +45,7 @@ describe('an accept far ahead of the decided slots', () => {
     expect(accept(4 * MAX_UNDECIDED_SLOTS)).toBe(4 * MAX_UNDECIDED_SLOTS);
   });
 
-  it('is taken only within the window of a leader once too many bytes are undecided here', () => {
+  it("is accepted only within a leader's window once the follower has too many undecided bytes", () => {
     const { cluster, leader, others } = led({ maxUndecidedBytes: 5 });
     const [follower] = others;
     const { leaderBallot: ballot } = cluster.status(leader);
@@ -59,7 +59,7 @@ describe('an accept far ahead of the decided slots', () => {
     expect(accept(MAX_UNDECIDED_SLOTS + 2)).toBe(MAX_UNDECIDED_SLOTS + 1);
   });
 
-  it('comes again when a follower that was away has caught up', () => {
+  it('is sent again after an absent follower has caught up', () => {
     const { cluster, leader, others } = led();
     const [away, other] = others;
     cluster.isolate(away);
@@ -77,8 +77,8 @@ describe('an accept far ahead of the decided slots', () => {
   });
 });
 
-describe('a promise that tells of a slot absurdly far away', () => {
-  it('is not listened to, which is told, and another one makes the quorum', () => {
+describe('a promise that reports an implausibly high slot', () => {
+  it('is ignored and reported, and another promise completes the quorum', () => {
     const { cluster, leader, others } = led();
     const [candidate, liar] = others;
     cluster.stop(leader);
@@ -102,7 +102,7 @@ describe('a promise that tells of a slot absurdly far away', () => {
   });
 });
 
-describe('what a node says it lacks', () => {
+describe('the lag that a node reports', () => {
   /** A node that receives the others' messages but gets no replies from them. */
   function deaf() {
     const { cluster, leader, others } = led();
@@ -111,7 +111,7 @@ describe('what a node says it lacks', () => {
     return { cluster, leader, lagging, other };
   }
 
-  it('is what the leader that it follows has decided', () => {
+  it('is based on the decided slot of its leader', () => {
     const { cluster, leader, lagging, other } = deaf();
     const { leaderBallot } = cluster.status(leader);
     const says = { ...boast(700), believedLeader: leader, leaderBallot, promised: leaderBallot };
@@ -121,7 +121,7 @@ describe('what a node says it lacks', () => {
     expect(cluster.status(lagging).behind).toContain('700 decided slots are missing from slot 1 on');
   });
 
-  it('is what two others have decided', () => {
+  it('is based on the highest slot that two peers have decided', () => {
     const { cluster, leader, lagging, other } = deaf();
     cluster.stop(leader);
     cluster.stop(other);
@@ -137,7 +137,7 @@ describe('what a node says it lacks', () => {
   it.each([
     ['a member alone', [2]],
     ['strangers alone, however many', [8, 9, 10]],
-  ])('is not what %s says', (_, boasters) => {
+  ])('ignores the claim of %s', (_, boasters) => {
     const cluster = new DiskCluster([1, 2, 3]);
     repeat(cluster, () => {
       for (const from of boasters) cluster.give(1, { kind: 'message', from, message: boast(1e12) });
@@ -145,7 +145,7 @@ describe('what a node says it lacks', () => {
     expect(cluster.status(1).behind).toBeNull();
   });
 
-  it('does not keep what was said by mistake once', () => {
+  it('ignores a wrong claim that the peer has since corrected', () => {
     const cluster = new DiskCluster([1, 2, 3]);
     const say = (from: number, decidedUpTo: number) =>
       cluster.give(1, { kind: 'message', from, message: boast(decidedUpTo) });
@@ -163,7 +163,7 @@ describe('what a node says it lacks', () => {
   }
 });
 
-describe('after a disk has forgotten what it confirmed', () => {
+describe('after a disk has lost acknowledged writes', () => {
   it('a leader steps down if a follower counts more slots than were proposed', () => {
     const { cluster, leader, others } = led();
     const { leaderBallot: ballot, acceptedUpTo } = cluster.status(leader);

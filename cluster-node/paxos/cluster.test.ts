@@ -3,7 +3,7 @@ import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
 import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from '../programs/simulator/under-test/stepped-cluster.ts';
 
 describe('the core in a cluster', () => {
-  it('elects one leader, decides what any member takes in, and delivers it in one order everywhere', () => {
+  it('elects one leader, decides proposals from any member, and delivers them in the same order everywhere', () => {
     const cluster = new DiskCluster([1, 2, 3]);
     cluster.run(500);
     expect(cluster.leaders()).toHaveLength(1);
@@ -25,7 +25,7 @@ describe('the core in a cluster', () => {
     );
   });
 
-  it('asks each acceptor once for a promise that comes at once, also when a heartbeat is due in that moment', () => {
+  it('sends one prepare to each acceptor that answers immediately, even if a heartbeat is due', () => {
     for (let seed = 1; seed <= 20; seed++) {
       const cluster = new DiskCluster([1, 2, 3], { seed });
       cluster.run(TICK_MS);
@@ -103,7 +103,7 @@ describe('a change of leader', () => {
     expect(cluster.leaders().filter((member) => member !== dead)).toHaveLength(1);
   });
 
-  it('keeps what clients asked for meanwhile', () => {
+  it('keeps the requests that clients sent during the change', () => {
     const cluster = new DiskCluster([1, 2, 3]);
     cluster.run(1000);
     const dead = cluster.leaders()[0] as number;
@@ -119,7 +119,7 @@ describe('a change of leader', () => {
     expect(cluster.delivered(dead)).toEqual(['asked while nobody led']);
   });
 
-  it('gives a transfer up after an election timeout when the target hears nothing of it', () => {
+  it('abandons a transfer after an election timeout if the target is unreachable', () => {
     const cluster = new DiskCluster([1, 2, 3]);
     cluster.run(1000);
     const leader = cluster.leaders()[0] as number;
@@ -136,7 +136,7 @@ describe('a change of leader', () => {
     expect(cluster.effects).toContainEqual({ member: leader, effect: { kind: 'event', event: failed } });
   });
 
-  it('does not blame the others for a time in which it stood still itself', () => {
+  it("does not happen because of a node's own stall", () => {
     const cluster = new DiskCluster([1, 2, 3]);
     cluster.run(1000);
     const leader = cluster.leader();
@@ -150,7 +150,7 @@ describe('a change of leader', () => {
     expect([1, 2, 3].map((member) => cluster.status(member).promised)).toEqual(ballots);
   });
 
-  it('is left to another candidate that a voter has promised more', () => {
+  it('is abandoned by a candidate when a voter has promised a higher ballot', () => {
     const cluster = new DiskCluster([1, 2, 3]);
     cluster.run(1000);
     const leader = cluster.leader();

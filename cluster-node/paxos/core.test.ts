@@ -202,7 +202,7 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
     expect(values).toEqual(['higher', '', 'x', 'barrier']);
   });
 
-  it('counts itself among the responses: its own value binds when its ballot is the higher one, and only then', () => {
+  it('counts its own accepted value among the responses, and proposes it only if its ballot is the highest', () => {
     const value = Buffer.from('own');
     const own = { slot: 1, ballot: 2051, value, digest: crc32Of(value) };
     for (const [reportedBallot, wins] of [
@@ -218,7 +218,7 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
     }
   });
 
-  it('answers a read on replies to its own ballot only: another may come from before this life', () => {
+  it('confirms a read only with replies to its own ballot, because other replies may predate a restart', () => {
     const { core, ballot } = candidate();
     core.step({ kind: 'message', from: 2, message: promise(ballot, []) }, 500);
     const read = core.step({ kind: 'read', request: { origin: 1, boot: 1, sequence: 1 } }, 501);
@@ -238,7 +238,7 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
     expect(core.step({ kind: 'message', from: 2, message: reply(ballot, true) }, 504)).toContainEqual(ready);
   });
 
-  it('does not take a late answer to an earlier ballot of its own for one to this: it is about other values', () => {
+  it('does not count a late acceptance of its earlier ballot for the current ballot', () => {
     const { core, ballot } = candidate();
     core.step({ kind: 'message', from: 2, message: promise(ballot, []) }, 500);
     const request = { origin: 1, boot: 1, sequence: 1 };
@@ -259,7 +259,7 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
     expect(core.status(504).decidedUpTo).toBe(1);
   });
 
-  it('gives way to the nack of a voter alone, and learns from anyone that its configuration is over', () => {
+  it("yields only to a voter's nack, but learns of a later configuration from any node", () => {
     const nack = (ballot: number, configId = 1): PeerMessage => ({
       kind: 'nack',
       ballot,
@@ -304,7 +304,7 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
     expect(core.status(500).role).toBe('leader');
   });
 
-  it('that had too much to learn lets the others have their turn before it tries again', () => {
+  it('that is too far behind lets the other nodes campaign before it tries again', () => {
     const { core, ballot } = candidate();
     core.step({ kind: 'message', from: 2, message: { ...promise(ballot, []), decidedUpTo: 9000 } as PeerMessage }, 500);
     const startedAt: number[] = [];
@@ -319,7 +319,7 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
     expect(startedAt[0]).toBeLessThan(2100);
   });
 
-  it('gives way to a higher ballot and comes back above it', () => {
+  it('yields to a higher ballot, and later campaigns above it', () => {
     const { core, ballot } = candidate();
     const promised = ballot + 5 * 1024 + 1;
     core.step({ kind: 'message', from: 2, message: { kind: 'nack', ballot, promised, configId: 1 } }, 500);
@@ -335,7 +335,7 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
 });
 
 describe('a follower', () => {
-  it('goes on following a leader when something late comes from one that was deposed by it', () => {
+  it('keeps its leader when a late message from a deposed leader arrives', () => {
     const core = new PaxosCore(OPTIONS, null);
     const follow = (from: number, message: PeerMessage) =>
       core.step({ kind: 'message', from, message }, 1).filter((effect) => effect.kind === 'event');
@@ -371,7 +371,7 @@ describe('client requests', () => {
     expect(refusedAt).toEqual([2000, 2000]);
   });
 
-  it('are given back as busy, not as leaderless, when the leader here had no room for them', () => {
+  it('are refused as busy, not as leaderless, if the local leader has no room for them', () => {
     const core = new PaxosCore(
       { ...OPTIONS, configuration: firstConfiguration([exampleMember(1)]), maxUndecidedSlots: 1 },
       null,

@@ -35,7 +35,7 @@ describe('the wait before a campaign', () => {
     expect(setUp().waitMs(state)).toBe(ms);
   });
 
-  it('has no end without a quorum, or while a voter is content with another leader', () => {
+  it('never ends without a quorum, or while a voter follows another leader', () => {
     expect([3, 1].map((believedLeader) => setUp().waitMs({}, { believedLeader }))).toEqual([undefined, 10]);
     const { election, out, waitMs } = setUp();
     election.failed();
@@ -82,14 +82,17 @@ describe('the wait before a campaign', () => {
     [LOW, { syncMs: 401 }, 10],
     [LOW, { isDiskFull: true }, 10],
     [MID, {}, 10],
-  ] as const)('gives four syncs to a connected rival whose disk works: ballot %i, %j', ([ballot, health, ms]) => {
-    const { election, out, waitMs } = setUp();
-    election.allowForDisks(100);
-    election.sawBallot(ballot);
-    out.nowMs += 100;
-    election.sawBallot(ballot);
-    expect(waitMs({}, { health: { ...HEALTHY, ...health } })).toBe(ms);
-  });
+  ] as const)(
+    'allows a connected rival with a working disk the time of four syncs: ballot %i, %j',
+    ([ballot, health, ms]) => {
+      const { election, out, waitMs } = setUp();
+      election.allowForDisks(100);
+      election.sawBallot(ballot);
+      out.nowMs += 100;
+      election.sawBallot(ballot);
+      expect(waitMs({}, { health: { ...HEALTHY, ...health } })).toBe(ms);
+    },
+  );
 });
 
 it('gives a campaign more time for the slowest sync since the last leader, up to a limit', () => {
@@ -104,7 +107,7 @@ it('gives a campaign more time for the slowest sync since the last leader, up to
 });
 
 describe('a follower', () => {
-  it('is content for one timeout, without its own stalls, unless it has promised a higher ballot', () => {
+  it('trusts its leader for one timeout, excluding its own stalls, unless it has promised a higher ballot', () => {
     const { election, out } = setUp();
     expect([LOW, LOW, MID].map((ballot) => election.follow(2, ballot))).toEqual([true, false, true]);
     expect([election.isContent(MID), election.isContent(HIGH)]).toEqual([true, false]);

@@ -39,14 +39,14 @@ describe('a slot whose accepted value the disk lost', () => {
     ]);
   });
 
-  it('of an unknown ballot was accepted under what was promised at most', () => {
+  it('is reported with the promised ballot if its own ballot is unknown', () => {
     const cluster = started({ 1: { faulty: [{ slot: 3, ballot: null }] }, 2: {}, 3: {} }, [1]);
     const prepare = { kind: 'prepare', ballot: 4098, configId: 1, fromSlot: 1 } as const;
     cluster.give(1, { kind: 'message', from: 2, message: prepare });
     expect(cluster.messagesOf(1, 'promise')[0]?.faulty).toEqual([{ slot: 3, ballot: 2051 }]);
   });
 
-  it('keeps the others from taking the slot for free: nobody leads until the last copy is back', () => {
+  it('prevents an election until the last intact copy is reachable', () => {
     const states = { 1: { faulty: [{ slot: 1, ballot: 2051 }] }, 2: {}, 3: { accepted: [CHOSEN] } };
     const cluster = started(states, [1, 2]);
     cluster.run(5000);
@@ -60,7 +60,7 @@ describe('a slot whose accepted value the disk lost', () => {
     expect(cluster.disk(1).entry(1)?.value).toEqual(CHOSEN.value);
   });
 
-  it('does not stop a quorum of the others, and is accepted anew', () => {
+  it('does not block a quorum of other voters, and is accepted again', () => {
     const cluster = started({ 1: { faulty: [{ slot: 1, ballot: null }] }, 2: {}, 3: {} }, [1, 2, 3]);
     cluster.run(2000);
     const leader = cluster.leader();
@@ -70,7 +70,7 @@ describe('a slot whose accepted value the disk lost', () => {
     expect(cluster.status(1).faultySlots).toBe(0);
   });
 
-  it('is shown by one intact copy under its ballot or a higher one, but not by an older one', () => {
+  it('is recovered from one intact copy with the same or a higher ballot, but not from an older copy', () => {
     const lost = { faulty: [{ slot: 1, ballot: 2051 }] };
     const shown = started({ 1: lost, 2: { accepted: [CHOSEN] }, 3: {} }, [1, 2]);
     shown.run(3000);
@@ -80,7 +80,7 @@ describe('a slot whose accepted value the disk lost', () => {
     expect(hidden.leaders()).toEqual([]);
   });
 
-  it('does not stop an even number of voters where those that lost it are too few to have chosen anything', () => {
+  it('does not block an even number of voters if too few have lost it to have chosen a value', () => {
     const faulty = [{ slot: 1, ballot: null }];
     const older = { accepted: [entry(1, 1026, 'older')] };
     const two = started({ 1: { faulty }, 2: older }, [1, 2]);
@@ -96,7 +96,7 @@ describe('a slot whose accepted value the disk lost', () => {
     for (const member of [1, 2, 3, 4]) expect(four.delivered(member)).toEqual(['older']);
   });
 
-  it('is one thing in one slot: damage in different slots leaves a quorum for each', () => {
+  it('is recovered even if another voter has lost a different slot', () => {
     const states = {
       1: { faulty: [{ slot: 1, ballot: 2051 }], accepted: [entry(2, 2051, 'b')] },
       2: { faulty: [{ slot: 2, ballot: 2051 }], accepted: [CHOSEN] },
@@ -140,7 +140,7 @@ describe('a slot whose accepted value the disk lost', () => {
 });
 
 describe('a learner', () => {
-  it('does not ask again at once who had nothing, however often that is said', () => {
+  it('does not immediately repeat a request to a peer that had no entries', () => {
     const cluster = started({ 1: {}, 2: {}, 3: {} }, [1]);
     const give = (message: PeerMessage) => cluster.give(1, { kind: 'message', from: 3, message });
     const ballot = 4099;
@@ -152,7 +152,7 @@ describe('a learner', () => {
     expect(cluster.messagesOf(1, 'catchUpRequest')).toHaveLength(1);
   });
 
-  it('asks another peer when the one it asked cannot read its own copy', () => {
+  it('asks another peer if the first peer cannot read its copy', () => {
     const cluster = new DiskCluster([1, 2, 3], { memorySlots: 2 });
     cluster.run(1000);
     const leader = cluster.leader();

@@ -33,7 +33,7 @@ test.each([
   ['small values for near followers wait for the decision', 3, 1, [1, 2]],
   ['distant followers get overlapping batches', 0, 1, [1, 1, 1]],
   ['large values do not wait', 3, 40_000, [1, 1, 1]],
-])('%s', (_, nearMs, bytes, batches) => {
+])('batching depends on distance and size: %s', (_, nearMs, bytes, batches) => {
   const cluster = new DiskCluster([1, 2, 3], { nearMs, maxBatchBytes: 1e6 });
   cluster.run(1000);
   const leader = cluster.establish();

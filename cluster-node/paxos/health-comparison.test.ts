@@ -13,11 +13,11 @@ function led(): { cluster: DiskCluster; leader: number; others: [number, number]
 
 const events = (cluster: DiskCluster, member: number) => cluster.effectsOf(member, 'event').map(({ event }) => event);
 
-describe('a leader that is ill', () => {
+describe('an impaired leader', () => {
   it.each([
     ['slowDisk', { ...WELL, syncMs: 60 }],
     ['slowLoop', { ...WELL, loopLagMs: 300 }],
-  ] as const)('hands over for a %s that lasts, to the best voter', (reason, health) => {
+  ] as const)('transfers leadership to the best voter after a lasting %s', (reason, health) => {
     const { cluster, leader, others } = led();
     const [worse, best] = others;
     cluster.give(worse, { kind: 'health', health: { ...WELL, syncMs: 3 } });
@@ -29,7 +29,7 @@ describe('a leader that is ill', () => {
     expect(events(cluster, leader)).toContainEqual({ kind: 'handingOver', target: best, reason });
   });
 
-  it('hands over what it cannot decide, where its own vote is missing and its disk hangs', () => {
+  it('transfers leadership if its disk hangs and a decision needs its own vote', () => {
     const cluster = new DiskCluster([1, 2, 3, 4]);
     for (const member of [1, 2, 3, 4]) cluster.give(member, { kind: 'health', health: WELL });
     cluster.run(1500);
@@ -47,7 +47,7 @@ describe('a leader that is ill', () => {
     for (const member of [unheard, ...others]) expect(cluster.delivered(member)[0]).toBe('a');
   });
 
-  it('hands over at once when its disk is full, and never to a member whose disk is full as well', () => {
+  it('transfers leadership immediately if its disk is full, but never to a member with a full disk', () => {
     const { cluster, leader, others } = led();
     const [full, best] = others;
     cluster.give(full, { kind: 'health', health: { ...WELL, syncMs: 1, isDiskFull: true } });
@@ -59,7 +59,7 @@ describe('a leader that is ill', () => {
     expect(cluster.leader()).toBe(best);
   });
 
-  it('asks another member at once when its disk is full and the first one is cut off', () => {
+  it('tries another member immediately if its disk is full and the first target is cut off', () => {
     const { cluster, leader, others } = led();
     const [lost, other] = others;
     cluster.give(lost, { kind: 'health', health: { ...WELL, syncMs: 1 } });
@@ -71,7 +71,7 @@ describe('a leader that is ill', () => {
     expect(cluster.leader()).toBe(other);
   });
 
-  it('stays when the others are no better, or not by what anyone would feel, or have measured nothing', () => {
+  it('keeps leading if the other voters are not noticeably faster, or have no measurements', () => {
     for (const [own, other] of [
       [60, 30],
       [15, 1],
@@ -86,14 +86,14 @@ describe('a leader that is ill', () => {
     }
   });
 
-  it('stays when its loop is late by no more than leading under load may cost', () => {
+  it('keeps leading if its event loop lag is normal for a leader under load', () => {
     const { cluster, leader } = led();
     cluster.give(leader, { kind: 'health', health: { ...WELL, loopLagMs: 120 } });
     cluster.run(3000);
     expect(cluster.leader()).toBe(leader);
   });
 
-  it('does not keep moving leadership while members are ill by turns', () => {
+  it('does not keep moving leadership if each new leader becomes impaired', () => {
     const { cluster } = led();
     let changes = 0;
     for (let round = 0; round < 10; round++) {
@@ -110,7 +110,7 @@ describe('a leader that is ill', () => {
 });
 
 describe('an impaired member', () => {
-  it('lets a healthy one lead first', () => {
+  it('lets a healthy member win the election', () => {
     for (const impaired of [1, 2, 3]) {
       const cluster = new DiskCluster([1, 2, 3]);
       for (const member of [1, 2, 3])

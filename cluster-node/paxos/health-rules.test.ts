@@ -16,7 +16,7 @@ it.for([
   [health(1, 152), health(1), 'slowLoop'],
   [health(99), health(1, 999), null],
   [health(1, 999), health(99), null],
-] as const)('compares %j with %j: %s', ([own, other, reason]) => {
+] as const)('a leader with %j and a peer with %j have the handover reason %s', ([own, other, reason]) => {
   expect(leaderHandoverReason(own, other)).toBe(reason);
 });
 

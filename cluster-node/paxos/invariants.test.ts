@@ -49,7 +49,7 @@ it.for<[string, (node: ReturnType<typeof parts>) => void]>([
   ['the decided slot never decreases (slot=0', ({ log }) => log.skipTo(0, null)],
   ['only decided slots are applied (upTo=2', ({ log }) => log.applied(2)],
   ['the configuration number only increases (next=1', ({ membership }) => membership.enter(voters(3))],
-])('reports: %s', ([diagnosis, mistake]) => {
+])('throws when this invariant is violated: %s', ([diagnosis, mistake]) => {
   const node = parts();
   expect(() => mistake(node)).toThrow(diagnosis);
 });

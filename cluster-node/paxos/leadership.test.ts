@@ -27,7 +27,7 @@ describe('a leader decides a slot', () => {
     expect(node.accepted(3, 4).delivered).toEqual(['p2']);
   });
 
-  it('not for a copy that is only received, is of another ballot, or is at a node without a vote', () => {
+  it('not for a copy that is not yet durable, has another ballot, or is on a non-voter', () => {
     const members = [...voters(3).members, { ...exampleMember(4), role: 'learner' } as const];
     const node = new LoneCore(
       { promised: MID, decidedUpTo: 1 },
@@ -105,7 +105,7 @@ describe('a leader decides a slot', () => {
 });
 
 describe('batches', () => {
-  it('leave one per sync within their size, with recovered entries first', () => {
+  it('are sent once per sync, within their size limit, with recovered entries first', () => {
     const node = new LoneCore({ accepted: entries(1, 5, LOW) }, { maxBatchBytes: 4 }).lead();
     for (const sequence of [1, 2, 3]) expect(node.propose(sequence).written).toEqual([]);
     node.propose(4, 'oversized');
@@ -132,7 +132,7 @@ describe('batches', () => {
     expect(node.accepted(2, 328).sent('accept', 2)[0]?.entries[0]?.slot).toBe(329);
   });
 
-  it('are sent again from the durable slot, only to followers that are heard and lack them', () => {
+  it('are resent from the durable slot, only to reachable followers that lack them', () => {
     const node = establishedLeader({ configuration: voters(5) });
     node.run(500, [2, 3]);
     expect(node.propose(1).sent('accept')).toMatchObject([{ to: 2 }, { to: 3 }]);
@@ -156,7 +156,7 @@ describe('batches', () => {
   });
 });
 
-describe('the account of a follower', () => {
+describe("the leader's record of a follower's progress", () => {
   const answer = (durableUpTo: number, receivedUpTo: number) =>
     ({ kind: 'accepted', ballot: LOW, durableUpTo, receivedUpTo }) as const;
   const overdueAt = (follower: FollowerProgress) => range(0, 3000).find((ms) => follower.isOverdue(ms));
@@ -178,7 +178,7 @@ describe('the account of a follower', () => {
     [0, 1, 1150],
     [1, 1, 1150],
   ] as const)(
-    'doubles its patience twice, until %i durable and %i received slots are progress',
+    'doubles its resend timeout twice, and resets it on progress (%i durable and %i received slots)',
     ([durable, received, atMs]) => {
       const follower = new FollowerProgress(OPTIONS, 0, 0);
       for (const upTo of [1, 2]) follower.onSent(upTo, 1, upTo * 10);

@@ -61,14 +61,17 @@ describe('catch-up', () => {
     ]);
   });
 
-  it.for([LOW, MID])('under ballot %i keeps a copy that is as new, and reports one that differs', (ballot) => {
-    const node = new LoneCore({ accepted: entries(1, 2, MID) });
-    expect(node.catchUp(2, [entry(1, ballot), entry(2, ballot, 'other'), entry(3, ballot)]).all).toMatchObject([
-      { kind: 'deliver', entry: entry(1, MID) },
-      { event: { kind: 'contradicted', from: 2, slot: 2 } },
-      { message: { kind: 'catchUpRequest', fromSlot: 2 } },
-    ]);
-  });
+  it.for([LOW, MID])(
+    'under ballot %i keeps a local copy that is at least as new, and reports a conflicting value',
+    (ballot) => {
+      const node = new LoneCore({ accepted: entries(1, 2, MID) });
+      expect(node.catchUp(2, [entry(1, ballot), entry(2, ballot, 'other'), entry(3, ballot)]).all).toMatchObject([
+        { kind: 'deliver', entry: entry(1, MID) },
+        { event: { kind: 'contradicted', from: 2, slot: 2 } },
+        { message: { kind: 'catchUpRequest', fromSlot: 2 } },
+      ]);
+    },
+  );
 
   it('skips known slots, and stops at a hole or a corrupt value', () => {
     const node = new LoneCore({ decidedUpTo: 1 });
@@ -114,7 +117,7 @@ describe('catch-up', () => {
     ]);
   });
 
-  it('asks nobody who is not ahead, and not while slots are being decided', () => {
+  it('asks only peers that are ahead, and only when no slots are being decided', () => {
     const node = new LoneCore({ accepted: entries(1, 1, LOW) });
     expect(node.run(100, [2], leading(LOW, 0)).sent('catchUpRequest')).toEqual([]);
     node.hear(2, leading(LOW, 5));

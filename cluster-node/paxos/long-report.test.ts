@@ -36,7 +36,7 @@ function campaign() {
 const reports = (cluster: DiskCluster, member: number): PromiseMessage[] => cluster.messagesOf(member, 'promise');
 
 describe('a long report', () => {
-  it('comes in answers that fit their time, each page once, and ends with a leader that decides all of it', () => {
+  it('sends each page once, and the new leader decides all reported slots', () => {
     const { cluster, others } = backlog();
     const before = others.map((member) => reports(cluster, member).length);
     for (const member of others) cluster.restart(member);
@@ -50,7 +50,7 @@ describe('a long report', () => {
     expect(slots).toEqual(Array.from({ length: SLOTS }, (_, index) => index + 1));
   });
 
-  it('is not asked for page by page where the acceptor sends all of it at once, as version 0.1.0 does', () => {
+  it('is not requested page by page if the acceptor sends all pages at once, as version 0.1.0 does', () => {
     const { cluster, candidate, acceptor, ballot } = campaign();
     const asked = cluster.messagesOf(candidate, 'prepare').length;
     const accepted = cluster.disk(acceptor).entries.filter((entry) => entry !== undefined);
@@ -65,7 +65,7 @@ describe('a long report', () => {
     expect(cluster.events(candidate, 'becameLeader')).toEqual([{ kind: 'becameLeader', ballot, fromSlot: 1 }]);
   });
 
-  it('goes on where a candidate says that it is, if that asks with each heartbeat, as version 0.1.0 does', () => {
+  it('continues from the requested slot if the candidate asks with each heartbeat, as version 0.1.0 does', () => {
     const { cluster, others } = backlog();
     const [candidate, acceptor] = others;
     cluster.restart(acceptor);
@@ -106,7 +106,7 @@ describe('a long report', () => {
     expect(cluster.events(candidate, 'becameLeader')).toEqual([{ kind: 'becameLeader', ballot, fromSlot: 1 }]);
   });
 
-  it('keeps its acceptors from starting an election for longer than a short one does, but not for ever', () => {
+  it("delays the acceptors' own campaigns for longer than a short report does, but not indefinitely", () => {
     const { cluster, gone, others } = backlog();
     for (const member of others) cluster.restart(member);
     const ballot = 1024 * 1000 + gone;

@@ -26,7 +26,7 @@ function expectLevel(cluster: DiskCluster, members: readonly number[]): void {
 }
 
 describe('a stop entry', () => {
-  it('ends the configuration, and its leader goes on in the next at once under a higher ballot', () => {
+  it('ends the configuration, and its leader immediately leads the next one under a higher ballot', () => {
     const { cluster, leader } = led();
     cluster.propose(leader, 'before', 1);
     const { leaderBallot } = cluster.status(leader);
@@ -45,7 +45,7 @@ describe('a stop entry', () => {
     }
   });
 
-  it('comes after everything taken in before it; what comes later is decided in the next configuration', () => {
+  it('follows all earlier proposals, and later proposals are decided in the next configuration', () => {
     const { cluster, leader, others } = led();
     for (const other of others) cluster.cut.add(`${leader}-${other}`);
     for (let sequence = 1; sequence <= 3; sequence++) cluster.propose(leader, `early ${sequence}`, sequence);
@@ -59,7 +59,7 @@ describe('a stop entry', () => {
     expectLevel(cluster, [1, 2, 3]);
   });
 
-  it('is taken over by the next leader when the one that proposed it is gone', () => {
+  it('is completed by the next leader if its proposer fails', () => {
     const { cluster, leader, others } = led();
     cluster.cut.add(`${others[0]}-${leader}`).add(`${others[1]}-${leader}`);
     expect(cluster.change(leader, ADD_FOURTH)).toBeNull();
@@ -74,7 +74,7 @@ describe('a stop entry', () => {
     expectLevel(cluster, [1, 2, 3]);
   });
 
-  it('that was never chosen is told as refused by whoever proposed it, and does nothing', () => {
+  it('that was never chosen is reported as refused by its proposer, and has no effect', () => {
     const { cluster, leader, others } = led();
     cluster.isolate(leader);
     expect(cluster.change(leader, ADD_FOURTH)).toBeNull();
@@ -88,7 +88,7 @@ describe('a stop entry', () => {
     expectLevel(cluster, [1, 2, 3]);
   });
 
-  it('of an earlier attempt that turns up in the next configuration changes nothing', () => {
+  it('from an earlier attempt has no effect if it is decided in the next configuration', () => {
     const { cluster, leader } = led();
     const value = encodeConfiguration({ ...cluster.status(leader).configuration, configId: 2 });
     expect(cluster.change(leader, ADD_FOURTH)).toBeNull();
@@ -107,7 +107,7 @@ describe('a stop entry', () => {
     }
   });
 
-  it('leaves no way for a client to propose one', () => {
+  it('cannot be proposed by a client', () => {
     const { cluster, leader } = led();
     const value = encodeConfiguration({ ...cluster.status(leader).configuration, configId: 2 });
     const request = { origin: leader, boot: 1, sequence: 1 };
@@ -130,7 +130,7 @@ describe('a learner', () => {
     return { cluster, leader, others };
   }
 
-  it('learns everything, counts for nothing and does not stand for election', () => {
+  it('learns all decisions, but does not count towards a quorum or campaign', () => {
     const { cluster, leader, others } = withLearner();
     expectLevel(cluster, [1, 2, 3, 4]);
     for (const other of others) cluster.stop(other);
@@ -144,7 +144,7 @@ describe('a learner', () => {
     expect(cluster.status(4)).toMatchObject({ role: 'follower', quorumConnected: false });
   });
 
-  it('does not stand for election either when it alone hears a quorum of voters', () => {
+  it('does not campaign even if it is the only node that reaches a quorum of voters', () => {
     const { cluster, leader, others } = withLearner();
     cluster.stop(leader);
     cluster.cutBoth(others[0] as number, others[1] as number);
@@ -163,7 +163,7 @@ describe('a learner', () => {
     expect(cluster.events(leader, 'transferFailed').at(-1)?.reason).toContain('not another voter');
   });
 
-  it('takes in requests and reads', () => {
+  it('accepts writes and reads from clients', () => {
     const { cluster } = withLearner();
     cluster.propose(4, 'taken in by a learner', 1);
     cluster.give(4, { kind: 'read', request: { origin: 4, boot: 1, sequence: 2 } });
@@ -173,7 +173,7 @@ describe('a learner', () => {
     expect(ready).toHaveLength(1);
   });
 
-  it('becomes a voter when it has caught up, not before, and then counts', () => {
+  it('can be promoted only after it has caught up, and then counts towards the quorum', () => {
     const { cluster, leader, others } = withLearner();
     cluster.isolate(4);
     cluster.run(ELECTION_TIMEOUT_MS);
@@ -209,7 +209,7 @@ describe('a learner', () => {
 });
 
 describe('quorum sizes', () => {
-  it('are in force from the next slot on: a small phase 2 quorum decides with few, a large phase 1 needs many', () => {
+  it('apply from the next slot on, to both decisions and elections', () => {
     const { cluster, leader, others } = led([1, 2, 3, 4, 5]);
     const sizes = (phase1: number, phase2: number) =>
       ({ kind: 'setQuorums', quorumSizes: { phase1, phase2 } }) as const;
@@ -233,7 +233,7 @@ describe('quorum sizes', () => {
 });
 
 describe('a restart', () => {
-  it('in the configuration that the disk tells, old or new, ends in the newest', () => {
+  it('of all nodes after a membership change ends with every node in the newest configuration', () => {
     const { cluster, leader } = led();
     cluster.start(4);
     expect(cluster.change(leader, ADD_FOURTH)).toBeNull();

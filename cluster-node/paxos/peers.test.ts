@@ -58,7 +58,7 @@ describe('a peer', () => {
     { member: 2, sequences: [1, 2, 3], timeoutMs: 500 },
     { member: 9, sequences: [50, 51, 52], timeoutMs: 500 },
   ])(
-    '$member with the late heartbeats $sequences leaves a timeout of $timeoutMs ms',
+    '(member $member) with the late heartbeats $sequences results in an election timeout of $timeoutMs ms',
     ({ member, sequences, timeoutMs }) => {
       const { peers, out, hear, delays } = coreParts();
       peers.sequence = 50;
@@ -137,7 +137,7 @@ describe('the reason for lagging', () => {
   it.for([
     [4, 'not in the cluster yet'],
     [5, 'no longer in the cluster'],
-  ] as const)('of member 4, if the next member is %i, is that it is %s', ([nextMemberSlot, text]) => {
+  ] as const)('of non-member 4, when the next member slot is %i, is "%s"', ([nextMemberSlot, text]) => {
     const node = new LoneCore({}, { self: 4, configuration: { ...voters(3), nextMemberSlot } });
     expect(node.status.behind).toContain(text);
   });

@@ -50,7 +50,7 @@ describe.for(['campaign', 'lead'] as const)('a node that has begun to %s', (begi
     expect(node.status).toMatchObject({ role, promised, believedLeader });
   });
 
-  it('starts over only after a snapshot that skips slots', () => {
+  it('returns to follower only after a snapshot that skips slots', () => {
     const node = new LoneCore({ decidedUpTo: 4 })[begin]();
     node.give({ kind: 'snapshotInstalled', barrier: null, slot: 4, configuration: voters(3) });
     expect(node.status.role).not.toBe('follower');
@@ -170,7 +170,7 @@ describe('a transfer', () => {
     [0, 0, 'catch up'],
     [1, 9, 'take over'],
   ] as const)(
-    'to a target with %i of 1 slots is repeated %i times, and then writes resume',
+    'to a target that has %i of 1 slots is repeated %i times, then fails, and writes resume',
     ([upTo, repeats, what]) => {
       const node = establishedLeader();
       node.propose(1);

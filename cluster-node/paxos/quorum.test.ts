@@ -18,7 +18,7 @@ describe('quorums', () => {
     expect(quorums.phase2UpTo((member) => (member < needed ? 9 : 0))).toBe(0);
   });
 
-  it('choose up to where the slowest member of the fastest quorum is', () => {
+  it('choose slots up to the highest slot that a whole quorum has accepted', () => {
     const reached = [0, 40, 10, 30, 20, 50];
     expect(majorityQuorums([1, 2, 3, 4, 5]).phase2UpTo((member) => reached[member] ?? 0)).toBe(30);
   });

@@ -48,7 +48,7 @@ describe('a read at the leader', () => {
     expect(node.reply(4).of('readReady')).toHaveLength(1);
   });
 
-  it('waits for all that earlier leaders may have acknowledged, proposed again or not', () => {
+  it('waits for every slot that an earlier leader may have acknowledged', () => {
     const node = new LoneCore({ decidedUpTo: 4, accepted: entries(5, 6, LOW) }, { maxBatchBytes: 1 }).lead();
     read(node);
     node.reply(2);
@@ -60,7 +60,7 @@ describe('a read at the leader', () => {
     expect(node.accepted(2, 7).of('readReady')).toMatchObject([{ readSlot: 7 }]);
   });
 
-  it('sees what is decided and not yet applied, at once if the leader is alone', () => {
+  it('includes slots that are decided but not yet applied, without a round if the leader is the only voter', () => {
     const node = establishedLeader({ configuration: voters(1) });
     node.propose(1);
     node.sync();
@@ -90,7 +90,7 @@ describe('a follower', () => {
     },
   );
 
-  it('takes only the answer to the same read of the same run, once', () => {
+  it('accepts a read index only once, and only for the same request and boot', () => {
     const node = new LoneCore();
     read(node);
     for (const other of [answer(null), answer(3, requestId(2)), answer(3, { ...requestId(1), boot: 2 })])
@@ -109,7 +109,7 @@ describe('a follower', () => {
     expect(node.run(50).sent('readIndexRequest')).toHaveLength(1);
   });
 
-  it('sends many reads as its window allows', () => {
+  it('sends only as many reads as its window allows', () => {
     const node = new LoneCore({}, { maxBatchBytes: 64 });
     for (const sequence of range(1, 40)) read(node, sequence);
     expect(node.run(10, [2], LEADING).sent('readIndexRequest')).toHaveLength(32);

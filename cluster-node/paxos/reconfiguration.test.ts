@@ -40,8 +40,8 @@ function refusal(
 const withLearner = next(THREE, { kind: 'addLearner', member: NEW_MEMBER });
 const withFour = next(withLearner, { kind: 'promote', memberSlot: 4 });
 
-describe('a change', () => {
-  it('adds a learner with a member slot that nobody ever had', () => {
+describe('a membership change', () => {
+  it('adds a learner with a member slot that was never used', () => {
     expect(withLearner).toMatchObject({ configId: 2, nextMemberSlot: 5, quorumSizes: null });
     expect(withLearner.members.at(-1)).toEqual({ ...exampleMember(4), role: 'learner' });
     const gone = next(withLearner, { kind: 'remove', memberSlot: 4 });
@@ -49,12 +49,12 @@ describe('a change', () => {
     expect(again.members.map(({ memberSlot }) => memberSlot)).toEqual([1, 2, 3, 5]);
   });
 
-  it('makes a learner a voter, and a voter nothing', () => {
+  it('promotes a learner to a voter, and removes a voter', () => {
     expect(votersOf(withFour)).toEqual([1, 2, 3, 4]);
     expect(votersOf(next(withFour, { kind: 'remove', memberSlot: 2 }))).toEqual([1, 3, 4]);
   });
 
-  it('takes explicit quorum sizes along as far as all quorums intersect', () => {
+  it('adjusts explicit quorum sizes, provided that all quorums still intersect', () => {
     const five = firstConfiguration([1, 2, 3, 4, 5].map(exampleMember));
     const sized = { ...five, quorumSizes: { phase1: 4, phase2: 2 } };
     const { memberSlot, ...sixth } = exampleMember(6);
@@ -67,7 +67,7 @@ describe('a change', () => {
     expect(next(safer, { kind: 'remove', memberSlot: 2 }).quorumSizes).toEqual({ phase1: 1, phase2: 1 });
   });
 
-  it('sets quorum sizes, by steps between which all quorums intersect', () => {
+  it('sets quorum sizes only in steps whose old and new quorums intersect', () => {
     const five = firstConfiguration([1, 2, 3, 4, 5].map(exampleMember));
     const change = (phase1: number, phase2: number) =>
       ({ kind: 'setQuorums', quorumSizes: { phase1, phase2 } }) as const;
@@ -78,11 +78,11 @@ describe('a change', () => {
   });
 });
 
-describe('a change is refused', () => {
+describe('a membership change is refused', () => {
   it.each([
     ['n-00000002', { nodeId: 'n-00000002' }],
     ['name node-3', { name: 'node-3' }],
-  ])('when the new member is there already: %s', (text, part) => {
+  ])('when the new member already exists: %s', (text, part) => {
     expect(refusal(THREE, { kind: 'addLearner', member: { ...NEW_MEMBER, ...part } })).toContain(text);
   });
 
@@ -93,7 +93,7 @@ describe('a change is refused', () => {
     expect(refusal(full, { kind: 'addLearner', member: NEW_MEMBER })).toContain('63 members');
   });
 
-  it('when whom it is about is not there, or is already a voter', () => {
+  it('when the member does not exist, or is already a voter', () => {
     expect(refusal(THREE, { kind: 'promote', memberSlot: 9 })).toContain('no member 9');
     expect(refusal(THREE, { kind: 'remove', memberSlot: 9 })).toContain('no member 9');
     expect(refusal(THREE, { kind: 'promote', memberSlot: 2 })).toContain('already a voter');
@@ -123,7 +123,7 @@ describe('a change is refused', () => {
     expect(refusal(withLearner, { kind: 'remove', memberSlot: 4 }, without(4))).toBe('not refused');
   });
 
-  it('when quorums of the given sizes need not intersect or cannot be had', () => {
+  it('when quorums of the given sizes might not intersect or cannot be reached', () => {
     const change = (phase1: number, phase2: number) =>
       ({ kind: 'setQuorums', quorumSizes: { phase1, phase2 } }) as const;
     expect(refusal(THREE, change(2, 1))).toContain('need not intersect');
@@ -133,7 +133,7 @@ describe('a change is refused', () => {
 });
 
 it.each([{ isPresent: () => false }, { durableUpTo: () => 0 }])(
-  'tells that a learner is not ready, also to a node of an earlier release, which reads the words',
+  'reports that a learner is not ready, in a message that earlier releases can parse',
   (around) => {
     const promotion = { kind: 'promote', memberSlot: 4 } as const;
     expect(planReconfiguration(withLearner, promotion, { ...FINE, ...around })).toMatchObject({

@@ -44,7 +44,7 @@ describe('a leader', () => {
     [0, false],
     [1, true],
   ] as const)(
-    'that is deposed again and again with %i recovered slots undecided backs off: %s',
+    'that is repeatedly deposed backs off only if recovered slots are undecided (%i slots: %s)',
     ([count, backsOff]) => {
       const node = new LoneCore({ accepted: entries(1, count, LOW) });
       const waits = range(1, 8).map(() => {
@@ -130,14 +130,17 @@ describe('a follower', () => {
     [2, true, 2],
     [9, false, 2],
     [2, false, 0],
-  ] as const)('told that the link to %i is up (%s) follows %i, at the full heartbeat rate', ([member, up, leader]) => {
-    const node = new LoneCore();
-    node.run(3200, [2, 3], LEADING);
-    expect(node.run(200, [2, 3], LEADING).sent('heartbeat', 3)).toHaveLength(2);
-    node.give({ kind: 'link', member, up });
-    expect(node.run(200).sent('heartbeat', 3).length).toBeGreaterThanOrEqual(4);
-    expect(node.status.believedLeader).toBe(leader);
-  });
+  ] as const)(
+    'returns to the full heartbeat rate after a link change (member %i, up: %s), and follows %i',
+    ([member, up, leader]) => {
+      const node = new LoneCore();
+      node.run(3200, [2, 3], LEADING);
+      expect(node.run(200, [2, 3], LEADING).sent('heartbeat', 3)).toHaveLength(2);
+      node.give({ kind: 'link', member, up });
+      expect(node.run(200).sent('heartbeat', 3).length).toBeGreaterThanOrEqual(4);
+      expect(node.status.believedLeader).toBe(leader);
+    },
+  );
 
   it.for([
     [LOW, 1],

@@ -13,8 +13,8 @@ function attempt(window: SendWindow, { fromMs, tookMs }: { fromMs: number; tookM
   return bytes;
 }
 
-describe('a window', () => {
-  it('doubles while it is answered in time, up to its bound, and halves once for all that was late together', () => {
+describe('a send window', () => {
+  it('doubles up to its limit while answers are on time, and halves once for each group of late answers', () => {
     const window = new SendWindow(LIMITS);
     const sizes = [0, 1, 2, 3, 4, 5].map((at) => attempt(window, { fromMs: at * 1000, tookMs: 100 }) / 1024);
     expect(sizes).toEqual([16, 32, 64, 128, 256, 256]);
@@ -22,7 +22,7 @@ describe('a window', () => {
     expect(late).toEqual([256, 128, 64, 32, 16, 16]);
   });
 
-  it('learns nothing from little', () => {
+  it('keeps its size if it was barely used', () => {
     const window = new SendWindow(LIMITS);
     const before = window.roomBytes;
     window.onAnswered(window.send(100, 0), 1);
@@ -31,8 +31,8 @@ describe('a window', () => {
   });
 });
 
-describe('what followers send to a leader that decides nothing for long', () => {
-  it('is proposed once, however often it comes again', () => {
+describe('a request that is forwarded to a stalled leader', () => {
+  it('is proposed once, however often it is forwarded again', () => {
     const cluster = new DiskCluster([1, 2, 3]);
     cluster.run(1500);
     const leader = cluster.establish();

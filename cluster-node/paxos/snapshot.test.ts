@@ -20,7 +20,7 @@ function slept(rules?: PaxosRules): { cluster: DiskCluster; sleeper: number; lea
 const { configuration } = new DiskCluster([1, 2, 3]).status(1);
 
 describe('a node behind the start of every log', () => {
-  it('fetches the snapshot once and goes on from there', () => {
+  it('fetches the snapshot once, and then catches up from the log', () => {
     const { cluster, sleeper, leader } = slept();
     cluster.cut.clear();
     cluster.run(2000);
@@ -47,7 +47,7 @@ describe('a node behind the start of every log', () => {
     expect(cluster.delivered(sleeper)).toEqual(['v26', 'v27', 'v28', 'v29', 'v30']);
   });
 
-  it('accepts and is counted meanwhile', () => {
+  it('counts towards the quorum as soon as its snapshot is installed', () => {
     const { cluster, sleeper, leader, other } = slept();
     cluster.cut.clear();
     cluster.run(1000);
@@ -60,7 +60,7 @@ describe('a node behind the start of every log', () => {
     expect(cluster.delivered(sleeper)).toContain('with the sleeper');
   });
 
-  it('asks another peer when the first could not give it', () => {
+  it('asks another peer if the first transfer fails', () => {
     const { cluster, sleeper } = slept();
     cluster.cut.clear();
     cluster.run(1000);
@@ -72,7 +72,7 @@ describe('a node behind the start of every log', () => {
     expect(fetches[1]?.from).not.toBe(first);
   });
 
-  it('ignores a snapshot of what it knows', () => {
+  it('ignores a snapshot of slots that it has already decided', () => {
     const { cluster, leader } = slept();
     cluster.give(leader, { kind: 'snapshotInstalled', barrier: null, slot: 25, configuration });
     expect(cluster.status(leader)).toMatchObject({ decidedUpTo: 30, appliedUpTo: 30, role: 'leader' });
@@ -93,7 +93,7 @@ describe('a node behind the start of every log', () => {
     );
   });
 
-  it('tells clients of requests that may be inside the snapshot that nobody knows, and keeps those that never left', () => {
+  it('reports an unknown outcome for forwarded requests that the snapshot may contain, and keeps unsent requests', () => {
     const { cluster, sleeper } = slept();
     // It forwards one while it still believes in the leader, and cannot send the other anywhere.
     cluster.propose(sleeper, 'forwarded', 1);
@@ -109,7 +109,7 @@ describe('a node behind the start of every log', () => {
 });
 
 describe('a leader', () => {
-  it('sends a follower that is far behind nothing from below its own log', () => {
+  it('sends no entries from before the start of its log to a follower that is far behind', () => {
     const { cluster, sleeper, leader } = slept();
     cluster.effects.length = 0;
     cluster.cut.clear();
@@ -136,7 +136,7 @@ describe('a node that starts', () => {
     maxBatchBytes: 1024,
   };
 
-  it('records after a restart how far its snapshot reaches, so that the log gives all that is decided', () => {
+  it('writes a decided record for the slot of its snapshot', () => {
     const core = new PaxosCore(options, { promised: 2051, decidedUpTo: 5, accepted: [], faulty: [] });
     const records = [0, 60, 120].map((nowMs) =>
       core.step({ kind: 'tick' }, nowMs).flatMap((effect) => (effect.kind === 'persist' ? [effect.record] : [])),

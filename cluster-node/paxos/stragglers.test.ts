@@ -25,7 +25,7 @@ function expectLevel(cluster: DiskCluster, members: readonly number[]): void {
 }
 
 describe('a removed member', () => {
-  it('learns that it was removed, though nobody is bound to tell it, and does not stand in the way', () => {
+  it('learns of its removal after a partition, and does not disturb the leader', () => {
     const { cluster, leader, others } = led();
     const [stays, goes] = others as [number, number];
     cluster.isolate(goes);
@@ -45,7 +45,7 @@ describe('a removed member', () => {
     expect(cluster.delivered(goes)).toEqual([]);
   });
 
-  it('is refused by configuration, whatever ballot it campaigns with, and is told what it missed', () => {
+  it('gets a nack with the new configuration, whatever ballot it campaigns with', () => {
     const { cluster, leader, others } = led();
     const [stays, goes] = others as [number, number];
     cluster.isolate(goes);
@@ -64,7 +64,7 @@ describe('a removed member', () => {
     expect(cluster.status(leader)).toMatchObject({ role: 'leader', leaderBallot });
   });
 
-  it('falls silent once it knows', () => {
+  it('stops sending messages once it knows of its removal', () => {
     const { cluster, leader, others } = led();
     const goes = others[0] as number;
     expect(cluster.change(leader, { kind: 'remove', memberSlot: goes })).toBeNull();
@@ -77,7 +77,7 @@ describe('a removed member', () => {
     expect(sent).toEqual([]);
   });
 
-  it('cannot be the leader, and only while the others can decide without it', () => {
+  it('must not be the leader, or a voter that the remaining quorum needs', () => {
     const { cluster, leader, others } = led();
     const [stays, goes] = others as [number, number];
     expect(cluster.change(leader, { kind: 'remove', memberSlot: leader })).toContain('transfer leadership first');
@@ -93,7 +93,7 @@ describe('a removed member', () => {
     expect(cluster.delivered(goes)).toEqual(['of two']);
   });
 
-  it('that decides its own removal leaves the lead to the others', () => {
+  it('that decides its own removal leaves leadership to the other members', () => {
     const { cluster, leader, others } = led();
     const [stays, goes] = others as [number, number];
     // Accepted everywhere and decided nowhere; then the member being removed takes over.
@@ -114,8 +114,8 @@ describe('a removed member', () => {
   }
 });
 
-describe('a node that missed changes', () => {
-  it('and led before them steps down and learns them all', () => {
+describe('a node that missed membership changes', () => {
+  it('steps down if it was the leader, and learns all the changes', () => {
     const { cluster, leader, others } = led();
     const [second, third] = others as [number, number];
     cluster.isolate(leader);
@@ -132,7 +132,7 @@ describe('a node that missed changes', () => {
     expect(cluster.delivered(second)).toEqual(['lost with its leadership']);
   });
 
-  it('learns from members that it never heard of, when all that it knows are gone', () => {
+  it('catches up from new members if no member that it knows is reachable', () => {
     const { cluster, leader, others } = led();
     const [lagging, gone] = others as [number, number];
     cluster.start(4);
@@ -152,7 +152,7 @@ describe('a node that missed changes', () => {
     expectLevel(cluster, [leader, lagging, 4]);
   });
 
-  it('starts its candidacy over when it finds out, by itself or by being refused', () => {
+  it('abandons its campaign when it learns of a change, through catch-up or a nack', () => {
     const { cluster, leader, others } = led();
     const [lagging, other] = others as [number, number];
     cluster.isolate(lagging);

@@ -16,8 +16,8 @@ function led(): { cluster: DiskCluster; leader: number; others: [number, number]
 const refused = (cluster: DiskCluster, member: number) =>
   cluster.effectsOf(member, 'refuse').map(({ request, reason }) => [request.sequence, reason]);
 
-describe('the bound of undecided values in bytes', () => {
-  it('holds at the origin, and what is decided or abandoned makes room', () => {
+describe('the limit on undecided bytes', () => {
+  it('applies at the origin, and decided or abandoned values make room', () => {
     const { cluster, leader } = led();
     cluster.isolate(leader);
     for (const sequence of [1, 2, 3]) cluster.propose(leader, `${sequence}${TEN}`, sequence);
@@ -33,7 +33,7 @@ describe('the bound of undecided values in bytes', () => {
     expect(refused(cluster, leader)).toEqual([[3, 'busy']]);
   });
 
-  it('holds at the leader for what all origins send, through a change of leader too', () => {
+  it('applies at the leader to all origins together, also across a change of leader', () => {
     const { cluster, leader, others } = led();
     const [first, second] = others;
     for (const other of others) cluster.cut.add(`${leader}-${other}`);
@@ -64,7 +64,7 @@ describe('a log', () => {
     return { slot, ballot, value, digest: crc32Of(value) };
   };
 
-  it('knows how many bytes are undecided, whatever takes their place or skips them', () => {
+  it('tracks its undecided bytes when entries are replaced, decided or skipped', () => {
     const recovered = { promised: 5, decidedUpTo: 2, accepted: [entry(3, 5, 100)], faulty: [] };
     const log = new ReplicaLog(recovered);
     expect(log.undecidedBytes).toBe(100);

@@ -62,7 +62,7 @@ test('records after a torn tail are written over its remains', async () => {
   await third.storage.close();
 });
 
-test('a damaged record that was synced is a faulty slot under its ballot, wherever the damage is, until it is written anew', async () => {
+test('damage anywhere in a synced record makes its slot faulty, with its ballot, until the slot is rewritten', async () => {
   const { storage, write } = await openSmall(dataDir);
   for (let slot = 1; slot <= 5; slot++) await write(accepted(slot, 1025, `value ${slot}`));
   await write({ kind: 'decided', upTo: 4 });
@@ -97,7 +97,7 @@ test('a damaged record that was synced is a faulty slot under its ballot, wherev
   await repaired.storage.close();
 });
 
-test('lost, misdirected and missing are told apart, and each names its place', async () => {
+test('lost writes, misdirected writes and missing segments are distinguished, and reported with their location', async () => {
   const { storage, write } = await open(dataDir);
   const text = 'x'.repeat(1_000_000);
   for (let slot = 1; slot <= 40; slot++) await write(accepted(slot, 1025, `${slot} ${text}`));
@@ -133,7 +133,7 @@ test('lost, misdirected and missing are told apart, and each names its place', a
   expect((await damageOf()).damages.map(({ kind }) => kind)).toContain('shortSegment');
 });
 
-test('after a clean stop a log that lost its end refuses the start, however it lost it', async () => {
+test('after a clean stop, a node refuses to start if its log has lost its end in any way', async () => {
   const { storage, write } = await open(dataDir);
   for (let slot = 1; slot <= 3; slot++) await write(accepted(slot, 1025, `value ${slot}`));
   await storage.close();
@@ -156,7 +156,7 @@ test('after a clean stop a log that lost its end refuses the start, however it l
   await (await open(dataDir)).storage.close();
 });
 
-test('a deleted newest segment refuses the start', async () => {
+test('a node refuses to start if its newest segment was deleted', async () => {
   const { storage, write } = await open(dataDir);
   const text = 'x'.repeat(1_000_000);
   for (let slot = 1; slot <= 18; slot++) await write(accepted(slot, 1025, text));
@@ -165,7 +165,7 @@ test('a deleted newest segment refuses the start', async () => {
   await expect(open(dataDir)).rejects.toThrow(/record \d+ was on disk once, but the log ends before record/);
 });
 
-test('a decided entry that is damaged in service is named, and what stands before it is given', async () => {
+test('reading an entry that was damaged at run time names its slot, and the other entries stay readable', async () => {
   const { storage, write } = await open(dataDir);
   for (let slot = 1; slot <= 3; slot++) await write(accepted(slot, 1025, `value ${slot}`));
   await write({ kind: 'decided', upTo: 3 });
@@ -180,7 +180,7 @@ test('a decided entry that is damaged in service is named, and what stands befor
   await storage.close();
 });
 
-test('a second failure of the disk soon after the first one is the last', () => {
+test('a second disk failure soon after the first is reported as final', () => {
   mkdirSync(dataDir);
   const startMs = 1_700_000_000_000;
   expect(recordDiskFailure(dataDir, startMs)).toBe(false);
@@ -190,7 +190,7 @@ test('a second failure of the disk soon after the first one is the last', () => 
   expect(() => recordDiskFailure(join(root, 'gone'), startMs)).toThrow('ENOENT');
 });
 
-test('random damage to a real log: nothing acknowledged is wrong or forgotten without a word', async () => {
+test('random damage to a real log never silently changes or loses an acknowledged record', async () => {
   const { storage, write } = await open(dataDir);
   const random = randomFrom(20260101);
   for (let slot = 1; slot <= 60; slot++) {
@@ -219,7 +219,7 @@ test('random damage to a real log: nothing acknowledged is wrong or forgotten wi
   }
 });
 
-test('inspect lists records, changes nothing, and says why a folder refuses', async () => {
+test('inspect lists records, changes nothing, and says why a node would refuse the directory', async () => {
   const { storage, write } = await open(dataDir);
   await write({ kind: 'promised', ballot: 2049 }, accepted(1, 2049, 'one'), { kind: 'decided', upTo: 1 });
   const whileOpen = await inspectDataFolder(dataDir, { from: 1, upTo: 4 });

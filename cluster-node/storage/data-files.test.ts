@@ -35,7 +35,7 @@ async function running() {
   return { ...opened, lost };
 }
 
-test('each small file is missed, and is written again', async () => {
+test('the loss of each small file is detected, and the file is rewritten', async () => {
   const { storage, lost } = await running();
   for (const file of ['superblock', 'synced', 'lock', '../data-born.json']) {
     rmSync(at(file));

@@ -21,7 +21,7 @@ function memory(text: string): Uint8Array {
   return bytes;
 }
 
-test('writes come out where they were meant, over more memories than the thread keeps, in two files', async () => {
+test('writes to two files reach the right offsets, with more buffers than the thread caches', async () => {
   const files = ['one', 'two'] as const;
   for (const file of files) writeFileSync(join(root, file), Buffer.alloc(400));
   const memories = Array.from({ length: 40 }, (_, index) => memory(`text ${String(index).padStart(4, '0')} `));
@@ -32,14 +32,14 @@ test('writes come out where they were meant, over more memories than the thread 
   for (const file of files) expect(readFileSync(join(root, file), 'utf8')).toBe(expected);
 });
 
-test('a part of a memory is written from its own beginning', async () => {
+test('a write of part of a buffer writes only that part', async () => {
   const path = join(root, 'one');
   writeFileSync(path, Buffer.alloc(8));
   await thread.write({ file: 'one', offset: 2, bytes: memory('abcdefgh').subarray(0, 3) });
   expect(readFileSync(path).toString('latin1')).toBe('\0\0abc\0\0\0');
 });
 
-test('a write that is not awaited is heard of once somebody attends', async () => {
+test('a write that is not awaited completes only after the caller asks for its result', async () => {
   const path = join(root, 'one');
   writeFileSync(path, '....');
   let hasEnded = false;
@@ -57,7 +57,7 @@ test('a write that is not awaited is heard of once somebody attends', async () =
   expect(readFileSync(path, 'utf8')).toBe('.xy.');
 });
 
-test('the error of the system comes back, and the next write is not touched by it', async () => {
+test('a system error is returned to the caller, and does not affect the next write', async () => {
   const missing = { file: 'gone', offset: 0, bytes: memory('x') };
   await expect(thread.write(missing)).rejects.toMatchObject({ code: 'ENOENT' });
   writeFileSync(join(root, 'gone'), '..');

@@ -27,11 +27,14 @@ const changes: [string, Partial<WatchedFile>, string, () => void][] = [
   ['modified', { isInUse: true }, 'intact', touch],
 ];
 for (const first of ['accept', 'lost'] as const)
-  test.for(changes)(`a file that is %s after "${first}" (%o) stays %s`, async ([, file, how, change]) => {
-    await watch[first]([{ path, ...file }]);
-    change();
-    expect([await lossOf(file), await lossOf(file)]).toEqual([how, how]);
-  });
+  test.for(changes)(
+    `a file that is %s after "${first}" (%o) is reported as %s on every check`,
+    async ([, file, how, change]) => {
+      await watch[first]([{ path, ...file }]);
+      change();
+      expect([await lossOf(file), await lossOf(file)]).toEqual([how, how]);
+    },
+  );
 
 test('a file that is seen for the first time must exist and have its size', async () => {
   expect([await lossOf({ sizeBytes: 4 }), await lossOf({ sizeBytes: 3 })]).toEqual(['changed', 'intact']);
@@ -57,7 +60,7 @@ test('a file that the node can no longer reach is lost, and other errors are thr
   await expect(watch.overwritten({ path, offset: 0 })).rejects.toThrow('EIO');
 });
 
-test('an overwritten file shows at the newest write, or once at the write before', async () => {
+test('an overwritten file is detected at the newest write, or once at the previous write', async () => {
   const changed = [{ path, how: 'changed' }];
   const at = (offset: number) => watch.overwritten({ path, offset });
   expect([await at(0), await at(1)]).toEqual([[], []]);

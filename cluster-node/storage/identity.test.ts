@@ -97,7 +97,7 @@ test('a file that cannot be read is never taken for a missing one', async () => 
   await expect(openSmall(root)).rejects.toThrow('is a directory where');
 });
 
-test('a file in the place of the data directory, and a damaged birth note, are refused', async () => {
+test('a file in the place of the data directory, and a damaged first-start record, are refused', async () => {
   writeFileSync(at('file'), '{}');
   for (const name of ['file', 'file/data'])
     await expect(openSmall(at(name))).rejects.toThrow(caused('DataMismatchError'));
@@ -110,7 +110,7 @@ test('only the owner can read the data', async () => {
     expect(statSync(at(`data/${name}`)).mode & 0o77).toBe(0);
 });
 
-test('a directory has one user at a time, who is named', () => {
+test("a data directory can be locked only once, and the error names the owner's pid", () => {
   const lock = lockDataFolder(root);
   expect(() => lockDataFolder(root)).toThrow(`(pid ${process.pid})`);
   for (const [text, shown] of [
@@ -131,7 +131,7 @@ test('a directory has one user at a time, who is named', () => {
   expect(() => lockDataFolder(root)).toThrow('EISDIR');
 });
 
-test('the fence names the later generation', () => {
+test('the error for a fenced node names the later generation', () => {
   expect(() => checkSupersededMarker('c-test0001/3/1000\n', 'c-test0001')).toThrow('generation 3');
 });
 
@@ -144,7 +144,7 @@ test.for([
   expect([recordDiskFailure(root, 1000), recordDiskFailure(root, 1000 + afterMs)]).toEqual([false, isFinal]);
 });
 
-test('notes read back, and damaged notes are refused', () => {
+test('the peer-disk and quarantine files read back, and a wrong checksum is refused', () => {
   const disks = { 2: { incarnation: 'a', syncedUpTo: 77 } };
   const text = String(encodePeerDisks(disks));
   expect(parsePeerDisks(text)).toEqual(disks);

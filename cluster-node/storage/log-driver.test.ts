@@ -62,7 +62,7 @@ function start() {
   };
 }
 
-test('a write is reported once, and a head and the mark follow by themselves', async () => {
+test('a write is reported once, and a head record and the sync mark follow automatically', async () => {
   const { driver, write, events, mark, at, durations, isPending } = start();
   const sinceMs = performance.now();
   write(1);
@@ -75,7 +75,7 @@ test('a write is reported once, and a head and the mark follow by themselves', a
   await expect.poll(mark).toBe(3);
 });
 
-test('closing writes and vouches for what was appended, and nothing is written afterwards', async () => {
+test('closing writes the appended records and the sync mark, and nothing is written afterwards', async () => {
   const { driver, append, write, events, mark } = start();
   append(1);
   await driver.until(() => true);
@@ -177,7 +177,7 @@ test('a segment that does not fit stalls the log only once a write needs it', as
   expect(events).toEqual(['durable 1', 'stalled ENOSPC', 'resumed', 'durable 2']);
 });
 
-test('closing gives up on a full disk, and tells those who wait', async () => {
+test('closing gives up on a full disk, and rejects the waiting callers', async () => {
   const { driver, write, events } = start();
   driver.gate.add(() => Promise.reject(systemError('ENOSPC')));
   write(1);

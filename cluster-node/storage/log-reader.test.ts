@@ -35,7 +35,7 @@ test('a segment that is removed while it is read was trimmed, not damaged', asyn
   await reader.close();
 });
 
-test('what does not check is damage only while the log still begins before it', async () => {
+test('an invalid record is reported as damaged only if its slot has not been trimmed', async () => {
   const path = join(dataDir, logSegmentPath(1));
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, Buffer.alloc(4096));

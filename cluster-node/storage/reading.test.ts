@@ -80,7 +80,7 @@ test('a misplaced or shortened record is damaged, and a failed read is an error'
   }
 });
 
-test('a slot that is trimmed while it is shown is left out', async () => {
+test('a slot that is trimmed while it is being read is omitted', async () => {
   const { storage } = await start();
   for (const slot of [1, 2]) {
     const restore = intercept('read', pathOf(1), async (real, args) => {
@@ -150,7 +150,7 @@ test('distances in the log are exact, or in whole segments where those were skip
   ]);
 });
 
-test('the figures follow what was found, what waits, and which votes are durable', async () => {
+test('the storage statistics track recovered records, unsynced records and durable votes', async () => {
   const { storage, write } = await start();
   expect(storage.found).toEqual({ promised: 10, decidedUpTo: 8, undecided: 0, faulty: 0, droppedBytes: 0 });
   expect([storage.foundUpTo, storage.writingForMs(1), storage.gate.isOpen]).toEqual([storage.syncedUpTo, 0, true]);
@@ -173,7 +173,7 @@ test('a start restores the size of a short segment, and a refusal names up to th
   await expect(start()).rejects.toThrow(/\((log\/\d+\.log, offset 8: bitRot(; )?){3}\)/);
 });
 
-test('a snapshot counts only once the log on disk says so, and an older one changes nothing', async () => {
+test('a snapshot is installed only once the log records it on disk, and an older snapshot changes nothing', async () => {
   const { storage } = await start();
   await storage.installSnapshot(20);
   expect([storage.baseSlot, storage.firstSlot, storage.syncedUpTo]).toEqual([20, 21, storage.foundUpTo + 1]);

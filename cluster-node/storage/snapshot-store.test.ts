@@ -32,7 +32,7 @@ async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
   return Buffer.concat(parts);
 }
 
-test('what was written reads back after a restart, and the newest two stay', async () => {
+test('snapshots read back after a restart, and only the newest two are kept', async () => {
   const store = await open();
   expect(await store.latest()).toEqual({ snapshot: null, damaged: [] });
   for (const slot of [1024, 2048, 4096]) await writeAt(store, slot);
@@ -52,7 +52,7 @@ test('what was written reads back after a restart, and the newest two stay', asy
   expect(await again.slots()).toEqual([4096, 2048]);
 });
 
-test('the file is the same however the machine cuts its stream', async () => {
+test("the file does not depend on the chunk sizes of the machine's stream", async () => {
   const store = await open();
   await writeAt(store, 1024, 7);
   const first = readFileSync(fileOf(1024));
@@ -60,7 +60,7 @@ test('the file is the same however the machine cuts its stream', async () => {
   expect(readFileSync(fileOf(1024)).equals(first)).toBe(true);
 });
 
-test('a damaged snapshot is told of and passed over, and goes with the next one', async () => {
+test('a damaged snapshot is reported and skipped, and is deleted when the next snapshot is written', async () => {
   await writeAt(await open(), 1024);
   await writeAt(await open(), 2048);
   const whole = readFileSync(fileOf(2048));
@@ -84,21 +84,21 @@ test('a damaged snapshot is told of and passed over, and goes with the next one'
   expect(await store.slots()).toEqual([4096, 1024]);
 });
 
-test('a snapshot of another cluster is none of ours', async () => {
+test('a snapshot of another cluster is reported and not used', async () => {
   await writeAt(await open(), 1024);
   const { snapshot, damaged } = await (await openSnapshotStore({ dataDir, clusterId: 'c-other' })).latest();
   expect(snapshot).toBeNull();
   expect(damaged[0]?.message).toContain('of the cluster c-test0001');
 });
 
-test('what a crash left of a snapshot that was being taken is removed', async () => {
+test('a partial snapshot from a crash is removed at the next start', async () => {
   await open();
   writeFileSync(join(folder(), 'writing.tmp'), 'half');
   await open();
   expect(readdirSync(folder())).toEqual([]);
 });
 
-test('an attempt that is ended leaves nothing, lets go of the machine, and does not hinder the next', async () => {
+test('an aborted write leaves no file, releases the machine, and does not block the next write', async () => {
   const store = await open();
   const stop = new AbortController();
   let isLeft = false;
@@ -120,7 +120,7 @@ test('an attempt that is ended leaves nothing, lets go of the machine, and does 
   await writeAt(store, 2048);
 });
 
-test('writing keeps to its pace', async () => {
+test('writing respects the rate limit', async () => {
   const store = await open({ bytesPerSecond: 1_000_000 });
   const startedAtMs = performance.now();
   await writeAt(store, 1024);
@@ -139,7 +139,7 @@ async function send(from: SnapshotStore, to: SnapshotStore, maxBytes = Number.PO
   return { incoming, startedAt };
 }
 
-test('a snapshot goes from one node to another, over a restart of the receiver', async () => {
+test('a snapshot transfer resumes after the receiver restarts', async () => {
   const sender = await open();
   await writeAt(sender, 4096);
   const other = mkdtempSync(join(dataDir, 'other-'));
@@ -188,7 +188,7 @@ test('a fetched snapshot is built while it arrives, and discarded if that fails'
   expect(await receiver.slots()).toEqual([4096]);
 });
 
-test('a reader goes on while its snapshot is superseded', async () => {
+test('an open reader keeps working after its snapshot is deleted', async () => {
   const store = await open();
   await writeAt(store, 1024);
   const whole = readFileSync(fileOf(1024));
@@ -200,7 +200,7 @@ test('a reader goes on while its snapshot is superseded', async () => {
   await reader?.close();
 });
 
-test('what arrives damaged, or is not what was offered, is discarded', async () => {
+test('a fetched snapshot is discarded if it is damaged or differs from the offer', async () => {
   const sender = await open();
   await writeAt(sender, 4096);
   const other = mkdtempSync(join(dataDir, 'other-'));
@@ -224,7 +224,7 @@ test('what arrives damaged, or is not what was offered, is discarded', async () 
   expect((await receiver.latest()).snapshot).toBeNull();
 });
 
-test('only one snapshot is fetched at a time, and one that is too long starts anew', async () => {
+test('only one snapshot is fetched at a time, and an oversized partial file is restarted', async () => {
   const store = await open();
   const offered = { slot: 1024, sha256: 'a'.repeat(64), fileBytes: 100 };
   expect(await store.begunSlot()).toBe(0);
@@ -241,7 +241,7 @@ test('only one snapshot is fetched at a time, and one that is too long starts an
   await expect(store.receive({ ...offered, sha256: '../../x' })).rejects.toThrow(RangeError);
 });
 
-test('what was begun to be fetched goes with a snapshot that is as new, and stays with an older one', async () => {
+test('a partial fetch is deleted by a local snapshot that is at least as new, but not by an older snapshot', async () => {
   const store = await open();
   await (await store.receive({ slot: 4096, sha256: 'b'.repeat(64), fileBytes: 100 })).close();
   const incoming = () => readdirSync(folder()).filter((name) => name.endsWith('.incoming'));
@@ -251,7 +251,7 @@ test('what was begun to be fetched goes with a snapshot that is as new, and stay
   expect(incoming()).toEqual([]);
 });
 
-test('what is being fetched ends with a snapshot that is as new, and says so', async () => {
+test('a running fetch fails with the reason when a local snapshot is at least as new', async () => {
   const store = await open();
   const bytes = new Uint8Array(10);
   const fetching = await store.receive({ slot: 4096, sha256: 'b'.repeat(64), fileBytes: 100 });

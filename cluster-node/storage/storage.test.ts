@@ -29,7 +29,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
-test('a node that has run takes no emptied or other data folder for a first start', async () => {
+test('a node that has run refuses an emptied or replaced data directory instead of starting as new', async () => {
   const first = await open(dataDir);
   await first.write({ kind: 'promised', ballot: 1025 });
   await first.storage.close();
@@ -52,7 +52,7 @@ test('a node that has run takes no emptied or other data folder for a first star
   await again.storage.close();
 });
 
-test('a new folder remembers nothing', async () => {
+test('a new data directory has no promise and no entries', async () => {
   const { storage } = await open(dataDir);
   expect(storage.recovered).toEqual({ promised: 0, decidedUpTo: 0, accepted: [], faulty: [] });
   await storage.close();
@@ -97,7 +97,7 @@ test('entries are read back across segments, in pages, also while more are writt
   await again.storage.close();
 });
 
-test('what is not decided on disk is never read back', async () => {
+test('entries beyond the decided slot on disk are not returned', async () => {
   const { storage, write } = await open(dataDir);
   await write(accepted(1, 1025, 'one'), accepted(2, 1025, 'two'), { kind: 'decided', upTo: 1 });
   expect(await storage.readEntries(1, 1000)).toEqual([entry(1, 1025, 'one')]);
@@ -105,7 +105,7 @@ test('what is not decided on disk is never read back', async () => {
   await storage.close();
 });
 
-test('trimming frees whole segments, and the log below says that it is trimmed', async () => {
+test('trimming frees whole segments, and reading a trimmed slot fails with LogTrimmedError', async () => {
   const { storage, write } = await open(dataDir);
   const text = 'x'.repeat(100_000);
   for (let slot = 1; slot <= 400; slot += 20)
@@ -134,7 +134,7 @@ test('trimming frees whole segments, and the log below says that it is trimmed',
   await third.storage.close();
 });
 
-test('the mark follows the log without a stop, survives one bad slot, and is missed when it is gone', async () => {
+test('the sync mark is updated at run time, survives one damaged copy, and is required at the start', async () => {
   const { storage, write } = await open(dataDir);
   await write(accepted(1, 1025, 'one'));
   const path = join(root, 'data/synced');
@@ -182,7 +182,7 @@ function isWritable(fd: string): boolean {
   return (flagsOf(fd) & constants.O_RDWR) !== 0;
 }
 
-test('a value that looks like records cannot pass for them', async () => {
+test('a value that contains log records is not mistaken for records', async () => {
   const first = await open(dataDir);
   await first.write(accepted(1, 1025, 'one'));
   await first.storage.close();
@@ -218,7 +218,7 @@ test('counts the records up to the last vote that is on disk', async () => {
   await storage.close();
 });
 
-test('whoever waits for the log to say that a snapshot is there learns that it was closed', async () => {
+test('trimming a closed log fails with LogClosedError', async () => {
   const { storage } = await open(join(root, 'data'));
   await storage.close();
   await expect(storage.trimBelow(5, 1)).rejects.toThrow(LogClosedError);

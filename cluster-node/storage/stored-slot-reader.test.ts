@@ -17,7 +17,7 @@ afterEach(() => rmSync(root, { recursive: true, force: true }));
 
 const address = { memberSlot: 1, nodeId: 'n-test0001', name: 'a', address: '127.0.0.1', peerPort: 1, clientPort: 2 };
 
-test('tells values by kind, holes, and what was accepted again under a higher ballot', async () => {
+test("reports each slot's kind of value, the holes, and the highest accepted ballot", async () => {
   const { storage, write } = await open(dataDir);
   const stop = encodeConfiguration(firstConfiguration([address]));
   const stopEntry = { slot: 3, ballot: 1025, value: stop, digest: crc32Of(stop) };
@@ -33,7 +33,7 @@ test('tells values by kind, holes, and what was accepted again under a higher ba
   await storage.close();
 });
 
-test('sees what the disk changed in service, long values only when asked for by themselves', async () => {
+test('detects damage at run time, but checks a long value only when its slot is read alone', async () => {
   const { storage, write } = await open(dataDir);
   const long = `long${'.'.repeat(5000)}`;
   await write(
@@ -59,7 +59,7 @@ test('sees what the disk changed in service, long values only when asked for by 
   await storage.close();
 });
 
-test('a slot that the disk had lost at the start is faulty until it is written anew', async () => {
+test('a slot that was damaged before the start is faulty until it is rewritten', async () => {
   const first = await open(dataDir);
   await first.write(accepted(1, 1025, 'one'), accepted(2, 1025, 'two'));
   await first.write(accepted(3, 1025, 'three'));
@@ -75,7 +75,7 @@ test('a slot that the disk had lost at the start is faulty until it is written a
   await storage.close();
 });
 
-test('what has left the log is not told', async () => {
+test('trimmed slots are omitted', async () => {
   const { storage, write } = await open(dataDir);
   await write(accepted(1, 1025, 'one'), accepted(2, 1025, 'two'), { kind: 'decided', upTo: 2 });
   await storage.trimBelow(1, 0);

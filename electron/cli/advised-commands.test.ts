@@ -39,7 +39,7 @@ function problemOf(program: Command, line: string): string | null {
   return null;
 }
 
-it('can be run', () => {
+it('the parser accepts every advised command', () => {
   const program = createCliProgram('', {});
   const lines = advised();
   expect(lines.length).toBeGreaterThan(20);

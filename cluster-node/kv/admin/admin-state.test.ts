@@ -86,7 +86,7 @@ test('a user without a password never gets one', () => {
   expect(admin.auth.users.get('bob')?.passwordHash).toBeNull();
 });
 
-test('a node compacts in the name of nobody, and a user needs root for it', () => {
+test('a node may compact without a user, but a user needs root to compact', () => {
   const compact: KvOperation = { kind: 'compact', request: { revision: 1n, physical: false } };
   const refusals = [undefined, 'root', 'ann'].map((user) => admin.refusal(compact, user));
   expect(refusals).toEqual([null, null, authErrors.permissionDenied]);

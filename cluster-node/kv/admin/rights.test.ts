@@ -100,7 +100,7 @@ test('a transaction needs the rights for both branches, at any depth', () => {
   expect([verdicts('a'), verdicts('z')]).toEqual([new Set([true]), new Set([false])]);
 });
 
-test('a lease is open only to those who have the rights for all its keys', () => {
+test('a user may use a lease only with the rights for all its keys', () => {
   const rights = rightsOf(permit(Type.READWRITE, 'a'));
   const uses = (lease: bigint) => [
     rights.mayReadLease(lease),

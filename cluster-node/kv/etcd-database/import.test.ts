@@ -81,7 +81,7 @@ test('without history, the live keys are kept with their versions and revisions'
   expectHistoryFrom(await imported(fileOf(history), false), LAST_REVISION);
 });
 
-test("a revision that etcd's restore has raised is kept, and makes no key", async () => {
+test("a revision that etcd's restore has raised is kept, and creates no key", async () => {
   const bumped = await imported(fileOf([...history, KeyValue.create()]));
   const compacted = await imported(fileOf(history, { compactedUpTo: 1000 }));
   expect([bumped.revision, compacted.revision]).toEqual([LAST_REVISION + 1, 1000]);

@@ -45,7 +45,7 @@ test('a header reads back, but not with a changed byte, a missing byte or anothe
     expect(readLogRecordHeader(byteViewOf(frame.bytes.with(at, ~(frame.bytes[at] as number))), 8, 7)).toBeNull();
 });
 
-test('a head reads back', () => {
+test('a head record reads back unchanged', () => {
   const votes = [1, 2].map((at) => ({ number: LARGE + at, slot: at, ballot: LARGE - at, digest: 10 + at }));
   const head = { baseSlot: 3, keptFrom: 4, acceptedUpTo: 5, coversFrom: LARGE, firstSegment: 6, votes };
   const frame = byteViewOf(new Uint8Array(8 + batchHeadRecordBytes(2)));

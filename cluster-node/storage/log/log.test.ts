@@ -36,7 +36,7 @@ test('a log that was stopped cleanly is recovered whole, across segments', () =>
   }
 });
 
-test('a crash at any write, torn anywhere, loses nothing that was acknowledged, life after life', () => {
+test('repeated crashes with torn writes lose no acknowledged record', () => {
   for (let seed = 1; seed <= 60; seed++) {
     const { log, history, random } = grow(seed, 20);
     for (let life = 0; life < 6; life++) {
@@ -63,7 +63,7 @@ test('a crash at any write, torn anywhere, loses nothing that was acknowledged, 
   }
 });
 
-test('what the disk did to synced records is never forgotten: faulty slots, or amnesia', () => {
+test('damage to synced records is never silent: it is reported as faulty slots or as amnesia', () => {
   const verdicts = { sound: 0, faulty: 0, amnesiac: 0 };
   for (let seed = 1; seed <= 400; seed++) {
     const { log, random } = grow(seed, 60 + (seed % 50));
@@ -83,7 +83,7 @@ test('what the disk did to synced records is never forgotten: faulty slots, or a
   expect(verdicts.amnesiac).toBeLessThan(120);
 });
 
-test('a start that skips sealed segments has every vote, and then finds the damage that a whole scan finds', () => {
+test('a start that skips sealed segments recovers every vote, and later finds the same damage as a full scan', () => {
   const seen = { skipped: 0, damaged: 0, refused: 0 };
   for (let seed = 1; seed <= 200; seed++) {
     const { log, random } = grow(seed, 120);
@@ -143,7 +143,7 @@ function damage(log: LogUnderTest, random: (below: number) => number): void {
   }
 }
 
-test('faulty slots that are written anew are whole after the next start', () => {
+test('faulty slots that are rewritten are intact after the next start', () => {
   const { log } = grow(7, 80);
   log.stop();
   const place = log.index.find(log.decidedUpTo) as { segment: number; offset: number };
@@ -187,7 +187,7 @@ test('trimming removes whole segments, keeps every vote, and survives a crash at
   }
 });
 
-test('a snapshot from a peer takes the log over slots that it lacks', () => {
+test("installing a peer's snapshot advances the log past the slots that it lacks", () => {
   const { log } = grow(3, 50);
   log.stop();
   log.planner.installSnapshot(100_000);
@@ -202,7 +202,7 @@ test('a snapshot from a peer takes the log over slots that it lacks', () => {
   expect(recovered.index.firstSlot).toBe(100_001);
 });
 
-test('a log without its end, or with nothing that explains a loss, is amnesiac', () => {
+test('recovery reports amnesia if the last segment is missing or zeroed', () => {
   const { log } = grow(5, 80);
   log.stop();
   const last = log.recover().position.segment;

@@ -17,7 +17,7 @@ function withSegments(count: number): LogUnderTest {
 const next = (log: LogUnderTest, lane: DiskCommandLane) => log.planner.next(lane) as DiskCommand;
 
 test.for([1, 2, 3, 4, 5, 6])(
-  'however the two lanes interleave, the files hold what the planner reports (seed %i)',
+  'however log and side writes interleave, the files hold what the planner reports (seed %i)',
   (seed) => {
     const random = randomFrom(seed);
     const log = new LogUnderTest();
@@ -71,7 +71,7 @@ test('records wait for a flush, share one write, and are durable only when it is
   }
 });
 
-test('vouching writes one head, and the two copies of the mark in turn', () => {
+test('confirming synced records writes one head record, and alternates between the two copies of the sync mark', () => {
   const log = new LogUnderTest();
   log.append({ kind: 'promised', ballot: 10 });
   log.run();

@@ -301,7 +301,7 @@ test('undecided entries are in slot order, whichever segments hold them', () => 
   expect(log.recover().accepted.map(({ slot }) => slot)).toEqual([1, 2, 3]);
 });
 
-test('a record whose number was already used is a leftover', () => {
+test('a record whose number was already used is dropped as a torn tail', () => {
   const { log, file } = written([[promised(10), promised(20)]], { isStopped: false });
   const other = written([[accepted(1, 5, 'x'.repeat(64)), accepted(2, 5, 'b')]]);
   file(1).set(other.bytesOf(3), other.at(3).offset);
@@ -317,7 +317,7 @@ test('a scan pauses once per 128 KiB', () => {
   ]).toHaveLength(2);
 });
 
-test('a trimmed log does not miss its removed segments, but does miss its oldest remaining one', () => {
+test('recovery ignores trimmed segments, but reports the oldest remaining segment if it is missing', () => {
   const { log } = written([1, 2, 3, 4].map(large));
   for (const snapshotSlot of [1, 2]) {
     log.planner.trim({ snapshotSlot, keepFrom: snapshotSlot + 1 });

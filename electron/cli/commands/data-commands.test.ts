@@ -77,7 +77,7 @@ it('says that a search for deleted keys ends at the last compaction', async () =
   expect(vi.mocked(print).mock.calls.flat(2)).toContain('No matching key was deleted since the last compaction.');
 });
 
-it('advises no command that undoes a restore whose answer was lost with the console', async () => {
+it('after a restore whose answer was lost, advises a command that cannot revert the restore', async () => {
   beforeAnswer = (call) => {
     if (call !== 'restore') return;
     joined.isOver = true;
@@ -136,7 +136,7 @@ async function recordMistake(): Promise<void> {
   node.nowUnixMs = Date.now;
 }
 
-it('reads at a time', async () => {
+it('reads keys as they were at a given time', async () => {
   await recordMistake();
   await failureOf('kv get limits --at 2m --json');
   expect(vi.mocked(printJson).mock.lastCall).toMatchObject([{ found: { value: btoa('fine') } }]);
@@ -152,7 +152,7 @@ it('only shows an undo without --yes, and advises a command that keeps what is w
   expect(valueNow()).toBe('later');
 });
 
-it('takes no --yes for a relative time before an earlier undo', async () => {
+it('ignores --yes if a relative time reaches back before an earlier undo', async () => {
   await recordMistake();
   expect([await failureOf('kv undo lim --to 2m --yes'), valueNow()]).toEqual([null, 'fine']);
   vi.spyOn(deps.audit, 'during').mockReturnValue([{ kind: 'keysUndo', title: 'Undo' } as AuditEntry]);
@@ -162,7 +162,7 @@ it('takes no --yes for a relative time before an earlier undo', async () => {
   ]);
 });
 
-it('says how to go on with an undo that is stopped, and how to take it back', async () => {
+it('says how to continue or revert an interrupted undo', async () => {
   beforeAnswer = (call) => call === 'undo' && joined.pressCtrlC();
   const stopped = await failureOf('kv undo --revision 3 --yes');
   expect([stopped?.kind, valueNow()]).toEqual(['interrupted', 'good']);
@@ -173,7 +173,7 @@ it('says how to go on with an undo that is stopped, and how to take it back', as
   expect([await failureOf(`${back} --yes`), valueNow()]).toEqual([null, 'bad']);
 });
 
-it('fails if a later write keeps an undo from every key', async () => {
+it('fails an undo if every key was written again later', async () => {
   expect([(await failureOf('kv undo --revision 2 --yes'))?.kind, valueNow()]).toEqual(['refused', 'bad']);
 });
 

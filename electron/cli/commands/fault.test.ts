@@ -26,7 +26,7 @@ it.each(faultKinds)('refuses each option that %s would not use', (kind) => {
     );
 });
 
-it('gives the end of a healed fault, and the deadline only of one that holds', () => {
+it('shows the end time of a healed fault, and the deadline of an active fault', () => {
   const fault = { faultId: 'f-1', title: 'node-1 (kill)', injectedAtUnixMs: 0, healsAtUnixMs: 60_000 } as FaultView;
   const lines = renderLines(
     faultTable([

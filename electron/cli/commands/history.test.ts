@@ -21,7 +21,7 @@ it('asks each subject for the metrics that it has', () => {
   ]);
 });
 
-it('refuses a misspelt name with the known ones, also beside a right one', () => {
+it('refuses a misspelt metric or subject, and lists the known names', () => {
   expect(() => seriesKeysOf(catalogue, ['db1'], ['cpuRatio', 'steal'])).toThrow(
     'no metric "steal" for db1. Available metrics: cpuRatio, stealRatio.',
   );

@@ -20,7 +20,7 @@ function shown(itemsByHost: readonly HostCheckResult[][], links: readonly LinkCh
   return text.replaceAll('npm run synod --', 'synod');
 }
 
-it('says that one may go on, and gives the same advice once for all hosts', () => {
+it('says that the hosts can run nodes, and gives the same advice once for all hosts', () => {
   const items = [item('login', 'pass'), item('drive', 'unknown'), item('clock', 'warn', { fix })];
   expect(
     shown([items, items, items]),

@@ -39,7 +39,7 @@ beforeEach(() => {
   vi.clearAllMocks();
 });
 
-it.for(['destroy', 'abandon'])('%s sends what was true before the answer', async (command) => {
+it.for(['destroy', 'abandon'])('%s sends the consent from before the question', async (command) => {
   await give(command);
   expect([now.generation, run.mock.calls]).toMatchObject([2, [[{ consent: { generation: 1 } }]]]);
   expect(addNotes).toHaveBeenCalledWith(['Mind.']);

@@ -6,7 +6,7 @@ import { UsageError } from '../starting/context.ts';
 const fleet = { hosts: ['a', 'b', 'c'].map((name) => ({ hostId: `h-${name}`, name }) as HostView) };
 const foldersFor = (...dataDir: string[]) => clusterRequestOf(fleet, 'orders', { hosts: 'a,b', dataDir }).dataFolders;
 
-test("a host's own folder counts before the one for all, in either order", () => {
+test("a host's own data directory overrides the default, in either order", () => {
   expect(foldersFor('a=/fast', '/slow')).toEqual({ 'h-a': '/fast', 'h-b': '/slow' });
   expect(foldersFor('/slow', 'a=/fast')).toEqual({ 'h-a': '/fast', 'h-b': '/slow' });
   expect(foldersFor('b=/fast')).toEqual({ 'h-b': '/fast' });
@@ -53,7 +53,7 @@ test.for<[NewClusterOptionValues, ...string[]]>([
     'replace-node orders node-1 a --peer-port 2380 --client-port 3379 --data-dir /fast',
     'replace-node orders node-2 b --peer-port 2380 --client-port 3379',
   ],
-])('on a cluster that exists: %j', ([given, ...commands]) => {
+])('advises commands for an existing cluster: %j', ([given, ...commands]) => {
   expect(commandsFor(given)).toEqual(commands);
 });
 

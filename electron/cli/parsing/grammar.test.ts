@@ -101,7 +101,7 @@ it.each([
   ['partition heal', 'fault heal'],
   ['endpoint health', 'status'],
   ['snapshot save f', 'cluster backup --to FILE'],
-])('answers "%s" with "%s"', (typed, meant) =>
+])('for "%s", suggests "%s"', (typed, meant) =>
   expect(suggested(typed)).toMatch(new RegExp(`mean synod ${meant}( [^a-z,][^,]*)?\\?`)),
 );
 

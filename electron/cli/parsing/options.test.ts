@@ -58,11 +58,11 @@ it('takes an end without a date from the date of the start', () => {
   expect(period('2026-06-10 14:00', '14:30')).toEqual([at(14, 0), at(14, 5)]);
 });
 
-it.each(['2026/06/10 13:00', '10 Jun 2026 13:00', 'Wed Jun 10 13:00:00 2026'])('reads %s', (text) => {
+it.each(['2026/06/10 13:00', '10 Jun 2026 13:00', 'Wed Jun 10 13:00:00 2026'])('reads the date %s', (text) => {
   expect(period(text)).toEqual([at(13, 0), at(14, 5)]);
 });
 
-it('ends now where the end is yet to come, and refuses an end before the start', () => {
+it('limits a future end to the present, and refuses an end before the start', () => {
   expect(period('14:00', '14:30')).toEqual([at(14, 0), at(14, 5)]);
   expect(() => period('14:00', '13:30')).toThrow('must not be later');
 });
@@ -88,7 +88,7 @@ it.each([
   `256 SHA256:${bare} root@db1 (ED25519)`,
   hex,
   `SHA256:${hex.toUpperCase().replace(/..(?=.)/g, '$&:')}`,
-])('accepts %j', (typed) => {
+])('accepts the fingerprint %j', (typed) => {
   expect(parseHostKeyFingerprint(typed)).toBe(`SHA256:${bare}`);
 });
 

@@ -9,7 +9,7 @@ it.each([
   ['adds options before --', 'kv put -- -a --seen', { '--seen': '4' }, 'synod kv put --seen 4 -- -a --seen'],
   ['puts the state folder first', 'kv del a --state=x --yes', { '--yes': true }, 'synod --state=x kv del a --yes'],
   ['puts a state folder in two words first', 'kv del a --state x', { '--yes': true }, 'synod --state x kv del a --yes'],
-] as const)('%s', (_name, typed, others, next) => {
+] as const)('the rerun command %s', (_name, typed, others, next) => {
   expect(formatRerunCommand(others, typed.split(' '))).toBe(next);
 });
 

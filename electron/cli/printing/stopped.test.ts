@@ -23,6 +23,6 @@ it('offers to start nodes and to heal faults if writes have stopped', () => {
   ]);
 });
 
-it('leaves alone what an operator did on purpose while writes work', () => {
+it('suggests no repair of deliberate stops and faults while writes work', () => {
   expect(routesAt('warn')).toEqual([]);
 });

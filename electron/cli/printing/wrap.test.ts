@@ -29,7 +29,7 @@ it.each([
   }
 });
 
-it('keeps a time in one piece', () => {
+it('never breaks a line inside a time', () => {
   expect(wrapLine('It began at 2026-01-31 14:02:11 +01:00.', 30)).toEqual([
     'It began at',
     '2026-01-31 14:02:11 +01:00.',

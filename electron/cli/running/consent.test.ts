@@ -39,7 +39,7 @@ it.for<[ConsentRequest, ConsentOptions, string | null, RegExp]>([
   [{ mode: 'deletingFile', names: ['a', 'b'] }, { yes: true, confirm: 'a' }, null, /^OnlyShown.*--confirm a,b$/],
   [{ mode: 'deletingFile', names: ['a', 'b'] }, { confirm: 'b, a' }, null, /^runs/],
   [{ mode: 'deletingFile', names: ['a', 'b'] }, {}, 'a', /^OnlyShown/],
-])('%j with the options %j and the answer %s', async ([matter, given, answer, expected]) => {
+])('decides consent for %j, options %j, answer %s', async ([matter, given, answer, expected]) => {
   person.answer = answer;
   const refusal = await requireConsent(given, matter).catch(
     (error: Error) => `${error.constructor.name} ${error.message}`,
@@ -53,7 +53,7 @@ it.for(['plan', 'adoption'] as const)('does not ask about a %s that was redirect
   await expect(requireConsent({}, { mode })).rejects.toThrow(/--yes$/);
 });
 
-it('asks for no repair if the refusal says all', async () => {
+it('adds no next step if the refusal already gives advice', async () => {
   const preview = { title: 'Recover orders', runs: [], warnings: [], refusals: ['There is nothing to recover.'] };
   await expect(confirmPreview({ yes: true }, preview, { refusalsAdvise: true })).rejects.toMatchObject({
     failure: { nextStep: 'Nothing was changed.' },

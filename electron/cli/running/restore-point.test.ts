@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { remedyHintsFor } from '../printing/hints.ts';
 import { replaySourceOf, restoreTargetOf } from './restore-point.ts';
 
-test('a moment is a time in the past, a revision or the latest', () => {
+test('a restore point is a past time, a revision or "latest"', () => {
   expect(restoreTargetOf({ at: '2020-01-31T14:02:30.250Z' })).toEqual({ kind: 'time', atUnixMs: 1_580_479_350_250 });
   expect([restoreTargetOf({ at: 'Latest' }), restoreTargetOf({ revision: 7 }), restoreTargetOf({})]).toEqual([
     { kind: 'latest' },
@@ -13,7 +13,7 @@ test('a moment is a time in the past, a revision or the latest', () => {
   expect(() => restoreTargetOf({ at: 'soon' })).toThrow('not a time');
 });
 
-test('the argument is a store or a cluster, and no backup file', () => {
+test('the source may be a backup destination or a cluster, but not a backup file', () => {
   expect(replaySourceOf('db4:/mnt/backups', { cluster: 'orders' })).toEqual({
     from: 'db4:/mnt/backups',
     cluster: 'orders',

@@ -30,7 +30,7 @@ it('does not begin work that may write in a state folder that is missing', async
   expect(existsSync(typo)).toBe(false);
 });
 
-it('offers no call that writes where the folder may be thrown away (the type checker holds this)', () => {
+it('the type of the read-only engine has no calls that write', () => {
   type Client = Parameters<Parameters<typeof withReadOnlyEngine>[1]>[0];
   expectTypeOf<Client['cas']>().not.toHaveProperty('request');
   expectTypeOf<Client['drills']>().not.toHaveProperty('save');

@@ -25,7 +25,7 @@ async function interruptible() {
   };
 }
 
-it('counts one Ctrl-C once, however late it is passed on, and ends at the second', async () => {
+it('counts a Ctrl-C once even if the launcher forwards it late, and exits at the second', async () => {
   const { send, handleLauncherCtrlC, handle, stopListening } = await interruptible();
   send('SIGINT');
   stopListening();
@@ -40,7 +40,7 @@ it('counts one Ctrl-C once, however late it is passed on, and ends at the second
 it.each([
   ['SIGTERM', 143],
   ['SIGHUP', 129],
-])('stops in order at %s, also if it is repeated, and then ends by it', async (signal, exitCode) => {
+])('shuts down cleanly on a repeated %s, and exits with its code', async (signal, exitCode) => {
   const { send, handle, exitAsInterrupted } = await interruptible();
   for (const one of [signal, 'SIGTERM', 'SIGHUP']) {
     send(one);

@@ -42,7 +42,7 @@ async function whenWaiting(): Promise<void> {
 
 describe('the desktop application of a command', { timeout: 30_000 }, () => {
   it.each(['exit 0', 'exit 1', `echo ${WINDOW_STATUS_LINES.blank}; exit`])(
-    'is awaited when it is closed: %s',
+    'is given time to quit when it is closed: %s',
     async (end) => {
       const window = await open(`trap 'echo quit >>notes; ${end}' TERM; ${WAIT}`);
       await whenWaiting();
@@ -52,7 +52,7 @@ describe('the desktop application of a command', { timeout: 30_000 }, () => {
     },
   );
 
-  it('may come long after the browser was offered', async () => {
+  it('may open its window long after the browser was offered', async () => {
     const window = await open(`${WAIT}; echo ${WINDOW_STATUS_LINES.drawn}`);
     await whenWaiting();
     vi.advanceTimersByTime(WINDOW_LATE_AFTER_MS);
@@ -63,7 +63,7 @@ describe('the desktop application of a command', { timeout: 30_000 }, () => {
     expect(reported).toEqual(['offer', 'drawn']);
   });
 
-  it('has not started if it dies without a window, however late', async () => {
+  it('counts as not started if it dies without a window, however late', async () => {
     const window = await open(`${WAIT}; echo '[1:1230/1.2:ERROR:gl.cc:9] no context' >&2; kill -9 $$`);
     await whenWaiting();
     vi.advanceTimersByTime(600_000);
@@ -80,7 +80,7 @@ describe('the desktop application of a command', { timeout: 30_000 }, () => {
     expect(reported).toEqual([]);
   });
 
-  it('restarts without the driver and quits, although it crashes at each exit', async () => {
+  it('restarts without the GPU driver and quits cleanly, even if it crashes at each exit', async () => {
     const window =
       await open(`case "$*" in *--${NO_GPU_DRIVER_SWITCH}*) echo ${WINDOW_STATUS_LINES.drawn};; *) echo ${WINDOW_STATUS_LINES.blank};; esac
       echo ${WINDOW_STATUS_LINES.quit}; kill -9 $$`);
@@ -92,7 +92,7 @@ describe('the desktop application of a command', { timeout: 30_000 }, () => {
     ['', 'wayland-0', 'wayland'],
     [':0', '', 'x11'],
     [':0', 'wayland-0', undefined],
-  ])('is sent to the only display there is: "%s", "%s"', async (x11, wayland, platform) => {
+  ])('uses the only available display: X11 "%s", Wayland "%s"', async (x11, wayland, platform) => {
     vi.stubEnv('DISPLAY', x11);
     vi.stubEnv('WAYLAND_DISPLAY', wayland);
     await (await open('echo "$@" >notes')).ended;
@@ -104,7 +104,7 @@ it.each([
   ['true', null],
   ['false', 'The browser false failed (exit code 1).'],
   ['/no/browser', 'The browser cannot start: spawn /no/browser ENOENT.'],
-])('tells a browser that fails from one that is closed: %s', async (browser, obstacle) => {
+])('distinguishes a failed browser from a closed one: %s', async (browser, obstacle) => {
   vi.spyOn(process, 'getuid').mockReturnValue(1000);
   vi.stubEnv('SYNOD_BROWSER', browser);
   expect(await openAppWindow('about:blank', () => {}).ended).toBe(obstacle);

@@ -14,12 +14,12 @@ it.each([
   // Right-to-left override and no-break space, with which two keys would look the same.
   [String.raw`a\xe2\x80\xaeb\xc2\xa0`, bytes('a\u202eb\u00a0')],
   [String.raw`\xef\xbb\xbfa`, bytes('\ufeffa')],
-])('writes and reads %s', (text, key) => {
+])('escapes and unescapes the key %s', (text, key) => {
   expect(keyText(key)).toBe(text);
   expect(keyBytes(text)).toEqual(key);
 });
 
-it('restores all bytes', () => {
+it('random keys survive escaping and unescaping', () => {
   let state = 7;
   const next = () => (state = (state * 48_271) % 0x7fff_ffff);
   for (let round = 0; round < 2000; round++) {

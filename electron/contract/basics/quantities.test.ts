@@ -37,7 +37,7 @@ it.each([
   expect(parseDurationInput(text, { bare: 's' })).toEqual({ kind, message: expect.stringContaining(cause) });
 });
 
-it('takes the bounds themselves, and names the one that is passed', () => {
+it('accepts values at the bounds, and names the bound that is exceeded', () => {
   const read = (text: string) => parseDurationInput(text, { min: 1000, max: 3_600_000, step: 1000 });
   expect(['1s', '1h'].map(read)).toEqual([1000, 3_600_000]);
   expect(['999ms', '1h1s', '1.5s'].map(read)).toEqual(

@@ -35,4 +35,4 @@ it('does not take another script for Western letters', () => {
   expect(encodingProblem(plain)).toBeNull();
 });
 
-it.for(['', 'a', 'ab'])('reads the short text %j', (text) => expect(decodeText(Buffer.from(text))).toBe(text));
+it.for(['', 'a', 'ab'])('decodes the short text %j', (text) => expect(decodeText(Buffer.from(text))).toBe(text));

@@ -11,4 +11,6 @@ it.for([
   ['ops.x.org, Jane <b@x.org>', undefined],
   ['a@x.org\r\nBcc: b@x.org', undefined],
   [';', undefined],
-])('reads %j as %s', ([text, read]) => expect(mailRecipientsSchema.safeParse([text]).data?.join(' ')).toBe(read));
+])('parses the mail recipients %j as %s', ([text, read]) =>
+  expect(mailRecipientsSchema.safeParse([text]).data?.join(' ')).toBe(read),
+);

@@ -21,7 +21,7 @@ it.for([
   'rack=a rack=b',
   `rack=${'x'.repeat(33)}`,
   nine,
-])('refuses %s', (text) => expect(parseLabelList(text)).toBeTypeOf('string'));
+])('refuses the labels %s', (text) => expect(parseLabelList(text)).toBeTypeOf('string'));
 
 it('changes only the labels that are named', () => {
   expect(applyLabelsChange({ rack: 'r1', site: 'a' }, { rack: null, feed: 'b' })).toEqual({ site: 'a', feed: 'b' });

@@ -33,7 +33,7 @@ test.for([
     '*.a.example,10.0.0.9,fd00::1,lb.example.com',
   ],
   ['tlsSans', 'none', null, 'none'],
-] as const)('%s: reads %j, and reads what it shows', ([name, text, value, shown]) => {
+] as const)('%s: parses %j, and parses its own formatted value', ([name, text, value, shown]) => {
   const change = parseSetting(name, text);
   expect(change).toStrictEqual({ [name]: value });
   expect(settingTexts[name].show(applySettingsChange({}, typeof change === 'string' ? {} : change))).toBe(shown);
@@ -58,7 +58,7 @@ test.for([
   expect(texts.filter((text) => typeof parseSetting(name, text) !== 'string')).toEqual([]);
 });
 
-test('a refusal names the cause, or else what the setting takes', () => {
+test('a refusal names the cause, or else the accepted values', () => {
   expect(parseSetting('autoCompaction', '2 months')).toContain('months and years differ in length');
   expect(parseSetting('autoCompaction', 'Periodic:1M')).toContain('months or minutes');
   expect(parseSetting('quotaBytes', '16M')).toEqual({ quotaBytes: 16 * 2 ** 20 });
