@@ -1,5 +1,5 @@
 /** Maps errors to exits. After a transient error the node is restarted; after a permanent error it stays down. */
-import { AdminSocketError } from '../server/api/admin.ts';
+import { AdminSocketError } from '../server/admin/admin-socket.ts';
 import type { InvariantError } from '../shared/basics/invariant.ts';
 import { type NodeExitCode, nodeExitCodes } from '../shared/contract/common/exit-codes.ts';
 import { ListenError } from '../server/net/listen.ts';

@@ -1,7 +1,7 @@
 /** The components that startup passes to the running node. */
 import type { Logger } from 'pino';
 import type { CrashHistory } from '../monitoring/recorder/crash-history.ts';
-import type { AdminServer } from '../server/api/admin.ts';
+import type { AdminServer } from '../server/admin/admin-socket.ts';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import type { HelloFrame } from '../server/peer/codec.ts';
 import type { FlightRecorder } from '../monitoring/recorder/recorder.ts';

@@ -7,7 +7,7 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NodeAlerts } from '../services/alerts/node-alerts.ts';
 import { type ClientServer, clientServerLimitsOf, createClientServer } from '../server/api/client-server.ts';
-import { listenForMetrics } from '../server/api/plain/metrics-listener.ts';
+import { listenForMetrics } from '../server/api/services/health/metrics-listener.ts';
 import { VERSION } from '../shared/basics/version.ts';
 import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import { metricsListenerOf } from '../shared/contract/cluster/cluster-settings.ts';

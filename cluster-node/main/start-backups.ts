@@ -1,5 +1,5 @@
 /** Connects the scheduled backups to a running node. */
-import { waitUntilApplied } from '../server/api/settled.ts';
+import { waitUntilApplied } from '../server/api/services/basics/wait-until-applied.ts';
 import type { NodeClientApiBackend } from '../server/clients/client-port.ts';
 import type { ServingGate } from '../server/clients/serving-gate.ts';
 import { snapshotSource } from '../server/clients/snapshot-source.ts';

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { constants, readFileSync, statSync } from 'node:fs';
 import { access, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { ClientApiBackend } from '../server/api/port.ts';
+import type { ClientApiBackend } from '../server/api/backend/backend.ts';
 import { DISK_HANGS_AFTER_MS } from '../shared/contract/common/conditions.ts';
 import { nodeLayout } from '../shared/contract/host/host-layout.ts';
 import type { BriefNodeSample } from '../shared/contract/calls/sample.ts';

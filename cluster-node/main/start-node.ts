@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { CrashHistory } from '../monitoring/recorder/crash-history.ts';
-import { createAdminServer } from '../server/api/admin.ts';
+import { createAdminServer } from '../server/admin/admin-socket.ts';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { firstConfiguration } from '../shared/contract/cluster/configuration.ts';
 import { generationIdOf } from '../shared/contract/cluster/generation.ts';

@@ -1,6 +1,6 @@
 /** Gives the flight recorder a running node's events and samples. */
-import { revisionStampOf } from '../server/api/inspection/stamps.ts';
-import type { ClientApiBackend } from '../server/api/port.ts';
+import { revisionStampOf } from '../server/api/services/inspection/stamps.ts';
+import type { ClientApiBackend } from '../server/api/backend/backend.ts';
 import type { NodeComponents } from './node-parts.ts';
 import { StorageGrowthMonitor } from '../monitoring/growth/growth-monitor.ts';
 import { MassDeletionMonitor } from '../monitoring/recorder/deletion-monitor.ts';

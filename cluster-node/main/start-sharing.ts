@@ -1,7 +1,7 @@
 /** Connects fair sharing between clients to the peers and the disk of a running node. */
 import { dirname, join } from 'node:path';
 import { performance } from 'node:perf_hooks';
-import type { FairSharing } from '../server/api/fair-sharing.ts';
+import type { FairSharing } from '../server/api/limits/fair-sharing.ts';
 import { FairSharingExchange } from '../server/clients/sharing-exchange.ts';
 import type { CoreLoop } from '../server/loop/core-loop.ts';
 import type { PeerLinks } from '../server/loop/peer-links.ts';

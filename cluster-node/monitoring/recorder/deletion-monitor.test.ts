@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { revisionStampOf } from '../../server/api/inspection/stamps.ts';
+import { revisionStampOf } from '../../server/api/services/inspection/stamps.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { encodeAuthor } from '../../shared/contract/clients/stamp.ts';
 import { encodeCommand, type KvOperation } from '../../kv/command.ts';

@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import { AGENT_PROTOCOL_VERSION, MAX_AGENT_LINE_BYTES } from '../../shared/contract/calls/agent.ts';
 import { type HostPaths, hostPaths } from '../../shared/contract/host/host-layout.ts';
 import { VERSION } from '../../shared/basics/version.ts';
-import { LineSplitter } from '../../server/api/line-splitter.ts';
+import { LineSplitter } from '../../server/net/line-splitter.ts';
 import { type AgentRequestHandler, createAgentHandler } from './calls.ts';
 import { AgentOutbox } from './outbox.ts';
 import { AgentSampler } from './sampler.ts';

@@ -1,7 +1,7 @@
 /** The calls that a supervisor serves on its unix socket, using the line protocol of contract/calls/admin.ts. */
 import { createServer, type Server, type Socket } from 'node:net';
 import * as z from 'zod';
-import { LineSplitter } from '../../server/api/line-splitter.ts';
+import { LineSplitter } from '../../server/net/line-splitter.ts';
 import { type AdminReply, adminRequestSchema } from '../../shared/contract/calls/admin.ts';
 import { exitReasonSchema } from '../../shared/contract/common/exit-codes.ts';
 import { processIdentitySchema } from './process-identity.ts';

@@ -6,7 +6,7 @@
 import { existsSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import { AdminCallError } from '../../server/api/admin.ts';
+import { AdminCallError } from '../../server/admin/admin-socket.ts';
 import { faultName, type NodeFaultLease } from '../../shared/contract/faults/fault.ts';
 import type { DowntimeFaultHolder } from '../../server/admin/effects.ts';
 import { callSupervisor } from './control.ts';

@@ -1,7 +1,7 @@
 /** One call over a unix socket that speaks the line protocol of contract/calls/admin.ts: connect, ask, read the answer, close. */
 import { connect } from 'node:net';
 import type { z } from 'zod';
-import { LineSplitter } from '../../server/api/line-splitter.ts';
+import { LineSplitter } from '../../server/net/line-splitter.ts';
 import { ProgressTimeout } from '../../shared/basics/progress-timeout.ts';
 import { adminReplySchema, type CallError } from '../../shared/contract/calls/admin.ts';
 

@@ -13,8 +13,8 @@ import type { AlertTestOutcome } from '../../shared/contract/services/alerts.ts'
 import type { MaintenanceLockResult, MaintenanceLockRequest } from '../../shared/contract/services/maintenance.ts';
 import type { StoredSlotReader } from '../../storage/stored-slot-reader.ts';
 import type { NodeStorage } from '../../storage/storage.ts';
-import { AdminCallError, type AdminHandlers } from '../api/admin.ts';
-import type { ClientApiBackend } from '../api/port.ts';
+import { AdminCallError, type AdminHandlers } from './admin-socket.ts';
+import type { ClientApiBackend } from '../api/backend/backend.ts';
 import type { LoadedNodeConfig } from '../startup/load-config.ts';
 import type { ServingMonitor } from '../clients/serving-monitor.ts';
 import type { NodeEventLog } from '../events/event-log.ts';

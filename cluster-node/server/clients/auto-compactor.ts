@@ -3,7 +3,7 @@
  * which revision, and stores that, so the schedule survives failovers and restarts. A node applies a revision only
  * after it was made, so delays can only keep more history than was asked for.
  */
-import type { ClientApiBackend } from '../api/port.ts';
+import type { ClientApiBackend } from '../api/backend/backend.ts';
 import type { AutoCompaction } from '../../shared/contract/cluster/cluster-settings.ts';
 import type { RevisionAgeStore } from './revision-ages.ts';
 

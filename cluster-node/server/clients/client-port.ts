@@ -6,7 +6,7 @@ import {
   type Requester,
   type SnapshotSource,
   TIME_TO_ANSWER_MS,
-} from '../api/port.ts';
+} from '../api/backend/backend.ts';
 import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { ConfigurationChange, Member } from '../../shared/contract/cluster/configuration.ts';
 import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';

@@ -3,7 +3,7 @@ import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import type { LeaseGrantorCall } from '../../shared/contract/cluster/lease-grantors.ts';
 import { supportsFeature } from '../../shared/contract/cluster/peer-release.ts';
 import { applyGrantorPage, grantorPageOf, leasePages } from '../../kv/grantor-pages.ts';
-import type { ClientApiBackend } from '../api/port.ts';
+import type { ClientApiBackend } from '../api/backend/backend.ts';
 
 const PAGE_INTERVAL_MS = 100;
 /** The pause between two passes doubles, because nobody may know the grantor of a lease from before an upgrade. */

@@ -1,6 +1,6 @@
 /** Ends expired leases: the leader proposes their end. */
-import { prepareLeaseExpiryEvent } from '../api/conflicts.ts';
-import type { ClientApiBackend } from '../api/port.ts';
+import { prepareLeaseExpiryEvent } from '../api/accounting/lease-conflicts.ts';
+import type { ClientApiBackend } from '../api/backend/backend.ts';
 import type { Ballot } from '../../shared/contract/cluster/ballot.ts';
 import type { LeaseTimingCall } from '../../shared/contract/calls/member-call.ts';
 import { REPEAT_MS } from '../process/periodic-work.ts';

@@ -3,9 +3,9 @@
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
-import { NodeUnavailableError, type PasswordHasher } from '../api/port.ts';
+import { NodeUnavailableError, type PasswordHasher } from '../api/backend/backend.ts';
 import type { PasswordHashJob } from './password-thread.ts';
-import { FairQueue, NO_CLIENT } from '../api/fair-queue.ts';
+import { FairQueue, NO_CLIENT } from '../api/limits/fair-queue.ts';
 
 /** A longer queue would not finish before its calls time out. */
 const MAX_WAITING = 64;

@@ -1,7 +1,7 @@
 /** When a waiting call may be answered, and what it may be told. */
 import { expect, test } from 'vitest';
 import type { KvOperationResult } from '../../kv/execute.ts';
-import type { ClientCall, NodeUnavailableError } from '../api/port.ts';
+import type { ClientCall, NodeUnavailableError } from '../api/backend/backend.ts';
 import { PendingClientCalls } from './pending.ts';
 
 const result = { kind: 'put' } as KvOperationResult;

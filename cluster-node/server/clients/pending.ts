@@ -1,5 +1,5 @@
 /** Client calls that wait at this node: operations until they are applied here, reads until this node has caught up. */
-import { type ClientCall, NodeUnavailableError } from '../api/port.ts';
+import { type ClientCall, NodeUnavailableError } from '../api/backend/backend.ts';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import { NumberMap } from '../../shared/basics/number-map.ts';
 import type { KvOperationResult } from '../../kv/execute.ts';

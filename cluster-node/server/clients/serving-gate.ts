@@ -1,5 +1,5 @@
 /** The one place that says whether this node may serve clients. */
-import { NodeUnavailableError } from '../api/port.ts';
+import { NodeUnavailableError } from '../api/backend/backend.ts';
 import type { Ballot } from '../../shared/contract/cluster/ballot.ts';
 import type { LogComparison } from '../state/log-comparison.ts';
 

@@ -17,7 +17,7 @@ import type { NodeMeters } from '../telemetry/sample.ts';
 import { createProber } from './port-probes.ts';
 import { mainClientRefusalIn } from './refusal.ts';
 import { CommitStallDetector } from './stall.ts';
-import type { ClientLimits } from '../api/client-limits.ts';
+import type { ClientLimits } from '../api/limits/client-limits.ts';
 import { type ClientResourceUse, topResourceUsers } from '../../shared/contract/clients/resource-use.ts';
 
 const REPORTED_HOLDERS = 10;

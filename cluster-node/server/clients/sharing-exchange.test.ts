@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
-import { ClientLimits } from '../api/client-limits.ts';
+import { ClientLimits } from '../api/limits/client-limits.ts';
 import { FairSharingExchange } from './sharing-exchange.ts';
 
 const shop = { address: '10.0.0.7', certificate: 'apps', user: 'shop' };

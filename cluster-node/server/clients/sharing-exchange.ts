@@ -11,7 +11,7 @@ import {
   type ClientLimitRequest,
   type FairSharingReport,
 } from '../../shared/contract/clients/client-limits.ts';
-import type { FairSharing } from '../api/fair-sharing.ts';
+import type { FairSharing } from '../api/limits/fair-sharing.ts';
 
 /** Limits are sent again this often, in case a message was lost. */
 const REPEAT_MS = 5000;

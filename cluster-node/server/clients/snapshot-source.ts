@@ -1,5 +1,5 @@
 /** Streams a node's state as a snapshot file that is never written to this node's disk. */
-import type { SnapshotSource } from '../api/port.ts';
+import type { SnapshotSource } from '../api/backend/backend.ts';
 import { type Configuration, encodeConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import { SnapshotEncoder } from '../../storage/snapshot-file.ts';

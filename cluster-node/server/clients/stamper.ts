@@ -1,6 +1,6 @@
 /** Gives this node's commands their time and author, once the cluster records them and all members can read them. */
-import type { ClientApiBackend } from '../api/port.ts';
-import { membersBeforeRelease } from '../api/upgrading.ts';
+import type { ClientApiBackend } from '../api/backend/backend.ts';
+import { membersBeforeRelease } from '../api/services/basics/upgrade-guard.ts';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import { supportsFeature } from '../../shared/contract/cluster/peer-release.ts';
 import { type EncodedAuthor, LEASE_EXPIRY_AUTHOR } from '../../shared/contract/clients/stamp.ts';

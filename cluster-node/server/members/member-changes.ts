@@ -9,7 +9,7 @@ import type { ConfigurationChange } from '../../shared/contract/cluster/configur
 import type { MemberChangeCall, MemberChangeOutcome } from '../../shared/contract/calls/member-call.ts';
 import type { PaxosCoreStatus } from '../../paxos/interface.ts';
 import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
-import type { ClientCall } from '../api/port.ts';
+import type { ClientCall } from '../api/backend/backend.ts';
 import type { Reconfigurer } from './reconfiguring.ts';
 
 const DECIDED_WITHIN_MS = 5000;

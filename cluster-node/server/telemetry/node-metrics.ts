@@ -3,7 +3,7 @@
  * mean the same as in etcd have etcd's names, so that its dashboards and alerts work. The number of series depends
  * only on the number of members, of the API's methods, and of the host's drives and sensors.
  */
-import { etcdMemberIdOf } from '../api/identity.ts';
+import { etcdMemberIdOf } from '../api/services/basics/etcd-ids.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import type { ProbedPath } from '../../shared/contract/clients/probes.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';

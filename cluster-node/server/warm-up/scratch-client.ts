@@ -1,8 +1,8 @@
 /** A minimal gRPC client for the warm-up. With `node:http2`, much of the CPU time would go into warming the client. */
 import type { Duplex } from 'node:stream';
-import { grpcFrame } from '../api/grpc-frame.ts';
-import { Http2FrameReader } from '../api/http2/frame-input.ts';
-import { encodeHpackHeaders } from '../api/http2/header-block.ts';
+import { grpcFrame } from '../api/transport/grpc/framing.ts';
+import { Http2FrameReader } from '../api/transport/http2/frame-input.ts';
+import { encodeHpackHeaders } from '../api/transport/http2/header-block.ts';
 import {
   HTTP2_FRAME_HEADER_BYTES,
   type Http2Frame,
@@ -11,7 +11,7 @@ import {
   MAX_HTTP2_FRAME_BYTES,
   HTTP2_PREFACE,
   encodeUint32,
-} from '../api/http2/wire.ts';
+} from '../api/transport/http2/wire.ts';
 
 const PING = Buffer.alloc(8);
 

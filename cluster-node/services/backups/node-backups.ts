@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
-import type { SnapshotSource } from '../../server/api/port.ts';
+import type { SnapshotSource } from '../../server/api/backend/backend.ts';
 import type { DutiesFileMonitor } from '../../server/startup/duties-monitor.ts';
 import type { TlsPems } from '../../server/net/current-tls.ts';
 import { peerNodeIds } from '../../server/peer/identity.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createRouterClient } from '@orpc/server';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { NodeUnavailableError } from '../../../cluster-node/server/api/port.ts';
+import { NodeUnavailableError } from '../../../cluster-node/server/api/backend/backend.ts';
 import { SingleMachinePort } from '../../../test/fixtures/etcd/single-machine-port.ts';
 import { partsFor, put } from '../../../test/fixtures/fake-engine/keys.ts';
 import { fleetOf } from '../../../test/fixtures/fake-engine/views.ts';

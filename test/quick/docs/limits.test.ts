@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { defaultClientServerLimits } from '../../../cluster-node/server/api/client-server.ts';
-import { MAX_HTTP2_STREAMS } from '../../../cluster-node/server/api/http2/connection.ts';
-import { MAX_JSON_OBJECTS_PER_BODY } from '../../../cluster-node/server/api/plain/gateway-json.ts';
+import { MAX_HTTP2_STREAMS } from '../../../cluster-node/server/api/transport/http2/connection.ts';
+import { MAX_JSON_OBJECTS_PER_BODY } from '../../../cluster-node/server/api/transport/http/gateway-json.ts';
 import { MAX_MEMBER_SLOT } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { clusterSettingsSchema, MAX_TLS_SANS } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { MAX_TXN_LEVELS } from '../../../cluster-node/kv/check.ts';

@@ -15,7 +15,7 @@ import { readDiskErrorExits } from '../../../cluster-node/monitoring/recorder/di
 import { readExitFile } from '../../../cluster-node/monitoring/recorder/exit-log.ts';
 import { CrashHistory } from '../../../cluster-node/monitoring/recorder/crash-history.ts';
 import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
-import { ClientLimits } from '../../../cluster-node/server/api/client-limits.ts';
+import { ClientLimits } from '../../../cluster-node/server/api/limits/client-limits.ts';
 import { openRevisionAgeStore } from '../../../cluster-node/server/clients/revision-ages.ts';
 import {
   type FairSharingExchangeDeps,

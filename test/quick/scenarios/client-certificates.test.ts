@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
 import { expect, it, onTestFinished } from 'vitest';
 import { PresentedCertificates } from '../../../cluster-node/monitoring/metrics/clients/presented-certificates.ts';
-import { trackCertificateExpiry } from '../../../cluster-node/server/api/certificate-expiry.ts';
+import { trackCertificateExpiry } from '../../../cluster-node/server/api/accounting/certificate-expiry.ts';
 import { ReloadableTlsPems, createTlsServer } from '../../../cluster-node/server/net/current-tls.ts';
 import { CONSOLE_USER } from '../../../cluster-node/shared/contract/clients/console-user.ts';
 import { EMPTY_TRUST_STORE } from '../../../cluster-node/shared/contract/cluster/trust.ts';

@@ -1,7 +1,7 @@
 /** Every kind of write tells the node which call it belongs to, and the call says when its client has gone. */
 import { expect, onTestFinished, test } from 'vitest';
 import { createClientServer } from '../../../cluster-node/server/api/client-server.ts';
-import type { Requester } from '../../../cluster-node/server/api/port.ts';
+import type { Requester } from '../../../cluster-node/server/api/backend/backend.ts';
 import type { KvOperation } from '../../../cluster-node/kv/command.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 import { until } from '../../fixtures/until.ts';

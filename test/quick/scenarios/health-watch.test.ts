@@ -1,7 +1,7 @@
 /** grpc.health.v1.Health/Watch, with grpc-js as the client. */
 import { expect, onTestFinished, test } from 'vitest';
 import { createClientServer } from '../../../cluster-node/server/api/client-server.ts';
-import { NodeUnavailableError } from '../../../cluster-node/server/api/port.ts';
+import { NodeUnavailableError } from '../../../cluster-node/server/api/backend/backend.ts';
 import {
   HealthCheckRequest as request,
   HealthCheckResponse as response,

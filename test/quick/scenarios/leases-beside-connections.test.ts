@@ -7,7 +7,7 @@ import { setImmediate as iteration } from 'node:timers/promises';
 import tls from 'node:tls';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createClientServer, defaultClientServerLimits } from '../../../cluster-node/server/api/client-server.ts';
-import { HTTP2_PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
+import { HTTP2_PREFACE } from '../../../cluster-node/server/api/transport/http2/wire.ts';
 import {
   clientApiLeafRequest,
   createCertificateAuthority,

@@ -4,7 +4,7 @@ import net from 'node:net';
 import tls from 'node:tls';
 import { expect, it, onTestFinished } from 'vitest';
 import { createClientServer, defaultClientServerLimits } from '../../../cluster-node/server/api/client-server.ts';
-import { HTTP2_PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
+import { HTTP2_PREFACE } from '../../../cluster-node/server/api/transport/http2/wire.ts';
 import {
   clientApiLeafRequest,
   createCertificateAuthority,

@@ -24,7 +24,7 @@ const LEADER_TRUSTS_ITSELF: Sabotage = {
 };
 
 const WATCH_RESUMES_LATE: Sabotage = {
-  file: 'cluster-node/server/api/watch-service.ts',
+  file: 'cluster-node/server/api/services/watch/watch-service.ts',
   instead: 'Number(request.startRevision)',
   put: 'Number(request.startRevision) + 1',
 };

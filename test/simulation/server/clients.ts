@@ -5,11 +5,11 @@ import { bytes, op, txnOf } from '../../../cluster-node/kv/machine-under-test.ts
 import { MeteredCall } from '../../../cluster-node/monitoring/metrics/clients/counted-call.ts';
 import { GrpcMethodMeter } from '../../../cluster-node/monitoring/metrics/clients/method-meter.ts';
 import type { SimulatedClientOperation } from '../../../cluster-node/programs/simulator/world.ts';
-import type { ApiCaller } from '../../../cluster-node/server/api/caller.ts';
-import { NO_CLIENT } from '../../../cluster-node/server/api/fair-queue.ts';
-import { GrpcError } from '../../../cluster-node/server/api/grpc-frame.ts';
-import type { UnaryMethod } from '../../../cluster-node/server/api/grpc-server.ts';
-import { NodeUnavailableError } from '../../../cluster-node/server/api/port.ts';
+import type { ApiCaller } from '../../../cluster-node/server/api/identity/caller.ts';
+import { NO_CLIENT } from '../../../cluster-node/server/api/limits/fair-queue.ts';
+import { GrpcError } from '../../../cluster-node/server/api/transport/grpc/framing.ts';
+import type { UnaryMethod } from '../../../cluster-node/server/api/transport/grpc/serve-grpc.ts';
+import { NodeUnavailableError } from '../../../cluster-node/server/api/backend/backend.ts';
 import type { ServerHost } from './host.ts';
 import type { ServerProcess } from './process.ts';
 import type { ServerWorld } from './world.ts';

@@ -1,7 +1,7 @@
 /** Negative controls of the server. Each replaces a method of the product while a seed runs, and returns what undoes that. */
 import { MeteredCall } from '../../../cluster-node/monitoring/metrics/clients/counted-call.ts';
 import { PendingClientRequests } from '../../../cluster-node/paxos/requests.ts';
-import { LeaseRenewalBatcher, type LeaseRenewal } from '../../../cluster-node/server/api/lease-renewals.ts';
+import { LeaseRenewalBatcher, type LeaseRenewal } from '../../../cluster-node/server/api/backend/lease-renewals.ts';
 import { NodeClientApiBackend } from '../../../cluster-node/server/clients/client-port.ts';
 import { LeaseExpirer } from '../../../cluster-node/server/clients/lease-expirer.ts';
 import { PendingClientCalls } from '../../../cluster-node/server/clients/pending.ts';

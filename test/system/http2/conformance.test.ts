@@ -1,12 +1,12 @@
 /** What RFC 9113 says of a server, asked with single frames; and what a hostile client cannot do. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { MAX_HTTP2_STREAMS } from '../../../cluster-node/server/api/http2/connection.ts';
+import { MAX_HTTP2_STREAMS } from '../../../cluster-node/server/api/transport/http2/connection.ts';
 import {
   http2ErrorCode,
   http2FrameFlag,
   http2FrameType,
   HTTP2_PREFACE,
-} from '../../../cluster-node/server/api/http2/wire.ts';
+} from '../../../cluster-node/server/api/transport/http2/wire.ts';
 import { until } from '../../fixtures/until.ts';
 import { EchoServer } from './echo-server.ts';
 import { data, frame, open, RawClient, requestBlock, settings, uint32s } from './raw-client.ts';

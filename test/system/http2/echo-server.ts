@@ -1,10 +1,10 @@
 /** A server that sends back what each stream brings: headers, body, end. It counts what was opened and what was closed. */
 import { type AddressInfo, createServer, type Server } from 'node:net';
-import { Http2Connection } from '../../../cluster-node/server/api/http2/connection.ts';
-import { encodeHpackHeaders } from '../../../cluster-node/server/api/http2/header-block.ts';
-import type { RequestHeaders } from '../../../cluster-node/server/api/http2/header-decoder.ts';
-import { readHttp2Preface } from '../../../cluster-node/server/api/http2/preface.ts';
-import type { Http2Stream } from '../../../cluster-node/server/api/http2/stream.ts';
+import { Http2Connection } from '../../../cluster-node/server/api/transport/http2/connection.ts';
+import { encodeHpackHeaders } from '../../../cluster-node/server/api/transport/http2/header-block.ts';
+import type { RequestHeaders } from '../../../cluster-node/server/api/transport/http2/header-decoder.ts';
+import { readHttp2Preface } from '../../../cluster-node/server/api/transport/http2/preface.ts';
+import type { Http2Stream } from '../../../cluster-node/server/api/transport/http2/stream.ts';
 
 export class EchoServer {
   readonly connections: Http2Connection[] = [];

@@ -4,24 +4,28 @@
  */
 import { connect, Socket } from 'node:net';
 import { expect, test } from 'vitest';
-import { ByteBudget } from '../../../cluster-node/server/api/byte-budget.ts';
-import { createCallMetering } from '../../../cluster-node/server/api/call-counting.ts';
-import { ApiCaller } from '../../../cluster-node/server/api/caller.ts';
-import type { BidiHandler, BidiStream } from '../../../cluster-node/server/api/grpc-bidi.ts';
-import { grpcFrame } from '../../../cluster-node/server/api/grpc-frame.ts';
-import { type GrpcService, serveGrpc } from '../../../cluster-node/server/api/grpc-server.ts';
-import { encodeHpackHeaders } from '../../../cluster-node/server/api/http2/header-block.ts';
-import { http2FrameType, MAX_HTTP2_FRAME_BYTES, HTTP2_PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
-import { OpenBidiCalls } from '../../../cluster-node/server/api/open-bidi-calls.ts';
-import { TaskThrottle, TimeSliceQueue } from '../../../cluster-node/server/api/time-slices.ts';
-import { AuthTokens } from '../../../cluster-node/server/api/tokens.ts';
+import { ByteBudget } from '../../../cluster-node/server/api/accounting/byte-budget.ts';
+import { createCallMetering } from '../../../cluster-node/server/api/accounting/call-counting.ts';
+import { ApiCaller } from '../../../cluster-node/server/api/identity/caller.ts';
+import type { BidiHandler, BidiStream } from '../../../cluster-node/server/api/transport/grpc/bidi-call.ts';
+import { grpcFrame } from '../../../cluster-node/server/api/transport/grpc/framing.ts';
+import { type GrpcService, serveGrpc } from '../../../cluster-node/server/api/transport/grpc/serve-grpc.ts';
+import { encodeHpackHeaders } from '../../../cluster-node/server/api/transport/http2/header-block.ts';
+import {
+  http2FrameType,
+  MAX_HTTP2_FRAME_BYTES,
+  HTTP2_PREFACE,
+} from '../../../cluster-node/server/api/transport/http2/wire.ts';
+import { OpenBidiCalls } from '../../../cluster-node/server/api/limits/open-bidi-calls.ts';
+import { TaskThrottle, TimeSliceQueue } from '../../../cluster-node/server/api/accounting/time-slices.ts';
+import { AuthTokens } from '../../../cluster-node/server/api/identity/tokens.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 import { Random } from '../../fixtures/etcd/random-requests.ts';
 import { until } from '../../fixtures/until.ts';
 import { EchoServer } from './echo-server.ts';
 import { data, frame, open, settings, uint32s } from './raw-client.ts';
-import { ClientResourceAccounts } from '../../../cluster-node/server/api/client-accounts.ts';
-import { ClientConnection } from '../../../cluster-node/server/api/client-connection.ts';
+import { ClientResourceAccounts } from '../../../cluster-node/server/api/accounting/client-accounts.ts';
+import { ClientConnection } from '../../../cluster-node/server/api/accounting/client-connection.ts';
 
 const firstSeed = Number(process.env['SEED'] ?? 1);
 const seeds = Number(process.env['SEEDS'] ?? 400);

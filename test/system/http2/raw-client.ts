@@ -1,13 +1,13 @@
 /** A client that sends whatever bytes it is told to and keeps the frames that come back. */
 import { connect, type Socket } from 'node:net';
-import { encodeHpackHeaders } from '../../../cluster-node/server/api/http2/header-block.ts';
+import { encodeHpackHeaders } from '../../../cluster-node/server/api/transport/http2/header-block.ts';
 import {
   HTTP2_FRAME_HEADER_BYTES,
   type Http2Frame,
   http2FrameFlag,
   http2FrameType,
   HTTP2_PREFACE,
-} from '../../../cluster-node/server/api/http2/wire.ts';
+} from '../../../cluster-node/server/api/transport/http2/wire.ts';
 import { until } from '../../fixtures/until.ts';
 
 export const requestBlock = encodeHpackHeaders({ ':method': 'POST', ':scheme': 'http', ':path': '/echo' });

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import http2 from 'node:http2';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { grpcFrame } from '../../../cluster-node/server/api/grpc-frame.ts';
+import { grpcFrame } from '../../../cluster-node/server/api/transport/grpc/framing.ts';
 import { PutRequest, RangeRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 

@@ -1,6 +1,6 @@
 /** etcdctl changes the members of real nodes, whichever of them it asks. */
 import { afterEach, expect, test } from 'vitest';
-import { etcdMemberIdOf } from '../../../cluster-node/server/api/identity.ts';
+import { etcdMemberIdOf } from '../../../cluster-node/server/api/services/basics/etcd-ids.ts';
 import { etcdctlOf } from '../../fixtures/etcd/node-clients.ts';
 import { hasEtcdctl } from '../../fixtures/etcd/real-etcd.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';

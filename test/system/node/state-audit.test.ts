@@ -5,7 +5,7 @@
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { etcdMemberIdOf } from '../../../cluster-node/server/api/identity.ts';
+import { etcdMemberIdOf } from '../../../cluster-node/server/api/services/basics/etcd-ids.ts';
 import { AlarmType } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { nodeExitCodes } from '../../../cluster-node/shared/contract/common/exit-codes.ts';
 import { buildNodeBundle } from '../../fixtures/node-bundle.ts';

@@ -77,7 +77,7 @@ export class MeteredCall {
   /** Bytes that the meter has not counted yet. */
   receivedBytes = 0;
   sentBytes = 0;
-  /** The next four members implement `ClientCall` (server/api/port.ts). */
+  /** The next four members implement `ClientCall` (server/api/backend/backend.ts). */
   departure: 'cancelled' | 'timedOut' | null = null;
   deadlineMs = Number.POSITIVE_INFINITY;
   proposal = 0;

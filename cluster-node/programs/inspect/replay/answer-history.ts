@@ -13,12 +13,17 @@ import type {
 import type { KeyValueMachine } from '../../../kv/machine.ts';
 import { runToCompletion } from '../../../kv/steps.ts';
 import type { MvccStore } from '../../../kv/store.ts';
-import { throwEtcdError } from '../../../server/api/calls.ts';
-import { GrpcError } from '../../../server/api/grpc-frame.ts';
-import { changeActivityOf, listKeyChanges } from '../../../server/api/inspection/changes.ts';
-import { listKeyFolder } from '../../../server/api/inspection/folders.ts';
-import { findKeys, type KvMachineAccess, keySizesOf, keyVersionsOf } from '../../../server/api/inspection/keys.ts';
-import { planUndo } from '../../../server/api/inspection/undo.ts';
+import { throwEtcdError } from '../../../server/api/services/basics/unary-method.ts';
+import { GrpcError } from '../../../server/api/transport/grpc/framing.ts';
+import { changeActivityOf, listKeyChanges } from '../../../server/api/services/inspection/changes.ts';
+import { listKeyFolder } from '../../../server/api/services/inspection/folders.ts';
+import {
+  findKeys,
+  type KvMachineAccess,
+  keySizesOf,
+  keyVersionsOf,
+} from '../../../server/api/services/inspection/keys.ts';
+import { planUndo } from '../../../server/api/services/inspection/undo.ts';
 
 const { List, Find, Sizes, Versions, RevisionAt, Changes, Activity, Undo } = inspectionCalls;
 const inspectors = new Map<string, (port: KvMachineAccess, request: unknown) => object>([

@@ -1,6 +1,6 @@
 /** Users, roles and authentication, against a real store behind its real API. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import { partsFor } from '../../../../test/fixtures/fake-engine/keys.ts';
 import type { AccessChange, Permission } from '../../../contract/changes/access.ts';

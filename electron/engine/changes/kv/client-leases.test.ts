@@ -1,6 +1,6 @@
 import { createRouterClient } from '@orpc/server';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
 import { encodeAuthor } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { keyHistory } from '../../../../test/fixtures/key-history.ts';
 import { type LeaseRevocationPreview, runLeaseRevocation } from '../../../contract/changes/kv/client-leases.ts';

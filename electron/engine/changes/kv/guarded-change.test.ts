@@ -1,7 +1,7 @@
 /** Tests a change whose first answer was lost. Two nodes share one store, and the first one gives no clear answer. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
-import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
 import type { KvOperation } from '../../../../cluster-node/kv/command.ts';
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import {

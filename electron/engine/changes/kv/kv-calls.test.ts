@@ -1,7 +1,7 @@
 /** The calls for keys and leases, against a real store behind its real API. */
 import { createRouterClient } from '@orpc/server';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
 import { MAX_REQUEST_BYTES } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import { partsFor, put } from '../../../../test/fixtures/fake-engine/keys.ts';

@@ -1,9 +1,9 @@
 /** Undoing changes, against a real store behind its real API. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { runToCompletion } from '../../../../cluster-node/kv/steps.ts';
-import { planUndo } from '../../../../cluster-node/server/api/inspection/undo.ts';
+import { planUndo } from '../../../../cluster-node/server/api/services/inspection/undo.ts';
 import { inspectionCalls } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
-import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
 import type { UndoCounts } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import type { RevisionSpans } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import { BEGAN_UNIX_MS, keyHistory } from '../../../../test/fixtures/key-history.ts';

@@ -1,7 +1,7 @@
 import net from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
-import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import {
   clientApiLeafRequest,

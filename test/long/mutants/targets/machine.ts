@@ -7,7 +7,10 @@ export const machine: Target = {
     'cluster-node/kv/{leases,lease-request,watches,cursors,key-change,revision-index,range-index}.ts',
     'cluster-node/kv/{machine,execute,sessions,store}.ts',
   ],
-  tests: ['cluster-node/kv/**/*.test.ts', 'cluster-node/server/api/{watch-service,settled}.test.ts'],
+  tests: [
+    'cluster-node/kv/**/*.test.ts',
+    'cluster-node/server/api/services/{watch/watch-service,basics/wait-until-applied}.test.ts',
+  ],
   lastTests: [],
   writesFiles: false,
 };

@@ -4,11 +4,11 @@ import type { Target } from './target.ts';
 export const server: Target = {
   sources: [
     'cluster-node/server/{loop,clients}/*.ts',
-    'cluster-node/server/api/{write-unchanged,revoke-granted,revoke-unchanged,lease-renewals}.ts',
+    'cluster-node/server/api/{services/kv/write-if-unchanged,services/lease/revoke-{client-leases,if-unchanged},backend/lease-renewals}.ts',
   ],
   tests: [
     'cluster-node/server/{loop,clients}/*.test.ts',
-    'cluster-node/server/api/{write-unchanged,revoke-granted,revoke-unchanged,lease-renewals}.test.ts',
+    'cluster-node/server/api/{services/kv/write-if-unchanged,services/lease/revoke-{client-leases,if-unchanged},backend/lease-renewals}.test.ts',
     'test/**/scenarios/{refusal-after-write,revoke-many-leases}.test.ts',
   ],
   lastTests: ['test/**/simulation/{leases/leases,server/server}.test.ts'],

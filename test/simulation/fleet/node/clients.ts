@@ -2,8 +2,8 @@
  * Clients of a simulated cluster, with their own record: which writes were acknowledged, when nobody served them, and
  * who believed to hold the lock. They know every node that runs, of any generation, as a stale list of endpoints would.
  */
-import { LeaseRenewalBatcher } from '../../../../cluster-node/server/api/lease-renewals.ts';
-import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { LeaseRenewalBatcher } from '../../../../cluster-node/server/api/backend/lease-renewals.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
 import { Compare_CompareTarget, PutRequest, TxnRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { KvOperation } from '../../../../cluster-node/kv/command.ts';
 import type { Location } from './machine.ts';

@@ -1,17 +1,17 @@
 /** Stands in for the engine's gRPC channel. It calls the real methods of a simulated node's client API, without HTTP/2. */
-import { alarmMethods } from '../../../../cluster-node/server/api/alarm-service.ts';
-import { ApiCaller } from '../../../../cluster-node/server/api/caller.ts';
+import { alarmMethods } from '../../../../cluster-node/server/api/services/administration/alarm-service.ts';
+import { ApiCaller } from '../../../../cluster-node/server/api/identity/caller.ts';
 import { defaultClientServerLimits } from '../../../../cluster-node/server/api/client-server.ts';
-import { clusterMethods } from '../../../../cluster-node/server/api/cluster-service.ts';
-import { GrpcError } from '../../../../cluster-node/server/api/grpc-frame.ts';
-import { withPermissionChecks } from '../../../../cluster-node/server/api/guard.ts';
-import { inspectionMethods } from '../../../../cluster-node/server/api/inspection/inspection-service.ts';
-import { writeIfUnchangedMethod } from '../../../../cluster-node/server/api/write-unchanged.ts';
-import { kvMethods } from '../../../../cluster-node/server/api/kv-service.ts';
-import { leaseMethods } from '../../../../cluster-node/server/api/lease-service.ts';
-import { memberMethods } from '../../../../cluster-node/server/api/member-service.ts';
-import { snapshotMethods } from '../../../../cluster-node/server/api/snapshot-service.ts';
-import { AuthTokens } from '../../../../cluster-node/server/api/tokens.ts';
+import { clusterMethods } from '../../../../cluster-node/server/api/services/administration/status-service.ts';
+import { GrpcError } from '../../../../cluster-node/server/api/transport/grpc/framing.ts';
+import { withPermissionChecks } from '../../../../cluster-node/server/api/identity/permission-checks.ts';
+import { inspectionMethods } from '../../../../cluster-node/server/api/services/inspection/inspection-service.ts';
+import { writeIfUnchangedMethod } from '../../../../cluster-node/server/api/services/kv/write-if-unchanged.ts';
+import { kvMethods } from '../../../../cluster-node/server/api/services/kv/kv-service.ts';
+import { leaseMethods } from '../../../../cluster-node/server/api/services/lease/lease-service.ts';
+import { memberMethods } from '../../../../cluster-node/server/api/services/administration/member-service.ts';
+import { snapshotMethods } from '../../../../cluster-node/server/api/services/administration/snapshot-service.ts';
+import { AuthTokens } from '../../../../cluster-node/server/api/identity/tokens.ts';
 import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
 import {
   ETCD_SNAPSHOT_METHOD,

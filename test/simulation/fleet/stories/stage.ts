@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LeaseRenewalBatcher } from '../../../../cluster-node/server/api/lease-renewals.ts';
+import { LeaseRenewalBatcher } from '../../../../cluster-node/server/api/backend/lease-renewals.ts';
 import { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import { EtcdClient } from '../../../../electron/engine/hosts/etcd/client.ts';
 import { admitted, copyClientFiles } from '../../../fixtures/engine/client-files.ts';

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { etcdMemberIdOf } from '../../../../cluster-node/server/api/identity.ts';
+import { etcdMemberIdOf } from '../../../../cluster-node/server/api/services/basics/etcd-ids.ts';
 import { AlarmType } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { measured } from '../../../fixtures/measured.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';

@@ -3,7 +3,7 @@ import http2 from 'node:http2';
 import * as grpc from '@grpc/grpc-js';
 import { afterEach, describe, expect, test } from 'vitest';
 import { type ClientTls, createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
-import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
 import { HealthCheckRequest, HealthCheckResponse } from '../../../../cluster-node/shared/contract/etcd/health.ts';
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { text as textOf } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type ClientServer, createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
-import { gatewayCalls } from '../../../../cluster-node/server/api/plain/gateway-calls.ts';
-import { AuthTokens } from '../../../../cluster-node/server/api/tokens.ts';
+import { gatewayCalls } from '../../../../cluster-node/server/api/transport/http/gateway-calls.ts';
+import { AuthTokens } from '../../../../cluster-node/server/api/identity/tokens.ts';
 import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
 import { HashResponse } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {

@@ -10,7 +10,7 @@ import {
   createClientServer,
   defaultClientServerLimits,
 } from '../../../../cluster-node/server/api/client-server.ts';
-import { grpcFrame } from '../../../../cluster-node/server/api/grpc-frame.ts';
+import { grpcFrame } from '../../../../cluster-node/server/api/transport/grpc/framing.ts';
 import {
   PutRequest,
   RangeRequest,

@@ -5,8 +5,8 @@ import net from 'node:net';
 import tls from 'node:tls';
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { createClientServer, defaultClientServerLimits } from '../../../../cluster-node/server/api/client-server.ts';
-import { grpcFrame } from '../../../../cluster-node/server/api/grpc-frame.ts';
-import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { grpcFrame } from '../../../../cluster-node/server/api/transport/grpc/framing.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
 import { PROBE_HEADER } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {

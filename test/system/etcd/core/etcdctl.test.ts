@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { type ClientServer, createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
-import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
 import { until } from '../../../fixtures/until.ts';
 import { ETCDCTL, hasEtcdctl } from '../../../fixtures/etcd/real-etcd.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';

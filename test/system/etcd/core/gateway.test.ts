@@ -6,7 +6,7 @@ import net from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, expect, test } from 'vitest';
 import { createClientServer, defaultClientServerLimits } from '../../../../cluster-node/server/api/client-server.ts';
-import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
 import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { until } from '../../../fixtures/until.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';

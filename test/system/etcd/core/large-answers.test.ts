@@ -7,7 +7,7 @@ import {
   createClientServer,
   defaultClientServerLimits,
 } from '../../../../cluster-node/server/api/client-server.ts';
-import { grpcFrame } from '../../../../cluster-node/server/api/grpc-frame.ts';
+import { grpcFrame } from '../../../../cluster-node/server/api/transport/grpc/framing.ts';
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { until } from '../../../fixtures/until.ts';
 import { AnyClient, base64, type Json } from '../../../fixtures/etcd/any-call.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
 import { createClientServer, defaultClientServerLimits } from '../../../../cluster-node/server/api/client-server.ts';
-import { LockQueue } from '../../../../cluster-node/server/api/lock-queue.ts';
+import { LockQueue } from '../../../../cluster-node/server/api/services/lock/lock-queue.ts';
 import { encodeAuthor } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { KvOperation } from '../../../../cluster-node/kv/command.ts';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
-import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
 import { TxnRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { GrpcChannel } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';
 import { AnyClient, base64, type CallOptions, type Json } from '../../../fixtures/etcd/any-call.ts';

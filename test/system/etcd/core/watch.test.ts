@@ -5,7 +5,7 @@ import {
   createClientServer,
   defaultClientServerLimits,
 } from '../../../../cluster-node/server/api/client-server.ts';
-import { MIN_WATCHERS_TO_BATCH } from '../../../../cluster-node/server/api/watch-event-buffer.ts';
+import { MIN_WATCHERS_TO_BATCH } from '../../../../cluster-node/server/api/services/watch/watch-event-buffer.ts';
 import { Event } from '../../../../cluster-node/shared/contract/etcd/kv.ts';
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { GrpcChannel } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';

@@ -5,7 +5,7 @@ import https from 'node:https';
 import { setTimeout as pause } from 'node:timers/promises';
 import tls from 'node:tls';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { grpcFrame } from '../../../../cluster-node/server/api/grpc-frame.ts';
+import { grpcFrame } from '../../../../cluster-node/server/api/transport/grpc/framing.ts';
 import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { issueCertificate, operatorLeafRequest } from '../../../../electron/engine/state/certificates/certificates.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';

@@ -1,0 +1,101 @@
+/** Charges what a connection holds to its client. The client changes when a request names another user. */
+import type { Socket } from 'node:net';
+import { type Client, isConsoleClient } from '../../../shared/contract/clients/client-calls.ts';
+import { remoteAddressOf } from '../../net/address.ts';
+import { type BudgetAccount, ByteBudget } from './byte-budget.ts';
+import { commonNameOf, MAX_CALLER_NAME_LENGTH } from '../identity/caller.ts';
+import type { ClientResourceAccount, ClientResourceAccounts } from './client-accounts.ts';
+import { TimeSliceQueue } from './time-slices.ts';
+
+/** Share of a byte budget that long-lived streams may use; the rest is left to calls. */
+export const STREAM_BUDGET_SHARE = 0.5;
+
+/** A connection with at most this many calls counts as unused: a leaked one has usually carried a login and one request. */
+const MAX_CALLS_OF_UNUSED = 2;
+
+/** The budgets for the requests of one client on one connection. */
+export interface ClientRequestBudgets {
+  /** For memory that a stream holds until it is closed. */
+  readonly budget: BudgetAccount;
+  /** The part of `budget` for memory that the client may hold indefinitely. */
+  readonly lasting: BudgetAccount;
+  /** Schedules the messages of the client's streaming calls. */
+  readonly timeSlices: TimeSliceQueue;
+}
+
+type Binding = ClientRequestBudgets & { readonly account: ClientResourceAccount };
+
+export class ClientConnection {
+  /** Belongs to the client that sent the latest request. */
+  current: Binding;
+  renewsLeases = false;
+  /** The connection has been reused, or has carried a watch or another long call. */
+  isInUse = false;
+  /** False if its client has used up its share of the connections. */
+  readonly isWithinShare: boolean;
+  readonly #accounts: ClientResourceAccounts;
+  readonly #maxBytes: number;
+  readonly #origin: Omit<Client, 'user'>;
+  readonly #bindings = new Map<string | null, Binding>();
+  readonly #connectionShare: BudgetAccount;
+  #user: string | null = null;
+  #calls = 0;
+
+  constructor(socket: Socket, accounts: ClientResourceAccounts, maxBytes: number) {
+    this.#accounts = accounts;
+    this.#maxBytes = maxBytes;
+    this.#origin = {
+      address: remoteAddressOf(socket),
+      certificate: commonNameOf(socket).slice(0, MAX_CALLER_NAME_LENGTH) || null,
+    };
+    this.current = this.#bind(null);
+    const { share, client } = this.current.account;
+    this.#connectionShare = share.connections;
+    const isCharged = !isConsoleClient(client) && share.connections.take(1);
+    this.isWithinShare = isCharged || isConsoleClient(client);
+    this.#count(1);
+    socket.once('close', () => {
+      if (isCharged) share.connections.give(1);
+      this.#count(-1);
+      for (const { account } of this.#bindings.values()) accounts.release(account);
+    });
+  }
+
+  /** Few of the node's connections are free, and this client holds many. */
+  get areConnectionsScarce(): boolean {
+    return this.#connectionShare.isScarce;
+  }
+
+  /** Call it after `identify`, until the connection `isInUse`. */
+  noteCall({ isTimed }: { readonly isTimed: boolean }): void {
+    if (isTimed && ++this.#calls <= MAX_CALLS_OF_UNUSED) return;
+    this.isInUse = true;
+    this.current.account.connectionsInUse += 1;
+  }
+
+  /** Call it at the start of each request. */
+  identify(user: string | null): ClientResourceAccount {
+    if (user !== this.#user) {
+      this.#user = user;
+      this.#count(-1);
+      this.current = this.#bindings.get(user) ?? this.#bind(user);
+      this.#count(1);
+    }
+    return this.current.account;
+  }
+
+  #count(change: 1 | -1): void {
+    const { account } = this.current;
+    account.connections += change;
+    if (this.isInUse) account.connectionsInUse += change;
+  }
+
+  #bind(user: string | null): Binding {
+    const account = this.#accounts.acquire({ ...this.#origin, user: user?.slice(0, MAX_CALLER_NAME_LENGTH) ?? null });
+    const budget = new ByteBudget(this.#maxBytes, account.share.bytes);
+    const lasting = new ByteBudget(this.#maxBytes * STREAM_BUDGET_SHARE, budget, account.share.lastingBytes);
+    const binding = { account, budget, lasting, timeSlices: new TimeSliceQueue(account.share.timeSlices) };
+    this.#bindings.set(user, binding);
+    return binding;
+  }
+}

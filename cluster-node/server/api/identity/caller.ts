@@ -1,0 +1,160 @@
+/**
+ * The identity of a caller: the user of its token or, without a token, the user named by the common name of the
+ * client's certificate.
+ */
+import type { Socket } from 'node:net';
+import { unescape } from 'node:querystring';
+import { TLSSocket } from 'node:tls';
+import { FAIL_FAST_HEADER, PROBE_HEADER } from '../../../shared/contract/clients/client-calls.ts';
+import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
+import {
+  type EncodedAuthor,
+  encodeAuthor,
+  MAX_OPERATOR_NAME_LENGTH,
+  MAX_CHANGE_REASON_LENGTH,
+  OPERATOR_HEADER,
+  CHANGE_REASON_HEADER,
+} from '../../../shared/contract/clients/stamp.ts';
+import { lastCommonName } from '../../../shared/contract/cluster/trust.ts';
+import type { PermissionCheck } from '../../../kv/admin/rights.ts';
+import { authErrors, type EtcdError } from '../../../kv/errors.ts';
+import { remoteAddressOf } from '../../net/address.ts';
+import { presentedChainOf } from '../../net/current-tls.ts';
+import { GrpcError } from '../transport/grpc/framing.ts';
+import type { RequestHeaders } from '../transport/http2/header-decoder.ts';
+import { isUnixSocket } from '../transport/local-socket.ts';
+import type { ClientApiBackend } from '../backend/backend.ts';
+import { type AuthTokenClaims, authTokenSlotOf, type AuthTokens } from './tokens.ts';
+
+interface Connection {
+  readonly port: Pick<ClientApiBackend, 'machine'>;
+  readonly tokens: AuthTokens;
+  readonly commonName: () => string;
+  readonly authorOf: (user: string | null) => EncodedAuthor;
+}
+
+/** Longer names of certificates and users are cut, so that samples and stamps stay small. */
+export const MAX_CALLER_NAME_LENGTH = 64;
+
+export type CallerResolver = (headers: RequestHeaders) => ApiCaller;
+
+/** For the requests of one connection. */
+export function createCallerResolver(socket: Socket, node: Pick<Connection, 'port' | 'tokens'>): CallerResolver {
+  const name = commonNameOf(socket);
+  // A socket that has closed no longer reports its address.
+  const address = isUnixSocket(socket) ? '' : remoteAddressOf(socket);
+  const certificate = name.slice(0, MAX_CALLER_NAME_LENGTH) || null;
+  let last: { user: string | null; author: EncodedAuthor } | undefined;
+  const authorOf = (user: string | null) => {
+    if (last === undefined || last.user !== user)
+      last = {
+        user,
+        author: encodeAuthor({ address, certificate, user: user?.slice(0, MAX_CALLER_NAME_LENGTH) ?? null }),
+      };
+    return last.author;
+  };
+  const connection = { ...node, commonName: () => name, authorOf };
+  const usual = new ApiCaller(connection, null, true);
+  return (headers) => {
+    const token = headers.get('token') ?? headers.get('authorization');
+    const isPatient = !hasRequireLeaderHeader(headers) && !headers.has(FAIL_FAST_HEADER) && !headers.has(PROBE_HEADER);
+    if (certificate === CONSOLE_USER && !token) {
+      const authorOf = () => encodeAuthor({ address, certificate, user: null, ...namedIn(headers) });
+      return new ApiCaller({ ...connection, authorOf }, null, isPatient);
+    }
+    if (!token && isPatient) return usual;
+    // Some clients send the header twice. As in etcd, the first counts.
+    return new ApiCaller(connection, token ? token.replace(/^Bearer |,.*/g, '') : null, isPatient);
+  };
+}
+
+/** The details that a console attaches to a change in the request headers. */
+function namedIn(headers: RequestHeaders) {
+  const read = (header: string, length: number) => unescape(headers.get(header) ?? '').slice(0, length) || undefined;
+  return {
+    operator: read(OPERATOR_HEADER, MAX_OPERATOR_NAME_LENGTH),
+    why: read(CHANGE_REASON_HEADER, MAX_CHANGE_REASON_LENGTH),
+  };
+}
+
+/** A client may ask for an error when there is no leader (clientv3.WithRequireLeader). */
+export function hasRequireLeaderHeader(headers: RequestHeaders): boolean {
+  return headers.get('hasleader') === 'true';
+}
+
+/** Empty: the client has no certificate, or it has no common name. */
+export function commonNameOf(socket: Socket): string {
+  if (isUnixSocket(socket)) return CONSOLE_USER;
+  return socket instanceof TLSSocket ? (lastCommonName(presentedChainOf(socket)[0]?.subject) ?? '') : '';
+}
+
+export class ApiCaller {
+  /** See Requester. */
+  readonly isPatient: boolean;
+  readonly #connection: Connection;
+  readonly #token: string | null;
+  /** The verified token's claims. They are cached so that the token does not expire while a stream is open. */
+  #login: AuthTokenClaims | null = null;
+
+  constructor(connection: Connection, token: string | null, isPatient: boolean) {
+    this.isPatient = isPatient;
+    this.#connection = connection;
+    this.#token = token;
+  }
+
+  /** The token comes from a node that had applied more of the log than this one has. */
+  get isAhead(): boolean {
+    return this.#token !== null && authTokenSlotOf(this.#token) > this.#connection.port.machine.appliedUpTo;
+  }
+
+  /**
+   * The user in whose name changes are proposed; empty: nobody. Undefined only in a cluster that has never had users,
+   * because authentication may be enabled before a change is decided. Throws GrpcError for an invalid token.
+   */
+  user(): string | undefined {
+    if (!this.#connection.port.machine.admin.isUsed) return undefined;
+    return this.#name() ?? refuse(authErrors.invalidToken);
+  }
+
+  /** For the stamp of a change. */
+  author(): EncodedAuthor {
+    return this.#connection.authorOf(this.loggedInUser());
+  }
+
+  /** null: authentication is off, or the caller is no user. */
+  loggedInUser(): string | null {
+    return this.#connection.port.machine.admin.auth.isEnabled ? this.#name() || null : null;
+  }
+
+  /** Decides by this node's applied state; null: permitted. */
+  denial(need: PermissionCheck): EtcdError | null {
+    const { admin } = this.#connection.port.machine;
+    if (!admin.auth.isEnabled) return null;
+    const name = this.#name();
+    return name === null ? authErrors.invalidToken : admin.denial(name, need);
+  }
+
+  /** Throws the denial as a GrpcError. */
+  require(need: PermissionCheck): void {
+    const denial = this.denial(need);
+    if (denial !== null) refuse(denial);
+  }
+
+  /** null: the token is invalid. */
+  #name(): string | null {
+    const { port, tokens, commonName } = this.#connection;
+    const { auth } = port.machine.admin;
+    if (this.#token !== null && auth.isEnabled) {
+      this.#login ??= tokens.read(this.#token);
+      return this.#login !== null && tokens.holds(this.#login) ? this.#login.user : null;
+    }
+    // Every client has a certificate. If it names no known user, return an empty name: the resulting error, "user name is
+    // empty", makes client libraries log in.
+    const name = commonName();
+    return name === CONSOLE_USER || auth.users.get(name) !== undefined ? name : '';
+  }
+}
+
+function refuse({ code, message }: EtcdError): never {
+  throw new GrpcError(code, message);
+}

@@ -1,0 +1,128 @@
+/**
+ * Checks permissions before every method, whether it is called by gRPC or through the gateway. A method needs root
+ * unless it is listed here, so a new method is restricted by default. A call whose token is newer than this node's
+ * state waits until the node has caught up. A node that may not serve answers only what its operator needs.
+ */
+import { LOCAL_SNAPSHOT_METHOD } from '../../../shared/contract/cluster/snapshot-preamble.ts';
+import { rootOnly } from '../../../kv/admin/rights.ts';
+import type { ApiCaller } from './caller.ts';
+import { rethrowAsGrpcError } from '../services/basics/unary-method.ts';
+import {
+  type BidiHandler,
+  type BidiMethod,
+  budgetExhaustedError,
+  type BidiStream,
+} from '../transport/grpc/bidi-call.ts';
+import type { GrpcService, UnaryMethod } from '../transport/grpc/serve-grpc.ts';
+import type { StreamingMethod } from '../transport/grpc/streaming-call.ts';
+import type { ClientApiBackend } from '../backend/backend.ts';
+
+/** These methods check permissions themselves, because the request decides what is needed. */
+const SELF_CHECKING = [
+  '/etcdserverpb.KV/',
+  '/etcdserverpb.Watch/',
+  '/etcdserverpb.Lease/',
+  '/etcdserverpb.Auth/',
+  '/etcdserverpb.Maintenance/Alarm',
+  '/v3lockpb.Lock/',
+  '/v3electionpb.Election/',
+];
+/** Clients call these to find a node before they log in. */
+const OPEN = new Set([
+  '/etcdserverpb.Cluster/MemberList',
+  '/etcdserverpb.Maintenance/Status',
+  '/grpc.health.v1.Health/Check',
+  '/grpc.health.v1.Health/Watch',
+]);
+/** These methods diagnose a node, and back up data that only this node has. */
+const FOR_OPERATORS = [
+  '/etcdserverpb.Maintenance/Alarm',
+  '/etcdserverpb.Maintenance/Hash',
+  '/synod.Inspection/',
+  LOCAL_SNAPSHOT_METHOD,
+];
+
+export const CALL_CATCH_UP_TIMEOUT_MS = 7000;
+/** Overhead in bytes of one waiting message. */
+const MESSAGE_BYTES = 256;
+
+export type GrpcMethods = Pick<GrpcService, 'methods' | 'streams' | 'conversations'>;
+
+export function withPermissionChecks(
+  port: ClientApiBackend,
+  { methods, streams, conversations }: GrpcMethods,
+): GrpcMethods {
+  const catchUp = (caller: ApiCaller, timeoutMs: number) =>
+    port.readBarrier(Math.min(timeoutMs, CALL_CATCH_UP_TIMEOUT_MS), caller).catch(rethrowAsGrpcError);
+  /** What a call must wait for; null: nothing. */
+  const before = (caller: ApiCaller, timeoutMs: number, isServing: boolean): Promise<void> | null => {
+    const admission = isServing ? port.admission() : null;
+    if (admission !== null)
+      return admission.then(() => (caller.isAhead ? catchUp(caller, timeoutMs) : undefined), rethrowAsGrpcError);
+    return caller.isAhead ? catchUp(caller, timeoutMs) : null;
+  };
+  return {
+    methods: wrap(methods, (method, { needsRoot, isServing }): UnaryMethod => {
+      const checked: UnaryMethod = (request, call) => {
+        if (needsRoot) call.caller.require(rootOnly);
+        return method(request, call);
+      };
+      return (request, call) =>
+        before(call.caller, call.timeoutMs, isServing)?.then(() => checked(request, call)) ?? checked(request, call);
+    }),
+    streams: wrap(
+      streams,
+      (method, { needsRoot, isServing }): StreamingMethod =>
+        async (request, caller, counted) => {
+          const ready = before(caller, CALL_CATCH_UP_TIMEOUT_MS, isServing);
+          if (ready !== null) await ready;
+          if (needsRoot) caller.require(rootOnly);
+          return method(request, caller, counted);
+        },
+    ),
+    conversations: wrap(conversations, (method, { needsRoot, isServing }): BidiMethod => {
+      if (needsRoot) throw new Error('a conversation must check permissions itself');
+      return (speaker) => {
+        const conversation = method(speaker);
+        const ready = before(speaker.caller, CALL_CATCH_UP_TIMEOUT_MS, isServing);
+        return ready === null ? conversation : bufferUntilReady(ready, speaker, conversation);
+      };
+    }),
+  };
+}
+
+function wrap<Method>(
+  table: ReadonlyMap<string, Method>,
+  guard: (method: Method, kind: { readonly needsRoot: boolean; readonly isServing: boolean }) => Method,
+): Map<string, Method> {
+  const kindOf = (path: string) => ({
+    needsRoot: !SELF_CHECKING.some((prefix) => path.startsWith(prefix)),
+    isServing: !FOR_OPERATORS.some((prefix) => path.startsWith(prefix)),
+  });
+  return new Map([...table].map(([path, method]) => [path, OPEN.has(path) ? method : guard(method, kindOf(path))]));
+}
+
+/** Holds back the client's messages, in order, until `ready` resolves. */
+export function bufferUntilReady(ready: Promise<void>, speaker: BidiStream, conversation: BidiHandler): BidiHandler {
+  let waiting: (() => void)[] | null = [];
+  ready
+    .then(() => {
+      for (const hear of waiting ?? []) if (speaker.isOpen) hear();
+      waiting = null;
+    })
+    .catch((error: unknown) => speaker.fail(error));
+  return {
+    onMessage: (message) => {
+      if (waiting === null) return conversation.onMessage(message);
+      const copy = Buffer.from(message);
+      if (!speaker.room.take(copy.length + MESSAGE_BYTES)) throw budgetExhaustedError();
+      waiting.push(() => {
+        speaker.room.give(copy.length + MESSAGE_BYTES);
+        conversation.onMessage(copy);
+      });
+    },
+    onEnd: () => (waiting === null ? conversation.onEnd() : void waiting.push(() => conversation.onEnd())),
+    onDrained: () => conversation.onDrained?.(),
+    onClose: () => conversation.onClose(),
+  };
+}

@@ -1,0 +1,55 @@
+/** Checks the client certificates that TLS has verified, and checks them again whenever the node's trust settings change. */
+import type { X509Certificate } from 'node:crypto';
+import type { TLSSocket } from 'node:tls';
+import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
+import { isCertificateRevoked, EMPTY_TRUST_STORE } from '../../../shared/contract/cluster/trust.ts';
+import { remoteAddressOf } from '../../net/address.ts';
+import { parseCertificates, isSignedByAny, presentedChainOf, type TlsPems } from '../../net/current-tls.ts';
+import { commonNameOf } from './caller.ts';
+import type { OnRefusedHandshake } from './refused-handshakes.ts';
+
+/** The returned function says whether to admit a connection. Connections refused then or later are closed. */
+export function createTlsAdmission(texts: TlsPems, onRefused: OnRefusedHandshake): (socket: TLSSocket) => boolean {
+  const open = new Set<TLSSocket>();
+  let trust = parseTlsTrust(texts);
+  const stays = (socket: TLSSocket) => {
+    const refusal = refusalOf(socket, trust);
+    if (refusal === null) return true;
+    onRefused(remoteAddressOf(socket), refusal, commonNameOf(socket));
+    socket.destroy();
+    return false;
+  };
+  texts.onChange?.(() => {
+    trust = parseTlsTrust(texts);
+    for (const socket of open) if (!socket.destroyed) stays(socket);
+  });
+  return (socket) => {
+    open.add(socket);
+    socket.on('close', () => open.delete(socket));
+    return stays(socket);
+  };
+}
+
+export function parseTlsTrust({ ca, trust: { revoked, clientCas } = EMPTY_TRUST_STORE }: TlsPems) {
+  return { revoked, own: parseCertificates(ca), clientCas: parseCertificates(clientCas.join('')) };
+}
+
+function refusalOf(socket: TLSSocket, trust: ReturnType<typeof parseTlsTrust>): 'revoked' | 'untrusted' | null {
+  const { revoked, own, clientCas } = trust;
+  if (revoked.length === 0 && clientCas.length === 0) return null;
+  const [shown, ...sent] = presentedChainOf(socket);
+  if (shown === undefined) return 'untrusted';
+  if (isCertificateRevoked(revoked, shown)) return 'revoked';
+  // Skip the chain check for the cluster's own CA, which is replaced but never revoked.
+  if (isSignedByAny(shown, own)) return null;
+  if (chainOf(shown, [...sent, ...clientCas]).some((one) => isCertificateRevoked(revoked, one))) return 'revoked';
+  // The console's name gives root's rights, so only the cluster's own authority may grant it.
+  return commonNameOf(socket) === CONSOLE_USER ? 'untrusted' : null;
+}
+
+/** Follows every path upwards, because Node does not say which one TLS has verified. */
+function chainOf(shown: X509Certificate, authorities: readonly X509Certificate[]): X509Certificate[] {
+  const chain = new Set([shown]);
+  for (const lower of chain) for (const upper of authorities) if (lower.checkIssued(upper)) chain.add(upper);
+  return [...chain];
+}

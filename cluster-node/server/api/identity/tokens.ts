@@ -1,0 +1,114 @@
+/**
+ * Tokens that every node accepts. A node signs them with a key that exists only in its memory, and puts the public key
+ * into the log. So a login costs no write, and neither the log nor a backup holds anything that a token can be made
+ * from.
+ *
+ * A token is `slot.issued.user.signer.signature`. The signature also covers the cluster and the user's password hash,
+ * so a new password invalidates the user's tokens.
+ */
+import { createPublicKey, generateKeyPairSync, type KeyObject, sign, verify } from 'node:crypto';
+import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
+import type { ClientApiBackend } from '../backend/backend.ts';
+
+/** Every node accepts a token for this long after the login. */
+const LIFE_MS = 24 * 3_600_000;
+/** After `LIFE_MS`, a node accepts a token until its client is idle for longer than this, as etcd does. */
+const IDLE_MS = 300_000;
+const REMEMBERED_TOKENS = 10_000;
+const PROPOSAL_MS = 7000;
+const TOKEN = /^(\d{1,16}\.(\d{1,16})\.([\w-]+)\.([\w-]{43}))\.([\w-]{86})$/;
+
+/** What a verified token says. */
+export interface AuthTokenClaims {
+  readonly user: string;
+  readonly passwordHash: string;
+  readonly signer: string;
+  expiresAtUnixMs: number;
+}
+
+interface SigningKey {
+  readonly signer: string;
+  readonly privateKey: KeyObject;
+}
+
+type TokenPort = Pick<ClientApiBackend, 'clusterId' | 'machine' | 'propose'>;
+
+/** The slot that a node must have applied to verify the token; 0 for a malformed token. */
+export function authTokenSlotOf(token: string): Slot {
+  return Number.parseInt(token, 10) || 0;
+}
+
+export class AuthTokens {
+  readonly #port: TokenPort;
+  readonly #clock: () => number;
+  /** Verifying a signature takes longer than answering a request. */
+  readonly #verified = new Map<string, AuthTokenClaims>();
+  #key: SigningKey | null = null;
+  #publishing: Promise<SigningKey> | null = null;
+
+  constructor(port: TokenPort, clock: () => number) {
+    this.#port = port;
+    this.#clock = clock;
+  }
+
+  /** Rejects with NodeUnavailableError. */
+  async issue(user: string, passwordHash: string): Promise<string> {
+    const { signer, privateKey } = await this.#signingKey();
+    const claims = [
+      this.#port.machine.appliedUpTo,
+      this.#clock(),
+      Buffer.from(user).toString('base64url'),
+      signer,
+    ].join('.');
+    return `${claims}.${sign(null, this.#signed(claims, passwordHash), privateKey).toString('base64url')}`;
+  }
+
+  /** null: the token is not this cluster's, or has expired. Also check `holds`. */
+  read(token: string): AuthTokenClaims | null {
+    const login = this.#verified.get(token) ?? this.#verify(token);
+    const nowUnixMs = this.#clock();
+    if (login === null || nowUnixMs > login.expiresAtUnixMs) return null;
+    login.expiresAtUnixMs = Math.max(login.expiresAtUnixMs, nowUnixMs + IDLE_MS);
+    return login;
+  }
+
+  /** False once the user is deleted, the password is changed, or authentication was disabled. */
+  holds({ user, passwordHash, signer }: AuthTokenClaims): boolean {
+    const { auth } = this.#port.machine.admin;
+    return auth.users.get(user)?.passwordHash === passwordHash && auth.hasSigner(signer);
+  }
+
+  #verify(token: string): AuthTokenClaims | null {
+    const [, claims = '', issued = '', name = '', signer = '', signature = ''] = TOKEN.exec(token) ?? [];
+    const { auth } = this.#port.machine.admin;
+    const user = Buffer.from(name, 'base64url').toString();
+    const passwordHash = auth.users.get(user)?.passwordHash;
+    if (!passwordHash || !auth.hasSigner(signer)) return null;
+    const publicKey = createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'Ed25519', x: signer } });
+    if (!verify(null, this.#signed(claims, passwordHash), publicKey, Buffer.from(signature, 'base64url'))) return null;
+    const login = { user, passwordHash, signer, expiresAtUnixMs: Number(issued) + LIFE_MS };
+    if (this.#verified.size >= REMEMBERED_TOKENS) this.#verified.clear();
+    this.#verified.set(token, login);
+    return login;
+  }
+
+  #signed(claims: string, passwordHash: string): Buffer {
+    return Buffer.from(`${this.#port.clusterId} ${claims} ${passwordHash}`);
+  }
+
+  #signingKey(): Promise<SigningKey> {
+    if (this.#key !== null && this.#port.machine.admin.auth.hasSigner(this.#key.signer))
+      return Promise.resolve(this.#key);
+    this.#publishing ??= this.#publishKey().finally(() => (this.#publishing = null));
+    return this.#publishing;
+  }
+
+  /** Always a new key: publishing a dropped key again would revive its tokens. */
+  async #publishKey(): Promise<SigningKey> {
+    const { publicKey, privateKey } = generateKeyPairSync('ed25519');
+    const signer = publicKey.export({ format: 'der', type: 'spki' }).subarray(-32).toString('base64url');
+    await this.#port.propose({ kind: 'admin', request: { verb: 'signer add', signer } }, PROPOSAL_MS);
+    this.#key = { signer, privateKey };
+    return this.#key;
+  }
+}

@@ -1,0 +1,49 @@
+/** Tracks open streaming calls, which never end by themselves, and ends them when clients should use another node. */
+import { etcdErrors } from '../../../kv/errors.ts';
+import { hasRequireLeaderHeader } from '../identity/caller.ts';
+import type { BidiStream } from '../transport/grpc/bidi-call.ts';
+import { GrpcError, tooManyRequestsError } from '../transport/grpc/framing.ts';
+import type { RequestHeaders } from '../transport/http2/header-decoder.ts';
+import type { Client } from '../../../shared/contract/clients/client-calls.ts';
+import { isEssentialMethod } from '../accounting/call-counting.ts';
+
+/** Streaming calls end only after this many polls without a leader, so that they survive a brief election. */
+const POLLS_WITHOUT_LEADER = 2;
+
+export class OpenBidiCalls {
+  /** For each streaming call, whether its client requires a leader. */
+  readonly #needsLeader = new Map<BidiStream, boolean>();
+  #pollsWithoutLeader = 0;
+
+  add(speaker: BidiStream, headers: RequestHeaders): void {
+    this.#needsLeader.set(speaker, hasRequireLeaderHeader(headers));
+  }
+
+  delete(speaker: BidiStream): void {
+    this.#needsLeader.delete(speaker);
+  }
+
+  /** Call this every few seconds. */
+  poll(hasLeader: boolean): void {
+    this.#pollsWithoutLeader = hasLeader ? 0 : this.#pollsWithoutLeader + 1;
+    if (this.#pollsWithoutLeader < POLLS_WITHOUT_LEADER) return;
+    const { code, message } = etcdErrors.noLeader;
+    for (const [speaker, isUseless] of this.#needsLeader) if (isUseless) speaker.fail(new GrpcError(code, message));
+  }
+
+  /** Ends watches and waits for locks. Probes, renewals and releases go on. */
+  endBlocked(isBlocked: (client: Client) => boolean): void {
+    for (const speaker of this.#needsLeader.keys()) {
+      const { counted } = speaker;
+      if (!counted.counts || isEssentialMethod(counted.method) || !isBlocked(counted.who.client)) continue;
+      counted.isLimited = true;
+      speaker.abort(tooManyRequestsError());
+    }
+  }
+
+  /** The node is stopping or is no longer a member. */
+  endAll(): void {
+    const { code, message } = etcdErrors.stopped;
+    for (const speaker of this.#needsLeader.keys()) speaker.fail(new GrpcError(code, message));
+  }
+}

@@ -1,0 +1,151 @@
+/**
+ * etcdserverpb.Auth: users, roles and logins. The node that receives a password hashes it, so no password reaches the
+ * log.
+ */
+import { CONSOLE_USER } from '../../../../shared/contract/clients/console-user.ts';
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
+import type { AuthChange } from '../../../../kv/admin/admin-change.ts';
+import type { AuthStore } from '../../../../kv/admin/auth-store.ts';
+import { etcdPermission, storedPermissionOf } from '../../../../kv/admin/etcd-auth.ts';
+import { rootOnly, keyRangeAsText } from '../../../../kv/admin/rights.ts';
+import { authErrors, etcdErrors } from '../../../../kv/errors.ts';
+import { proposeAdminChange } from './propose-admin-change.ts';
+import type { ApiCaller } from '../../identity/caller.ts';
+import {
+  type Decoder,
+  rethrowAsGrpcError,
+  throwEtcdError,
+  EtcdResponseHeaders,
+  unaryMethod,
+} from '../basics/unary-method.ts';
+import type { GrpcCall, UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
+import type { ClientApiBackend } from '../../backend/backend.ts';
+import type { AuthTokens } from '../../identity/tokens.ts';
+
+/** bcrypt ignores any further bytes. */
+const MAX_PASSWORD_BYTES = 72;
+/** Up to cost 15. Each step doubles the time for which one login holds up the others. */
+const BCRYPT_HASH = /^\$2[aby]\$(0[4-9]|1[0-5])\$[./A-Za-z0-9]{53}$/;
+
+export function authMethods(port: ClientApiBackend, tokens: AuthTokens): [string, UnaryMethod][] {
+  const methods = { Authenticate: login(port, tokens), ...changes(port), ...queries(port) };
+  return Object.entries(methods).map(([name, method]) => [`/etcdserverpb.Auth/${name}`, method]);
+}
+
+function login(port: ClientApiBackend, tokens: AuthTokens): UnaryMethod {
+  const headers = new EtcdResponseHeaders(port);
+  const codecs = { request: pb.AuthenticateRequest, response: pb.AuthenticateResponse };
+  return unaryMethod(codecs, async ({ name, password }, { timeoutMs, caller, counted }) => {
+    await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
+    const { auth } = port.machine.admin;
+    if (!auth.isEnabled) throwEtcdError(etcdErrors.authNotEnabled);
+    const hash = name === CONSOLE_USER ? undefined : auth.users.get(name)?.passwordHash;
+    if (hash === null) throwEtcdError(authErrors.noPasswordUser);
+    const owner = { key: counted.who.key, client: { ...counted.who.client, user: name } };
+    if (hash === undefined || !(await port.passwords.matches(password, hash, owner).catch(rethrowAsGrpcError)))
+      throwEtcdError(authErrors.failed);
+    const token = await tokens.issue(name, hash).catch(rethrowAsGrpcError);
+    return { header: headers.now(), token };
+  });
+}
+
+function changes(port: ClientApiBackend): Record<string, UnaryMethod> {
+  const headers = new EtcdResponseHeaders(port);
+  // Every change's response contains only a header, so one codec serves them all.
+  const change = <Request>(
+    request: Decoder<Request>,
+    changeOf: (request: Request, call: GrpcCall) => AuthChange | Promise<AuthChange>,
+  ) =>
+    unaryMethod({ request, response: pb.AuthEnableResponse }, async (asked, call) => {
+      await proposeAdminChange(port, await changeOf(asked, call), call);
+      return { header: headers.now() };
+    });
+  return {
+    AuthEnable: change(pb.AuthEnableRequest, () => ({ verb: 'auth enable' })),
+    AuthDisable: change(pb.AuthDisableRequest, () => ({ verb: 'auth disable' })),
+    UserAdd: change(pb.AuthUserAddRequest, async (request, call) => {
+      const passwordHash = request.options?.noPassword ? null : await hashOf(port, request, call);
+      return { verb: 'user add', user: request.name, passwordHash };
+    }),
+    UserChangePassword: change(pb.AuthUserChangePasswordRequest, async (request, call) => {
+      const passwordHash = request.password || request.hashedPassword ? await hashOf(port, request, call) : '';
+      return { verb: 'user passwd', user: request.name, passwordHash };
+    }),
+    UserDelete: change(pb.AuthUserDeleteRequest, ({ name }) => ({ verb: 'user delete', user: name })),
+    UserGrantRole: change(pb.AuthUserGrantRoleRequest, ({ user, role }) => ({ verb: 'user grant-role', user, role })),
+    UserRevokeRole: change(pb.AuthUserRevokeRoleRequest, ({ name, role }) => ({
+      verb: 'user revoke-role',
+      user: name,
+      role,
+    })),
+    RoleAdd: change(pb.AuthRoleAddRequest, ({ name }) => ({ verb: 'role add', role: name })),
+    RoleDelete: change(pb.AuthRoleDeleteRequest, ({ role }) => ({ verb: 'role delete', role })),
+    RoleGrantPermission: change(pb.AuthRoleGrantPermissionRequest, ({ name, perm }) => {
+      const permission = storedPermissionOf(perm ?? throwEtcdError(authErrors.permissionNotGiven));
+      return { verb: 'role grant-permission', role: name, permission };
+    }),
+    RoleRevokePermission: change(pb.AuthRoleRevokePermissionRequest, (request) => ({
+      verb: 'role revoke-permission',
+      role: request.role,
+      ...keyRangeAsText(request),
+    })),
+  };
+}
+
+async function hashOf(
+  port: ClientApiBackend,
+  { password, hashedPassword }: pb.AuthUserChangePasswordRequest,
+  call: GrpcCall,
+): Promise<string> {
+  // Hashing is expensive, so a caller who would be refused is refused first.
+  await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
+  call.caller.require(rootOnly);
+  if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES) throwEtcdError(authErrors.passwordTooLong);
+  if (password !== '' || hashedPassword === '') return port.passwords.hash(password).catch(rethrowAsGrpcError);
+  const hash = Buffer.from(hashedPassword, 'base64').toString();
+  return BCRYPT_HASH.test(hash) ? hash : throwEtcdError(authErrors.notAHash);
+}
+
+function queries(port: ClientApiBackend): Record<string, UnaryMethod> {
+  const headers = new EtcdResponseHeaders(port);
+  const query =
+    <Request, Fields>(answer: (auth: AuthStore, caller: ApiCaller, request: Request) => Fields) =>
+    async (request: Request, { caller, timeoutMs }: GrpcCall) => {
+      await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
+      return { header: headers.now(), ...answer(port.machine.admin.auth, caller, request) };
+    };
+  return {
+    AuthStatus: unaryMethod({ request: pb.AuthStatusRequest, response: pb.AuthStatusResponse }, query(status)),
+    UserList: unaryMethod({ request: pb.AuthUserListRequest, response: pb.AuthUserListResponse }, query(userList)),
+    RoleList: unaryMethod({ request: pb.AuthRoleListRequest, response: pb.AuthRoleListResponse }, query(roleList)),
+    UserGet: unaryMethod({ request: pb.AuthUserGetRequest, response: pb.AuthUserGetResponse }, query(userGet)),
+    RoleGet: unaryMethod({ request: pb.AuthRoleGetRequest, response: pb.AuthRoleGetResponse }, query(roleGet)),
+  };
+}
+
+function status(auth: AuthStore, caller: ApiCaller) {
+  caller.require(rootOnly);
+  return { enabled: auth.isEnabled, authRevision: BigInt(auth.revision) };
+}
+
+function userList(auth: AuthStore, caller: ApiCaller) {
+  caller.require(rootOnly);
+  return { users: auth.users.sortedNames() };
+}
+
+function roleList(auth: AuthStore, caller: ApiCaller) {
+  caller.require(rootOnly);
+  return { roles: auth.roles.sortedNames() };
+}
+
+/** Users may read their own account. */
+function userGet(auth: AuthStore, caller: ApiCaller, { name }: pb.AuthUserGetRequest) {
+  if (caller.user() !== name) caller.require(rootOnly);
+  return { roles: auth.users.get(name)?.roles ?? throwEtcdError(authErrors.userNotFound) };
+}
+
+/** Users may read their own roles. */
+function roleGet(auth: AuthStore, caller: ApiCaller, { role }: pb.AuthRoleGetRequest) {
+  if (!auth.users.get(caller.user() ?? '')?.roles.includes(role)) caller.require(rootOnly);
+  return { perm: auth.roles.get(role)?.permissions.map(etcdPermission) ?? throwEtcdError(authErrors.roleNotFound) };
+}

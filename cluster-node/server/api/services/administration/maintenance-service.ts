@@ -1,0 +1,88 @@
+/** The active calls of etcdserverpb.Maintenance: they hand leadership over, free memory, and compare nodes. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { crc32 } from 'node:zlib';
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
+import { etcdErrors } from '../../../../kv/errors.ts';
+import { throwEtcdError, EtcdResponseHeaders, unaryMethod } from '../basics/unary-method.ts';
+import type { GrpcCall, UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
+import { etcdMemberIdOf } from '../basics/etcd-ids.ts';
+import type { ClientApiBackend } from '../../backend/backend.ts';
+
+const SWEPT_AT_ONCE = 10_000;
+
+export function maintenanceMethods(port: ClientApiBackend): [string, UnaryMethod][] {
+  const headers = new EtcdResponseHeaders(port);
+  let isBusy = false;
+
+  const moveLeader = async (
+    { targetID }: pb.MoveLeaderRequest,
+    { timeoutMs }: GrpcCall,
+  ): Promise<pb.MoveLeaderResponse> => {
+    const target = port.members.find(({ nodeId }) => etcdMemberIdOf(nodeId) === targetID);
+    if (port.status().believedLeader !== port.self.memberSlot) throwEtcdError(etcdErrors.notLeader);
+    if (target?.role !== 'voter') throwEtcdError(etcdErrors.badTransferee);
+    const outcome = await port.handOver(target.memberSlot, timeoutMs);
+    if (outcome === 'notLeader') throwEtcdError(etcdErrors.notLeader);
+    if (outcome !== 'transferred') throwEtcdError(etcdErrors.transferTimeout);
+    return { header: headers.now() };
+  };
+
+  /** Scans all keys in small steps. One call at a time: each slows the node down. */
+  async function inSteps<T>({ timeoutMs, keepAnswer }: GrpcCall, steps: Iterator<void, T>): Promise<T> {
+    if (isBusy) throwEtcdError(etcdErrors.tooManyRequests);
+    isBusy = true;
+    const endMs = performance.now() + timeoutMs;
+    try {
+      for (let step = steps.next(); ; step = steps.next()) {
+        if (step.done) return step.value;
+        const isClientGone = !keepAnswer(0);
+        if (isClientGone || performance.now() > endMs) throwEtcdError(etcdErrors.timeout);
+        await nextTurn();
+      }
+    } finally {
+      isBusy = false;
+      steps.return?.();
+    }
+  }
+
+  /** There are no files to shrink; this frees at once the memory that compactions left behind. */
+  const defragment = async (_: pb.DefragmentRequest, call: GrpcCall): Promise<pb.DefragmentResponse> => {
+    await inSteps(call, sweeping(port));
+    return { header: headers.now() };
+  };
+
+  const hashKeys = async ({ revision }: pb.HashKVRequest, call: GrpcCall): Promise<pb.HashKVResponse> => {
+    const { machine } = port;
+    const header = headers.now();
+    const compactRevision = BigInt(machine.history.compactedUpTo);
+    const hashing = machine.hashAt(revision);
+    if ('error' in hashing) throwEtcdError(hashing.error);
+    const hashRevision = revision > 0n ? revision : header.revision;
+    return { header, hash: await inSteps(call, hashing), compactRevision, hashRevision };
+  };
+
+  /** Covers users, roles and alarms besides the keys. */
+  const hashAll = async (_: pb.HashRequest, call: GrpcCall): Promise<pb.HashResponse> => {
+    const admin = JSON.stringify(port.machine.admin.content());
+    const { header, hash } = await hashKeys({ revision: 0n }, call);
+    return { header, hash: crc32(admin, hash) };
+  };
+
+  const service = '/etcdserverpb.Maintenance';
+  return [
+    [
+      `${service}/MoveLeader`,
+      unaryMethod({ request: pb.MoveLeaderRequest, response: pb.MoveLeaderResponse }, moveLeader),
+    ],
+    [
+      `${service}/Defragment`,
+      unaryMethod({ request: pb.DefragmentRequest, response: pb.DefragmentResponse }, defragment),
+    ],
+    [`${service}/Hash`, unaryMethod({ request: pb.HashRequest, response: pb.HashResponse }, hashAll)],
+    [`${service}/HashKV`, unaryMethod({ request: pb.HashKVRequest, response: pb.HashKVResponse }, hashKeys)],
+  ];
+}
+
+function* sweeping({ machine }: ClientApiBackend): Generator<void, void, void> {
+  while (machine.sweep(SWEPT_AT_ONCE)) yield;
+}

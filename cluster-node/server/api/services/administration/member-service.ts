@@ -1,0 +1,136 @@
+/** etcdserverpb.Cluster: lists and changes the members. A new member is always a learner, so adding one cannot cost the quorum. */
+import type { ConfigurationChange, Member } from '../../../../shared/contract/cluster/configuration.ts';
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
+import { clientEndpointOf, joinHostPort } from '../../../../shared/contract/cluster/node-addresses.ts';
+import { memberAddressSchema } from '../../../../shared/contract/cluster/node-config.ts';
+import { rootOnly } from '../../../../kv/admin/rights.ts';
+import { etcdErrors, grpcCode, memberErrors } from '../../../../kv/errors.ts';
+import { proposeAdminChange } from './propose-admin-change.ts';
+import { rethrowAsGrpcError, throwEtcdError, EtcdResponseHeaders, unaryMethod } from '../basics/unary-method.ts';
+import type { GrpcCall, UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
+import { etcdMemberIdOf } from '../basics/etcd-ids.ts';
+import type { ClientApiBackend } from '../../backend/backend.ts';
+
+type Endpoint = Pick<Member, 'address' | 'peerPort'>;
+
+const PEER_URL = /^https?:\/\/(?:\[(.+)\]|([^:]+)):(\d+)$/;
+const placeSchema = memberAddressSchema.pick({ address: true, peerPort: true });
+const CATCH_UP_MS = 1000;
+
+export function memberMethods(port: ClientApiBackend, clientScheme: 'http' | 'https'): [string, UnaryMethod][] {
+  const headers = new EtcdResponseHeaders(port);
+  const listOf = (members: readonly Member[]) => ({
+    header: headers.now(),
+    members: members.map((member) => etcdMember(member, clientScheme)),
+  });
+  const list = async ({ linearizable }: pb.MemberListRequest, { timeoutMs, caller }: GrpcCall) => {
+    if (linearizable) await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
+    return listOf(port.members);
+  };
+  /** Checks a request against the newest members and permissions. */
+  const changing =
+    <Request>(act: (port: ClientApiBackend, request: Request, call: GrpcCall) => Promise<readonly Member[]>) =>
+    async (request: Request, call: GrpcCall) => {
+      await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
+      call.caller.require(rootOnly);
+      return listOf(await act(port, request, call));
+    };
+  const methods = {
+    MemberList: unaryMethod({ request: pb.MemberListRequest, response: pb.MemberListResponse }, list),
+    MemberAdd: unaryMethod({ request: pb.MemberAddRequest, response: pb.MemberAddResponse }, async (request, call) => {
+      const answer = await changing(add)(request, call);
+      return { ...answer, member: answer.members.at(-1) };
+    }),
+    MemberPromote: unaryMethod(
+      { request: pb.MemberPromoteRequest, response: pb.MemberPromoteResponse },
+      changing(promote),
+    ),
+    MemberUpdate: unaryMethod({ request: pb.MemberUpdateRequest, response: pb.MemberUpdateResponse }, changing(update)),
+    MemberRemove: unaryMethod({ request: pb.MemberRemoveRequest, response: pb.MemberRemoveResponse }, changing(remove)),
+  };
+  return Object.entries(methods).map(([name, method]) => [`/etcdserverpb.Cluster/${name}`, method]);
+}
+
+/**
+ * The request has only a peer URL. The node ID, name and client port follow documented rules, so that the new node can
+ * be configured to match (docs/reference/files.md).
+ */
+function add(port: ClientApiBackend, { peerURLs }: pb.MemberAddRequest, call: GrpcCall) {
+  const place = placeIn(peerURLs);
+  if (port.members.some((member) => isAt(member, place))) throwEtcdError(memberErrors.urlExists);
+  const slot = port.nextMemberSlot;
+  const nodeId = `n-${port.clusterId.slice(2, 6)}${String(slot).padStart(4, '0')}`;
+  return change(
+    port,
+    { kind: 'addLearner', member: { ...place, nodeId, name: `node-${slot}`, clientPort: place.peerPort - 1 } },
+    call,
+  );
+}
+
+function promote(port: ClientApiBackend, { ID }: pb.MemberPromoteRequest, call: GrpcCall) {
+  const { role, memberSlot } = memberWith(port, ID);
+  if (role !== 'learner') throwEtcdError(memberErrors.notLearner);
+  return change(port, { kind: 'promote', memberSlot }, call);
+}
+
+function remove(port: ClientApiBackend, { ID }: pb.MemberRemoveRequest, call: GrpcCall) {
+  return change(port, { kind: 'remove', memberSlot: memberWith(port, ID).memberSlot }, call);
+}
+
+async function update(port: ClientApiBackend, { ID, peerURLs }: pb.MemberUpdateRequest, call: GrpcCall) {
+  const place = placeIn(peerURLs);
+  const member = memberWith(port, ID);
+  if (isAt(member, place)) return port.members;
+  if (port.members.some((other) => isAt(other, place))) throwEtcdError(memberErrors.urlExists);
+  if (port.isConnected(member.memberSlot))
+    refuse(`${member.name} is running at its current address and would be cut off: stop it first`);
+  await proposeAdminChange(port, { verb: 'member update', place: { nodeId: member.nodeId, ...place } }, call);
+  return port.members;
+}
+
+async function change(port: ClientApiBackend, wanted: ConfigurationChange, call: GrpcCall): Promise<readonly Member[]> {
+  const outcome = await port.changeMembers(wanted, call.timeoutMs, call.counted);
+  if (outcome.kind === 'notLeader') throwEtcdError(etcdErrors.noLeader);
+  if (outcome.kind === 'unknown') throwEtcdError(etcdErrors.timeout);
+  if (outcome.kind === 'refused') {
+    // Tools repeat a promotion for as long as they get exactly this error.
+    if (outcome.refusal === 'learnerNotReady') throwEtcdError(memberErrors.learnerNotReady);
+    refuse(outcome.reason);
+  }
+  // The client's next list should show the change. A node that has removed itself cannot wait for that.
+  await port.readBarrier(CATCH_UP_MS).catch(() => undefined);
+  return outcome.members.map((member) => ({
+    ...member,
+    ...port.members.find(({ nodeId }) => nodeId === member.nodeId),
+    role: member.role,
+  }));
+}
+
+function refuse(reason: string): never {
+  throwEtcdError({ code: grpcCode.failedPrecondition, message: `the members were not changed: ${reason}` });
+}
+
+function memberWith(port: ClientApiBackend, id: bigint): Member {
+  return port.members.find(({ nodeId }) => etcdMemberIdOf(nodeId) === id) ?? throwEtcdError(memberErrors.notFound);
+}
+
+function placeIn(urls: readonly string[]): Endpoint {
+  if (urls.length > 1) refuse('a node has exactly one peer URL');
+  const [, bracketed, plain, port] = PEER_URL.exec(urls[0] ?? '') ?? [];
+  const { data } = placeSchema.safeParse({ address: bracketed ?? plain, peerPort: Number(port) });
+  return data !== undefined && data.peerPort > 1 ? data : throwEtcdError(memberErrors.badUrls);
+}
+
+function isAt(member: Member, { address, peerPort }: Endpoint): boolean {
+  return member.address === address && member.peerPort === peerPort;
+}
+
+function etcdMember(member: Member, clientScheme: 'http' | 'https'): pb.Member {
+  return {
+    ID: etcdMemberIdOf(member.nodeId),
+    name: member.name,
+    peerURLs: [`https://${joinHostPort(member.address, member.peerPort)}`],
+    clientURLs: [`${clientScheme}://${clientEndpointOf(member)}`],
+    isLearner: member.role === 'learner',
+  };
+}

@@ -1,0 +1,45 @@
+/** etcdserverpb.Maintenance/Status: this node's status. */
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
+import { etcdAlarmsOf } from './alarm-service.ts';
+import { EtcdResponseHeaders, unaryMethod } from '../basics/unary-method.ts';
+import { ETCD_MINOR_VERSION, ETCD_VERSION } from '../basics/etcd-version.ts';
+import type { UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
+import { etcdMemberIdOf, etcdRaftTermOf } from '../basics/etcd-ids.ts';
+import type { ClientApiBackend } from '../../backend/backend.ts';
+
+export function clusterMethods(port: ClientApiBackend): [string, UnaryMethod][] {
+  const headers = new EtcdResponseHeaders(port);
+  return [
+    [
+      '/etcdserverpb.Maintenance/Status',
+      unaryMethod({ request: pb.StatusRequest, response: pb.StatusResponse }, () => statusOf(port, headers)),
+    ],
+  ];
+}
+
+/** etcd's Raft figures in our terms: term = ballot (unique, growing), index = decided slot, applied index = applied slot. */
+function statusOf(port: ClientApiBackend, headers: EtcdResponseHeaders): pb.StatusResponse {
+  const status = port.status();
+  const leader = port.members.find((member) => member.memberSlot === status.believedLeader);
+  const { totalBytes, unusedBytes } = port.machine.held;
+  // etcdctl 3.6 divides by the size, which is never 0 in etcd.
+  const sizeBytes = Math.max(1, totalBytes);
+  // Same wording as etcd, including the trailing space.
+  const alarms = etcdAlarmsOf(port).map(
+    ({ memberID, alarm }) => `memberID:${memberID} alarm:${pb.alarmTypeToJSON(alarm)} `,
+  );
+  return {
+    header: headers.now(),
+    version: ETCD_VERSION,
+    storageVersion: ETCD_MINOR_VERSION,
+    dbSize: BigInt(sizeBytes),
+    dbSizeInUse: BigInt(sizeBytes - unusedBytes),
+    dbSizeQuota: BigInt(Math.floor(port.quotaBytes ?? 0)),
+    leader: leader ? etcdMemberIdOf(leader.nodeId) : 0n,
+    raftIndex: BigInt(status.decidedUpTo),
+    raftTerm: etcdRaftTermOf(port),
+    raftAppliedIndex: BigInt(status.appliedUpTo),
+    errors: leader ? alarms : ['etcdserver: no leader', ...alarms],
+    isLearner: port.members.some(({ memberSlot, role }) => memberSlot === port.self.memberSlot && role === 'learner'),
+  };
+}

@@ -1,0 +1,81 @@
+/** A call with one answer that may take as long as the client waits for it. */
+import type { BinaryWriter } from '@bufbuild/protobuf/wire';
+import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
+import type { ApiCaller } from '../../identity/caller.ts';
+import type { FairSharing } from '../../limits/fair-sharing.ts';
+import {
+  type BidiHandler,
+  type BidiMethod,
+  budgetExhaustedError,
+  type BidiStream,
+} from '../../transport/grpc/bidi-call.ts';
+import { MalformedRequestError } from '../../transport/grpc/framing.ts';
+
+/** A call is charged this many times its request's size: it keeps the request, and the keys and ranges built from it. */
+const COPIES = 4;
+
+interface PatientCall extends Pick<BidiStream, 'counted'> {
+  /** Aborts when the client is gone. */
+  readonly signal: AbortSignal;
+  /** Call it before waiting for another client, so that other requests can run meanwhile. */
+  readonly onWait: () => void;
+}
+
+/** `answer` runs when fair sharing admits the call. */
+export function blockingGrpcMethod<Request, Response>(
+  sharing: Pick<FairSharing, 'takeSeats'>,
+  codecs: {
+    readonly request: { decode(bytes: Uint8Array): Request };
+    readonly response: { encode(message: Response, writer: BinaryWriter): BinaryWriter };
+  },
+  answer: (request: Request, caller: ApiCaller, call: PatientCall) => Promise<Response>,
+): BidiMethod {
+  return (speaker): BidiHandler => {
+    const gone = new AbortController();
+    const answerWhenAdmitted = async (request: Request, requestBytes: number) => {
+      const release = await sharing.takeSeats(speaker.counted, requestBytes);
+      try {
+        gone.signal.throwIfAborted();
+        return await answer(request, speaker.caller, {
+          counted: speaker.counted,
+          signal: gone.signal,
+          onWait: release,
+        });
+      } finally {
+        release();
+      }
+    };
+    return {
+      ...singleRequestHandler(speaker, (bytes) => {
+        answerWhenAdmitted(codecs.request.decode(bytes), bytes.length).then(
+          (response) => {
+            speaker.say(encodeProtobufMessage(codecs.response, response));
+            speaker.end();
+          },
+          (error: unknown) => speaker.fail(error),
+        );
+      }),
+      onClose: () => gone.abort(),
+    };
+  };
+}
+
+/** For a streaming call with a single request. The request is charged to the budget until the call ends. */
+export function singleRequestHandler(
+  speaker: BidiStream,
+  hear: (request: Uint8Array) => void,
+): Pick<BidiHandler, 'onMessage' | 'onEnd'> {
+  let hasRequest = false;
+  return {
+    onMessage: (bytes) => {
+      if (hasRequest) throw new MalformedRequestError('this call carries one message');
+      hasRequest = true;
+      if (!speaker.room.take(COPIES * bytes.length)) throw budgetExhaustedError();
+      // Copy the bytes, because they may be a slice of a larger buffer.
+      hear(new Uint8Array(bytes));
+    },
+    onEnd: () => {
+      if (!hasRequest) throw new MalformedRequestError('the request ended before its message');
+    },
+  };
+}

@@ -1,0 +1,35 @@
+/**
+ * Serves the status pages, and nothing else, in plain HTTP/1.1 for probes and scrapers that have no certificate.
+ * Anybody may connect, so each connection gets one answer and a few seconds.
+ */
+import { createServer } from 'node:http';
+import { explainListenError, listenOn } from '../../../net/listen.ts';
+import { PendingConnectionLimiter } from '../../../net/pending-connections.ts';
+import { parseRequestTarget } from '../../transport/http/exchange.ts';
+import { type StatusPageSource, StatusPages } from './status-pages.ts';
+
+const CONNECTIONS = { atMost: 128, deadlineMs: 10_000 };
+const MAX_HEADER_BYTES = 8192;
+
+/** Resolves with the function that closes the listener. Rejects with ListenError. */
+export async function listenForMetrics(
+  node: StatusPageSource,
+  { address: host, port }: { readonly address: string; readonly port: number },
+): Promise<() => void> {
+  const pages = new StatusPages(node);
+  const server = createServer({ maxHeaderSize: MAX_HEADER_BYTES }, ({ method = '', url }, response) => {
+    const whole = (status: number, type: string, text: Buffer) =>
+      response
+        .writeHead(status, { 'content-type': type, 'content-length': text.length, connection: 'close' })
+        .end(text);
+    if (!pages.answer({ method, ...parseRequestTarget(url) }, { whole, isOpen: true }))
+      whole(404, 'text/plain; charset=utf-8', Buffer.from('404 page not found\n'));
+  });
+  server.maxRequestsPerSocket = 1;
+  const connections = new PendingConnectionLimiter(server, CONNECTIONS);
+  await explainListenError({ purpose: 'metrics', host, port }, listenOn(server, { host, port }));
+  return () => {
+    server.close();
+    connections.clear();
+  };
+}

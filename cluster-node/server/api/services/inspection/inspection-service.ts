@@ -1,0 +1,134 @@
+/** Answers the queries of contract/clients/inspection.ts. Long queries run in steps, so that clients hardly wait. */
+import { randomUUID } from 'node:crypto';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type * as z from 'zod';
+import type { WorkSteps } from '../../../../kv/steps.ts';
+import type { VersionRef } from '../../../../kv/versions.ts';
+import {
+  type InspectionCallName,
+  type InspectionAnswer,
+  type InspectionRequest,
+  inspectionMethodPath,
+  inspectionCalls,
+  formatLeaseId,
+  type TailedKeyChange,
+} from '../../../../shared/contract/clients/inspection.ts';
+import { decodeRequest, rethrowAsGrpcError } from '../basics/unary-method.ts';
+import { tooManyRequestsError } from '../../transport/grpc/framing.ts';
+import type { UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
+import { leaseClients } from '../../accounting/lease-clients.ts';
+import type { ClientApiBackend } from '../../backend/backend.ts';
+import { waitUntilApplied } from '../basics/wait-until-applied.ts';
+import { membersBeforeRelease } from '../basics/upgrade-guard.ts';
+import { changeActivityOf, listKeyChanges } from './changes.ts';
+import { listKeyFolder } from './folders.ts';
+import { grantedLeases } from './grantors.ts';
+import {
+  findKeys,
+  storeAtRevision,
+  versionLeaseOf,
+  type KvMachineAccess,
+  INSPECTION_ROW_OVERHEAD_BYTES,
+  keySizesOf,
+  keyVersionsOf,
+} from './keys.ts';
+import { listLeases, listLocks } from './leases.ts';
+import { planUndo } from './undo.ts';
+
+const ANSWER_BYTES = 256 * 1024;
+
+/** A machine that was loaded from a snapshot may have the changes of a revision in another order. */
+const orderIds = new WeakMap<KvMachineAccess['machine'], string>();
+
+export function inspectionMethods(port: ClientApiBackend): [string, UnaryMethod][] {
+  function method<Name extends InspectionCallName, Request extends { serializable: boolean }>(
+    name: Name,
+    schema: z.ZodType<Request>,
+    answerTo: (port: ClientApiBackend, request: Request) => WorkSteps<InspectionAnswer<Name>> | InspectionAnswer<Name>,
+  ): [string, UnaryMethod] {
+    const decode = (bytes: Uint8Array) => schema.parse(JSON.parse(Buffer.from(bytes).toString()));
+    const answer: UnaryMethod = async (bytes, call) => {
+      const request = decodeRequest({ decode }, bytes);
+      if (!request.serializable) await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
+      const work = answerTo(port, request);
+      const encoded = Buffer.from(
+        JSON.stringify(Symbol.iterator in work ? await runTimeSliced(work, port, call.timeoutMs) : work),
+      );
+      if (!call.keepAnswer(encoded.length)) throw tooManyRequestsError();
+      return encoded;
+    };
+    return [inspectionMethodPath(name), answer];
+  }
+  return [
+    method('List', inspectionCalls.List.request, listKeyFolder),
+    method('Find', inspectionCalls.Find.request, findKeys),
+    method('Sizes', inspectionCalls.Sizes.request, keySizesOf),
+    method('Versions', inspectionCalls.Versions.request, keyVersionsOf),
+    method('RevisionAt', inspectionCalls.RevisionAt.request, ({ machine }, { unixMs }) => machine.revisionAt(unixMs)),
+    method('Changes', inspectionCalls.Changes.request, listKeyChanges),
+    method('Activity', inspectionCalls.Activity.request, changeActivityOf),
+    method('Undo', inspectionCalls.Undo.request, planUndo),
+    method('OlderMembers', inspectionCalls.OlderMembers.request, olderMembers),
+    method('GrantedLeases', inspectionCalls.GrantedLeases.request, grantedLeases),
+    method('Tail', inspectionCalls.Tail.request, tailChanges),
+    method('Leases', inspectionCalls.Leases.request, listLeases),
+    method('Locks', inspectionCalls.Locks.request, listLocks),
+    method('LeaseClients', inspectionCalls.LeaseClients.request, leaseClients),
+    method('Access', inspectionCalls.Access.request, accessOf),
+  ];
+}
+
+/** The number of steps per response is bounded, so they have no overall deadline, even on a busy node. */
+export async function runTimeSliced<Result>(
+  steps: WorkSteps<Result>,
+  port: ClientApiBackend,
+  timeoutMs: number,
+): Promise<Result> {
+  for (;;) {
+    // Leases are not versioned, so a partly executed entry would be visible.
+    await waitUntilApplied(port, timeoutMs);
+    const step = steps.next();
+    if (step.done) return step.value;
+    await nextTurn();
+  }
+}
+
+/** Omits members whose release is unknown. If such a member leads with an older release, it refuses the write itself. */
+function olderMembers(port: ClientApiBackend): InspectionAnswer<'OlderMembers'> {
+  const older = membersBeforeRelease(port, 'checkedWrites').filter(
+    ({ memberSlot }) => port.releaseOf(memberSlot) !== null,
+  );
+  return { names: older.map(({ name }) => name) };
+}
+
+function accessOf({ machine }: ClientApiBackend): InspectionAnswer<'Access'> {
+  const { isEnabled, users, roles } = machine.admin.auth.content();
+  const shown = users.map((user) => ({ name: user.name, hasPassword: user.passwordHash !== null, roles: user.roles }));
+  return { isEnabled, users: shown, roles };
+}
+
+/** The latest changes with their values. A console appends them to the archived history, which ends a little earlier. */
+function tailChanges(port: KvMachineAccess, request: InspectionRequest<'Tail'>): InspectionAnswer<'Tail'> {
+  const { machine } = port;
+  const { versions } = storeAtRevision(port, request.after);
+  const upTo = Math.min(request.upTo ?? Infinity, machine.revision);
+  const changes: TailedKeyChange[] = [];
+  let [bytes, completeUpTo] = [0, upTo];
+  const add = (ref: VersionRef, revision: number) => {
+    if (bytes > ANSWER_BYTES) {
+      completeUpTo = revision - 1;
+      return false;
+    }
+    const key = versions.changedKey(ref);
+    const value = versions.isDeletion(ref) ? null : Buffer.from(versions.value(ref)).toString('base64');
+    const stamp = changes.at(-1)?.revision === revision ? null : machine.stamps.of(revision);
+    changes.push({ revision, key, value, lease: versionLeaseOf(versions, ref), stamp });
+    bytes += INSPECTION_ROW_OVERHEAD_BYTES + key.length + (value?.length ?? 0) + (stamp?.author.length ?? 0);
+    return true;
+  };
+  machine.history.byRevision.forEach(request.after + 1, upTo, add, request.skip);
+  const orderId = orderIds.get(machine) ?? randomUUID();
+  orderIds.set(machine, orderId);
+  const leases = completeUpTo < upTo ? null : Array.from(machine.leases.all(), ({ id }) => formatLeaseId(id));
+  return { upTo, changes, completeUpTo, orderId, leases };
+}

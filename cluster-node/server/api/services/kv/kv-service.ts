@@ -1,0 +1,170 @@
+/**
+ * etcdserverpb.KV. Changes are replicated and answered once applied here. Reads wait until this node has applied all that
+ * was acknowledged before them, unless the caller settles for this node's own state (`serializable`).
+ */
+import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
+import { checkKvOperation, checkRangeRequest, checkTxn, exceedsLegacyOperationLimits } from '../../../../kv/check.ts';
+import type { KvOperation } from '../../../../kv/command.ts';
+import { type EtcdError, etcdErrors } from '../../../../kv/errors.ts';
+import type { KvOperationResult } from '../../../../kv/execute.ts';
+import { decodePut } from '../../../../kv/put-request.ts';
+import { type KvResponse, isReadOnlyTxn, isSerializableTxn, kvResponseBytes } from '../../../../kv/transaction.ts';
+import { prefixOfKey } from '../../../../monitoring/metrics/clients/prefix.ts';
+import {
+  decodeRequest,
+  rethrowAsGrpcError,
+  throwEtcdError,
+  EtcdResponseHeaders,
+  unaryMethod,
+  withRequestBytes,
+} from '../basics/unary-method.ts';
+import type { GrpcResponse, GrpcCall, UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
+import { recordTxnConflict } from '../../accounting/lock-waits.ts';
+import type { ClientApiBackend } from '../../backend/backend.ts';
+import { authorizeAndPropose } from '../basics/authorize-and-propose.ts';
+import { refuseWhileUpgrading } from '../basics/upgrade-guard.ts';
+import { answerRange, answerTransaction } from './read-answer.ts';
+
+type ChangeCall = GrpcCall & { readonly requestBytes: number };
+type ResponseOf<K> = Extract<KvOperationResult, { kind: K; response: unknown }>['response'];
+
+export interface RequestLimits {
+  readonly maxTxnOps: number;
+  /** For a request that changes keys. */
+  readonly maxRequestBytes: number;
+}
+
+export function kvMethods(
+  port: ClientApiBackend,
+  { maxTxnOps, maxRequestBytes }: RequestLimits,
+): [string, UnaryMethod][] {
+  const headers = new EtcdResponseHeaders(port);
+
+  function observe(kind: 'write' | 'read', { counted }: GrpcCall): void {
+    if (counted.counts) port.observe(kind, performance.now() - counted.startedAtMs);
+  }
+
+  function change<T extends KvResponse>(
+    operation: KvOperation,
+    call: ChangeCall,
+    responseIn: (result: KvOperationResult) => T,
+  ): Promise<T> {
+    if (call.requestBytes > maxRequestBytes) throwEtcdError(etcdErrors.requestTooLarge);
+    const error = operation.kind === 'txn' ? checkTxn(operation.request, maxTxnOps) : checkKvOperation(operation);
+    if (error) reject(call, error);
+    const logged: KvOperation = exceedsLegacyOperationLimits(operation, call.requestBytes)
+      ? { ...operation, isLarge: true }
+      : operation;
+    if (logged.isLarge) refuseWhileUpgrading(port, 'largeRequests', port.hasLargeWrites);
+    return authorizeAndPropose(port, logged, call).then((result) => {
+      const response = responseIn(result);
+      // The change has happened, so the error must not look like a refusal.
+      if (!call.keepAnswer(kvResponseBytes(response))) throwEtcdError(etcdErrors.timeout);
+      observe('write', call);
+      return headers.complete(response);
+    }, rethrowAsGrpcError);
+  }
+
+  function read(
+    call: GrpcCall,
+    serializable: boolean,
+    makeAnswer: () => GrpcResponse | Promise<GrpcResponse>,
+  ): GrpcResponse | Promise<GrpcResponse> {
+    const observed = (answer: GrpcResponse) => {
+      observe('read', call);
+      return answer;
+    };
+    const answerNow = () => {
+      const answer = makeAnswer();
+      return answer instanceof Promise ? answer.then(observed) : observed(answer);
+    };
+    if (serializable) port.onLocalRead();
+    return serializable
+      ? answerNow()
+      : port.readBarrier(call.timeoutMs, call.caller).then(answerNow, rethrowAsGrpcError);
+  }
+
+  const range: UnaryMethod = (bytes, call) => {
+    const request = decodeRequest(pb.RangeRequest, bytes);
+    about(call, request.key);
+    const error = checkRangeRequest(request);
+    if (error) throwEtcdError(error);
+    return read(call, request.serializable, () => {
+      call.caller.require((rights) => rights.mayRead(request));
+      return answerRange({ machine: port.machine, headers, call }, request);
+    });
+  };
+
+  const txn: UnaryMethod = (bytes, call) => {
+    const request = decodeRequest(pb.TxnRequest, bytes);
+    about(call, firstKeyOfTxn(request));
+    call.counted.isWrite = !isReadOnlyTxn(request);
+    if (call.counted.isWrite) {
+      const changed = change({ kind: 'txn', request }, withRequestBytes(call, bytes.length), responseOf('txn'));
+      return changed.then((response) => {
+        recordTxnConflict(port, call.counted, { request, response });
+        return encodeProtobufMessage(pb.TxnResponse, response);
+      });
+    }
+    const flaw = checkTxn(request, maxTxnOps);
+    if (flaw) reject(call, flaw);
+    return read(call, isSerializableTxn(request), () => {
+      const error = call.caller.denial((rights) => rights.mayTransact(request));
+      if (error) throwEtcdError(error);
+      return answerTransaction({ machine: port.machine, headers, call }, request);
+    });
+  };
+
+  return [
+    ['/etcdserverpb.KV/Range', range],
+    [
+      '/etcdserverpb.KV/Put',
+      unaryMethod({ request: { decode: (bytes) => decodePut(bytes, 0) }, response: pb.PutResponse }, (request, call) =>
+        change({ kind: 'put', request }, about(call, request.key), responseOf('put')),
+      ),
+    ],
+    [
+      '/etcdserverpb.KV/DeleteRange',
+      unaryMethod({ request: pb.DeleteRangeRequest, response: pb.DeleteRangeResponse }, (request, call) =>
+        change({ kind: 'deleteRange', request }, about(call, request.key), (result) => {
+          const response = responseOf('deleteRange')(result);
+          call.counted.note('deletedKeys', Number(response.deleted));
+          return response;
+        }),
+      ),
+    ],
+    ['/etcdserverpb.KV/Txn', txn],
+    [
+      '/etcdserverpb.KV/Compact',
+      unaryMethod({ request: pb.CompactionRequest, response: pb.CompactionResponse }, (request, call) => {
+        call.counted.compactsAt = Number(request.revision);
+        return change({ kind: 'compact', request }, call, responseOf('compact'));
+      }),
+    ],
+  ];
+}
+
+function reject({ counted }: GrpcCall, flaw: EtcdError): never {
+  if (flaw === etcdErrors.tooManyOps) counted.note('oversizedTransactions');
+  throwEtcdError(flaw);
+}
+
+/** Counts the call under the key's prefix. */
+function about<C extends GrpcCall>(call: C, key: Uint8Array | undefined): C {
+  if (key !== undefined) call.counted.prefix = prefixOfKey(key);
+  return call;
+}
+
+export function firstKeyOfTxn({ compare, success, failure }: pb.TxnRequest): Uint8Array | undefined {
+  const first = (success[0] ?? failure[0])?.request?.value;
+  return first !== undefined && 'key' in first ? first.key : compare[0]?.key;
+}
+
+function responseOf<K extends KvOperation['kind']>(kind: K): (result: KvOperationResult) => ResponseOf<K> {
+  return (result) => {
+    if (result.kind === 'error') throwEtcdError(result.error);
+    if (result.kind !== kind) throw new Error(`a ${kind} was answered with the result of a ${result.kind}`);
+    return result.response as ResponseOf<K>;
+  };
+}

@@ -1,0 +1,152 @@
+import { expect, test, vi } from 'vitest';
+import { writeIfUnchangedCall } from '../../../../shared/contract/clients/console-writes.ts';
+import { UNDO_GROUP_SIZE } from '../../../../shared/contract/clients/key-changes.ts';
+import { DeleteRangeRequest, type RequestOp, TxnRequest } from '../../../../shared/contract/etcd/rpc.ts';
+import { decodeCommand, type KvOperation } from '../../../../kv/command.ts';
+import { etcdErrors } from '../../../../kv/errors.ts';
+import { bytes, op, span, times, txnOf } from '../../../../kv/machine-under-test.ts';
+import { callOf, LoneNode, put, settle } from '../../../clients/port-under-test.ts';
+import { MalformedRequestError } from '../../transport/grpc/framing.ts';
+import { NodeUnavailableError } from '../../backend/backend.ts';
+import { writeIfUnchangedMethod } from './write-if-unchanged.ts';
+
+const MAX_REQUEST_BYTES = 4 * 1024 * 1024;
+const restore = (key: string) => op.put(key, { value: bytes('undone') });
+const remove = (key: string): KvOperation => ({ kind: 'deleteRange', request: DeleteRangeRequest.create(span(key)) });
+const compact = (revision: bigint): KvOperation => ({ kind: 'compact', request: { revision, physical: false } });
+
+/** The keys a and b were written in the revisions 2 and 3. */
+async function started(parts: Parameters<typeof LoneNode.start>[0] = {}) {
+  const node = await LoneNode.start(parts);
+  for (const key of ['a', 'b']) await node.write(put(key, 'first'));
+  const [, method] = writeIfUnchangedMethod(node.port, { maxRequestBytes: MAX_REQUEST_BYTES, maxTxnOps: 128 });
+  const undo = async (since: bigint, success: RequestOp[], call = callOf()) => {
+    const request = Buffer.concat([Buffer.alloc(8), TxnRequest.encode(txnOf({ success })).finish()]);
+    request.writeBigInt64BE(since);
+    const answer = (await method(request, call)) as Buffer;
+    return writeIfUnchangedCall.answer.parse(JSON.parse(answer.toString()));
+  };
+  return { node, undo };
+}
+
+test.for([
+  { since: 3n, written: 2, a: 'undone', b: null },
+  { since: 2n, written: 1, a: 'undone', b: 'first' },
+  { since: 1n, written: 0, a: 'first', b: 'first' },
+])('writes the $written keys that have not changed after revision $since', async ({ since, written, a, b }) => {
+  const { node, undo } = await started();
+  expect(await undo(since, [restore('a'), op.delete(span('b'))])).toEqual({ written, revision: written ? 4 : 3 });
+  expect([node.valueOf('a'), node.valueOf('b')]).toEqual([a, b]);
+});
+
+test.for([
+  { change: 'a put', key: 'a', writes: [put('a', 'later')], left: 'later' },
+  { change: 'a deletion', key: 'a', writes: [remove('a')], left: null },
+  { change: 'a put and a deletion', key: 'new', writes: [put('new'), remove('new')], left: null },
+])('keeps $change that is still undecided when the undo takes its place in the log', async ({ key, writes, left }) => {
+  const { node, undo } = await started();
+  node.holdDisk();
+  const earlier = writes.map((write) => node.write(write));
+  const undone = undo(3n, [restore(key), restore('b')]);
+  await settle();
+  node.releaseDisk();
+  await Promise.all(earlier);
+  expect(await undone).toMatchObject({ written: 1 });
+  expect([node.valueOf(key), node.valueOf('b')]).toEqual([left, 'undone']);
+});
+
+test('a write that arrives after the undo is applied after it', async () => {
+  const { node, undo } = await started();
+  node.holdDisk();
+  const all: Promise<unknown>[] = [node.write(put('other')), undo(3n, [restore('a')])];
+  await settle();
+  all.push(node.write(put('a', 'later')));
+  await settle();
+  node.releaseDisk();
+  expect((await Promise.all(all))[1]).toEqual({ written: 1, revision: 5 });
+  expect(node.valueOf('a')).toBe('later');
+});
+
+test('writes nothing if a compaction ahead of it in the log may have dropped a deletion', async () => {
+  const { node, undo } = await started();
+  for (const write of [remove('a'), put('other')]) await node.write(write);
+  node.holdDisk();
+  void node.write(compact(5n));
+  const refused = undo(3n, [restore('a'), restore('b')]);
+  await settle();
+  node.releaseDisk();
+  await expect(refused).rejects.toThrow(etcdErrors.compacted.message);
+  expect([node.valueOf('a'), node.valueOf('b')]).toEqual([null, 'first']);
+});
+
+test('writes nothing for a revision that the store has not reached', async () => {
+  const { node, undo } = await started();
+  await expect(undo(4n, [restore('a')])).rejects.toThrow(etcdErrors.futureRevision.message);
+  expect(node.valueOf('a')).toBe('first');
+});
+
+test('does not acknowledge a transaction that the machine refused', async () => {
+  const { undo } = await started();
+  await expect(undo(3n, [op.put('a', { lease: 9n })])).rejects.toThrow(etcdErrors.leaseNotFound.message);
+});
+
+test('logs the user, so that the machine checks the permissions', async () => {
+  const { node, undo } = await started();
+  await undo(3n, [restore('a')], callOf('root'));
+  expect(decodeCommand(node.values.at(-1) as Uint8Array).user).toBe('root');
+});
+
+test('writes nothing for a client that has gone', async () => {
+  const { node, undo } = await started();
+  await expect(undo(3n, [restore('a')], callOf(undefined, 'cancelled'))).rejects.toThrow('timed out');
+  await node.write(put('other'));
+  expect(node.valueOf('a')).toBe('first');
+});
+
+test('writes as many keys as fit into one transaction', async () => {
+  const { undo } = await started();
+  const writes = times(UNDO_GROUP_SIZE ** 2, (at) => restore(`key-${at}`));
+  expect(await undo(3n, writes)).toEqual({ written: writes.length, revision: 4 });
+});
+
+const large = [op.put('a', { value: new Uint8Array(MAX_REQUEST_BYTES / 2) })];
+
+test('marks a large write, so that an older node stops instead of refusing it alone', async () => {
+  const { node, undo } = await started();
+  await undo(3n, [restore('b')]);
+  expect(node.machine.hasExecutedLarge).toBe(false);
+  await undo(3n, large);
+  expect(node.machine.hasExecutedLarge).toBe(true);
+});
+
+test('refuses only a large write while a member runs an older release', async () => {
+  const { node, undo } = await started();
+  vi.spyOn(node.port, 'releaseOf').mockReturnValue('first');
+  await expect(undo(3n, large)).rejects.toThrow('older release');
+  expect(await undo(3n, [restore('a')])).toMatchObject({ written: 1 });
+});
+
+test.for<[string, bigint, RequestOp[], string | typeof MalformedRequestError]>([
+  ['revision 0', 0n, [restore('a')], MalformedRequestError],
+  ['a range, whose other keys would go unchecked', 2n, [op.delete(span('a', 'c'))], MalformedRequestError],
+  ['a nested transaction', 2n, [op.txn({ success: [restore('b')] })], MalformedRequestError],
+  ['a read', 3n, [op.range(span('a'))], MalformedRequestError],
+  ['an empty operation', 3n, [{ request: undefined }], MalformedRequestError],
+  ['one key twice', 3n, [restore('a'), restore('a')], etcdErrors.duplicateKey.message],
+  ['too many keys', 3n, times(UNDO_GROUP_SIZE ** 2 + 1, (at) => restore(`key-${at}`)), etcdErrors.tooManyOps.message],
+  ['too many bytes', 3n, [op.put('a', { value: new Uint8Array(MAX_REQUEST_BYTES) })], 'too large'],
+])('logs nothing for %s', async ([, since, writes, error]) => {
+  const { node, undo } = await started();
+  const { appliedUpTo } = node.machine;
+  await expect(undo(since, writes)).rejects.toThrow(error);
+  expect(node.machine.appliedUpTo).toBe(appliedUpTo);
+});
+
+test('only a node that is confirmed as the leader takes it', async () => {
+  const { node, undo } = await started();
+  vi.spyOn(node.port, 'readBarrier').mockRejectedValueOnce(new NodeUnavailableError('noLeader', false));
+  await expect(undo(3n, [restore('a')])).rejects.toThrow(etcdErrors.noLeader.message);
+  vi.spyOn(node.port, 'status').mockReturnValue({ ...node.port.status(), believedLeader: 2 });
+  await expect(undo(3n, [restore('a')])).rejects.toThrow(etcdErrors.notLeader.message);
+  expect(node.valueOf('a')).toBe('first');
+});

@@ -1,0 +1,93 @@
+/** Revokes a client's leases in batches. The entries only free space, so they are accepted at a full quota. */
+import {
+  revokeClientLeasesCall,
+  type RevokedLeases,
+  type RevokeClientLeasesRequest,
+} from '../../../../shared/contract/clients/console-writes.ts';
+import type { KvOperation } from '../../../../kv/command.ts';
+import { etcdErrors } from '../../../../kv/errors.ts';
+import type { LeaseTableEntry } from '../../../../kv/leases.ts';
+import type { WorkSteps } from '../../../../kv/steps.ts';
+import { decodeRequest, rethrowAsGrpcError, throwEtcdError } from '../basics/unary-method.ts';
+import type { GrpcCall, UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
+import { grantorsNamed, leaseCountOf, LEASES_PER_INSPECTION_STEP } from '../inspection/grantors.ts';
+import { runTimeSliced } from '../inspection/inspection-service.ts';
+import type { ClientApiBackend } from '../../backend/backend.ts';
+
+/** Leases and their keys in one entry. Other clients' writes wait while it is applied. */
+const MAX_BATCH = 4096;
+
+export function revokeClientLeasesMethod(port: ClientApiBackend): [string, UnaryMethod] {
+  const decode = (bytes: Uint8Array) => revokeClientLeasesCall.request.parse(JSON.parse(Buffer.from(bytes).toString()));
+  const method: UnaryMethod = async (bytes, call) => {
+    call.counted.isWrite = true;
+    const request = decodeRequest({ decode }, bytes);
+    await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
+    if (port.status().believedLeader !== port.self.memberSlot) throwEtcdError(etcdErrors.notLeader);
+    const { batch, matching, spared } = await runTimeSliced(nextBatch(port, request), port, call.timeoutMs);
+    const { generation = port.generation } = request;
+    // More leases match if this node knows grantors that were unknown during the preview.
+    const isOutdated = generation !== port.generation || matching > request.total;
+    const isComplete = isOutdated || batch.length === 0;
+    const answer: RevokedLeases = {
+      revoked: isComplete ? 0 : await revoke(port, { ...request, batch }, call),
+      isComplete,
+      isOutdated,
+      spared,
+      remaining: leasesGrantedBy(port, request.by),
+      unattributed: leaseCountOf(port, null),
+    };
+    return Buffer.from(JSON.stringify(answer));
+  };
+  return [revokeClientLeasesCall.path, method];
+}
+
+function leasesGrantedBy(port: ClientApiBackend, by: string): number {
+  return [...grantorsNamed(port, by).keys()].reduce((sum, one) => sum + leaseCountOf(port, one), 0);
+}
+
+export const hasNewlyAttachedKeys = (
+  lease: Readonly<LeaseTableEntry>,
+  { attachedUpTo = Infinity }: Pick<RevokeClientLeasesRequest, 'attachedUpTo'>,
+) => lease.keys.size > 0 && lease.attachedUpTo > attachedUpTo;
+
+/** Checks the batch again in a reserved slot: until then, clients can attach keys, renew a lease or reuse its ID. */
+async function revoke(
+  port: ClientApiBackend,
+  order: RevokeClientLeasesRequest & { readonly batch: readonly Readonly<LeaseTableEntry>[] },
+  { caller, timeoutMs, counted }: GrpcCall,
+): Promise<number> {
+  let covered = order.batch;
+  const narrow = (): KvOperation => {
+    covered = covered.filter(
+      (lease) => port.machine.leases.get(lease.id) === lease && !hasNewlyAttachedKeys(lease, order),
+    );
+    return { kind: 'leaseEnd', request: covered };
+  };
+  const by = { user: caller.user(), author: caller.author(), isPatient: caller.isPatient, call: counted, narrow };
+  const result = await port.propose({ kind: 'leaseEnd', request: covered }, timeoutMs, by).catch(rethrowAsGrpcError);
+  return result.kind === 'error' ? throwEtcdError(result.error) : covered.length;
+}
+
+function* nextBatch(
+  port: ClientApiBackend,
+  request: RevokeClientLeasesRequest,
+): WorkSteps<{ batch: LeaseTableEntry[]; matching: number; spared: number }> {
+  const grantors = grantorsNamed(port, request.by);
+  // Counting every match for every batch takes quadratic time, so it is done only if there can be too many.
+  const mustCountAll = request.unattributed !== 0 && leasesGrantedBy(port, request.by) > request.total;
+  const batch: LeaseTableEntry[] = [];
+  let [size, visited, matching, spared] = [0, 0, 0, 0];
+  for (const lease of port.machine.leases.all()) {
+    if (lease.grantedAt > request.grantedUpTo || (size >= MAX_BATCH && !mustCountAll)) break;
+    if (++visited % LEASES_PER_INSPECTION_STEP === 0) yield;
+    if (!grantors.has(lease.grantor.author)) continue;
+    matching++;
+    if (hasNewlyAttachedKeys(lease, request)) spared++;
+    else if (size < MAX_BATCH) {
+      batch.push(lease);
+      size += 1 + lease.keys.size;
+    }
+  }
+  return { batch, matching, spared };
+}

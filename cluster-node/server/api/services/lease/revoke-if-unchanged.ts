@@ -1,0 +1,37 @@
+/** Revokes one lease, with the check that revoke-granted.ts makes for a client's leases. */
+import { revokeIfUnchangedCall } from '../../../../shared/contract/clients/console-writes.ts';
+import { parseLeaseId } from '../../../../shared/contract/clients/inspection.ts';
+import type { KvOperation } from '../../../../kv/command.ts';
+import { etcdErrors } from '../../../../kv/errors.ts';
+import { decodeRequest, rethrowAsGrpcError, throwEtcdError } from '../basics/unary-method.ts';
+import type { UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
+import type { ClientApiBackend } from '../../backend/backend.ts';
+import { hasNewlyAttachedKeys } from './revoke-client-leases.ts';
+
+/** A reserved slot must be filled. */
+const NO_CHANGE: KvOperation = { kind: 'leaseEnd', request: [] };
+
+export function revokeIfUnchangedMethod(port: ClientApiBackend): [string, UnaryMethod] {
+  const decode = (bytes: Uint8Array) => revokeIfUnchangedCall.request.parse(JSON.parse(Buffer.from(bytes).toString()));
+  const answer = (revision: number | null) => Buffer.from(JSON.stringify({ revision }));
+  const method: UnaryMethod = async (bytes, { caller, counted, timeoutMs }) => {
+    counted.isWrite = true;
+    const request = decodeRequest({ decode }, bytes);
+    const id = parseLeaseId(request.lease);
+    const mustStay = () => {
+      const lease = port.machine.leases.get(id);
+      return request.generation !== port.generation || (lease !== undefined && hasNewlyAttachedKeys(lease, request));
+    };
+    await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
+    if (mustStay()) return answer(null);
+    const leads = port.status().believedLeader === port.self.memberSlot;
+    if (!leads && !request.mayForward) throwEtcdError(etcdErrors.notLeader);
+    const revocation: KvOperation = { kind: 'leaseRevoke', request: { ID: id } };
+    const narrow = () => (mustStay() ? NO_CHANGE : revocation);
+    const by = { user: caller.user(), author: caller.author(), isPatient: caller.isPatient, call: counted };
+    const result = await port.propose(revocation, timeoutMs, leads ? { ...by, narrow } : by).catch(rethrowAsGrpcError);
+    if (result.kind === 'error') return throwEtcdError(result.error);
+    return answer(result.kind === 'leaseRevoke' ? Number(result.response.header?.revision) : null);
+  };
+  return [revokeIfUnchangedCall.path, method];
+}

@@ -1,0 +1,149 @@
+/**
+ * v3lockpb.Lock and v3electionpb.Election: locks and elections as services, for client libraries that do not implement
+ * them on the client.
+ */
+import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
+import * as election from '../../../../shared/contract/etcd/election.ts';
+import type { KeyValue } from '../../../../shared/contract/etcd/kv.ts';
+import * as lock from '../../../../shared/contract/etcd/lock.ts';
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
+import { grpcCode } from '../../../../kv/errors.ts';
+import type { ApiCaller } from '../../identity/caller.ts';
+import { throwEtcdError, EtcdResponseHeaders } from '../basics/unary-method.ts';
+import type { FairSharing } from '../../limits/fair-sharing.ts';
+import type { BidiHandler, BidiMethod, BidiStream } from '../../transport/grpc/bidi-call.ts';
+import { LockQueue } from './lock-queue.ts';
+import { LockWaitTracker } from '../../accounting/lock-waits.ts';
+import { singleRequestHandler, blockingGrpcMethod } from '../basics/blocking-method.ts';
+import type { ClientApiBackend } from '../../backend/backend.ts';
+
+const LEADER_MISSING = { code: grpcCode.unknown, message: '"leader" field must be provided' };
+
+type QueueOf = (caller: ApiCaller, call: Pick<BidiStream, 'counted'>) => LockQueue;
+
+export function lockMethods(
+  port: ClientApiBackend,
+  maxRequestBytes: number,
+  sharing: FairSharing,
+): [string, BidiMethod][] {
+  const headers = new EtcdResponseHeaders(port);
+  const waits = new LockWaitTracker(port);
+  const queueOf: QueueOf = (caller, { counted }) => new LockQueue(port, caller, { maxRequestBytes, call: counted });
+  return [
+    [
+      '/v3lockpb.Lock/Lock',
+      blockingGrpcMethod(
+        sharing,
+        { request: lock.LockRequest, response: lock.LockResponse },
+        async ({ name, lease }, caller, call) => {
+          if (lease === 0n) sharing.checkLeaseShare(call.counted);
+          const queue = queueOf(caller, call);
+          const endWait = waits.begin(call.counted.who, name);
+          const { key } = await queue
+            .enter({ name, lease }, call.signal, call.onWait)
+            .finally(() => endWait(call.signal.aborted));
+          return { header: headers.now(), key };
+        },
+      ),
+    ],
+    [
+      '/v3lockpb.Lock/Unlock',
+      blockingGrpcMethod(
+        sharing,
+        { request: lock.UnlockRequest, response: lock.UnlockResponse },
+        async ({ key }, caller, call) => {
+          const value = pb.DeleteRangeRequest.fromPartial({ key });
+          await queueOf(caller, call).txn({
+            compare: [],
+            success: [{ request: { $case: 'requestDeleteRange', value } }],
+            failure: [],
+          });
+          return { header: headers.now() };
+        },
+      ),
+    ],
+    ...electionMethods(headers, queueOf, sharing),
+  ];
+}
+
+function electionMethods(headers: EtcdResponseHeaders, queueOf: QueueOf, sharing: FairSharing): [string, BidiMethod][] {
+  return [
+    [
+      '/v3electionpb.Election/Campaign',
+      blockingGrpcMethod(
+        sharing,
+        { request: election.CampaignRequest, response: election.CampaignResponse },
+        async ({ name, lease, value }, caller, call) => {
+          if (lease === 0n) sharing.checkLeaseShare(call.counted);
+          const place = await queueOf(caller, call).enter({ name, lease, value }, call.signal, call.onWait);
+          const leader = { name, key: place.key, rev: place.createRevision, lease: place.lease };
+          return { header: headers.now(), leader };
+        },
+      ),
+    ],
+    [
+      '/v3electionpb.Election/Proclaim',
+      blockingGrpcMethod(
+        sharing,
+        { request: election.ProclaimRequest, response: election.ProclaimResponse },
+        async ({ leader, value }, caller, call) => {
+          const { key, rev, lease } = leader ?? throwEtcdError(LEADER_MISSING);
+          await queueOf(caller, call).proclaim({ key, createRevision: rev, lease }, value);
+          return { header: headers.now() };
+        },
+      ),
+    ],
+    [
+      '/v3electionpb.Election/Leader',
+      blockingGrpcMethod(
+        sharing,
+        { request: election.LeaderRequest, response: election.LeaderResponse },
+        async ({ name }, caller, call) => {
+          await queueOf(caller, call).catchUp();
+          const kv =
+            queueOf(caller, call).first(name) ??
+            throwEtcdError({ code: grpcCode.unknown, message: 'election: no leader' });
+          return { header: headers.now(), kv };
+        },
+      ),
+    ],
+    [
+      '/v3electionpb.Election/Resign',
+      blockingGrpcMethod(
+        sharing,
+        { request: election.ResignRequest, response: election.ResignResponse },
+        async ({ leader }, caller, call) => {
+          const { key, rev } = leader ?? throwEtcdError(LEADER_MISSING);
+          await queueOf(caller, call).leave({ key, createRevision: rev });
+          return { header: headers.now() };
+        },
+      ),
+    ],
+    ['/v3electionpb.Election/Observe', (speaker) => observation(speaker, headers, queueOf)],
+  ];
+}
+
+/** Reports the election's leader, now and whenever the leader or its proclaimed value changes. */
+function observation(speaker: BidiStream, headers: EtcdResponseHeaders, queueOf: QueueOf): BidiHandler {
+  let stop = (): void => {};
+  let reportedRevision = 0n;
+  const tell = (kv: KeyValue | null) => {
+    if (kv === null || !speaker.isOpen || kv.modRevision === reportedRevision) return;
+    reportedRevision = kv.modRevision;
+    speaker.say(encodeProtobufMessage(election.LeaderResponse, { header: headers.now(), kv }));
+  };
+  const begin = (bytes: Uint8Array) => {
+    const { name } = election.LeaderRequest.decode(bytes);
+    const queue = queueOf(speaker.caller, speaker);
+    const poll = () => {
+      try {
+        tell(queue.first(name));
+      } catch (error) {
+        speaker.fail(error);
+      }
+    };
+    stop = queue.watch(name, poll);
+    poll();
+  };
+  return { ...singleRequestHandler(speaker, begin), onClose: () => stop() };
+}

@@ -1,0 +1,67 @@
+/**
+ * Passes on the requests of a watch stream. While a limit delays a new watch, the requests behind it wait too, because
+ * clients match responses to requests by their order. Only the cancellation of an existing watch passes at once.
+ */
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
+import { decodeRequest } from '../basics/unary-method.ts';
+import { budgetExhaustedError, type BidiStream } from '../../transport/grpc/bidi-call.ts';
+import type { RateLimitGate } from '../../limits/rate-limit-gate.ts';
+
+/** Approximate memory of a delayed request besides its bytes. */
+const DELAYED_BYTES = 512;
+/** When a limit ends, thousands of watches may be due. Other clients are served between batches of this size. */
+const RESUMED_AT_ONCE = 100;
+
+export type WatchRequest = pb.WatchRequest['requestUnion'];
+
+interface WatchRequestsDeps {
+  readonly speaker: BidiStream;
+  readonly delays: RateLimitGate['delaysWatch'];
+  readonly watchers: ReadonlyMap<bigint, unknown>;
+  readonly handle: (request: WatchRequest) => void;
+}
+
+export class WatchRequestQueue {
+  readonly #deps: WatchRequestsDeps;
+  readonly #delayed: Uint8Array[] = [];
+
+  constructor(deps: WatchRequestsDeps) {
+    this.#deps = deps;
+  }
+
+  receive(bytes: Uint8Array): void {
+    const { speaker, watchers, handle } = this.#deps;
+    const { requestUnion: request } = decodeRequest(pb.WatchRequest, bytes);
+    const isRelease = request?.$case === 'cancelRequest' && watchers.has(request.value.watchId);
+    if (isRelease || (this.#delayed.length === 0 && !this.#isDelayed(request))) return handle(request);
+    if (!speaker.lastingRoom.take(DELAYED_BYTES + bytes.length)) throw budgetExhaustedError();
+    // The bytes may be part of a larger block.
+    this.#delayed.push(new Uint8Array(bytes));
+  }
+
+  #isDelayed(request: WatchRequest): boolean {
+    const { delays, speaker } = this.#deps;
+    return request?.$case === 'createRequest' && delays(speaker.counted, () => this.#resume(true));
+  }
+
+  /** `isAdmitted`: the limit has already counted the first request. */
+  #resume(isAdmitted: boolean): void {
+    const { speaker, handle } = this.#deps;
+    let handled = 0;
+    try {
+      for (const bytes of this.#delayed) {
+        if (!speaker.isOpen) return;
+        if (handled === RESUMED_AT_ONCE) return void setImmediate(() => this.#resume(false));
+        const { requestUnion: request } = pb.WatchRequest.decode(bytes);
+        if ((handled > 0 || !isAdmitted) && this.#isDelayed(request)) return;
+        handled += 1;
+        speaker.lastingRoom.give(DELAYED_BYTES + bytes.length);
+        handle(request);
+      }
+    } catch (error) {
+      speaker.fail(error);
+    } finally {
+      this.#delayed.splice(0, handled);
+    }
+  }
+}

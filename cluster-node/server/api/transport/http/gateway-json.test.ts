@@ -1,0 +1,50 @@
+import { expect, test } from 'vitest';
+import { LeaseRevokeRequest, TxnRequest } from '../../../../shared/contract/etcd/rpc.ts';
+import { gatewayCalls } from './gateway-calls.ts';
+import { requestFieldsOf, toProtoFieldNames, parseGatewayJson, splitJsonObjects } from './gateway-json.ts';
+
+const message = (path: string, body: string) =>
+  gatewayCalls.get(`/v3/${path}`)?.write(parseGatewayJson(body)) ?? Buffer.of();
+
+test.for([7n, 2n ** 53n - 1n, 2n ** 53n + 1n, -(2n ** 53n) - 1n, 7587869470123456789n, 2n ** 63n - 1n, -(2n ** 63n)])(
+  'the id %s keeps every digit, however it is written',
+  (id) => {
+    for (const body of [`{"ID":${id}}`, `{ "ID" :\n  ${id} }`, `{"ID":"${id}"}`])
+      expect(LeaseRevokeRequest.decode(message('lease/revoke', body)).ID, body).toBe(id);
+    const txn = message('kv/txn', `{"success":[{"requestPut":{"key":"YQ==","lease":${id}}}]}`);
+    expect(TxnRequest.decode(txn).success[0]?.request?.value).toMatchObject({ lease: id });
+  },
+);
+
+test('values beside a long number stay what they are', () => {
+  expect(parseGatewayJson('{"ID":9007199254740993,"TTL":5,"name":"a:12345678901234567","keys":true}')).toEqual({
+    ID: '9007199254740993',
+    TTL: 5,
+    name: 'a:12345678901234567',
+    keys: true,
+  });
+});
+
+test('the error for a broken body does not quote it', () => {
+  expect(() => parseGatewayJson('{"password":secret}')).toThrow(/^the body is not valid JSON$/);
+  expect(() => parseGatewayJson('{"password":"secret",}')).toThrow(/^the body is not valid JSON at position 21$/);
+});
+
+test('a body is cut after each outermost object, not at braces in strings', () => {
+  const objects = ['{"a":{"b":1}}', '\n{"c":"}{"}', String.raw`{"d":"\"}","e":"\\"}`, '{"unfinished":'];
+  expect(splitJsonObjects(objects.join(''))).toEqual(objects);
+});
+
+test('a body holds 1024 requests and no more', () => {
+  expect(splitJsonObjects('{}'.repeat(1024))).toHaveLength(1024);
+  expect(() => splitJsonObjects('{}'.repeat(1025))).toThrow(RangeError);
+});
+
+test('names in camel case are read as those of the protocol, at any depth', () => {
+  const given = { TTL: 5, memberID: '1', success: [{ requestRange: { rangeEnd: 'YQ==', keys_only: true } }] };
+  expect(toProtoFieldNames(given, requestFieldsOf('KV/Txn'))).toEqual({
+    TTL: 5,
+    memberID: '1',
+    success: [{ request_range: { range_end: 'YQ==', keys_only: true } }],
+  });
+});

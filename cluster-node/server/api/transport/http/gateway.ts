@@ -1,0 +1,333 @@
+/**
+ * The etcd API as JSON over plain HTTP, for clients that speak no gRPC: the calls of etcd's gateway below /v3/, with fields named as in the
+ * protocol files, bytes in base64 and 64-bit numbers as strings. Each call is the gRPC call of the same name, with the same limits.
+ */
+import { etcdErrors, grpcCode } from '../../../../kv/errors.ts';
+import type { MeteredCall } from '../../../../monitoring/metrics/clients/counted-call.ts';
+import { ByteAccount } from '../../accounting/byte-budget.ts';
+import type { BeginMeteredCall } from '../../accounting/call-counting.ts';
+import { deadlineExceededError, startDeadline } from '../grpc/deadline.ts';
+import type { ApiCaller, CallerResolver } from '../../identity/caller.ts';
+import { type BidiMethod, budgetExhaustedError, type BidiStream } from '../grpc/bidi-call.ts';
+import { GrpcError, parseGatewayTimeout, grpcStatusOf, tooManyRequestsError } from '../grpc/framing.ts';
+import { type GrpcResponse, type GrpcService, maxCallTimeoutMs, type UnaryMethod } from '../grpc/serve-grpc.ts';
+import type { StreamingResponseSource, StreamingMethod } from '../grpc/streaming-call.ts';
+import type { RequestHeaders } from '../http2/header-decoder.ts';
+import { NodeUnavailableError, TIME_TO_ANSWER_MS } from '../../backend/backend.ts';
+import { ChunkedResponse } from '../../services/kv/chunked-answer.ts';
+import { JSON_CONTENT_TYPE, type HttpResponse, type HttpRequest, HTTP_TOO_LARGE } from './exchange.ts';
+import { type GatewayCall, gatewayCalls } from './gateway-calls.ts';
+import { parseGatewayJson, splitJsonObjects } from './gateway-json.ts';
+
+/** A response is charged this many times its size, because it is held as protobuf, as an object and as text. */
+const COPIES = 4;
+const UNSENT_BYTES = 256;
+/** A header with this prefix is passed on as gRPC metadata, without the prefix. */
+const METADATA = /^grpc-metadata-/;
+
+export interface GatewayDeps {
+  readonly service: Pick<
+    GrpcService,
+    'methods' | 'streams' | 'refuse' | 'conversations' | 'openConversations' | 'limits'
+  >;
+  readonly callerOf: CallerResolver;
+  readonly beginCall: BeginMeteredCall;
+  readonly connection: GrpcService['connection'];
+}
+
+/** False: there is no such call. */
+export function answerGatewayRequest(deps: GatewayDeps, request: HttpRequest, answer: HttpResponse): boolean {
+  const call = gatewayCalls.get(request.path);
+  if (call === undefined) return false;
+  if (request.method !== 'POST') {
+    answer.whole(405, 'text/plain; charset=utf-8', Buffer.from('Method Not Allowed\n'));
+    return true;
+  }
+  const { room } = answer;
+  const { headers, caller, counted } = beginCall(deps, call, request.headers);
+  answer.onClose = () => counted.closed();
+  try {
+    if (!room.take(COPIES * request.body.length)) throw tooManyRequestsError();
+    const askedMs = parseGatewayTimeout(headers.get('grpc-timeout'));
+    if (askedMs < 1) throw deadlineExceededError();
+    counted.deadlineMs = counted.startedAtMs + askedMs;
+    const { service } = deps;
+    const refusal = service.refuse(headers);
+    if (refusal) throw new GrpcError(refusal.code, refusal.message);
+    const messages = messagesIn(call, request.body);
+    for (const { length } of messages) counted.received(length);
+    const asked = { call, messages, headers, askedMs, caller, counted, answer, room, deps };
+    const method = service.methods.get(call.rpc);
+    const streaming = service.streams.get(call.rpc);
+    const conversing = streaming ? asBidiMethod(streaming) : service.conversations.get(call.rpc);
+    if (method !== undefined) answerOnce({ ...asked, method });
+    else if (conversing !== undefined) converse({ ...asked, method: conversing });
+    else throw new GrpcError(grpcCode.unimplemented, `unknown method ${call.rpc}`);
+  } catch (error) {
+    fail({ answer, counted }, error);
+  }
+  return true;
+}
+
+/** Counts a request whose body was refused with this HTTP status before the gateway saw it. Returns its answer. */
+export function refuseGatewayBody(
+  deps: GatewayDeps,
+  request: Pick<HttpRequest, 'path' | 'headers'>,
+  status: number,
+): Buffer {
+  const call = gatewayCalls.get(request.path);
+  const error = status === HTTP_TOO_LARGE ? etcdErrors.requestTooLarge : etcdErrors.tooManyRequests;
+  if (call !== undefined) beginCall(deps, call, request.headers).counted.failed(error);
+  return Buffer.from(JSON.stringify(bodyOf(new GrpcError(error.code, error.message))));
+}
+
+function beginCall(deps: GatewayDeps, call: GatewayCall, given: RequestHeaders) {
+  const headers = new Map([...given].map(([name, value]) => [name.replace(METADATA, ''), value]));
+  const caller = deps.callerOf(headers);
+  return { headers, caller, counted: deps.beginCall(call.rpc, headers, caller) };
+}
+
+type Messages = readonly [Uint8Array, ...Uint8Array[]];
+
+interface Answering<Method> {
+  readonly call: GatewayCall;
+  readonly method: Method;
+  readonly messages: Messages;
+  readonly headers: RequestHeaders;
+  /** The client's timeout. Infinity: none. */
+  readonly askedMs: number;
+  readonly caller: ApiCaller;
+  readonly counted: MeteredCall;
+  readonly answer: HttpResponse;
+  readonly room: ByteAccount;
+  readonly deps: GatewayDeps;
+}
+
+function answerOnce(asked: Answering<UnaryMethod>): void {
+  const { call, method, messages, askedMs, caller, counted, answer, room, deps } = asked;
+  const timeoutMs = Math.min(askedMs, maxCallTimeoutMs(call.rpc, deps.service.limits));
+  counted.deadlineMs = counted.startedAtMs + timeoutMs;
+  const keepAnswer = (bytes: number) => room.take(COPIES * bytes);
+  const send = (response: GrpcResponse) => {
+    if (response instanceof ChunkedResponse) sendInChunks({ answer, counted }, response);
+    else if (answer.isOpen) succeed({ call, answer, counted }, response);
+  };
+  // Over HTTP/1.1, each delayed request occupies a connection, so delays must not use up the node's connections.
+  const mayWait = !deps.connection.areConnectionsScarce;
+  const response = method(messages[0], {
+    caller,
+    counted,
+    timeoutMs,
+    clientTimeoutMs: askedMs,
+    mayWait,
+    room,
+    keepAnswer,
+  });
+  if (!(response instanceof Promise)) return send(response);
+  const deadline = startDeadline(counted, askedMs, (error) => fail(asked, error));
+  response
+    .finally(() => clearTimeout(deadline))
+    .then(send)
+    .catch((error: unknown) => {
+      if (!endedWaitAtDeadline(error, asked)) return fail(asked, error);
+      counted.failed(grpcStatusOf(error));
+      fail(asked, deadlineExceededError());
+    });
+}
+
+/** The node stops waiting for a leader shortly before the client's deadline. To the client, the call has then expired. */
+function endedWaitAtDeadline(error: unknown, { counted, askedMs }: Answering<UnaryMethod>): boolean {
+  const cause = error instanceof GrpcError ? error.cause : null;
+  const hasWaited = cause instanceof NodeUnavailableError && ['noLeader', 'timeout'].includes(cause.reason);
+  return hasWaited && performance.now() - counted.startedAtMs >= askedMs - 2 * TIME_TO_ANSWER_MS;
+}
+
+function sendInChunks({ answer, counted }: Answerable, long: ChunkedResponse): void {
+  if (!answer.isOpen) return long.close();
+  answer.onDrained = () => long.onDrained();
+  answer.onClose = () => {
+    counted.closed();
+    long.close();
+  };
+  answer.begin(200, JSON_CONTENT_TYPE);
+  counted.sent(long.bytes);
+  const end = (count: () => void) => {
+    count();
+    answer.end();
+  };
+  long.send('json', {
+    write: (chunk) => answer.write(chunk),
+    end: () => end(() => counted.succeeded()),
+    // The HTTP status has already been sent, so the client can detect the failure only from the truncated body.
+    fail: (error) => end(() => counted.failed(grpcStatusOf(error))),
+  });
+}
+
+/**
+ * The client sends all its messages at once and receives `{"result": …}`, one per line, until either side ends the
+ * call.
+ */
+function converse(asked: Answering<BidiMethod>): void {
+  const { call, method, messages, headers, askedMs, caller, counted, answer, room, deps } = asked;
+  const lastingRoom = new ByteAccount(deps.connection.current.lasting);
+  const { openConversations } = deps.service;
+  let hasBegun = false;
+  let isEnded = false;
+  const begin = () => {
+    if (!hasBegun) answer.begin(200, JSON_CONTENT_TYPE);
+    hasBegun = true;
+  };
+  const speaker: BidiStream & { unsentBytes: number } = {
+    get isOpen() {
+      return answer.isOpen && !isEnded;
+    },
+    caller,
+    counted,
+    unsentBytes: 0,
+    room,
+    lastingRoom,
+    hasRoomFor: (messages, bytes) => room.has(COPIES * (bytes + messages * UNSENT_BYTES)),
+    say: (message, tail) => {
+      if (!speaker.isOpen) return;
+      const response = tail === undefined ? message : Buffer.concat([message, tail]);
+      if (call.hasOneAnswer) {
+        isEnded = true;
+        return succeed(asked, response);
+      }
+      begin();
+      const text = Buffer.from(`${JSON.stringify({ result: call.read(response) })}\n`);
+      if (!room.take(text.length + UNSENT_BYTES)) return speaker.fail(budgetExhaustedError());
+      speaker.unsentBytes += text.length + UNSENT_BYTES;
+      counted.sent(response.length);
+      answer.write(text);
+    },
+    end: () => {
+      if (!speaker.isOpen) return;
+      begin();
+      isEnded = true;
+      counted.succeeded();
+      answer.end();
+    },
+    abort: (error) => {
+      const isUnread = speaker.unsentBytes > 0;
+      speaker.fail(error);
+      if (isUnread) answer.destroy();
+    },
+    fail: (error) => {
+      if (!speaker.isOpen) return;
+      isEnded = true;
+      if (!hasBegun) return fail(asked, error);
+      counted.failed(grpcStatusOf(error));
+      answer.write(Buffer.from(`${JSON.stringify({ error: bodyOf(error) })}\n`));
+      answer.end();
+    },
+  };
+  const conversation = method(speaker);
+  const deadline = startDeadline(counted, askedMs, (error) => speaker.fail(error));
+  answer.onDrained = () => {
+    room.give(speaker.unsentBytes);
+    speaker.unsentBytes = 0;
+    if (speaker.isOpen) conversation.onDrained?.();
+  };
+  answer.onClose = () => {
+    clearTimeout(deadline);
+    counted.closed();
+    openConversations.delete(speaker);
+    conversation.onClose();
+    lastingRoom.close();
+  };
+  openConversations.add(speaker, headers);
+  // An unread snapshot must time out: it keeps old versions in memory and blocks other backups.
+  answer.isLasting = !call.hasOneAnswer && !deps.service.streams.has(call.rpc);
+  // A failed renewal needs an error status: clients take a response without a TTL to mean that the lease is lost.
+  // So does a call that expires before its first answer.
+  const mayFail = counted.isLimited || call.rpc.endsWith('/LeaseKeepAlive') || askedMs < Infinity;
+  if (answer.isLasting && !mayFail) begin();
+  try {
+    for (const message of messages) if (speaker.isOpen) conversation.onMessage(message);
+    conversation.onEnd();
+  } catch (error) {
+    speaker.fail(error);
+  }
+}
+
+function messagesIn(call: GatewayCall, body: Buffer): Messages {
+  try {
+    const text = body.toString().trim() || '{}';
+    const [first = text, ...more] = call.takesMany ? splitJsonObjects(text) : [];
+    const write = (json: string) => call.write(parseGatewayJson(json));
+    return [write(first), ...more.map(write)];
+  } catch (cause) {
+    throw new GrpcError(grpcCode.invalidArgument, (cause as Error).message, { cause });
+  }
+}
+
+type Answerable = Pick<Answering<never>, 'answer' | 'counted'>;
+
+function succeed({ call, answer, counted }: Answerable & { readonly call: GatewayCall }, response: Uint8Array): void {
+  const text = Buffer.from(JSON.stringify(call.read(response)));
+  counted.sent(response.length);
+  counted.succeeded();
+  answer.whole(200, JSON_CONTENT_TYPE, text);
+}
+
+function fail({ answer, counted }: Answerable, error: unknown): void {
+  if (!answer.isOpen) return;
+  counted.failed(grpcStatusOf(error));
+  const body = bodyOf(error);
+  answer.whole(httpStatusOf(body.code), JSON_CONTENT_TYPE, Buffer.from(JSON.stringify(body)));
+}
+
+/** `error` and `message` are the same: old clients read `error`, and new clients read `message`. */
+function bodyOf(error: unknown): { readonly error: string; readonly message: string; readonly code: number } {
+  const { code, message } = grpcStatusOf(error);
+  return { error: message, message, code };
+}
+
+/** As grpc-gateway maps gRPC's codes. */
+function httpStatusOf(code: number): number {
+  const statuses: Readonly<Record<number, number>> = {
+    [grpcCode.cancelled]: 408,
+    [grpcCode.invalidArgument]: 400,
+    [grpcCode.deadlineExceeded]: 504,
+    [grpcCode.unauthenticated]: 401,
+    [grpcCode.permissionDenied]: 403,
+    [grpcCode.notFound]: 404,
+    [grpcCode.resourceExhausted]: 429,
+    [grpcCode.failedPrecondition]: 400,
+    [grpcCode.outOfRange]: 400,
+    [grpcCode.unimplemented]: 501,
+    [grpcCode.unavailable]: 503,
+  };
+  return statuses[code] ?? 500;
+}
+
+/** Lets the gateway serve a call with a stream of answers, such as a snapshot, as fast as the client reads. */
+function asBidiMethod(method: StreamingMethod): BidiMethod {
+  return (speaker) => {
+    let source: StreamingResponseSource | null = null;
+    const sendNext = (): void => {
+      if (source === null || !speaker.isOpen || speaker.unsentBytes > 0) return;
+      try {
+        const answer = source.next();
+        if (answer === null) speaker.end();
+        else if (answer.length === 0) setImmediate(sendNext);
+        else speaker.say(answer);
+      } catch (error) {
+        speaker.fail(error);
+      }
+    };
+    const begin = (opened: StreamingResponseSource): void => {
+      if (!speaker.isOpen) return opened.close();
+      source = opened;
+      sendNext();
+    };
+    return {
+      onMessage: (request) =>
+        void method(request, speaker.caller, speaker.counted).then(begin, (error: unknown) => speaker.fail(error)),
+      onDrained: () => void setImmediate(sendNext),
+      onEnd: () => undefined,
+      onClose: () => source?.close(),
+    };
+  };
+}
