@@ -44,7 +44,8 @@ describe.runIf(hasRecentSshd)('with algorithm settings', () => {
     const before = host.log().length;
     try {
       await pool.connection(await home.target('127.0.0.1'));
-      await eventually('the login is logged', () => host.log().includes('Accepted publickey', before));
+      // sshd logs "Accepted publickey" before the last lines of its unprivileged process, which name the key's algorithm.
+      await eventually('the login is logged', () => host.log().includes('Entering interactive session', before));
       return host.log().slice(before);
     } finally {
       pool.close();
