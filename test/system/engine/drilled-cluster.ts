@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import type { DrillRequest, DrillReport } from '../../../electron/contract/drills/drills.ts';
 import type { ClusterView } from '../../../electron/contract/model/model.ts';
-import type { EngineResources } from '../../../electron/engine/engine.ts';
+import type { EngineOptions, EngineResources } from '../../../electron/engine/engine.ts';
 import { possiblyActiveFaults } from '../../../electron/engine/monitoring/status/observed-cluster.ts';
 import { buildNodeBundle, type Sabotage } from '../../fixtures/node-bundle.ts';
 import { until } from '../../fixtures/until.ts';
@@ -45,10 +45,10 @@ export class DrilledCluster {
   }
 
   /** Closes the console and starts another one on the same state folder. */
-  async reopen(): Promise<void> {
+  async reopen(options: Partial<EngineOptions> = {}): Promise<void> {
     const { engine, resources } = this.under;
     await engine.close();
-    this.#started = { ...(await startEngine(this.stateDir, resources)), resources };
+    this.#started = { ...(await startEngine(this.stateDir, resources, options)), resources };
   }
 
   /** A console with a state folder of its own that has adopted the cluster, until the test ends. */
