@@ -207,7 +207,8 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     const seen = await Promise.all([2, 3].map((from) => handshakes(lab.host(from), ports, 20_000)));
     expect(seen.flat()).toEqual(['ECONNREFUSED', 'ok', 'ok', 'ok', 'ok', 'ok']);
     const destroy = { kind: 'clusterDestroy', clusterId: aim.clusterId, confirmName: 'copy' } as const;
-    await succeeded(under.client, (await actions.run(destroy)).operationId);
+    // The previous test has left the backup destination unreadable, so no last backup is possible.
+    await succeeded(under.client, (await actions.run({ ...destroy, acceptLoss: true })).operationId);
     expect(await tracesOn(lab.host(1))).toBe('');
   });
 
