@@ -104,7 +104,8 @@ export function executeKvOperation(
     case 'clock': {
       const { stamps, revision } = store;
       const unixMs = stamp?.atUnixMs ?? Infinity;
-      if (operation.request.wrongUnixMs === stamps.lastUnixMs && unixMs < stamps.lastUnixMs) stamps.setBack(unixMs);
+      if (operation.request.wrongUnixMs === stamps.lastUnixMs && unixMs < stamps.lastUnixMs)
+        stamps.lowerTimesTo(unixMs);
       return { kind: 'clock', response: { header: revisionHeader(revision) } };
     }
   }

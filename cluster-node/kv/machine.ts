@@ -98,7 +98,7 @@ export class KeyValueMachine {
    * Whether the history is compacted up to the latest change. Keys deleted by that change stay in memory until there is
    * a later change.
    */
-  get isCompactedWhole(): boolean {
+  get isCurrentRevisionCompacted(): boolean {
     return this.#store.compactedUpTo === this.#store.revision;
   }
   /** Keys that exist now. */
@@ -168,7 +168,7 @@ export class KeyValueMachine {
     if (command === null || !this.#sessions.admit(command)) return this.#end(null, value.length);
     const { request, operation, user, stamp } = command;
     this.#stamp = stamp;
-    if (stamp !== undefined) this.#store.stamps.witness(this.#store.revision, stamp.atUnixMs);
+    if (stamp !== undefined) this.#store.stamps.recordReached(this.#store.revision, stamp.atUnixMs);
     if (operation.isLarge) this.hasExecutedLarge = true;
     const error = this.admin.refusal(operation, user) ?? checkKvOperation(operation);
     const entry = { store: this.#store, admin: this.admin, slot, stamp };

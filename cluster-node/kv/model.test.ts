@@ -29,7 +29,7 @@ const assertSame = (actual: unknown, expected: unknown) => assert.deepEqual(plai
 function assertSameState(machine: KeyValueMachine, model: EtcdModel): void {
   const { pairs, leases, revision, compactedUpTo } = model;
   assertSame(machine.range(everything), model.range(everything));
-  assertSame([machine.keyCount, machine.isCompactedWhole], [pairs.length, revision === compactedUpTo]);
+  assertSame([machine.keyCount, machine.isCurrentRevisionCompacted], [pairs.length, revision === compactedUpTo]);
   assertSame(
     Array.from(machine.leases.all(), ({ id, ttl, renewedAt }) => ({ id, ttl, renewedAt })),
     [...leases.values()],

@@ -121,7 +121,7 @@ export function* selectRange(
   let from = request.countOnly && request.rangeEnd.length > 0 ? keyText(request.key) : null;
   for (; from === null || refs.length < wanted; yield) {
     const found: VersionRef[] = [];
-    from = store.someExisting(request, { revision, atMost, from }, found);
+    from = store.collectExisting(request, { revision, atMost, from }, found);
     count += found.length;
     const before = refs.length;
     if (before < wanted)

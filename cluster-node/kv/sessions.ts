@@ -50,7 +50,7 @@ export class ClientSessions {
   admit({ request, acknowledgedBelow }: CommandEnvelope): boolean {
     const session = this.#use(request);
     if (acknowledgedBelow > session.floor) finishBelow(session, acknowledgedBelow);
-    this.#reach(session, Math.max(request.sequence, session.floor));
+    this.#raiseReach(session, Math.max(request.sequence, session.floor));
     if (request.sequence < session.floor || session.applied.has(request.sequence)) return false;
     session.applied.set(request.sequence, true);
     return true;
@@ -80,10 +80,10 @@ export class ClientSessions {
     const session = this.#use({ origin, boot });
     session.floor = floor;
     for (const sequence of applied) session.applied.set(sequence, true);
-    this.#reach(session, Math.max(floor, applied.at(-1) ?? 0));
+    this.#raiseReach(session, Math.max(floor, applied.at(-1) ?? 0));
   }
 
-  #reach(session: Session, sequence: number): void {
+  #raiseReach(session: Session, sequence: number): void {
     if (sequence <= session.reach) return;
     this.checksum = (this.checksum + Math.imul(sequence - session.reach, session.weight)) | 0;
     session.reach = sequence;

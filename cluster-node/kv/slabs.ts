@@ -86,7 +86,7 @@ export class SlabAllocator {
     // quota.
     if (slab.isLarge && slab.isLeaving) this.#count(slab, -bytes);
     if (slab.usedBytes > 0) return;
-    if (numberOf(ref) !== this.#filling) this.#leave(numberOf(ref));
+    if (numberOf(ref) !== this.#filling) this.#retireSlab(numberOf(ref));
     else if (slab.isLarge) this.#fill(0);
   }
 
@@ -158,7 +158,7 @@ export class SlabAllocator {
     this.#filling = number;
     this.#end = 0;
     this.#room = this.#slabs[number]?.bytes.length ?? 0;
-    if (this.#slabs[full]?.usedBytes === 0) this.#leave(full);
+    if (this.#slabs[full]?.usedBytes === 0) this.#retireSlab(full);
   }
 
   #newSlab(length: number): number {
@@ -178,7 +178,7 @@ export class SlabAllocator {
   }
 
   /** Call this when the slab holds no version and never will again. */
-  #leave(number: number): void {
+  #retireSlab(number: number): void {
     this.#emptySlabs.push({ number, reader: this.#lastReader });
     this.#freeSlabs();
   }

@@ -126,7 +126,7 @@ class Builder {
               start,
               new Uint8Array(buffer, byteOffset + start + KEY_VALUE_RECORD_BYTES, length - KEY_VALUE_RECORD_BYTES),
             )
-          : this.#flawOf(kind, bytes.subarray(start, start + length));
+          : this.#restoreRecord(kind, bytes.subarray(start, start + length));
       if (flaw !== null) this.#refuse(flaw, at);
       at = start + length;
     }
@@ -142,7 +142,7 @@ class Builder {
   }
 
   /** Consumes the record, or returns what is wrong with it. */
-  #flawOf(kind: number, payload: Buffer): string | null {
+  #restoreRecord(kind: number, payload: Buffer): string | null {
     switch (kind) {
       case snapshotRecordKinds.header:
         return this.#header(payload);

@@ -78,7 +78,7 @@ export class MachineSnapshot {
       }
       for (const { id, ttl, renewedAt } of this.#leases) {
         out.record(snapshotRecordKinds.lease, LEASE_RECORD_BYTES).i64(id).u64(ttl).u64(renewedAt);
-        if (out.hasFull) yield* out.full();
+        if (out.hasFullChunks) yield* out.full();
       }
       if (this.#admin !== null) writeAdminState(out, this.#admin);
       const written = yield* this.#keys(out);
@@ -139,7 +139,7 @@ export class MachineSnapshot {
         writeVersion(out, versions, ref);
         written.versions++;
         this.#stamps?.mark(versions.revision(ref));
-        if (out.hasFull) yield* out.full();
+        if (out.hasFullChunks) yield* out.full();
         if (versions.isLastKept(ref, compactedUpTo)) break;
       }
     }
@@ -184,7 +184,7 @@ export class SnapshotChunkWriter {
   #spare: Buffer[] = [];
   #crc = 0;
 
-  get hasFull(): boolean {
+  get hasFullChunks(): boolean {
     return this.#full.length > 0;
   }
 

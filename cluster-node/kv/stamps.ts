@@ -72,12 +72,12 @@ export class RevisionStamps {
   }
 
   /** Records that the store had reached this revision by `atUnixMs`. */
-  witness(revision: number, atUnixMs: number): void {
+  recordReached(revision: number, atUnixMs: number): void {
     if (revision > this.lastRevision) this.add(revision, atUnixMs, NO_AUTHOR);
   }
 
   /** Lowers all later times to `unixMs`. */
-  setBack(unixMs: number): void {
+  lowerTimesTo(unixMs: number): void {
     const pages = this.#pages.list;
     const kept = lastIndexWhere(pages.length - 1, (at) => (pages[at + 1] as StampPage).firstUnixMs <= unixMs) + 1;
     this.lastUnixMs = Math.max(unixMs, 1);
@@ -116,7 +116,7 @@ export class RevisionStamps {
       yield;
     }
     kept.endPage();
-    // If `setBack` ran meanwhile, it replaced `pages`, so this has no effect. The next compaction trims the new pages.
+    // If `lowerTimesTo` ran meanwhile, it replaced `pages`, so this has no effect. The next compaction trims the new pages.
     pages.list = [...kept.list, ...pages.list.slice(count)];
   }
 

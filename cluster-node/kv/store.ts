@@ -58,7 +58,7 @@ const CHANGES_PER_STEP = 1024;
 const BYTES_PER_CHANGE = 1024;
 
 export class MvccStore {
-  /** Resolves the refs that `latest` and `someExisting` return, which are valid until the next `sweep`. */
+  /** Resolves the refs that `latest` and `collectExisting` return, which are valid until the next `sweep`. */
   readonly versions = new VersionStore();
   /** The index includes the changes of the open transaction. Read-only outside the store. */
   readonly byRevision = new RevisionIndex(this.versions);
@@ -123,7 +123,7 @@ export class MvccStore {
    * Adds the keys that exist in the range at `revision` (compactedUpTo or later) to `found`, ascending. It examines
    * `atMost` keys, and returns the key from which to continue, or null at the end of the range.
    */
-  someExisting(
+  collectExisting(
     range: KeyRange,
     at: { revision: number; atMost: number; from: KeyText | null },
     found: VersionRef[],
@@ -190,7 +190,7 @@ export class MvccStore {
     const before = this.#changes;
     let next: KeyText | null = null;
     const visit = (newest: VersionRef, key: KeyText) => {
-      if (this.endsStep()) next = key;
+      if (this.chargeStep()) next = key;
       else if (newest === NO_VERSION || this.versions.isDeletion(newest)) this.#work++;
       else {
         onDeleted?.(newest);
@@ -211,16 +211,16 @@ export class MvccStore {
     const keys: KeyText[] = [];
     for (const key of this.leases.remove(id)) {
       keys.push(key);
-      if (this.endsStep(1)) yield;
+      if (this.chargeStep(1)) yield;
     }
     for (const key of yield* sortedInSteps(keys, (left, right) => (left < right ? -1 : 1))) {
       this.#delete(key, this.#keys.get(key) as VersionRef);
-      if (this.endsStep()) yield;
+      if (this.chargeStep()) yield;
     }
   }
 
   /** Adds `work`, measured in changes. Returns true when a step is full; the caller must then yield. */
-  endsStep(work = 0): boolean {
+  chargeStep(work = 0): boolean {
     this.#work += work;
     if (this.#work < CHANGES_PER_STEP) return false;
     this.#work = 0;
@@ -345,7 +345,7 @@ export class MvccStore {
     const isPair = !versions.isDeletion(ref);
     const wasLive = previous !== NO_VERSION && !versions.isDeletion(previous);
     versions.setPrevious(ref, previous);
-    if (isPair && wasLive) versions.continueLife(ref, previous);
+    if (isPair && wasLive) versions.setAsSuccessorOf(ref, previous);
     const previousLease = wasLive && versions.hasLease(previous) ? versions.lease(previous) : null;
     if (previousLease !== null) this.leases.detach(previousLease, text);
     if (versions.hasLease(ref)) {

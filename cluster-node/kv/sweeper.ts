@@ -123,14 +123,14 @@ export class CompactionSweeper {
     if (!place.isDropping && versions.isKept(version, this.#sweptUpTo)) {
       const isLast = versions.isLastKept(version, this.#sweptUpTo);
       const losesKey = isLast && previous !== NO_VERSION && versions.isDeletion(version);
-      if (losesKey && !this.#isStillThere(place)) return this.#again(place);
+      if (losesKey && !this.#isStillThere(place)) return this.#restartAtNewest(place);
       if (isLast) versions.setPrevious(version, NO_VERSION);
       if (isLast) this.#trim?.view.mark(versions.revision(version));
       if (losesKey) this.#replace(place, versions.addDeletion(versions.revision(version), versions.key(previous)));
       return placeAt(place, { newer: version, version: previous, isDropping: isLast });
     }
     if (!place.isDropping) {
-      if (!this.#isStillThere(place)) return this.#again(place);
+      if (!this.#isStillThere(place)) return this.#restartAtNewest(place);
       if (newer !== NO_VERSION) versions.setPrevious(newer, NO_VERSION);
       else this.#keys.delete(place.key);
     }
@@ -144,7 +144,7 @@ export class CompactionSweeper {
     const versions = this.#versions;
     let moved = version;
     if (versions.slabs.shouldMove(version)) {
-      if (!this.#isStillThere(place)) return this.#again(place);
+      if (!this.#isStillThere(place)) return this.#restartAtNewest(place);
       moved = versions.copy(version);
       this.#replace(place, moved);
     }
@@ -164,7 +164,7 @@ export class CompactionSweeper {
     return newer !== NO_VERSION || this.#keys.get(key) === version;
   }
 
-  #again({ key }: Cursor): Cursor | null {
+  #restartAtNewest({ key }: Cursor): Cursor | null {
     return placeAt({ key }, { newer: NO_VERSION, version: this.#keys.get(key) ?? NO_VERSION, isDropping: false });
   }
 }

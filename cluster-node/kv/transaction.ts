@@ -208,7 +208,7 @@ function* readBytes(store: MvccStore, ops: readonly RequestOp[]): WorkSteps<numb
   for (const { request } of ops) {
     if (request?.$case === 'requestRange') bytes += yield* rangeResponseBytes(store, request.value);
     if (request?.$case === 'requestDeleteRange') bytes += yield* deleteResponseBytes(store, request.value);
-    if (store.endsStep(1) || isScan(request)) yield;
+    if (store.chargeStep(1) || isScan(request)) yield;
     if (request?.$case === 'requestPut' && request.value.prevKv) {
       const latest = store.latest(request.value.key);
       if (latest !== NO_VERSION) bytes += versionsBytes(store.versions, [latest], false);
@@ -234,7 +234,7 @@ function* execute(store: MvccStore, path: TxnPath): WorkSteps<TxnResponse> {
   const responses: ResponseOp[] = [];
   let nested = 0;
   for (const { request } of path.ops) {
-    if (store.endsStep(1) || isScan(request)) yield;
+    if (store.chargeStep(1) || isScan(request)) yield;
     switch (request?.$case) {
       case 'requestRange': {
         const result = yield* executeRange(store, request.value);

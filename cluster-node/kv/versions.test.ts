@@ -16,7 +16,7 @@ function sweepAll(store: MvccStore): void {
 
 function read(store: MvccStore, revision = store.revision): string[] {
   const found: number[] = [];
-  store.someExisting(everything, { revision, atMost: Infinity, from: null }, found);
+  store.collectExisting(everything, { revision, atMost: Infinity, from: null }, found);
   return found.map((ref) => {
     const { key, value } = store.versions.pair(ref);
     return `${Buffer.from(key).toString()}: ${value.length} ${Buffer.from(value).toString('latin1', 0, 3)}`;

@@ -192,7 +192,7 @@ export class VersionStore {
   }
 
   /** Sets the create revision and version of `ref` as the successor of `previous`. Neither may be a deletion. */
-  continueLife(ref: VersionRef, previous: VersionRef): void {
+  setAsSuccessorOf(ref: VersionRef, previous: VersionRef): void {
     this.#setCounter(ref, CREATE_REVISION, this.createRevision(previous));
     this.#setCounter(ref, VERSION, this.version(previous) + 1);
   }

@@ -150,10 +150,10 @@ export class WatchRegistry {
     if (history === before && upTo < from) return;
     this.#follow(history);
     if (history !== before || from < history.byRevision.keptFrom || isTooMuch(history, from, upTo))
-      return this.#startOver(from);
+      return this.#restartCatchUp(from);
     if (this.#isSliceDue) this.#owedRevisions += GAINING.readPerWritten * (upTo - from + 1);
     const { byGroup } = changesByRevision(history, this.#inStep, { from, upTo, isOneStep: false });
-    for (const [{ members }, changes] of byGroup) this.#tell(members, changes, history.versions);
+    for (const [{ members }, changes] of byGroup) this.#deliver(members, changes, history.versions);
   }
 
   #follow(history: KeyHistory): KeyHistory {
@@ -166,7 +166,7 @@ export class WatchRegistry {
    * Makes the watchers that are in step catch up from the history. Needed when too much has changed at once, or when a
    * peer's state has replaced the machine.
    */
-  #startOver(from: number): void {
+  #restartCatchUp(from: number): void {
     for (const place of this.#places.values()) {
       if (place.isBehind) continue;
       place.next = Math.max(place.next, from);
@@ -177,7 +177,7 @@ export class WatchRegistry {
   }
 
   /** Delivers the changes in chunks. A watcher that stops taking them is removed from `places`, and waits. */
-  #tell(places: Set<Registration>, changes: readonly KeyChange[], versions: VersionStore): void {
+  #deliver(places: Set<Registration>, changes: readonly KeyChange[], versions: VersionStore): void {
     const crowd = places.size;
     for (let at = 0; at < changes.length && places.size > 0; ) {
       const chunk = changes.slice(at, endOfEventBatch(changes, at, versions));
@@ -258,7 +258,7 @@ export class WatchRegistry {
   }
 
   #beginCatchUp(place: Registration, history: KeyHistory): void {
-    if (place.next < history.compactedUpTo) return this.#lose(place, history.compactedUpTo);
+    if (place.next < history.compactedUpTo) return this.#cancel(place, history.compactedUpTo);
     const changes = place.needsCursor ? null : fewChangesOf(place, history);
     if (changes === null) {
       place.needsCursor = true;
@@ -266,8 +266,8 @@ export class WatchRegistry {
       return this.#scheduleSlice();
     }
     const taking = new Set([place]);
-    this.#tell(taking, changes, history.versions);
-    if (taking.has(place)) this.#putInStep(place);
+    this.#deliver(taking, changes, history.versions);
+    if (taking.has(place)) this.#markCaughtUp(place);
   }
 
   #advanceNext(): boolean {
@@ -276,42 +276,42 @@ export class WatchRegistry {
     if (cursor === undefined || history === null) return false;
     const { next, members } = cursor;
     if (next < history.compactedUpTo) {
-      for (const place of members) this.#lose(place, history.compactedUpTo);
+      for (const place of members) this.#cancel(place, history.compactedUpTo);
       return true;
     }
     const upTo = isTooMuch(history, next, next)
-      ? this.#tellHugeRevision(cursor, history)
-      : this.#tellStep(cursor, history);
+      ? this.#deliverHugeRevision(cursor, history)
+      : this.#deliverStep(cursor, history);
     this.#owedRevisions -= upTo - next + 1;
     if (upTo < history.revision) this.#cursors.advance(cursor, upTo + 1);
-    else for (const place of members) this.#putInStep(place);
+    else for (const place of members) this.#markCaughtUp(place);
     return true;
   }
 
-  /** Like `#tellHugeRevision`, returns the last revision that it has read. */
-  #tellStep(cursor: WatchCursor<Registration>, history: KeyHistory): number {
+  /** Like `#deliverHugeRevision`, returns the last revision that it has read. */
+  #deliverStep(cursor: WatchCursor<Registration>, history: KeyHistory): number {
     const from = cursor.next;
     let upTo = Math.min(history.revision, this.#cursors.limitOf(cursor) - 1, from + CHANGES_PER_STEP - 1);
     while (upTo > from && history.byRevision.count(from, upTo, CHANGES_PER_STEP) > CHANGES_PER_STEP)
       upTo = from + Math.floor((upTo - from) / 2);
     const found = changesByRevision(history, cursor.ranges, { from, upTo, isOneStep: true });
-    for (const [{ members }, changes] of found.byGroup) this.#tell(members, changes, history.versions);
+    for (const [{ members }, changes] of found.byGroup) this.#deliver(members, changes, history.versions);
     return found.upTo;
   }
 
   /** One revision may delete millions of keys. Each range reads only its own part of it. */
-  #tellHugeRevision({ next, ranges }: WatchCursor<Registration>, history: KeyHistory): number {
+  #deliverHugeRevision({ next, ranges }: WatchCursor<Registration>, history: KeyHistory): number {
     const limits = { from: next, upTo: next, maxChanges: MAX_CHANGES_AT_ONCE, maxVisits: Infinity };
     for (const { members } of ranges.groups()) {
       const [first] = members;
       const changes = first && changesByKey(history, first.watcher.range, limits);
-      if (changes) this.#tell(members, changes, history.versions);
-      else for (const place of members) this.#lose(place, null);
+      if (changes) this.#deliver(members, changes, history.versions);
+      else for (const place of members) this.#cancel(place, null);
     }
     return next;
   }
 
-  #putInStep(place: Registration): void {
+  #markCaughtUp(place: Registration): void {
     if (!this.#places.has(place.watcher)) return;
     this.#cursors.delete(place);
     place.isBehind = place.needsCursor = false;
@@ -319,7 +319,7 @@ export class WatchRegistry {
     place.watcher.onInStep();
   }
 
-  #lose({ watcher }: Registration, compactedUpTo: number | null): void {
+  #cancel({ watcher }: Registration, compactedUpTo: number | null): void {
     this.remove(watcher);
     watcher.onLost(compactedUpTo);
   }

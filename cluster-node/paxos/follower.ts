@@ -66,7 +66,7 @@ export class FollowerProgress {
    * Resends from the last durable slot: entries that the follower had only received may have been lost in a crash, and
    * others in transit.
    */
-  beginAgain(nowMs: number): void {
+  restartSending(nowMs: number): void {
     this.#failures += 1;
     this.#owesSinceMs = nowMs;
     this.receivedUpTo = this.durableUpTo;

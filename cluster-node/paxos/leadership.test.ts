@@ -167,7 +167,7 @@ describe("the leader's record of a follower's progress", () => {
     for (const upTo of [2, 4]) follower.onSent(upTo, 100, 0);
     for (const message of [answer(1, 2), answer(0, 1)]) follower.onAccepted(message, 0);
     expect(follower).toMatchObject({ durableUpTo: 1, receivedUpTo: 2, sentUpTo: 4, roomBytes: roomBytes - 100 });
-    follower.beginAgain(0);
+    follower.restartSending(0);
     expect(follower).toMatchObject({ durableUpTo: 1, receivedUpTo: 1, sentUpTo: 1, roomBytes });
     follower.onAccepted(answer(1, 5), 0);
     expect(follower).toMatchObject({ sentUpTo: 5, roomBytes });
@@ -184,7 +184,7 @@ describe("the leader's record of a follower's progress", () => {
       for (const upTo of [1, 2]) follower.onSent(upTo, 1, upTo * 10);
       expect(overdueAt(follower)).toBe(110);
       for (const expected of [1200, 1400, 1400]) {
-        follower.beginAgain(1000);
+        follower.restartSending(1000);
         expect(overdueAt(follower)).toBe(expected);
       }
       follower.onAccepted(answer(0, durable), 1020);

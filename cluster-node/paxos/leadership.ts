@@ -241,7 +241,7 @@ export class Leadership {
       const peer = peers.get(member);
       if (follower.durableUpTo >= this.#proposedUpTo || !follower.isOverdue(out.nowMs)) continue;
       if (peer === undefined || !peers.isHeard(peer, out.nowMs)) continue;
-      follower.beginAgain(out.nowMs);
+      follower.restartSending(out.nowMs);
       // Decided slots are not resent. The follower fetches them by catch-up, which any accept triggers, even an empty one.
       if (!this.#sendRest(member, follower)) this.#sendAccept(member, []);
     }
@@ -270,7 +270,7 @@ export class Leadership {
   /**
    * Whether the member has every proposed entry on disk, decided or not, so that it can take over without catching up.
    */
-  isLevel(member: MemberSlot): boolean {
+  isCaughtUp(member: MemberSlot): boolean {
     return this.durableUpTo(member) >= this.#proposedUpTo;
   }
 

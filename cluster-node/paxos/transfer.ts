@@ -39,7 +39,7 @@ export class LeadershipTransfer {
       return false;
     }
     const isWaiting = this.#sentAtMs !== null && out.nowMs - this.#sentAtMs < options.heartbeatMs;
-    if (!isWaiting && leadership.isLevel(this.target)) {
+    if (!isWaiting && leadership.isCaughtUp(this.target)) {
       this.#sentAtMs = out.nowMs;
       out.send(this.target, { kind: 'transferLeadership', ballot: leadership.ballot });
     }

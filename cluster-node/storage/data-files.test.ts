@@ -93,7 +93,7 @@ test('a directory that was moved is not created again, unlike one that was delet
   await expectMoveRefused();
   rmSync(dataDir, { recursive: true });
   await storage.files.rewriteSmallFiles();
-  await storage.dropOldLog({ segment: storage.beginAnew([entry(2, 10, 'b')]), slot: 1 });
+  await storage.dropOldLog({ segment: storage.startNewLog([entry(2, 10, 'b')]), slot: 1 });
   expect([await lost(), storage.baseSlot, existsSync(at('snapshots'))]).toEqual([[], 1, true]);
   await expectMoveRefused();
 });
@@ -106,7 +106,7 @@ test('a new log replaces a prepared segment without a false alarm, and the old l
   renameSync(at(logSegmentPath(3)), at('elsewhere'));
   expect(await lost()).toEqual([logSegmentPath(3)]);
   await again.installSnapshot(3);
-  await again.dropOldLog({ segment: again.beginAnew([]), slot: 3 });
+  await again.dropOldLog({ segment: again.startNewLog([]), slot: 3 });
   expect([existsSync(at(logSegmentPath(2))), await again.files.lost(() => null)]).toEqual([false, []]);
   await again.close();
 });

@@ -50,18 +50,18 @@ export class EssentialDataFiles {
     // This last check is postponed while no file descriptor is available; the other checks need no descriptor.
     if (lost.length === 0 && lastWrite !== null) {
       const place = { path: join(dataDir, lastWrite.file), offset: lastWrite.offset };
-      lost.push(...(await this.#watch.overwritten(place).catch(() => [])));
+      lost.push(...(await this.#watch.findOverwritten(place).catch(() => [])));
     }
     // The node itself may have removed some files meanwhile.
     const needed = new Set(this.#needed(snapshot()).map(({ path }) => path));
-    const byPath = new Map([...this.missed(), ...lost].map((file) => [file.path, file]));
+    const byPath = new Map([...this.takeMissing(), ...lost].map((file) => [file.path, file]));
     return [...byPath.values()].filter(({ path }) => needed.has(path));
   }
 
   /** Segments that a write found missing since the last call of this method or `lost`. Does no I/O. */
-  missed(): LostFile[] {
+  takeMissing(): LostFile[] {
     const { dataDir, driver } = this.#deps;
-    return driver.takeMissed().map((file) => ({ path: join(dataDir, file), how: 'gone' }));
+    return driver.takeMissingSegments().map((file) => ({ path: join(dataDir, file), how: 'gone' }));
   }
 
   /** Whether `rewriteSmallFiles` writes this file. */
@@ -76,7 +76,7 @@ export class EssentialDataFiles {
    */
   async rewriteSmallFiles(): Promise<void> {
     const { dataDir, firstStartPath, superblock, driver } = this.#deps;
-    await this.#regainFolder();
+    await this.#recreateFolder();
     for (const name of [LOG_FOLDER, SNAPSHOT_FOLDER]) await makeFolder(join(dataDir, name));
     this.#lock?.release();
     this.#lock = null;
@@ -95,7 +95,7 @@ export class EssentialDataFiles {
   /** Call this when a new log begins: the old files' metadata does not apply to new files with the same names. */
   forget(): void {
     this.#watch.forget();
-    this.#deps.driver.takeMissed();
+    this.#deps.driver.takeMissingSegments();
   }
 
   async close(): Promise<void> {
@@ -105,7 +105,7 @@ export class EssentialDataFiles {
   }
 
   /** If the folder was only moved, recreating it would leave two folders that claim to be this node's. */
-  async #regainFolder(): Promise<void> {
+  async #recreateFolder(): Promise<void> {
     const { dataDir } = this.#deps;
     const [held, found] = [await this.#folder.stat(), await statOrNull(dataDir)];
     if (found?.ino === held.ino && found.dev === held.dev) return;

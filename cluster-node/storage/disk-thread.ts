@@ -83,7 +83,7 @@ export class DiskThread {
       this.#file = file;
     }
     const control = this.#cells;
-    control[cells.memory] = this.#memoryOf(bytes);
+    control[cells.memory] = this.#bufferIdOf(bytes);
     control[cells.length] = bytes.length;
     control[cells.offset] = offset;
     await this.#ask(isAwaited);
@@ -140,7 +140,7 @@ export class DiskThread {
     return failure as Error;
   }
 
-  #memoryOf(bytes: Uint8Array): number {
+  #bufferIdOf(bytes: Uint8Array): number {
     const known = this.#memories.indexOf(bytes.buffer);
     if (known >= 0) return known;
     const id = this.#nextMemory;

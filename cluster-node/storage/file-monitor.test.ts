@@ -57,12 +57,12 @@ test('a file that the node can no longer reach is lost, and other errors are thr
   void failOnce('stat', path, 'EIO');
   await expect(lossOf()).rejects.toThrow('EIO');
   void failOnce('read', path, 'EIO');
-  await expect(watch.overwritten({ path, offset: 0 })).rejects.toThrow('EIO');
+  await expect(watch.findOverwritten({ path, offset: 0 })).rejects.toThrow('EIO');
 });
 
 test('an overwritten file is detected at the newest write, or once at the previous write', async () => {
   const changed = [{ path, how: 'changed' }];
-  const at = (offset: number) => watch.overwritten({ path, offset });
+  const at = (offset: number) => watch.findOverwritten({ path, offset });
   expect([await at(0), await at(1)]).toEqual([[], []]);
   writeFileSync(path, 'aXc');
   expect([await at(2), await at(2)]).toEqual([changed, []]);

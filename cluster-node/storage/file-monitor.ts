@@ -71,7 +71,7 @@ export class LostFileMonitor {
    * Detects an older copy written over a file in use, which leaves the inode and size unchanged. It reads back the
    * newest write, and the write that was newest at the previous call. Throws the system's error.
    */
-  async overwritten(newest: WriteLocation): Promise<LostFile[]> {
+  async findOverwritten(newest: WriteLocation): Promise<LostFile[]> {
     const before = this.#witness;
     if (before !== null && !before.bytes.equals(await bytesAt(before))) {
       this.#witness = null;

@@ -67,7 +67,7 @@ test('a write is reported once, and a head record and the sync mark follow autom
   const sinceMs = performance.now();
   write(1);
   isPending(sinceMs);
-  await expect.poll(() => mark() === 3 && !driver.planner.needsVouching).toBe(true);
+  await expect.poll(() => mark() === 3 && !driver.planner.needsSyncRecord).toBe(true);
   expect([events, driver.lastWrite?.file, isPending(sinceMs)]).toEqual([['durable 1'], logSegmentPath(1), false]);
   expect(durations[0]).toBeGreaterThan(0);
   writeFileSync(at(SYNC_MARK_FILE), newSyncMark(0));
@@ -197,7 +197,7 @@ test('a missing segment is created and reported once, but a missing mark is left
   write(1);
   await seen('durable 1');
   await expect.poll(() => attempts).toBeGreaterThan(1);
-  expect([driver.takeMissed(), driver.takeMissed(), existsSync(at(SYNC_MARK_FILE))]).toEqual([
+  expect([driver.takeMissingSegments(), driver.takeMissingSegments(), existsSync(at(SYNC_MARK_FILE))]).toEqual([
     [logSegmentPath(1)],
     [],
     false,

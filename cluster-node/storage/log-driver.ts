@@ -58,7 +58,7 @@ export class LogDriver {
   readonly #thread: DiskThread;
   readonly #busy = { log: false, side: false };
   #running: Record<DiskCommandLane, Promise<void>> = { log: Promise.resolve(), side: Promise.resolve() };
-  #vouchTimer: NodeJS.Timeout | null = null;
+  #recordSyncedTimer: NodeJS.Timeout | null = null;
   #isAwaited = true;
   /** When creation of the latest segment file began. */
   #createdFromMs = 0;
@@ -80,7 +80,7 @@ export class LogDriver {
     this.#events = events;
     const allocate = (bytes: number) => new Uint8Array(new SharedArrayBuffer(bytes));
     this.planner = new LogWritePlanner({ ...options, allocate });
-    this.#vouchLater();
+    this.#recordSyncedLater();
   }
 
   append(records: readonly AppendedLogRecord[]): void {
@@ -114,11 +114,11 @@ export class LogDriver {
   /** See LogWritePlanner. */
   onMarkReplaced(upTo: number): void {
     this.planner.onMarkReplaced(upTo);
-    this.#vouchLater();
+    this.#recordSyncedLater();
   }
 
   /** Segments that a write found missing since the last call. */
-  takeMissed(): string[] {
+  takeMissingSegments(): string[] {
     const missed = [...this.#missed];
     this.#missed.clear();
     return missed;
@@ -137,14 +137,14 @@ export class LogDriver {
     return reached;
   }
 
-  /** Writes the remaining records as far as they fit, vouches for them (`LogWritePlanner.vouch`), and closes the files. */
+  /** Writes the remaining records as far as they fit, calls `LogWritePlanner.recordSynced`, and closes the files. */
   async close(): Promise<void> {
     this.#isClosing = true;
-    if (this.#vouchTimer !== null) clearTimeout(this.#vouchTimer);
+    if (this.#recordSyncedTimer !== null) clearTimeout(this.#recordSyncedTimer);
     this.flush();
     await this.#settled();
-    while (this.planner.needsVouching && !this.#hasGivenUp && !this.#hasFailed) {
-      this.planner.vouch();
+    while (this.planner.needsSyncRecord && !this.#hasGivenUp && !this.#hasFailed) {
+      this.planner.recordSynced();
       this.#pump('log');
       this.#pump('side');
       await this.#settled();
@@ -180,7 +180,7 @@ export class LogDriver {
         if (command.kind === 'write' && lane === 'log') {
           this.lastWrite = command;
           if (this.planner.durableUpTo > before) this.#events.onDurable(this.planner.durableUpTo, tookMs);
-          this.#vouchLater();
+          this.#recordSyncedLater();
           this.#pump('side');
         } else this.#pump('log');
         if (this.#isClosed) break;
@@ -202,7 +202,7 @@ export class LogDriver {
     for (;;) {
       const startedMs = performance.now();
       try {
-        const tookMs = await (this.gate.isOpen ? this.#once(command) : this.#throughGate(command));
+        const tookMs = await (this.gate.isOpen ? this.#attempt(command) : this.#throughGate(command));
         if (command.lane === 'log' || command.kind === 'create') this.#resume();
         return tookMs ?? performance.now() - startedMs;
       } catch (error) {
@@ -234,10 +234,10 @@ export class LogDriver {
     } finally {
       this.#gatedFromMs[command.lane] = null;
     }
-    await this.#once(command);
+    await this.#attempt(command);
   }
 
-  #once(command: DiskCommand): Promise<number | undefined> {
+  #attempt(command: DiskCommand): Promise<number | undefined> {
     const isBatch = command.kind === 'write' && command.lane === 'log';
     return isBatch ? this.#thread.write(command, this.#isAwaited) : this.#throughPool(command);
   }
@@ -283,14 +283,14 @@ export class LogDriver {
     for (const { resolve } of reached) resolve();
   }
 
-  #vouchLater(): void {
-    if (this.#vouchTimer !== null || this.#isClosing || !this.planner.needsVouching) return;
-    this.#vouchTimer = setTimeout(() => {
-      this.#vouchTimer = null;
-      this.planner.vouch();
+  #recordSyncedLater(): void {
+    if (this.#recordSyncedTimer !== null || this.#isClosing || !this.planner.needsSyncRecord) return;
+    this.#recordSyncedTimer = setTimeout(() => {
+      this.#recordSyncedTimer = null;
+      this.planner.recordSynced();
       this.#pump('log');
       this.#pump('side');
-      this.#vouchLater();
+      this.#recordSyncedLater();
     }, VOUCH_AFTER_MS);
   }
 }

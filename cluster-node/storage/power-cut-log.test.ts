@@ -125,7 +125,7 @@ test('a data directory that was deleted under a running node is durable once it 
     const { storage } = await start();
     rmSync(dataDir, { recursive: true });
     await storage.files.rewriteSmallFiles();
-    await storage.dropOldLog({ segment: storage.beginAnew([entry(3, 1027, textOf(3))]), slot: 2 });
+    await storage.dropOldLog({ segment: storage.startNewLog([entry(3, 1027, textOf(3))]), slot: 2 });
     acknowledge(true);
     await storage.close();
   });

@@ -73,13 +73,13 @@ test('a start leaves the check of the content for later, and a read error is not
   await take(1);
   store = await openSnapshotStore({ dataDir, clusterId: 'c' });
   const load = () => store.load(text, () => expect.unreachable());
-  for (const read of [load, () => store.checkAgain(1)]) {
+  for (const read of [load, () => store.reverify(1)]) {
     void failOnce('read', '.snapshot', 'EIO');
     await expect(read()).rejects.toThrow(/^EIO/);
   }
   writeFileSync(store.pathOf(1), readFileSync(store.pathOf(1), 'latin1').replace('state', 'stale'), 'latin1');
   expect([await load(), (await store.latest()).damaged]).toEqual(['stale 1', []]);
-  expect(await store.checkAgain(1)).toBeInstanceOf(DataDamagedError);
+  expect(await store.reverify(1)).toBeInstanceOf(DataDamagedError);
   expect(await store.openForReading(1)).toBeNull();
 });
 
@@ -98,7 +98,7 @@ test('a snapshot is neither taken nor fetched into the space of the log', async 
   reportFreeBytes(RESERVED_BYTES + 10);
   await (await store.receive(offered)).close();
   await take(1, { neededBytes: 10 });
-  expect(await store.begunSlot()).toBe(5);
+  expect(await store.partlyFetchedSlot()).toBe(5);
   reportFreeBytes(RESERVED_BYTES + 8);
   await expect(take(2, { neededBytes: 10 })).rejects.toMatchObject(failure('ENOSPC'));
   await expect(store.receive(offered)).rejects.toThrow('free some space');

@@ -32,11 +32,11 @@ test.for(['datasync', 'sync'] as const)('a complete file whose %s failed is not 
       incoming.follow(async () => null),
     ),
   ).rejects.toThrow(SnapshotFailedError);
-  expect(await store.begunSlot()).toBe(0);
+  expect(await store.partlyFetchedSlot()).toBe(0);
 });
 
 test('an interrupted file whose sync failed is not resumed', async () => {
   const { store, incoming } = await receivedWithFailing('datasync');
   await incoming.close();
-  expect(await store.begunSlot()).toBe(0);
+  expect(await store.partlyFetchedSlot()).toBe(0);
 });

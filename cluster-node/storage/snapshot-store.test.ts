@@ -167,7 +167,7 @@ test('a fetched snapshot is built while it arrives, and discarded if that fails'
   for (const build of [() => Promise.reject(new Error('unknown format')), () => Promise.resolve('read nothing')]) {
     const { incoming } = await send(sender, receiver);
     await expect(receiver.accept(incoming, incoming.follow(build))).rejects.toThrow(DataDamagedError);
-    expect([await receiver.slots(), await receiver.begunSlot()]).toEqual([[], 0]);
+    expect([await receiver.slots(), await receiver.partlyFetchedSlot()]).toEqual([[], 0]);
   }
   const cut = (await send(sender, receiver, 1_500_000)).incoming;
   const givenUp = cut.follow(readAll);
@@ -227,9 +227,9 @@ test('a fetched snapshot is discarded if it is damaged or differs from the offer
 test('only one snapshot is fetched at a time, and an oversized partial file is restarted', async () => {
   const store = await open();
   const offered = { slot: 1024, sha256: 'a'.repeat(64), fileBytes: 100 };
-  expect(await store.begunSlot()).toBe(0);
+  expect(await store.partlyFetchedSlot()).toBe(0);
   await (await store.receive(offered)).close();
-  expect(await store.begunSlot()).toBe(1024);
+  expect(await store.partlyFetchedSlot()).toBe(1024);
   const second = await store.receive({ ...offered, slot: 2048 });
   await second.append(0, [new Uint8Array(50)]);
   await second.close();

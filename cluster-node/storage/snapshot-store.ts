@@ -176,7 +176,7 @@ export class SnapshotStore {
   /**
    * Runs `build` on the newest snapshot that is intact and that it can read, in one pass through the file; null if
    * there is none. `onDamaged` is called for each newer one that cannot be used. Throws the system's errors.
-   * `build` must check the stream's own CRC; `checkAgain` does the rest.
+   * `build` must check the stream's own CRC; `reverify` does the rest.
    */
   async load<T>(build: BuildFromSnapshot<T>, onDamaged: (error: DataDamagedError) => void): Promise<T | null> {
     for (const slot of await this.slots()) {
@@ -209,10 +209,10 @@ export class SnapshotStore {
     try {
       const { info, built } = await buildFromSnapshotFile(
         path,
-        (stream, whole) => build(stream, () => this.#own(path, slot, whole())),
+        (stream, whole) => build(stream, () => this.#requireMatching(path, slot, whole())),
         { skipsContent: true },
       );
-      this.#checked.set(slot, this.#own(path, slot, info));
+      this.#checked.set(slot, this.#requireMatching(path, slot, info));
       return built;
     } catch (error) {
       if (error instanceof DataDamagedError) return error;
@@ -241,7 +241,7 @@ export class SnapshotStore {
   }
 
   /** Slot of the partly fetched snapshot; 0 if there is none. */
-  async begunSlot(): Promise<Slot> {
+  async partlyFetchedSlot(): Promise<Slot> {
     const begun = (await readdir(this.#folder)).find((name) => name.endsWith('.incoming'));
     return Number(begun?.slice(0, SLOT_DIGITS) ?? 0);
   }
@@ -306,7 +306,7 @@ export class SnapshotStore {
           await this.#timed(handle.datasync());
           syncedTo = offset;
         }
-        await pace.wrote(bytes.length);
+        await pace.afterWrite(bytes.length);
         signal?.throwIfAborted();
       };
       await write(encoder.start());
@@ -330,14 +330,14 @@ export class SnapshotStore {
   }
 
   async #check(slot: Slot): Promise<SnapshotInfo | DataDamagedError> {
-    return this.#checked.get(slot) ?? this.checkAgain(slot);
+    return this.#checked.get(slot) ?? this.reverify(slot);
   }
 
   /** Verifies the whole file. A damaged snapshot is no longer sent to peers. Throws the system's errors. */
-  async checkAgain(slot: Slot): Promise<SnapshotInfo | DataDamagedError> {
+  async reverify(slot: Slot): Promise<SnapshotInfo | DataDamagedError> {
     const path = this.pathOf(slot);
     const checked = await verifySnapshotFile(path)
-      .then((info) => this.#own(path, slot, info))
+      .then((info) => this.#requireMatching(path, slot, info))
       .catch((error: unknown) => {
         if (error instanceof DataDamagedError) return error;
         throw error;
@@ -346,7 +346,7 @@ export class SnapshotStore {
     return checked;
   }
 
-  #own(path: string, slot: Slot, info: SnapshotInfo): SnapshotInfo {
+  #requireMatching(path: string, slot: Slot, info: SnapshotInfo): SnapshotInfo {
     if (info.slot === slot && info.clusterId === this.#clusterId) return info;
     throw new DataDamagedError(`${path} holds slot ${info.slot} of the cluster ${info.clusterId}`);
   }

@@ -191,13 +191,13 @@ export class NodeStorage {
 
   /** About how much of the log lies between the entries of two slots; 0 if one of them is not there. */
   bytesBetween(fromSlot: Slot, toSlot: Slot): number {
-    const from = this.#roughPlace(fromSlot);
-    const to = this.#roughPlace(toSlot);
+    const from = this.#approximateLocation(fromSlot);
+    const to = this.#approximateLocation(toSlot);
     if (from === null || to === null) return 0;
     return Math.max(0, (to.segment - from.segment) * this.#driver.planner.segmentBytes + to.offset - from.offset);
   }
 
-  #roughPlace(slot: Slot) {
+  #approximateLocation(slot: Slot) {
     if (slot > this.sealed.upTo || slot < this.firstSlot) return this.#index.find(slot);
     const found = this.#driver.planner.segments.find(({ acceptedUpTo }) => acceptedUpTo >= slot);
     return found === undefined ? null : { segment: found.segment, offset: 0 };
@@ -258,8 +258,8 @@ export class NodeStorage {
   }
 
   /** Begins a log that needs none of the present files, with these accepted entries. Returns its first segment. */
-  beginAnew(entries: readonly PaxosEntry[]): number {
-    const segment = this.#driver.planner.beginAnew();
+  startNewLog(entries: readonly PaxosEntry[]): number {
+    const segment = this.#driver.planner.startNewLog();
     this.files.forget();
     // Sequence 0 marks these records as copies: the core numbered them when it first made them.
     this.append(entries.map((entry) => ({ sequence: 0, record: { kind: 'accepted', entry } })));
@@ -268,7 +268,7 @@ export class NodeStorage {
   }
 
   /**
-   * Resolves when the old log is gone. The snapshot of `slot` must be durable, and `beginAnew` must have been given all
+   * Resolves when the old log is gone. The snapshot of `slot` must be durable, and `startNewLog` must have been given all
    * later entries.
    */
   async dropOldLog({ segment, slot }: { readonly segment: number; readonly slot: Slot }): Promise<void> {

@@ -15,7 +15,7 @@ export class WriteThrottle {
     this.#signal = signal;
   }
 
-  async wrote(bytes: number): Promise<void> {
+  async afterWrite(bytes: number): Promise<void> {
     const nowMs = performance.now();
     this.#dueAtMs = Math.max(this.#dueAtMs, nowMs - MAX_ARREARS_MS) + bytes / this.#bytesPerMs;
     if (this.#dueAtMs - nowMs > 1) await sleep(this.#dueAtMs - nowMs, undefined, { signal: this.#signal });

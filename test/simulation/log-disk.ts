@@ -125,9 +125,9 @@ export class LogDisk implements SimulatedDisk {
 
   damage(slot: Slot, how: Damage, random: Random): void {
     this.#run();
-    for (let turns = MAX_VOUCHES; this.#planner.needsVouching; turns--) {
+    for (let turns = MAX_VOUCHES; this.#planner.needsSyncRecord; turns--) {
       if (turns === 0) throw new Violation('a log can be vouched for', `slot ${slot}`);
-      this.#planner.vouch();
+      this.#planner.recordSynced();
       this.#run();
     }
     const place = this.#index.find(slot);

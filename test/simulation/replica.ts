@@ -43,7 +43,7 @@ export class Replica {
   /** A fetched snapshot that is on disk and about to be reported to the core. */
   #fetched: Snapshot | null = null;
   /** Slot of the partly fetched snapshot; 0: none. */
-  #begunSlot: Slot = 0;
+  #partlyFetchedSlot: Slot = 0;
   readonly #deps: ReplicaDeps;
 
   constructor(deps: ReplicaDeps) {
@@ -115,8 +115,8 @@ export class Replica {
     const { world, member, later, diskMs, give } = this.#deps;
     const meanMs = world.isCalm ? Math.min(world.mix.fetchMsMean, CALM_FETCH_MS) : world.mix.fetchMsMean;
     world.tell(() => `${member} asks ${from} for a snapshot of slot ${slot} or later`);
-    const begun = this.#begunSlot;
-    this.#begunSlot = this.#get(from, slot)?.slot ?? begun;
+    const begun = this.#partlyFetchedSlot;
+    this.#partlyFetchedSlot = this.#get(from, slot)?.slot ?? begun;
     later(meanMs, () => {
       const snapshot = this.#resume(begun) ?? this.#get(from, slot);
       world.tell(() => `${member} got ${snapshot === null ? 'no snapshot' : `the snapshot of slot ${snapshot.slot}`}`);
@@ -163,7 +163,7 @@ export class Replica {
   /** Its disk is gone. */
   forget(): void {
     this.snapshots = new SnapshotFiles();
-    this.#begunSlot = 0;
+    this.#partlyFetchedSlot = 0;
   }
 
   /** Finishes an interrupted fetch if that snapshot is still ahead of this node. */

@@ -96,7 +96,7 @@ function* writeKeys(out: SnapshotChunkWriter, source: Source): Generator<Uint8Ar
       isNewest = false;
       writeVersion(out, pair);
       written.versions++;
-      if (out.hasFull) yield* out.full();
+      if (out.hasFullChunks) yield* out.full();
     }
   }
   const crc = out.crc();

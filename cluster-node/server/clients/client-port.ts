@@ -396,7 +396,7 @@ export class NodeClientApiBackend implements ClientApiBackend {
     const { logDisk, memory, state, loop } = this.#deps;
     const isPut = kind === 'put' || (kind === 'txn' && txnHasPut(request));
     // Requests that free space are admitted. So is one put after a full compaction: the next compaction needs a newer revision.
-    const isTooMuch = memory.isShort && (kind === 'leaseGrant' || (isPut && !state.machine.isCompactedWhole));
+    const isTooMuch = memory.isShort && (kind === 'leaseGrant' || (isPut && !state.machine.isCurrentRevisionCompacted));
     const isRefused = isTooMuch || (logDisk.isFull && loop.status().role === 'leader');
     return isRefused ? new NodeUnavailableError('noSpace', false) : null;
   }

@@ -18,7 +18,7 @@ const MAX_NAMED = 3;
 
 export interface DataFileGuardDeps {
   readonly dataDir: string;
-  readonly storage: Pick<NodeStorage, 'files' | 'beginAnew' | 'dropOldLog'>;
+  readonly storage: Pick<NodeStorage, 'files' | 'startNewLog' | 'dropOldLog'>;
   readonly snapshots: Pick<SnapshotManager, 'newestFile' | 'takeNow'>;
   readonly alarms: Pick<AlarmRegistry, 'raise' | 'raiseFor' | 'clear'>;
   readonly state: () => ReplicatedState;
@@ -51,7 +51,7 @@ export class DataFileGuard {
   /** The log has written these records. That counts only while no file is lost. */
   onWritten(upTo: number): void {
     this.#writtenUpTo = upTo;
-    if (this.#loss === null) this.#note(this.#deps.storage.files.missed());
+    if (this.#loss === null) this.#note(this.#deps.storage.files.takeMissing());
     if (this.#loss === null) this.#deps.onDurable(upTo);
   }
 
@@ -121,7 +121,7 @@ export class DataFileGuard {
     await snapshots.takeNow(state, (slot) => {
       const entries = acceptedAbove(slot);
       if (entries === null) throw new Error('damaged entries must first be repaired from the peers');
-      this.#newSegment ??= storage.beginAnew(entries);
+      this.#newSegment ??= storage.startNewLog(entries);
       start = { slot, segment: this.#newSegment };
     });
     await storage.dropOldLog(start);

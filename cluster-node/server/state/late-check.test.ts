@@ -26,7 +26,7 @@ async function folder() {
     const done: string[] = [];
     await runDeferredLogCheck(3, {
       storage,
-      store: { checkAgain: (slot) => (failures-- > 0 ? Promise.reject(noDescriptor) : store.checkAgain(slot)) },
+      store: { reverify: (slot) => (failures-- > 0 ? Promise.reject(noDescriptor) : store.reverify(slot)) },
       pause: () => Promise.resolve(),
       snapshots: { renew: () => done.push('renew') },
       eventLog: { onDamages: (damages) => done.push(...damages.map(({ file }) => file)) },

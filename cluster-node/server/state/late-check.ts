@@ -14,7 +14,7 @@ import type { SnapshotManager } from './snapshots.ts';
 
 export interface DeferredLogCheckDeps {
   readonly storage: Pick<NodeStorage, 'sealed' | 'trimBelow'>;
-  readonly store: Pick<SnapshotStore, 'checkAgain'>;
+  readonly store: Pick<SnapshotStore, 'reverify'>;
   readonly snapshots: Pick<SnapshotManager, 'renew'>;
   readonly eventLog: Pick<NodeEventLog, 'onDamages'>;
   readonly logger: Pick<Logger, 'error'>;
@@ -46,7 +46,7 @@ async function checkSnapshot(slot: Slot, { store, pause }: DeferredLogCheckDeps)
   for (;;) {
     await pause();
     try {
-      return await store.checkAgain(slot);
+      return await store.reverify(slot);
     } catch (error) {
       if (isNotFoundError(error)) return null;
       if (!isOutOfDescriptorsError(error)) throw error;

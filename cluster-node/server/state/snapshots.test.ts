@@ -82,7 +82,7 @@ test('the newest snapshot that falls due during another is written next, and an 
     expect(loaded?.appliedUpTo === 3200 || streamOf(loaded ?? undefined) === streamOf(machine), `byte ${at}`).toBe(
       true,
     );
-    expect(await store.checkAgain(4096)).toBeInstanceOf(Error);
+    expect(await store.reverify(4096)).toBeInstanceOf(Error);
   }
 
   snapshots.renew();

@@ -329,7 +329,7 @@ export class SnapshotManager {
 
   /** Finishes a partly fetched snapshot if a peer still has it, because a newer one would have to be fetched from its beginning. */
   async #fetch({ first, minSlot, begunFrom, onTrouble }: WantedSnapshot): Promise<ReplicatedState | null> {
-    const begun = await this.#deps.store.begunSlot().catch(() => 0);
+    const begun = await this.#deps.store.partlyFetchedSlot().catch(() => 0);
     if (begun >= begunFrom) {
       const state = await this.#ask(first, { minSlot: begun, maxSlot: begun }, () => undefined);
       if (state !== null) return state;

@@ -60,7 +60,7 @@ export class LogRecoveryLedger {
 
   /** Takes the next record that is present; its payload may be damaged. */
   record({ header, isWhole, head }: ScannedLogRecord): void {
-    if (header.number > this.expected) this.#miss(this.expected, header.number - 1);
+    if (header.number > this.expected) this.#noteMissing(this.expected, header.number - 1);
     this.expected = header.number + 1;
     switch (header.kind) {
       case 'promised':
@@ -128,7 +128,7 @@ export class LogRecoveryLedger {
     this.headNumber = header.number;
   }
 
-  #miss(from: number, upTo: number): void {
+  #noteMissing(from: number, upTo: number): void {
     this.#missing ??= { ranges: [], decidedUpTo: this.index.decidedUpTo, acceptedSince: new Map() };
     this.#missing.ranges.push({ from, upTo });
   }

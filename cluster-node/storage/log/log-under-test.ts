@@ -72,11 +72,11 @@ export class LogUnderTest {
     this.#acknowledge();
   }
 
-  /** Flushes all records and calls `vouch`, as a clean stop does. */
+  /** Flushes all records and calls `recordSynced`, as a clean stop does. */
   stop(): void {
     this.run();
-    while (this.planner.needsVouching) {
-      this.planner.vouch();
+    while (this.planner.needsSyncRecord) {
+      this.planner.recordSynced();
       this.run();
     }
   }

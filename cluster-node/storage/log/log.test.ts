@@ -19,7 +19,7 @@ function grow(seed: number, steps: number): { log: LogUnderTest; history: Histor
   for (let step = 0; step < steps; step++) {
     history.step(log);
     if (random(3) > 0) log.run();
-    if (random(10) === 0) log.planner.vouch();
+    if (random(10) === 0) log.planner.recordSynced();
   }
   return { log, history, random };
 }
@@ -43,7 +43,7 @@ test('repeated crashes with torn writes lose no acknowledged record', () => {
       for (let step = random(40); step >= 0; step--) {
         history.step(log);
         if (random(2) === 0) log.run();
-        if (random(6) === 0) log.planner.vouch();
+        if (random(6) === 0) log.planner.recordSynced();
       }
       const write = log.run(1 + random(3));
       if (write?.kind === 'write') {

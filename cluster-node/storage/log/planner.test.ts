@@ -27,7 +27,7 @@ test.for([1, 2, 3, 4, 5, 6])(
     for (let step = 0; step < 300; step++) {
       if (random(2) === 0) history.step(log);
       if (random(3) === 0) planner.flush();
-      if (random(8) === 0) planner.vouch();
+      if (random(8) === 0) planner.recordSynced();
       if (random(15) === 0)
         planner.trim({ snapshotSlot: log.decidedUpTo, keepFrom: log.decidedUpTo + 10 - random(40) });
       const lane = random(3) === 0 ? 'side' : 'log';
@@ -59,13 +59,13 @@ test('records wait for a flush, share one write, and are durable only when it is
   for (const slot of [1, 3]) {
     log.append(accepted(slot, 10, 'a'));
     log.append(accepted(slot + 1, 10, 'b'));
-    planner.vouch();
+    planner.recordSynced();
     expect(planner.next('log')).toBeNull();
     planner.flush();
     const write = next(log, 'log');
     expect([planner.durableUpTo, planner.unsyncedRecords]).toEqual([slot - 1, 2]);
     expect(write).toHaveProperty('bytes.length', planner.unsyncedBytes);
-    planner.vouch();
+    planner.recordSynced();
     log.complete(write);
     expect([planner.durableUpTo, planner.unsyncedBytes, planner.next('log')]).toEqual([slot + 1, 0, null]);
   }
@@ -76,15 +76,15 @@ test('confirming synced records writes one head record, and alternates between t
   log.append({ kind: 'promised', ballot: 10 });
   log.run();
   for (const offset of [4096, 0]) {
-    log.planner.vouch();
-    log.planner.vouch();
+    log.planner.recordSynced();
+    log.planner.recordSynced();
     const write = next(log, 'side');
     expect(write).toMatchObject({ file: SYNC_MARK_FILE, offset });
     log.complete(write);
-    expect([log.planner.next('side'), log.planner.needsVouching]).toEqual([null, offset > 0]);
+    expect([log.planner.next('side'), log.planner.needsSyncRecord]).toEqual([null, offset > 0]);
     log.run();
   }
-  log.planner.vouch();
+  log.planner.recordSynced();
   expect([log.planner.next('side'), log.planner.next('log'), log.planner.syncedUpTo]).toEqual([null, null, 3]);
 });
 
@@ -92,10 +92,10 @@ test('a mark in flight does not count if its file is replaced', () => {
   const log = withSegments(1);
   log.append({ kind: 'decided', upTo: 1 });
   log.run();
-  log.planner.vouch();
+  log.planner.recordSynced();
   log.planner.onMarkReplaced(1);
   log.run();
-  expect(log.planner.needsVouching).toBe(true);
+  expect(log.planner.needsSyncRecord).toBe(true);
 });
 
 test('the next segment is prepared early, and a batch waits until it exists', () => {
@@ -169,7 +169,7 @@ test.for([{ kind: 'promised', ballot: 99 } as const, accepted(2, 99, 'b')])(
     log.append(record);
     log.append({ kind: 'decided', upTo: 1 });
     log.files.get(logSegmentPath(2))?.fill(0xee);
-    const segment = log.planner.beginAnew();
+    const segment = log.planner.startNewLog();
     log.planner.dropBefore(segment, 2);
     expect([log.planner.hasDropped(segment), log.index.decidedUpTo]).toEqual([false, 2]);
     log.complete(log.run(2) as DiskCommand);
@@ -177,7 +177,7 @@ test.for([{ kind: 'promised', ballot: 99 } as const, accepted(2, 99, 'b')])(
     const removal = next(log, 'side');
     expect([removal, log.planner.hasDropped(segment)]).toMatchObject([{ files: [logSegmentPath(1)] }, false]);
     log.complete(removal);
-    log.planner.vouch();
+    log.planner.recordSynced();
     expect(log.planner.hasDropped(segment)).toBe(true);
     expect(log.recover()).toMatchObject({
       promised: 99,

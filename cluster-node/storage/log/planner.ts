@@ -129,8 +129,8 @@ export class LogWritePlanner {
     return { first: this.#removedBelow, written: this.#writtenSegment, ready: this.#readySegment };
   }
 
-  /** Whether `vouch` has anything to do. */
-  get needsVouching(): boolean {
+  /** Whether `recordSynced` has anything to do. */
+  get needsSyncRecord(): boolean {
     return this.#durableNumber > this.#mark.upTo || this.#votes.length > 0;
   }
 
@@ -151,12 +151,12 @@ export class LogWritePlanner {
         const batch = this.#filling ?? this.#begin(0);
         batch.decidedUpTo = Math.max(batch.decidedUpTo, record.upTo);
         this.#decidedUpTo = Math.max(this.#decidedUpTo, record.upTo);
-        this.#took(batch, sequence);
+        this.#countRecord(batch, sequence);
       } else if (record.kind === 'promised') {
         const batch = this.#batchFor(LOG_RECORD_HEADER_BYTES);
         batch.add('promised', { slot: 0, ballot: record.ballot, payloadBytes: 0, digest: 0 });
         this.#promised = Math.max(this.#promised, record.ballot);
-        this.#took(batch, sequence);
+        this.#countRecord(batch, sequence);
       } else this.#accepted(record, sequence);
     }
   }
@@ -170,7 +170,7 @@ export class LogWritePlanner {
    * Call this periodically (200 ms) after something became durable. If no batch follows the last votes, it schedules a
    * head that repeats them. It also records the log's length in the mark. No vote waits for either write.
    */
-  vouch(): void {
+  recordSynced(): void {
     if (this.#votes.length > 0 && this.#filling === null && this.#closed.length === 0 && this.#inFlight === null)
       this.#isHeadDue = true;
     if (this.#pendingMark !== null || this.#durableNumber <= this.#mark.upTo) return;
@@ -219,14 +219,14 @@ export class LogWritePlanner {
    * Moves to a segment with a newly created file, because the existing files cannot be trusted, and returns its number.
    * The caller appends the accepted entries that no snapshot will cover; heads carry the remaining state.
    */
-  beginAnew(): number {
+  startNewLog(): number {
     if (this.#filling !== null) this.#close();
     this.#readySegment = Math.min(this.#readySegment, this.#segment);
     this.#nextSegment();
     return this.#segment;
   }
 
-  /** Completes `beginAnew` by dropping the segments before `segment`. Call this once the snapshot of `slot` is durable. */
+  /** Completes `startNewLog` by dropping the segments before `segment`. Call this once the snapshot of `slot` is durable. */
   dropBefore(segment: number, slot: Slot): void {
     this.#firstSegment = Math.max(this.#firstSegment, segment);
     this.installSnapshot(slot);
@@ -264,7 +264,7 @@ export class LogWritePlanner {
 
   /** The command has been carried out, durably. */
   done(command: DiskCommand): void {
-    if (command.lane === 'log') return this.#landed();
+    if (command.lane === 'log') return this.#onBatchWritten();
     this.#sideInFlight = null;
     if (command.kind === 'create') {
       this.#readySegment = this.#creating;
@@ -287,10 +287,10 @@ export class LogWritePlanner {
     this.#acceptedUpTo = Math.max(this.#acceptedUpTo, slot);
     const segment = this.#segments.at(-1) as LogSegment;
     segment.acceptedUpTo = Math.max(segment.acceptedUpTo, slot);
-    this.#took(batch, sequence);
+    this.#countRecord(batch, sequence);
   }
 
-  #took(batch: WriteBatch, sequence: number): void {
+  #countRecord(batch: WriteBatch, sequence: number): void {
     batch.lastSequence = sequence;
     batch.recordCount += 1;
     this.#unsyncedRecords += 1;
@@ -370,7 +370,7 @@ export class LogWritePlanner {
     this.#unsyncedBytes += batch.byteLength;
   }
 
-  #landed(): void {
+  #onBatchWritten(): void {
     this.#invariants.onWritten();
     const batch = this.#inFlight as WriteBatch;
     this.#inFlight = null;

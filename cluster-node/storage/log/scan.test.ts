@@ -202,7 +202,7 @@ test('a dropped segment does not come back either', () => {
   expect(torn.droppedBytes).toBe(128 + 5064 + 64);
   log.restart(torn);
   log.run();
-  log.planner.vouch();
+  log.planner.recordSynced();
   log.run();
   file(2).set(dropped);
   expect(log.recover()).toMatchObject({ decidedUpTo: 1, accepted: [] });
