@@ -4,7 +4,7 @@ import FileOrder from './test/run/file-order.ts';
 import { lightCommand } from './test/fixtures/light.ts';
 import { DEADLINE_MS } from './test/fixtures/until.ts';
 import { testFiles } from './test/run/groups.ts';
-import { CORES } from './test/run/turns.ts';
+import { CORES } from './test/run/core-semaphore.ts';
 
 /** These mostly compute, and take as long as the machine is slow. Their timeout only ends one that hangs. */
 const unit = { testTimeout: 300_000, maxWorkers: CORES, setupFiles: ['./test/run/costs/meter-worker.ts'] };
@@ -54,8 +54,8 @@ export default defineConfig({
           ...native,
           name: 'system',
           include: testFiles.system ?? [],
-          globalSetup: ['./test/run/build-once.ts', './test/run/turns.ts'],
-          setupFiles: ['./test/run/own-processes.ts', './test/run/take-turn.ts', './test/run/costs/meter-tree.ts'],
+          globalSetup: ['./test/run/build-once.ts', './test/run/core-semaphore.ts'],
+          setupFiles: ['./test/run/own-processes.ts', './test/run/acquire-core.ts', './test/run/costs/meter-tree.ts'],
           env: { SYNOD_TEST_COMMAND: lightCommand },
           sequence: { groupOrder: 2 },
           maxWorkers: CORES + 1,

@@ -2,7 +2,7 @@
 import { relative } from 'node:path';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { COMMITTED_COSTS, type Cost, readCosts } from './costs/table.ts';
-import { needsTurn } from './turns.ts';
+import { needsTurn } from './core-semaphore.ts';
 
 /** Assumed for a file that has not been measured. It starts early, in case it is long. */
 const UNKNOWN_WALL_SECONDS = 60;

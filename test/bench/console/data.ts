@@ -10,7 +10,7 @@ import { PutRequest, type RequestOp } from '../../../cluster-node/shared/contrac
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { startSynod } from '../../fixtures/cli/synod.ts';
 import { launchBrowser, openTab } from '../../fixtures/e2e/browser.ts';
-import type { LongFrame } from './look.ts';
+import type { LongFrame } from './measure-screens.ts';
 
 const KEYS = 500_000;
 const LEASES = 20_000;

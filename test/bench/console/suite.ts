@@ -15,7 +15,7 @@ import { type GeneratedHost, generateHosts } from './generated-fleet.ts';
 import { measureData } from './data.ts';
 import { followUsage } from './engine-usage.ts';
 import type { HostsReport, Listening, Sampled } from './hosts-process.ts';
-import { type FirstScreen, type LongFrame, openFleet, type Screens, watchScreens } from './look.ts';
+import { type FirstScreen, type LongFrame, openFleet, type Screens, watchScreens } from './measure-screens.ts';
 import { fillStateFolder } from './state-folder.ts';
 
 interface Options {

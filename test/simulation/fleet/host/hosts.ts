@@ -17,7 +17,7 @@ import { progressTimeoutsMs } from '../../../../electron/engine/state/failures/l
 import type { StoredHost } from '../../../../electron/engine/state/store/records.ts';
 import { type Caller, type Fate, SimulatedConnection } from './connection.ts';
 import { type HostDeps, SimulatedHost } from './host.ts';
-import { digestOf, identityOf } from './looking.ts';
+import { digestOf, identityOf } from './observe-scripts.ts';
 import { ScriptExit, type ScriptRun } from './script-run.ts';
 import { simulatedScripts } from './scripts.ts';
 

@@ -40,7 +40,7 @@ import * as salvage from '../node/salvage.ts';
 import * as auditLog from './audit-log.ts';
 import type { HostFiles } from './files.ts';
 import * as generations from './generations.ts';
-import * as looking from './looking.ts';
+import * as looking from './observe-scripts.ts';
 import * as moving from './moving.ts';
 import * as record from './record.ts';
 import { exclusive, ScriptExit, type ScriptRun, type SimulatedScript, simulated } from './script-run.ts';

@@ -12,7 +12,7 @@ import {
 } from '../../../fixtures/released-bundle.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
 import { until } from '../../../fixtures/until.ts';
-import { leadInTurn } from '../lead-in-turn.ts';
+import { leadInTurn } from '../rotate-leader.ts';
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 30_000 });
 

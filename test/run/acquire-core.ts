@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { inject, TestRunner } from 'vitest';
 import { COMMITTED_COSTS, readCosts } from './costs/table.ts';
-import { needsTurn } from './turns.ts';
+import { needsTurn } from './core-semaphore.ts';
 
 if (needsTurn(readCosts(COMMITTED_COSTS).get(TestRunner.getCurrentSuite().file.name))) {
   const turn = connect(inject('turnsPort'), '127.0.0.1');
