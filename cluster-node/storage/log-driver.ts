@@ -20,7 +20,7 @@ import { type AppendedLogRecord, LogWritePlanner } from './log/planner.ts';
 import type { LogPosition, LogSizes } from './log/position.ts';
 
 const RETRY_MS = 500;
-const VOUCH_AFTER_MS = 200;
+const RECORD_SYNCED_AFTER_MS = 200;
 /** Each write returns once its bytes are on disk: one system call for write and sync. */
 const WRITE_FLAGS = constants.O_RDWR | constants.O_DSYNC;
 
@@ -291,7 +291,7 @@ export class LogDriver {
       this.#pump('log');
       this.#pump('side');
       this.#recordSyncedLater();
-    }, VOUCH_AFTER_MS);
+    }, RECORD_SYNCED_AFTER_MS);
   }
 }
 

@@ -1,12 +1,12 @@
-/** Before a test file is loaded: waits for its turn (turns.ts), which lasts until the worker ends. */
+/** Before a test file is loaded: acquires a core (core-semaphore.ts), and holds it until the worker ends. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { inject, TestRunner } from 'vitest';
 import { COMMITTED_COSTS, readCosts } from './costs/table.ts';
-import { needsTurn } from './core-semaphore.ts';
+import { needsCore } from './core-semaphore.ts';
 
-if (needsTurn(readCosts(COMMITTED_COSTS).get(TestRunner.getCurrentSuite().file.name))) {
-  const turn = connect(inject('turnsPort'), '127.0.0.1');
-  await once(turn, 'data');
-  turn.unref();
+if (needsCore(readCosts(COMMITTED_COSTS).get(TestRunner.getCurrentSuite().file.name))) {
+  const semaphore = connect(inject('coreSemaphorePort'), '127.0.0.1');
+  await once(semaphore, 'data');
+  semaphore.unref();
 }

@@ -1,6 +1,6 @@
 /**
- * One test file at a time for each core gets a turn: a running cluster takes CPU time even while its test waits, so more of them
- * starve each other. One more worker runs the files that need no turn, in the time that the others leave.
+ * Admits one test file per core. A running cluster takes CPU time even while its test waits, so more files would
+ * starve each other. One more worker runs the files that need no core, in the time that the others leave.
  */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
@@ -10,7 +10,7 @@ import type { Cost } from './costs/table.ts';
 
 declare module 'vitest' {
   interface ProvidedContext {
-    turnsPort: number;
+    coreSemaphorePort: number;
   }
 }
 
@@ -19,11 +19,11 @@ export const CORES = Math.min(availableParallelism(), 4);
 /** A file that uses less of a core than this mostly waits. */
 const MIN_CORE_RATIO = 0.3;
 
-/** A file whose cost is unknown needs a turn. */
-export const needsTurn = (cost: Cost | undefined): boolean =>
+/** A file whose cost is unknown needs a core. */
+export const needsCore = (cost: Cost | undefined): boolean =>
   cost === undefined || cost.cpuSeconds >= MIN_CORE_RATIO * cost.wallSeconds;
 
-/** A worker connects, has its turn when it receives a line, and keeps it until the connection ends. */
+/** A worker connects, holds a core when it receives a line, and keeps it until the connection ends. */
 export async function setup(project: TestProject): Promise<() => void> {
   const queue: Socket[] = [];
   const server = createServer((worker) => {
@@ -36,6 +36,6 @@ export async function setup(project: TestProject): Promise<() => void> {
     });
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  project.provide('turnsPort', (server.address() as AddressInfo).port);
+  project.provide('coreSemaphorePort', (server.address() as AddressInfo).port);
   return () => void server.close();
 }

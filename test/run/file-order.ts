@@ -2,7 +2,7 @@
 import { relative } from 'node:path';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { COMMITTED_COSTS, type Cost, readCosts } from './costs/table.ts';
-import { needsTurn } from './core-semaphore.ts';
+import { needsCore } from './core-semaphore.ts';
 
 /** Assumed for a file that has not been measured. It starts early, in case it is long. */
 const UNKNOWN_WALL_SECONDS = 60;
@@ -18,13 +18,13 @@ export default class FileOrder extends BaseSequencer {
 }
 
 /**
- * The longest files start first, so that all workers end together. The files that need no turn (turns.ts) are spread over
+ * The longest files start first, so that all workers end together. The files that need no core (core-semaphore.ts) are spread over
  * the run, so that they wait while the others keep the cores busy.
  */
 export function orderByCost<File>(files: readonly File[], costOf: (file: File) => Cost | undefined): File[] {
   const secondsOf = (file: File) => costOf(file)?.wallSeconds ?? UNKNOWN_WALL_SECONDS;
   const longestFirst = files.toSorted((one, other) => secondsOf(other) - secondsOf(one));
-  const queues = Map.groupBy(longestFirst, (file) => needsTurn(costOf(file)));
+  const queues = Map.groupBy(longestFirst, (file) => needsCore(costOf(file)));
   const placed = [...queues.values()].flatMap((queue) => {
     const secondsBefore = (end: number) => queue.slice(0, end).reduce((sum, file) => sum + secondsOf(file), 0);
     return queue.map((file, at) => ({ file, startRatio: secondsBefore(at) / (secondsBefore(queue.length) || 1) }));

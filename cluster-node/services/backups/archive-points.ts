@@ -18,7 +18,7 @@ import {
   parseArchivedSegmentName,
 } from '../../shared/contract/services/segments.ts';
 import type { LogPoint } from '../../shared/contract/services/archiving.ts';
-import { PieceError, ArchivedSegmentReader } from '../../shared/formats/segment-format.ts';
+import { SegmentFormatError, ArchivedSegmentReader } from '../../shared/formats/segment-format.ts';
 import { withSegmentChecksums } from '../../shared/formats/receipt-name.ts';
 import { logPointOfBackup } from './archive-history.ts';
 import { readBackupMetadata, segmentOfFileName, MAX_ARCHIVE_CLOCK_SKEW_MS } from './segment-jobs.ts';
@@ -125,7 +125,7 @@ async function checksumInside(store: BackupStorage, name: string, onError: OnErr
     }
   } catch (error) {
     // The verifier reports a damaged file.
-    if (!(error instanceof PieceError)) onError(error);
+    if (!(error instanceof SegmentFormatError)) onError(error);
   }
   return reader.head?.checksum;
 }

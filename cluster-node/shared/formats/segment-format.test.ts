@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { crc32Of } from '../basics/digest.ts';
 import { type ArchivedSegment, archivedSegmentName, parseArchivedSegmentName } from '../contract/services/segments.ts';
 import { FILE_END_MARKER, MultiFileStreamReader, fileStreamPartHeader } from './file-stream.ts';
-import { type PieceError, ArchivedSegmentReader, ArchivedSegmentWriter } from './segment-format.ts';
+import { type SegmentFormatError, ArchivedSegmentReader, ArchivedSegmentWriter } from './segment-format.ts';
 
 const segment = {
   generationId: 'c-test0001/2/17',
@@ -29,7 +29,7 @@ function flawOf(bytes: Uint8Array, named: ArchivedSegment = segment) {
     reader.end();
     return null;
   } catch (error) {
-    return (error as PieceError).flaw;
+    return (error as SegmentFormatError).flaw;
   }
 }
 
@@ -63,7 +63,7 @@ it('refuses a piece that is not what its name says', () => {
     'otherGeneration',
     'renamed',
   ]);
-  expect(flawOf(Buffer.from('a letter that somebody has put here'))).toBe('noPiece');
+  expect(flawOf(Buffer.from('a letter that somebody has put here'))).toBe('notASegment');
 });
 
 it('reads the names that it gives, and no others', () => {

@@ -28,15 +28,15 @@ export type ArchivedSegmentHeader = z.infer<typeof archivedSegmentHeaderSchema>;
 const flaws = {
   cut: 'it is truncated',
   damaged: 'it is damaged',
-  noPiece: 'it is not an archived segment that this release can read',
+  notASegment: 'it is not an archived segment that this release can read',
   otherCluster: 'it belongs to another cluster',
   otherGeneration: 'it belongs to another generation of the cluster',
   renamed: 'it contains a different part of the log than its name indicates',
 } as const;
 export type SegmentDefect = keyof typeof flaws;
 
-export class PieceError extends Error {
-  override readonly name = 'PieceError';
+export class SegmentFormatError extends Error {
+  override readonly name = 'SegmentFormatError';
   readonly flaw: SegmentDefect;
 
   constructor(flaw: SegmentDefect) {
@@ -117,21 +117,21 @@ export class ArchivedSegmentReader {
     const entries: Pick<PaxosEntry, 'slot' | 'value'>[] = [];
     while (queue.length >= RECORD_HEADER_BYTES && this.#nextSlot <= this.#expected.lastSlot) {
       const length = queue.uint32At(0);
-      if (length > MAX_ENTRY_BYTES) throw new PieceError('damaged');
+      if (length > MAX_ENTRY_BYTES) throw new SegmentFormatError('damaged');
       if (queue.length < RECORD_HEADER_BYTES + length) break;
       const check = queue.uint32At(4);
       queue.skip(RECORD_HEADER_BYTES);
       const [slot, value] = [this.#nextSlot++, queue.take(length)];
-      if (check !== checkOf(crc32Of(value), slot, this.#headDigest)) throw new PieceError('damaged');
+      if (check !== checkOf(crc32Of(value), slot, this.#headDigest)) throw new SegmentFormatError('damaged');
       entries.push({ slot, value });
     }
-    if (this.#nextSlot > this.#expected.lastSlot && queue.length > 0) throw new PieceError('damaged');
+    if (this.#nextSlot > this.#expected.lastSlot && queue.length > 0) throw new SegmentFormatError('damaged');
     return entries;
   }
 
   /** Call this after the last bytes. */
   end(): ArchivedSegmentHeader {
-    if (this.#head === null || this.#nextSlot <= this.#expected.lastSlot) throw new PieceError('cut');
+    if (this.#head === null || this.#nextSlot <= this.#expected.lastSlot) throw new SegmentFormatError('cut');
     return this.#head;
   }
 
@@ -139,16 +139,16 @@ export class ArchivedSegmentReader {
     const queue = this.#queue;
     const startBytes = MAGIC.length + RECORD_HEADER_BYTES;
     if (queue.length < startBytes) return false;
-    if (queue.peek(MAGIC.length).some((byte, at) => byte !== MAGIC[at])) throw new PieceError('noPiece');
+    if (queue.peek(MAGIC.length).some((byte, at) => byte !== MAGIC[at])) throw new SegmentFormatError('notASegment');
     const [length, digest] = [queue.uint32At(MAGIC.length), queue.uint32At(MAGIC.length + 4)];
-    if (length > MAX_HEAD_BYTES) throw new PieceError('damaged');
+    if (length > MAX_HEAD_BYTES) throw new SegmentFormatError('damaged');
     if (queue.length < startBytes + length) return false;
     queue.skip(startBytes);
     const text = queue.take(length);
-    if (crc32Of(text) !== digest) throw new PieceError('damaged');
+    if (crc32Of(text) !== digest) throw new SegmentFormatError('damaged');
     const head = headIn(text);
     const flaw = differenceOf(head, this.#expected);
-    if (flaw !== null) throw new PieceError(flaw);
+    if (flaw !== null) throw new SegmentFormatError(flaw);
     [this.#head, this.#headDigest] = [head, digest];
     return true;
   }
@@ -158,7 +158,7 @@ function headIn(text: Uint8Array): ArchivedSegmentHeader {
   try {
     return archivedSegmentHeaderSchema.parse(JSON.parse(new TextDecoder().decode(text)));
   } catch {
-    throw new PieceError('damaged');
+    throw new SegmentFormatError('damaged');
   }
 }
 

@@ -11,8 +11,6 @@ const files = globSync('{app,electron,cluster-node}/**/*.{ts,tsx,js}', { cwd: ro
 const EXPORT = /^export (?:async |abstract )?(function\*?|class|const|let|interface|type) (\w+)/gm;
 const RETIRED_WORD = /\b(?:way|look(?! up)|wish|turn|piece|moment|birth|told|shipper)(?:s|es|ed)?\b/;
 const RETIRED_FORM = /\b(?:MOST|LONGEST|LARGEST)_|_AT_MOST$|^class (?!Etcd)\w+Watch$/;
-/** An error's class name appears in logs, so it keeps its released spelling. */
-const RELEASED = ['class PieceError'];
 
 function isRetired(name: string): boolean {
   const words = name.replace(/_|(?<=[a-z\d])(?=[A-Z])/g, ' ').toLowerCase();
@@ -28,7 +26,7 @@ it('no exported name has a retired word', () => {
   const exported = files.flatMap((file) =>
     [...readFileSync(join(root, file), 'utf8').matchAll(EXPORT)].map(([, kind, name]) => `${kind} ${name}`),
   );
-  expect(exported.filter(isRetired)).toEqual(RELEASED);
+  expect(exported.filter(isRetired)).toEqual([]);
 });
 
 it.each(['function waysBack', 'const STOP_TURN_MS', 'const MOST_ROWS', 'class DiskWatch', 'server/birth/seed.ts'])(

@@ -86,7 +86,7 @@ const fromConda: readonly Installation[] = [
 const say = (line: string) => void process.stdout.write(`${line}\n`);
 
 /** One after the other, because apt and micromamba each hold a lock. */
-async function installInTurn(installations: readonly Installation[]): Promise<void> {
+async function installSequentially(installations: readonly Installation[]): Promise<void> {
   for (const installation of installations) {
     try {
       await installation.install();
@@ -112,7 +112,7 @@ else {
   for (const { name, details } of queues.flat()) say(`- ${name}: ${details}`);
   if (!dryRun && packages.length > 0)
     say('If you interrupt this, run it again before apt or dpkg, which would enable the half-installed services.');
-  if (!dryRun) await Promise.all(queues.map(installInTurn));
+  if (!dryRun) await Promise.all(queues.map(installSequentially));
   if (process.exitCode)
     say('Run this command again when the cause is mended. Until then, some system tests are skipped.');
 }

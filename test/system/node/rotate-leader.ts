@@ -4,7 +4,7 @@ import { createTestCluster } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
 
 /** Replaces two nodes of the release. After each replacement, every node leads for one write. */
-export async function leadInTurn(version: keyof typeof COMMIT_OF): Promise<void> {
+export async function rotateLeader(version: keyof typeof COMMIT_OF): Promise<void> {
   const mixed = await createTestCluster(3, ['0.2.0', '0.3.0'].includes(version) ? {} : { recordChanges: true });
   onTestFinished(() => mixed.close());
   const released = releasedBundle(COMMIT_OF[version]);

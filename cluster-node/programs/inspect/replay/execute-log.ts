@@ -10,7 +10,7 @@ import {
 } from '../../../shared/contract/services/segments.ts';
 import type { ReplayJob, UnusableReplayFile } from '../../../shared/contract/services/replay.ts';
 import { MultiFileStreamReader } from '../../../shared/formats/file-stream.ts';
-import { PieceError, ArchivedSegmentReader } from '../../../shared/formats/segment-format.ts';
+import { SegmentFormatError, ArchivedSegmentReader } from '../../../shared/formats/segment-format.ts';
 import { readSnapshotFile } from '../../../storage/snapshot-file.ts';
 
 const READ_BYTES = 1 << 20;
@@ -99,7 +99,7 @@ async function* partsOf(path: string): Deps {
 
 async function* nextFile(deps: Deps): AsyncIterable<Uint8Array> {
   for (let next = await deps.next(); next.value !== null; next = await deps.next()) {
-    if (next.done) throw new PieceError('cut');
+    if (next.done) throw new SegmentFormatError('cut');
     yield next.value;
   }
 }

@@ -40,7 +40,7 @@ import * as salvage from '../node/salvage.ts';
 import * as auditLog from './audit-log.ts';
 import type { HostFiles } from './files.ts';
 import * as generations from './generations.ts';
-import * as looking from './observe-scripts.ts';
+import * as observation from './observe-scripts.ts';
 import * as moving from './moving.ts';
 import * as record from './record.ts';
 import { exclusive, ScriptExit, type ScriptRun, type SimulatedScript, simulated } from './script-run.ts';
@@ -48,15 +48,15 @@ import { doSteps } from './steps.ts';
 
 export const simulatedScripts: Readonly<Record<HostScriptName, SimulatedScript>> = {
   answer: simulated(pingHostScript, () => undefined),
-  observe: looking.observe,
+  observe: observation.observe,
   applySteps: exclusive(applyHostSteps, doSteps),
-  capture: looking.capture,
+  capture: observation.capture,
   closedFolder: simulated(checkFolderAccess, () => null),
   readRecord: record.read,
   changeRecord: record.change,
   readAuditLog: auditLog.read,
   changeAuditLog: auditLog.change,
-  findClusters: looking.clusters,
+  findClusters: observation.clusters,
   hasFolder: simulated(hasFolderScript, ({ files }, path) => files.isFolder(path)),
   probeDisks: simulated(probeDisks, ({ files }, { folders, oldDataDir }) => ({
     hanging: null,
@@ -81,7 +81,7 @@ export const simulatedScripts: Readonly<Record<HostScriptName, SimulatedScript>>
       paths,
       isWritable: true,
       closed: undefined,
-      withoutRuntime: hasRuntime(files, place) ? null : { owner: looking.dataOwnerIn(files, dataDir) },
+      withoutRuntime: hasRuntime(files, place) ? null : { owner: observation.dataOwnerIn(files, dataDir) },
       supersededBy: [dataDir, ...own]
         .map((folder) => textAt(files, `${folder}/${SUPERSEDED_MARKER_FILE}`)?.trim())
         .find(Boolean),

@@ -12,7 +12,7 @@ import {
 } from '../../../fixtures/released-bundle.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
 import { until } from '../../../fixtures/until.ts';
-import { leadInTurn } from '../rotate-leader.ts';
+import { rotateLeader } from '../rotate-leader.ts';
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 30_000 });
 
@@ -97,7 +97,7 @@ it.runIf(hasReleased())(
 
 // The releases between these two are in test/release/node/earlier-releases.test.ts.
 it.runIf(hasReleased()).for(['0.2.0', '0.6.0'] as const)('each node leads while those of %s are replaced', (release) =>
-  leadInTurn(release),
+  rotateLeader(release),
 );
 
 it.runIf(hasReleased())('the previous release is upgraded and downgraded again under load', async () => {
