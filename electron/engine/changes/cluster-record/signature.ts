@@ -7,7 +7,7 @@ import { canonicalJson } from '../install/plan/canonical-json.ts';
 
 export const caSignatureSchema = z.object({
   algorithm: z.literal('ecdsa-p256-sha256'),
-  /** SHA-256 of the authority's certificate, like `AuthorityFingerprint`. */
+  /** SHA-256 of the authority's certificate, as `certificateFingerprint` returns it. */
   authority: z.string(),
   /** DER format as base64. */
   value: z.string(),

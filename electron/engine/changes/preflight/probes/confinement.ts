@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 
 const [PROGRAMS = ''] = hostPaths('system').roots;
-/** For `probeScript`, which defines `say`, `root` and `active`. */
+/** For `hostProbeScript`, which defines `say`, `root` and `active`. */
 export const confinementScript = `
 if [ "$(cat /sys/fs/selinux/enforce 2>/dev/null)" = 1 ]; then
   say selinux enforcing
