@@ -1,6 +1,7 @@
 /** Runs a program of this machine to its end. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { constants } from 'node:os';
 
 export interface CommandResult {
   /** As a shell says it: 128 + the signal's number is not told apart from an exit. */
@@ -18,7 +19,6 @@ export interface CommandOptions {
 export type Command = readonly [string, ...string[]];
 
 const TIMEOUT_MS = 60_000;
-const KILLED = 137;
 const STDERR_SHOWN = 2000;
 
 /** Its standard output. Throws with command, exit code and standard error when it fails. */
@@ -41,6 +41,6 @@ export async function attempt(command: Command, options: CommandOptions = {}): P
   child.stderr.setEncoding('utf8').on('data', (text: string) => (parts.stderr += text));
   // A program that does not read its input is free not to.
   child.stdin.on('error', () => {}).end(options.input ?? '');
-  const [code] = (await once(child, 'close')) as [number | null];
-  return { exitCode: code ?? KILLED, ...parts };
+  const [code, signal] = (await once(child, 'close')) as [number | null, NodeJS.Signals];
+  return { exitCode: code ?? 128 + constants.signals[signal], ...parts };
 }

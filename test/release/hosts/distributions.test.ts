@@ -89,7 +89,8 @@ describe.skipIf(obstacle !== null)(`a host (skipped: ${obstacle})`, { timeout: 3
     const pidOf = (user: string) => host.root(`pgrep -u ${user} -f 'synod-node.cjs [r]un'`);
     const nodes = async () => ({ system: await pidOf('synod'), home: await pidOf('plain') });
     const nodesAfterUpgrade = async () => {
-      await host.root(`cd /usr/lib/*-linux-gnu; library=$(readlink -f libstdc++.so.6)
+      // needrestart writes to its notification scripts, which may already have exited without reading.
+      await host.root(`trap '' PIPE; cd /usr/lib/*-linux-gnu; library=$(readlink -f libstdc++.so.6)
         cp -p $library new; mv new $library; needrestart -r a -l`);
       return nodes();
     };
