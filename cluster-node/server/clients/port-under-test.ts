@@ -1,15 +1,15 @@
 /** A cluster of one real node without sockets or files: port, pending calls, loop, core and machine. The test controls its disk. */
+import type { KvOperation } from '../../kv/command.ts';
+import { bytes } from '../../kv/machine-under-test.ts';
+import { KeyValueMachine } from '../../kv/machine.ts';
+import { PaxosCore } from '../../paxos/core.ts';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import { OWN_PEER_RELEASE } from '../../shared/contract/cluster/peer-release.ts';
-import type { KvOperation } from '../../kv/command.ts';
-import { KeyValueMachine } from '../../kv/machine.ts';
-import { bytes } from '../../kv/machine-under-test.ts';
 import { PutRequest, RangeRequest } from '../../shared/contract/etcd/rpc.ts';
-import { PaxosCore } from '../../paxos/core.ts';
-import type { GrpcCall } from '../api/transport/grpc/serve-grpc.ts';
 import type { ClientCall } from '../api/backend/backend.ts';
-import { PAXOS_CORE_LIMITS } from '../startup/create-core.ts';
+import type { GrpcCall } from '../api/identity/identified-call.ts';
 import { CoreLoop } from '../loop/core-loop.ts';
+import { PAXOS_CORE_LIMITS } from '../startup/create-core.ts';
 import { NodeMeters } from '../telemetry/sample.ts';
 import { NodeClientApiBackend, type NodeApiBackendDeps } from './client-port.ts';
 import { PendingClientCalls } from './pending.ts';

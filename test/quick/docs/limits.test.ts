@@ -1,20 +1,20 @@
 /** The manual's table of limits has the figures of the code. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { defaultClientServerLimits } from '../../../cluster-node/server/api/client-server.ts';
-import { MAX_HTTP2_STREAMS } from '../../../cluster-node/server/api/transport/http2/connection.ts';
+import { MAX_TXN_LEVELS } from '../../../cluster-node/kv/check.ts';
+import { defaultClientServerLimits } from '../../../cluster-node/server/api/limits/server-limits.ts';
 import { MAX_JSON_OBJECTS_PER_BODY } from '../../../cluster-node/server/api/transport/http/gateway-json.ts';
+import { MAX_HTTP2_STREAMS } from '../../../cluster-node/server/api/transport/http2/connection.ts';
 import { MAX_MEMBER_SLOT } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { clusterSettingsSchema, MAX_TLS_SANS } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { MAX_TXN_LEVELS } from '../../../cluster-node/kv/check.ts';
 import { passphraseSchema } from '../../../electron/contract/changes/adoption.ts';
+import { keySchema } from '../../../electron/contract/changes/kv/kv.ts';
+import { MAX_SIMULATED_NODES } from '../../../electron/contract/drills/drills.ts';
 import {
   MAX_BUNDLE_PERIOD_MS,
   MAX_PACKED_BUNDLE_BYTES,
   MAX_UNPACKED_BUNDLE_BYTES,
 } from '../../../electron/contract/incidents/bundle.ts';
-import { MAX_SIMULATED_NODES } from '../../../electron/contract/drills/drills.ts';
-import { keySchema } from '../../../electron/contract/changes/kv/kv.ts';
 import { MAX_HOST_LABELS } from '../../../electron/contract/model/labels.ts';
 import { folderSchema } from '../../../electron/contract/model/model.ts';
 import { MAX_APP_PROBES } from '../../../electron/engine/drills/file/app-probes.ts';

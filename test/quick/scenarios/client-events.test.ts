@@ -1,6 +1,7 @@
 /** What a node counts for each client, with requests as client libraries send them. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { createClientServer, defaultClientServerLimits } from '../../../cluster-node/server/api/client-server.ts';
+import { createClientServer } from '../../../cluster-node/server/api/client-server.ts';
+import { defaultClientServerLimits } from '../../../cluster-node/server/api/limits/server-limits.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 import { until } from '../../fixtures/until.ts';
 

@@ -6,7 +6,8 @@ import { json } from 'node:stream/consumers';
 import { setImmediate as iteration } from 'node:timers/promises';
 import tls from 'node:tls';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { createClientServer, defaultClientServerLimits } from '../../../cluster-node/server/api/client-server.ts';
+import { createClientServer } from '../../../cluster-node/server/api/client-server.ts';
+import { defaultClientServerLimits } from '../../../cluster-node/server/api/limits/server-limits.ts';
 import { HTTP2_PREFACE } from '../../../cluster-node/server/api/transport/http2/wire.ts';
 import {
   clientApiLeafRequest,

@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import net from 'node:net';
 import tls from 'node:tls';
 import { expect, it, onTestFinished } from 'vitest';
-import { createClientServer, defaultClientServerLimits } from '../../../cluster-node/server/api/client-server.ts';
+import { createClientServer } from '../../../cluster-node/server/api/client-server.ts';
+import { defaultClientServerLimits } from '../../../cluster-node/server/api/limits/server-limits.ts';
 import { HTTP2_PREFACE } from '../../../cluster-node/server/api/transport/http2/wire.ts';
 import {
   clientApiLeafRequest,

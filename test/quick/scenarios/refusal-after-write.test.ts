@@ -1,9 +1,9 @@
 /** A refusal tells the client that nothing was written, which may be false for a call that makes several proposals. */
 import { expect, test, vi } from 'vitest';
-import type { GrpcCall } from '../../../cluster-node/server/api/transport/grpc/serve-grpc.ts';
-import { LockQueue } from '../../../cluster-node/server/api/services/lock/lock-queue.ts';
 import { NodeUnavailableError } from '../../../cluster-node/server/api/backend/backend.ts';
+import type { GrpcCall } from '../../../cluster-node/server/api/identity/identified-call.ts';
 import { revokeClientLeasesMethod } from '../../../cluster-node/server/api/services/lease/revoke-client-leases.ts';
+import { LockQueue } from '../../../cluster-node/server/api/services/lock/lock-queue.ts';
 import { encodeAuthor } from '../../../cluster-node/shared/contract/clients/stamp.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { BidiStream } from '../../../cluster-node/server/api/transport/grpc/bidi-call.ts';
-import { keepAliveMethods } from '../../../cluster-node/server/api/services/lease/lease-service.ts';
+import type { BidiStream } from '../../../cluster-node/server/api/identity/identified-call.ts';
 import { LeaseRenewalPacer } from '../../../cluster-node/server/api/limits/renewal-pacer.ts';
+import { keepAliveMethods } from '../../../cluster-node/server/api/services/lease/lease-service.ts';
 import { encodeProtobufMessage } from '../../../cluster-node/shared/basics/encode-message.ts';
 import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';

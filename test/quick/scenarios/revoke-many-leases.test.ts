@@ -1,6 +1,6 @@
 /** Revoking the leases of a client takes many batches, so one batch must not visit all of them. */
 import { expect, test, vi } from 'vitest';
-import type { GrpcCall } from '../../../cluster-node/server/api/transport/grpc/serve-grpc.ts';
+import type { GrpcCall } from '../../../cluster-node/server/api/identity/identified-call.ts';
 import { revokeClientLeasesMethod } from '../../../cluster-node/server/api/services/lease/revoke-client-leases.ts';
 import { encodeAuthor } from '../../../cluster-node/shared/contract/clients/stamp.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';

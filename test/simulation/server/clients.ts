@@ -1,15 +1,15 @@
 /** Clients that put, read, undo and hold leases through the product's methods. Some leave before they have their answer. */
-import { writeIfUnchangedCall } from '../../../cluster-node/shared/contract/clients/console-writes.ts';
-import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { bytes, op, txnOf } from '../../../cluster-node/kv/machine-under-test.ts';
 import { MeteredCall } from '../../../cluster-node/monitoring/metrics/clients/counted-call.ts';
 import { GrpcMethodMeter } from '../../../cluster-node/monitoring/metrics/clients/method-meter.ts';
 import type { SimulatedClientOperation } from '../../../cluster-node/programs/simulator/world.ts';
-import type { ApiCaller } from '../../../cluster-node/server/api/identity/caller.ts';
-import { NO_CLIENT } from '../../../cluster-node/server/api/limits/fair-queue.ts';
-import { GrpcError } from '../../../cluster-node/server/api/transport/grpc/framing.ts';
-import type { UnaryMethod } from '../../../cluster-node/server/api/transport/grpc/serve-grpc.ts';
 import { NodeUnavailableError } from '../../../cluster-node/server/api/backend/backend.ts';
+import type { ApiCaller } from '../../../cluster-node/server/api/identity/caller.ts';
+import type { UnaryMethod } from '../../../cluster-node/server/api/identity/identified-call.ts';
+import { NO_CLIENT } from '../../../cluster-node/server/api/limits/fair-queue.ts';
+import { GrpcError } from '../../../cluster-node/server/api/transport/grpc/errors.ts';
+import { writeIfUnchangedCall } from '../../../cluster-node/shared/contract/clients/console-writes.ts';
+import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { ServerHost } from './host.ts';
 import type { ServerProcess } from './process.ts';
 import type { ServerWorld } from './world.ts';

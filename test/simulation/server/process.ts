@@ -2,23 +2,23 @@
  * One run of a node, from the methods of the client API down to the core. All of it is the product's code, connected as
  * in main/node.ts. Sockets, files, snapshots and the comparison of replicas are left out.
  */
-import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
-import type { NodeConfig } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { OWN_PEER_RELEASE } from '../../../cluster-node/shared/contract/cluster/peer-release.ts';
-import type { MemberCall } from '../../../cluster-node/shared/contract/calls/member-call.ts';
 import type { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
 import { createCoreLoop, type NodeLoopDeps } from '../../../cluster-node/main/node-loop.ts';
 import type { PaxosCore } from '../../../cluster-node/paxos/core.ts';
 import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
-import type { UnaryMethod } from '../../../cluster-node/server/api/transport/grpc/serve-grpc.ts';
-import { kvMethods } from '../../../cluster-node/server/api/services/kv/kv-service.ts';
 import { LeaseRenewalBatcher } from '../../../cluster-node/server/api/backend/lease-renewals.ts';
+import type { UnaryMethod } from '../../../cluster-node/server/api/identity/identified-call.ts';
+import { kvMethods } from '../../../cluster-node/server/api/services/kv/kv-service.ts';
 import { writeIfUnchangedMethod } from '../../../cluster-node/server/api/services/kv/write-if-unchanged.ts';
 import { NodeClientApiBackend, type NodeApiBackendDeps } from '../../../cluster-node/server/clients/client-port.ts';
 import { PendingClientCalls } from '../../../cluster-node/server/clients/pending.ts';
 import type { CoreLoop, CoreLoopDeps } from '../../../cluster-node/server/loop/core-loop.ts';
 import { CoreTicker } from '../../../cluster-node/server/loop/ticker.ts';
 import { NodeMeters } from '../../../cluster-node/server/telemetry/sample.ts';
+import type { MemberCall } from '../../../cluster-node/shared/contract/calls/member-call.ts';
+import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { NodeConfig } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
+import { OWN_PEER_RELEASE } from '../../../cluster-node/shared/contract/cluster/peer-release.ts';
 import { VirtualProcess } from '../fleet/virtual/virtual-time.ts';
 import type { ServerWorld } from './world.ts';
 

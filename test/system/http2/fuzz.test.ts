@@ -4,28 +4,30 @@
  */
 import { connect, Socket } from 'node:net';
 import { expect, test } from 'vitest';
-import { ByteBudget } from '../../../cluster-node/server/api/accounting/byte-budget.ts';
+import { ByteBudget, ByteAccount } from '../../../cluster-node/server/api/accounting/byte-budget.ts';
 import { createCallMetering } from '../../../cluster-node/server/api/accounting/call-counting.ts';
+import { ClientResourceAccounts } from '../../../cluster-node/server/api/accounting/client-accounts.ts';
+import { ClientConnection } from '../../../cluster-node/server/api/accounting/client-connection.ts';
+import { TaskThrottle, TimeSliceQueue } from '../../../cluster-node/server/api/accounting/time-slices.ts';
 import { ApiCaller } from '../../../cluster-node/server/api/identity/caller.ts';
-import type { BidiHandler, BidiStream } from '../../../cluster-node/server/api/transport/grpc/bidi-call.ts';
+import type { BidiStream, IdentifiedCall } from '../../../cluster-node/server/api/identity/identified-call.ts';
+import { AuthTokens } from '../../../cluster-node/server/api/identity/tokens.ts';
+import { OpenBidiCalls } from '../../../cluster-node/server/api/limits/open-bidi-calls.ts';
+import type { CallStages } from '../../../cluster-node/server/api/transport/grpc/call-stages.ts';
 import { grpcFrame } from '../../../cluster-node/server/api/transport/grpc/framing.ts';
-import { type GrpcService, serveGrpc } from '../../../cluster-node/server/api/transport/grpc/serve-grpc.ts';
+import type { BidiHandler } from '../../../cluster-node/server/api/transport/grpc/methods.ts';
+import { serveGrpc } from '../../../cluster-node/server/api/transport/grpc/serve-grpc.ts';
 import { encodeHpackHeaders } from '../../../cluster-node/server/api/transport/http2/header-block.ts';
 import {
   http2FrameType,
   MAX_HTTP2_FRAME_BYTES,
   HTTP2_PREFACE,
 } from '../../../cluster-node/server/api/transport/http2/wire.ts';
-import { OpenBidiCalls } from '../../../cluster-node/server/api/limits/open-bidi-calls.ts';
-import { TaskThrottle, TimeSliceQueue } from '../../../cluster-node/server/api/accounting/time-slices.ts';
-import { AuthTokens } from '../../../cluster-node/server/api/identity/tokens.ts';
-import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 import { Random } from '../../fixtures/etcd/random-requests.ts';
+import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 import { until } from '../../fixtures/until.ts';
 import { EchoServer } from './echo-server.ts';
 import { data, frame, open, settings, uint32s } from './raw-client.ts';
-import { ClientResourceAccounts } from '../../../cluster-node/server/api/accounting/client-accounts.ts';
-import { ClientConnection } from '../../../cluster-node/server/api/accounting/client-connection.ts';
 
 const firstSeed = Number(process.env['SEED'] ?? 1);
 const seeds = Number(process.env['SEEDS'] ?? 400);
@@ -152,7 +154,7 @@ test('damaged conversations do no harm', async () => {
   const budget = new ByteBudget(BUDGET_BYTES);
   const node = new SingleMachinePort();
   let answers = 0;
-  const service: GrpcService = {
+  const service: CallStages<IdentifiedCall> = {
     streams: new Map(),
     conversations: new Map([['/talk', (speaker) => new Talk(speaker)]]),
     openConversations: new OpenBidiCalls(),
@@ -166,8 +168,9 @@ test('damaged conversations do no harm', async () => {
         },
       ],
     ]),
-    limits: { maxMessageBytes: 2000, maxTimeoutMs: 1000 },
-    refuse: () => null,
+    maxMessageBytes: 2000,
+    maxTimeoutMs: () => 1000,
+    refusalOf: () => null,
     callerOf: () =>
       new ApiCaller(
         { port: node, tokens: new AuthTokens(node, Date.now), commonName: () => '', authorOf: () => '' },
@@ -178,7 +181,12 @@ test('damaged conversations do no harm', async () => {
       new ClientConnection(new Socket(), new ClientResourceAccounts({ connections: 1, bytes: 0, lastingBytes: 0 }), 0),
       new Socket(),
     ),
-    connection: { current: { budget, lasting: budget, timeSlices: new TimeSliceQueue(new TaskThrottle()) } },
+    connection: {
+      openRoom: () => new ByteAccount(budget),
+      openLastingRoom: () => new ByteAccount(budget),
+      timeSlices: new TimeSliceQueue(new TaskThrottle()),
+      areConnectionsScarce: false,
+    },
   };
   const server = new EchoServer((stream, headers) => serveGrpc(stream, headers, service));
   const port = await server.listen();

@@ -1,4 +1,17 @@
 /** Answers reads of the archived history, with the same code as a node. */
+import type { KeyValueMachine } from '../../../kv/machine.ts';
+import { runToCompletion } from '../../../kv/steps.ts';
+import type { MvccStore } from '../../../kv/store.ts';
+import { changeActivityOf, listKeyChanges } from '../../../server/api/services/inspection/changes.ts';
+import { listKeyFolder } from '../../../server/api/services/inspection/folders.ts';
+import {
+  findKeys,
+  type KvMachineAccess,
+  keySizesOf,
+  keyVersionsOf,
+} from '../../../server/api/services/inspection/keys.ts';
+import { planUndo } from '../../../server/api/services/inspection/undo.ts';
+import { throwEtcdError, GrpcError } from '../../../server/api/transport/grpc/errors.ts';
 import {
   inspectionMethodPath,
   inspectionCalls,
@@ -10,20 +23,6 @@ import type {
   ArchivedHistoryAnswer,
   ArchivedHistoryRequest,
 } from '../../../shared/contract/services/archived-history.ts';
-import type { KeyValueMachine } from '../../../kv/machine.ts';
-import { runToCompletion } from '../../../kv/steps.ts';
-import type { MvccStore } from '../../../kv/store.ts';
-import { throwEtcdError } from '../../../server/api/services/basics/unary-method.ts';
-import { GrpcError } from '../../../server/api/transport/grpc/framing.ts';
-import { changeActivityOf, listKeyChanges } from '../../../server/api/services/inspection/changes.ts';
-import { listKeyFolder } from '../../../server/api/services/inspection/folders.ts';
-import {
-  findKeys,
-  type KvMachineAccess,
-  keySizesOf,
-  keyVersionsOf,
-} from '../../../server/api/services/inspection/keys.ts';
-import { planUndo } from '../../../server/api/services/inspection/undo.ts';
 
 const { List, Find, Sizes, Versions, RevisionAt, Changes, Activity, Undo } = inspectionCalls;
 const inspectors = new Map<string, (port: KvMachineAccess, request: unknown) => object>([

@@ -1,3 +1,5 @@
+import type { CallMemory } from '../transport/grpc/methods.ts';
+
 export interface BudgetAccount {
   /** The used share, 0 to 1, of this budget or of a parent, whichever is fuller. */
   readonly usedRatio: number;
@@ -56,7 +58,7 @@ export class ByteBudget implements BudgetAccount {
  * The bytes that one stream has taken from a budget. When the stream ends, the rest is returned and no more can be
  * taken.
  */
-export class ByteAccount {
+export class ByteAccount implements CallMemory {
   readonly #budget: BudgetAccount;
   #taken = 0;
   #isClosed = false;
@@ -74,7 +76,7 @@ export class ByteAccount {
     return this.#budget.usedRatio < 0.5;
   }
 
-  /** Less than a quarter of the budget is free. Long-lived streams leave that quarter to calls. */
+  /** Less than a quarter of the budget is free. */
   get isScarce(): boolean {
     return this.#budget.isScarce;
   }
@@ -85,7 +87,6 @@ export class ByteAccount {
     return true;
   }
 
-  /** Whether this many bytes could be taken now. */
   has(bytes: number): boolean {
     const isThere = this.take(bytes);
     if (isThere) this.give(bytes);

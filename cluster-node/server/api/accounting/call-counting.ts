@@ -1,6 +1,5 @@
 /** Connects the client port to its meter: which methods there are, and who a call comes from. */
 import type { Socket } from 'node:net';
-import { PROBE_HEADER } from '../../../shared/contract/clients/client-calls.ts';
 import type { ClientMeter } from '../../../monitoring/metrics/clients/client-meter.ts';
 import { MeteredCall } from '../../../monitoring/metrics/clients/counted-call.ts';
 import {
@@ -8,9 +7,11 @@ import {
   type GrpcMethodType,
   UNKNOWN_GRPC_METHOD,
 } from '../../../monitoring/metrics/clients/method-meter.ts';
-import type { ApiCaller } from '../identity/caller.ts';
+import { PROBE_HEADER } from '../../../shared/contract/clients/client-calls.ts';
+import type { TxnRequest } from '../../../shared/contract/etcd/rpc.ts';
+import type { GrpcMethods, IdentifiedCall } from '../identity/identified-call.ts';
+import type { CallStages } from '../transport/grpc/call-stages.ts';
 import type { ClientConnection } from './client-connection.ts';
-import type { RequestHeaders } from '../transport/http2/header-decoder.ts';
 
 export const LEASE_RENEWAL_METHOD = 'Lease/LeaseKeepAlive';
 /** The streaming calls that give up a lock or a leadership. */
@@ -30,13 +31,11 @@ const conversationTypes: Readonly<Record<string, GrpcMethodType>> = {
   [HEALTH_WATCH_PATH]: 'server_stream',
 };
 
-export type BeginMeteredCall = (path: string, headers: RequestHeaders, caller: ApiCaller) => MeteredCall;
-
 /** Returns a function to call for each new connection. Its result starts the counting of each call. */
 export function createCallMetering(
   meter: ClientMeter,
-  { methods, streams, conversations }: Record<'methods' | 'streams' | 'conversations', ReadonlyMap<string, unknown>>,
-): (connection: ClientConnection, socket: Socket) => BeginMeteredCall {
+  { methods, streams, conversations }: GrpcMethods,
+): (connection: ClientConnection, socket: Socket) => CallStages<IdentifiedCall>['beginCall'] {
   const add = (path: string, type: GrpcMethodType, isTimed: boolean) => {
     const method = meter.methods.get(path) ?? new GrpcMethodMeter(path, { type, isTimed });
     meter.methods.set(path, method);
@@ -63,4 +62,10 @@ export function createCallMetering(
       return new MeteredCall(isProbe ? null : meter, method, who);
     };
   };
+}
+
+/** A transaction is counted under the prefix of this key. */
+export function firstKeyOfTxn({ compare, success, failure }: TxnRequest): Uint8Array | undefined {
+  const first = (success[0] ?? failure[0])?.request?.value;
+  return first !== undefined && 'key' in first ? first.key : compare[0]?.key;
 }

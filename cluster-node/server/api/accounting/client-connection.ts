@@ -2,8 +2,9 @@
 import type { Socket } from 'node:net';
 import { type Client, isConsoleClient } from '../../../shared/contract/clients/client-calls.ts';
 import { remoteAddressOf } from '../../net/address.ts';
-import { type BudgetAccount, ByteBudget } from './byte-budget.ts';
 import { commonNameOf, MAX_CALLER_NAME_LENGTH } from '../identity/caller.ts';
+import type { ConnectionResources } from '../transport/grpc/call-stages.ts';
+import { type BudgetAccount, ByteBudget, ByteAccount } from './byte-budget.ts';
 import type { ClientResourceAccount, ClientResourceAccounts } from './client-accounts.ts';
 import { TimeSliceQueue } from './time-slices.ts';
 
@@ -14,7 +15,8 @@ export const STREAM_BUDGET_SHARE = 0.5;
 const MAX_CALLS_OF_UNUSED = 2;
 
 /** The budgets for the requests of one client on one connection. */
-export interface ClientRequestBudgets {
+interface Binding {
+  readonly account: ClientResourceAccount;
   /** For memory that a stream holds until it is closed. */
   readonly budget: BudgetAccount;
   /** The part of `budget` for memory that the client may hold indefinitely. */
@@ -23,9 +25,7 @@ export interface ClientRequestBudgets {
   readonly timeSlices: TimeSliceQueue;
 }
 
-type Binding = ClientRequestBudgets & { readonly account: ClientResourceAccount };
-
-export class ClientConnection {
+export class ClientConnection implements ConnectionResources {
   /** Belongs to the client that sent the latest request. */
   current: Binding;
   renewsLeases = false;
@@ -61,7 +61,18 @@ export class ClientConnection {
     });
   }
 
-  /** Few of the node's connections are free, and this client holds many. */
+  openRoom(): ByteAccount {
+    return new ByteAccount(this.current.budget);
+  }
+
+  openLastingRoom(): ByteAccount {
+    return new ByteAccount(this.current.lasting);
+  }
+
+  get timeSlices(): TimeSliceQueue {
+    return this.current.timeSlices;
+  }
+
   get areConnectionsScarce(): boolean {
     return this.#connectionShare.isScarce;
   }

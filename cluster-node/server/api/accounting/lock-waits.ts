@@ -3,15 +3,14 @@
  * waits by watching the key ahead of its own (lock-queue.ts). Candidates of an election are meant to wait, so they do
  * not count.
  */
-import type * as pb from '../../../shared/contract/etcd/rpc.ts';
 import { keyText } from '../../../kv/ordered-map.ts';
 import type { KeyRange } from '../../../kv/store.ts';
 import { NO_VERSION, type VersionRef } from '../../../kv/versions.ts';
 import type { MeteredCall, KeyedClient } from '../../../monitoring/metrics/clients/counted-call.ts';
 import { prefixOfKey } from '../../../monitoring/metrics/clients/prefix.ts';
-import { leaseOwner } from './lease-conflicts.ts';
-import { lockKeySuffixes } from '../services/inspection/leases.ts';
+import type * as pb from '../../../shared/contract/etcd/rpc.ts';
 import type { ClientApiBackend } from '../backend/backend.ts';
+import { leaseOwner } from './lease-conflicts.ts';
 
 /** Limits the keys, including deleted ones, scanned to find lock holders. Beyond it, waits are counted without a holder. */
 const MAX_KEYS_PER_SECOND = 50_000;
@@ -91,6 +90,9 @@ export class LockWaitTracker {
     return true;
   }
 }
+
+/** How a key of this lease ends if it queues for a lock. Go's and Java's clients write the id in hex, etcd3 for Node.js in decimal. */
+export const lockKeySuffixes = (lease: bigint): string[] => [`/${lease.toString(16)}`, `/${lease}`];
 
 function isLockKey({ machine }: ClientApiBackend, ref: VersionRef): boolean {
   const { versions } = machine.keys;

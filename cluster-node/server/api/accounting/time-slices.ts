@@ -3,20 +3,11 @@
  * stream. A client that sends without pause is served a little at a time, so that the node has time for everything
  * else.
  */
-export interface TimeSlicedTask {
-  /**
-   * Processes at least one message, and more until `untilMs` (performance.now). Returns true if more may be waiting.
-   */
-  hear(untilMs: number): boolean;
-}
-
-/** Grants time slices. The task may run before `ask` returns. */
-interface Listener {
-  ask(talker: TimeSlicedTask): void;
-}
+import type { TaskScheduler, TimeSlicedTask } from '../transport/grpc/call-stages.ts';
+type Listener = Pick<TaskScheduler, 'ask'>;
 
 /** A queue of tasks, which run one after another whenever the queue itself gets a time slice. */
-export class TimeSliceQueue implements TimeSlicedTask, Listener {
+export class TimeSliceQueue implements TimeSlicedTask, TaskScheduler {
   readonly #listener: Listener;
   readonly #waiting = new Set<TimeSlicedTask>();
 

@@ -19,6 +19,9 @@ import type { UnavailableReason } from '../../../monitoring/recorder/tally.ts';
 /** The wait for a leader ends this long before the deadline, so that the client learns that nothing has happened. */
 export const TIME_TO_ANSWER_MS = 250;
 
+/** As in etcd, a call waits for the cluster for at most this long. */
+export const MAX_CALL_TIMEOUT_MS = 7000;
+
 export class NodeUnavailableError extends Error {
   override readonly name = 'NodeUnavailableError';
   readonly reason: UnavailableReason;

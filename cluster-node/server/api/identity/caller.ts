@@ -5,6 +5,8 @@
 import type { Socket } from 'node:net';
 import { unescape } from 'node:querystring';
 import { TLSSocket } from 'node:tls';
+import type { PermissionCheck } from '../../../kv/admin/rights.ts';
+import { authErrors, type EtcdError } from '../../../kv/errors.ts';
 import { FAIL_FAST_HEADER, PROBE_HEADER } from '../../../shared/contract/clients/client-calls.ts';
 import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
 import {
@@ -16,14 +18,12 @@ import {
   CHANGE_REASON_HEADER,
 } from '../../../shared/contract/clients/stamp.ts';
 import { lastCommonName } from '../../../shared/contract/cluster/trust.ts';
-import type { PermissionCheck } from '../../../kv/admin/rights.ts';
-import { authErrors, type EtcdError } from '../../../kv/errors.ts';
 import { remoteAddressOf } from '../../net/address.ts';
 import { presentedChainOf } from '../../net/current-tls.ts';
-import { GrpcError } from '../transport/grpc/framing.ts';
+import type { ClientApiBackend } from '../backend/backend.ts';
+import { GrpcError } from '../transport/grpc/errors.ts';
 import type { RequestHeaders } from '../transport/http2/header-decoder.ts';
 import { isUnixSocket } from '../transport/local-socket.ts';
-import type { ClientApiBackend } from '../backend/backend.ts';
 import { type AuthTokenClaims, authTokenSlotOf, type AuthTokens } from './tokens.ts';
 
 interface Connection {
@@ -36,10 +36,11 @@ interface Connection {
 /** Longer names of certificates and users are cut, so that samples and stamps stay small. */
 export const MAX_CALLER_NAME_LENGTH = 64;
 
-export type CallerResolver = (headers: RequestHeaders) => ApiCaller;
-
 /** For the requests of one connection. */
-export function createCallerResolver(socket: Socket, node: Pick<Connection, 'port' | 'tokens'>): CallerResolver {
+export function createCallerResolver(
+  socket: Socket,
+  node: Pick<Connection, 'port' | 'tokens'>,
+): (headers: RequestHeaders) => ApiCaller {
   const name = commonNameOf(socket);
   // A socket that has closed no longer reports its address.
   const address = isUnixSocket(socket) ? '' : remoteAddressOf(socket);

@@ -3,19 +3,13 @@
  * unless it is listed here, so a new method is restricted by default. A call whose token is newer than this node's
  * state waits until the node has caught up. A node that may not serve answers only what its operator needs.
  */
-import { LOCAL_SNAPSHOT_METHOD } from '../../../shared/contract/cluster/snapshot-preamble.ts';
 import { rootOnly } from '../../../kv/admin/rights.ts';
-import type { ApiCaller } from './caller.ts';
-import { rethrowAsGrpcError } from '../services/basics/unary-method.ts';
-import {
-  type BidiHandler,
-  type BidiMethod,
-  budgetExhaustedError,
-  type BidiStream,
-} from '../transport/grpc/bidi-call.ts';
-import type { GrpcService, UnaryMethod } from '../transport/grpc/serve-grpc.ts';
-import type { StreamingMethod } from '../transport/grpc/streaming-call.ts';
+import { LOCAL_SNAPSHOT_METHOD } from '../../../shared/contract/cluster/snapshot-preamble.ts';
 import type { ClientApiBackend } from '../backend/backend.ts';
+import { rethrowAsGrpcError, budgetExhaustedError } from '../transport/grpc/errors.ts';
+import type { BidiHandler } from '../transport/grpc/methods.ts';
+import type { ApiCaller } from './caller.ts';
+import type { BidiMethod, BidiStream, UnaryMethod, StreamingMethod, GrpcMethods } from './identified-call.ts';
 
 /** These methods check permissions themselves, because the request decides what is needed. */
 const SELF_CHECKING = [
@@ -45,8 +39,6 @@ const FOR_OPERATORS = [
 export const CALL_CATCH_UP_TIMEOUT_MS = 7000;
 /** Overhead in bytes of one waiting message. */
 const MESSAGE_BYTES = 256;
-
-export type GrpcMethods = Pick<GrpcService, 'methods' | 'streams' | 'conversations'>;
 
 export function withPermissionChecks(
   port: ClientApiBackend,

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
-import { rethrowAsGrpcError } from '../services/basics/unary-method.ts';
-import { FairSharing } from './fair-sharing.ts';
-import type { GrpcCall, UnaryMethod } from '../transport/grpc/serve-grpc.ts';
 import { type ClientApiBackend, NodeUnavailableError } from '../backend/backend.ts';
+import type { GrpcCall, UnaryMethod } from '../identity/identified-call.ts';
+import { rethrowAsGrpcError } from '../transport/grpc/errors.ts';
+import { FairSharing } from './fair-sharing.ts';
 
 const PUT = '/etcdserverpb.KV/Put';
 const LARGE = new Uint8Array(1_000_000);

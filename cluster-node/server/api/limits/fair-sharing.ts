@@ -2,22 +2,20 @@
  * Decides before every method whether a request runs now, waits, or is refused, for gRPC and the gateway alike.
  * Consoles, probes and lease renewals are never queued or refused.
  */
-import { isConsoleClient } from '../../../shared/contract/clients/client-calls.ts';
-import type { FairSharingReport } from '../../../shared/contract/clients/client-limits.ts';
 import { etcdErrors } from '../../../kv/errors.ts';
 import type { MeteredCall } from '../../../monitoring/metrics/clients/counted-call.ts';
-import { throwEtcdError, tryAnotherNodeError } from '../services/basics/unary-method.ts';
-import { ClientLimits } from './client-limits.ts';
-import type { BidiMethod } from '../transport/grpc/bidi-call.ts';
-import { GrpcError } from '../transport/grpc/framing.ts';
-import type { GrpcResponse, GrpcCall, UnaryMethod } from '../transport/grpc/serve-grpc.ts';
-import type { GrpcMethods } from '../identity/permission-checks.ts';
+import { isConsoleClient } from '../../../shared/contract/clients/client-calls.ts';
+import type { FairSharingReport } from '../../../shared/contract/clients/client-limits.ts';
+import { type ClientApiBackend, NodeUnavailableError } from '../backend/backend.ts';
 import { LeaseRenewalBatcher, NO_LEASE_ID } from '../backend/lease-renewals.ts';
+import type { BidiMethod, GrpcCall, UnaryMethod, GrpcMethods } from '../identity/identified-call.ts';
+import { throwEtcdError, tryAnotherNodeError, GrpcError } from '../transport/grpc/errors.ts';
+import type { GrpcResponse } from '../transport/grpc/methods.ts';
+import { ClientLimits } from './client-limits.ts';
+import { MAX_LIMITER_SEATS, type ReleaseSeats, ConcurrencyLimiter } from './concurrency-limiter.ts';
 import { ClientLeaseQuotas } from './lease-quotas.ts';
 import { RateLimitGate } from './rate-limit-gate.ts';
-import { type ClientApiBackend, NodeUnavailableError } from '../backend/backend.ts';
 import { type LeaseRenewalPriority, LeaseRenewalPacer } from './renewal-pacer.ts';
-import { MAX_LIMITER_SEATS, type ReleaseSeats, ConcurrencyLimiter } from './concurrency-limiter.ts';
 import { InFlightWriteWindow } from './write-window.ts';
 
 /** The cluster counts as contended for this long after two different clients have sent requests, to any of its nodes. */

@@ -1,19 +1,31 @@
 /** Tracks open streaming calls, which never end by themselves, and ends them when clients should use another node. */
 import { etcdErrors } from '../../../kv/errors.ts';
-import { hasRequireLeaderHeader } from '../identity/caller.ts';
-import type { BidiStream } from '../transport/grpc/bidi-call.ts';
-import { GrpcError, tooManyRequestsError } from '../transport/grpc/framing.ts';
-import type { RequestHeaders } from '../transport/http2/header-decoder.ts';
+import type { MeteredCall } from '../../../monitoring/metrics/clients/counted-call.ts';
 import type { Client } from '../../../shared/contract/clients/client-calls.ts';
 import { isEssentialMethod } from '../accounting/call-counting.ts';
+import { hasRequireLeaderHeader } from '../identity/caller.ts';
+import type { BidiStream, IdentifiedCall } from '../identity/identified-call.ts';
+import type { OpenConversations } from '../transport/grpc/call-stages.ts';
+import { GrpcError, tooManyRequestsError } from '../transport/grpc/errors.ts';
+import type { CallMemory } from '../transport/grpc/methods.ts';
+import type { RequestHeaders } from '../transport/http2/header-decoder.ts';
 
 /** Streaming calls end only after this many polls without a leader, so that they survive a brief election. */
 const POLLS_WITHOUT_LEADER = 2;
 
-export class OpenBidiCalls {
+export class OpenBidiCalls implements OpenConversations<IdentifiedCall> {
   /** For each streaming call, whether its client requires a leader. */
   readonly #needsLeader = new Map<BidiStream, boolean>();
   #pollsWithoutLeader = 0;
+
+  /** While memory is scarce, only probes, renewals and releases begin. */
+  admits({ method, counts }: MeteredCall, room: CallMemory): boolean {
+    return !room.isScarce || isEssentialMethod(method) || !counts;
+  }
+
+  isHeldBack({ isLimited }: MeteredCall): boolean {
+    return isLimited;
+  }
 
   add(speaker: BidiStream, headers: RequestHeaders): void {
     this.#needsLeader.set(speaker, hasRequireLeaderHeader(headers));

@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import * as pb from '../../../shared/contract/etcd/rpc.ts';
 import { ClientMeter } from '../../../monitoring/metrics/clients/client-meter.ts';
 import { MeteredCall } from '../../../monitoring/metrics/clients/counted-call.ts';
 import { GrpcMethodMeter } from '../../../monitoring/metrics/clients/method-meter.ts';
-import { ClientLimits } from './client-limits.ts';
-import type { GrpcCall } from '../transport/grpc/serve-grpc.ts';
-import { RateLimitGate } from './rate-limit-gate.ts';
+import * as pb from '../../../shared/contract/etcd/rpc.ts';
 import type { ClientApiBackend } from '../backend/backend.ts';
+import type { GrpcCall } from '../identity/identified-call.ts';
+import { ClientLimits } from './client-limits.ts';
+import { RateLimitGate } from './rate-limit-gate.ts';
 
 const REFUSED = 'etcdserver: too many requests';
 

@@ -5,17 +5,15 @@
  */
 import type { MeteredCall } from '../../../monitoring/metrics/clients/counted-call.ts';
 import { isEssentialMethod } from '../accounting/call-counting.ts';
+import type { ClientApiBackend } from '../backend/backend.ts';
 import type { ApiCaller } from '../identity/caller.ts';
-import { rethrowAsGrpcError, tryAnotherNodeError } from '../services/basics/unary-method.ts';
-import type { ClientLimits } from './client-limits.ts';
-import type { BidiHandler, BidiMethod, BidiStream } from '../transport/grpc/bidi-call.ts';
-import { tooManyRequestsError } from '../transport/grpc/framing.ts';
-import type { GrpcResponse, GrpcCall, UnaryMethod } from '../transport/grpc/serve-grpc.ts';
-import type { StreamingMethod } from '../transport/grpc/streaming-call.ts';
+import type { BidiMethod, BidiStream, GrpcCall, UnaryMethod, StreamingMethod } from '../identity/identified-call.ts';
 import { CALL_CATCH_UP_TIMEOUT_MS, bufferUntilReady } from '../identity/permission-checks.ts';
+import { rethrowAsGrpcError, tryAnotherNodeError, tooManyRequestsError } from '../transport/grpc/errors.ts';
+import type { BidiHandler, GrpcResponse } from '../transport/grpc/methods.ts';
+import type { ClientLimits } from './client-limits.ts';
 import { RateLimitQueue, type RateLimitWaitResult } from './rate-limit-queue.ts';
 import { lookUpOwnership, type RemovedLeaseOrKey, classifyForRateLimit } from './rate-limited-request.ts';
-import type { ClientApiBackend } from '../backend/backend.ts';
 
 /** Refusals are delayed this long. Otherwise a client that retries at once would load the node as much as if it were served. */
 const REFUSAL_DELAY_MS = 1000;

@@ -1,13 +1,13 @@
 /** Reads what a limit must know about a request: its flow, and whether it releases something that its client holds. */
 import { crc32 } from 'node:zlib';
+import { prefixOfKey } from '../../../monitoring/metrics/clients/prefix.ts';
 import { type Client, clientIdentityOf } from '../../../shared/contract/clients/client-calls.ts';
 import * as election from '../../../shared/contract/etcd/election.ts';
 import * as lock from '../../../shared/contract/etcd/lock.ts';
 import * as pb from '../../../shared/contract/etcd/rpc.ts';
-import { prefixOfKey } from '../../../monitoring/metrics/clients/prefix.ts';
-import { leaseOwner } from '../accounting/lease-conflicts.ts';
-import { firstKeyOfTxn } from '../services/kv/kv-service.ts';
+import { firstKeyOfTxn } from '../accounting/call-counting.ts';
 import { leaseClientOf } from '../accounting/lease-clients.ts';
+import { leaseOwner } from '../accounting/lease-conflicts.ts';
 import type { ClientApiBackend } from '../backend/backend.ts';
 
 /** A lease's ID, or a key. */

@@ -1,26 +1,26 @@
 /** Stands in for the engine's gRPC channel. It calls the real methods of a simulated node's client API, without HTTP/2. */
-import { alarmMethods } from '../../../../cluster-node/server/api/services/administration/alarm-service.ts';
+import { grpcCode } from '../../../../cluster-node/kv/errors.ts';
+import { MeteredCall } from '../../../../cluster-node/monitoring/metrics/clients/counted-call.ts';
+import { GrpcMethodMeter } from '../../../../cluster-node/monitoring/metrics/clients/method-meter.ts';
 import { ApiCaller } from '../../../../cluster-node/server/api/identity/caller.ts';
-import { defaultClientServerLimits } from '../../../../cluster-node/server/api/client-server.ts';
-import { clusterMethods } from '../../../../cluster-node/server/api/services/administration/status-service.ts';
-import { GrpcError } from '../../../../cluster-node/server/api/transport/grpc/framing.ts';
 import { withPermissionChecks } from '../../../../cluster-node/server/api/identity/permission-checks.ts';
-import { inspectionMethods } from '../../../../cluster-node/server/api/services/inspection/inspection-service.ts';
-import { writeIfUnchangedMethod } from '../../../../cluster-node/server/api/services/kv/write-if-unchanged.ts';
-import { kvMethods } from '../../../../cluster-node/server/api/services/kv/kv-service.ts';
-import { leaseMethods } from '../../../../cluster-node/server/api/services/lease/lease-service.ts';
+import { AuthTokens } from '../../../../cluster-node/server/api/identity/tokens.ts';
+import { defaultClientServerLimits } from '../../../../cluster-node/server/api/limits/server-limits.ts';
+import { alarmMethods } from '../../../../cluster-node/server/api/services/administration/alarm-service.ts';
 import { memberMethods } from '../../../../cluster-node/server/api/services/administration/member-service.ts';
 import { snapshotMethods } from '../../../../cluster-node/server/api/services/administration/snapshot-service.ts';
-import { AuthTokens } from '../../../../cluster-node/server/api/identity/tokens.ts';
+import { clusterMethods } from '../../../../cluster-node/server/api/services/administration/status-service.ts';
+import { inspectionMethods } from '../../../../cluster-node/server/api/services/inspection/inspection-service.ts';
+import { kvMethods } from '../../../../cluster-node/server/api/services/kv/kv-service.ts';
+import { writeIfUnchangedMethod } from '../../../../cluster-node/server/api/services/kv/write-if-unchanged.ts';
+import { leaseMethods } from '../../../../cluster-node/server/api/services/lease/lease-service.ts';
+import { GrpcError } from '../../../../cluster-node/server/api/transport/grpc/errors.ts';
 import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
+import { encodeAuthor } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import {
   ETCD_SNAPSHOT_METHOD,
   SYNOD_SNAPSHOT_METHOD,
 } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
-import { encodeAuthor } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
-import { grpcCode } from '../../../../cluster-node/kv/errors.ts';
-import { MeteredCall } from '../../../../cluster-node/monitoring/metrics/clients/counted-call.ts';
-import { GrpcMethodMeter } from '../../../../cluster-node/monitoring/metrics/clients/method-meter.ts';
 import { EtcdCallError, errorOfGrpcStatus } from '../../../../electron/engine/hosts/etcd/call-error.ts';
 import type { EtcdChannel } from '../../../../electron/engine/hosts/etcd/client.ts';
 import type { EtcdTimeouts } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';

@@ -4,12 +4,12 @@ import { readFileSync } from 'node:fs';
 import http2 from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { afterEach, expect, test, vi } from 'vitest';
+import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
 import {
   type ClientServerLimits,
   clientServerLimitsOf,
-  createClientServer,
   defaultClientServerLimits,
-} from '../../../../cluster-node/server/api/client-server.ts';
+} from '../../../../cluster-node/server/api/limits/server-limits.ts';
 import { grpcFrame } from '../../../../cluster-node/server/api/transport/grpc/framing.ts';
 import {
   PutRequest,
@@ -23,8 +23,8 @@ import {
   issueCertificate,
 } from '../../../../electron/engine/state/certificates/certificates.ts';
 import { clientOf, creation, keepAlive, watch } from '../../../fixtures/conversation.ts';
-import { until } from '../../../fixtures/until.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
+import { until } from '../../../fixtures/until.ts';
 
 const closing: (() => unknown)[] = [];
 afterEach(async () => {

@@ -5,10 +5,11 @@ import http2 from 'node:http2';
 import https from 'node:https';
 import { text } from 'node:stream/consumers';
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { createClientServer, defaultClientServerLimits } from '../../../../cluster-node/server/api/client-server.ts';
-import { nodeFaultSchema } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import { LinkFaultFilter } from '../../../../cluster-node/server/peer/link-filter.ts';
 import { NodeFaults } from '../../../../cluster-node/server/admin/node-faults.ts';
+import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
+import { defaultClientServerLimits } from '../../../../cluster-node/server/api/limits/server-limits.ts';
+import { LinkFaultFilter } from '../../../../cluster-node/server/peer/link-filter.ts';
+import { nodeFaultSchema } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { DiskFaultGate } from '../../../../cluster-node/storage/disk-gate.ts';
 import {
   clientApiLeafRequest,
@@ -16,9 +17,9 @@ import {
   issueCertificate,
   userLeafRequest,
 } from '../../../../electron/engine/state/certificates/certificates.ts';
-import { until } from '../../../fixtures/until.ts';
 import { base64 } from '../../../fixtures/etcd/any-call.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
+import { until } from '../../../fixtures/until.ts';
 
 const [HIT, OTHER] = ['127.0.0.7', '127.0.0.8'];
 const faultId = 'f-00000001';

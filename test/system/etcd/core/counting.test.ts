@@ -4,9 +4,10 @@ import http2 from 'node:http2';
 import net from 'node:net';
 import tls from 'node:tls';
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { createClientServer, defaultClientServerLimits } from '../../../../cluster-node/server/api/client-server.ts';
-import { grpcFrame } from '../../../../cluster-node/server/api/transport/grpc/framing.ts';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
+import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
+import { defaultClientServerLimits } from '../../../../cluster-node/server/api/limits/server-limits.ts';
+import { grpcFrame } from '../../../../cluster-node/server/api/transport/grpc/framing.ts';
 import { PROBE_HEADER } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {
@@ -16,9 +17,9 @@ import {
   type KeyPair,
   userLeafRequest,
 } from '../../../../electron/engine/state/certificates/certificates.ts';
-import { until } from '../../../fixtures/until.ts';
 import { AnyClient, base64, enableAuth } from '../../../fixtures/etcd/any-call.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
+import { until } from '../../../fixtures/until.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 

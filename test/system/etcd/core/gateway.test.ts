@@ -5,11 +5,12 @@ import http2 from 'node:http2';
 import net from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, expect, test } from 'vitest';
-import { createClientServer, defaultClientServerLimits } from '../../../../cluster-node/server/api/client-server.ts';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
+import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
+import { defaultClientServerLimits } from '../../../../cluster-node/server/api/limits/server-limits.ts';
 import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { until } from '../../../fixtures/until.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
+import { until } from '../../../fixtures/until.ts';
 
 const closing: (() => unknown)[] = [];
 afterEach(async () => {

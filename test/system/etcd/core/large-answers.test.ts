@@ -2,16 +2,13 @@
 import { once } from 'node:events';
 import http2 from 'node:http2';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import {
-  type ClientServer,
-  createClientServer,
-  defaultClientServerLimits,
-} from '../../../../cluster-node/server/api/client-server.ts';
+import { type ClientServer, createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
+import { defaultClientServerLimits } from '../../../../cluster-node/server/api/limits/server-limits.ts';
 import { grpcFrame } from '../../../../cluster-node/server/api/transport/grpc/framing.ts';
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { until } from '../../../fixtures/until.ts';
 import { AnyClient, base64, type Json } from '../../../fixtures/etcd/any-call.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
+import { until } from '../../../fixtures/until.ts';
 
 /** More than one step of a read, and 3 MB in all. */
 const KEYS = 5000;

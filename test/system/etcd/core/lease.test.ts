@@ -1,15 +1,16 @@
 /** etcdserverpb.Lease: the same asked of a real etcd and of a node here, and what becomes of keys whose lease is over. */
 import type { Client } from '@grpc/grpc-js';
 import { afterEach, expect, test } from 'vitest';
-import { createClientServer, defaultClientServerLimits } from '../../../../cluster-node/server/api/client-server.ts';
+import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
+import { defaultClientServerLimits } from '../../../../cluster-node/server/api/limits/server-limits.ts';
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { EtcdCallError } from '../../../../electron/engine/hosts/etcd/call-error.ts';
 import { GrpcChannel } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';
 import { clientOf, creation, keepAlive, watch } from '../../../fixtures/conversation.ts';
-import { until } from '../../../fixtures/until.ts';
-import { ask } from '../ask.ts';
 import { hasEtcd, startEtcd } from '../../../fixtures/etcd/real-etcd.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
+import { until } from '../../../fixtures/until.ts';
+import { ask } from '../ask.ts';
 
 const closing: (() => unknown)[] = [];
 afterEach(async () => {

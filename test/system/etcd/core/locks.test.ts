@@ -3,14 +3,15 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
-import { createClientServer, defaultClientServerLimits } from '../../../../cluster-node/server/api/client-server.ts';
+import type { KvOperation } from '../../../../cluster-node/kv/command.ts';
+import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
+import { defaultClientServerLimits } from '../../../../cluster-node/server/api/limits/server-limits.ts';
 import { LockQueue } from '../../../../cluster-node/server/api/services/lock/lock-queue.ts';
 import { encodeAuthor } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import type { KvOperation } from '../../../../cluster-node/kv/command.ts';
-import { until } from '../../../fixtures/until.ts';
 import { AnyClient } from '../../../fixtures/etcd/any-call.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
+import { until } from '../../../fixtures/until.ts';
 
 const closing: (() => unknown)[] = [];
 afterEach(async () => {

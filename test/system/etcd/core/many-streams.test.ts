@@ -2,16 +2,16 @@
 import { once } from 'node:events';
 import http2 from 'node:http2';
 import { afterEach, expect, test, vi } from 'vitest';
+import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
 import {
   type ClientServerLimits,
-  createClientServer,
   defaultClientServerLimits,
-} from '../../../../cluster-node/server/api/client-server.ts';
+} from '../../../../cluster-node/server/api/limits/server-limits.ts';
 import { GrpcFrameReader, grpcFrame } from '../../../../cluster-node/server/api/transport/grpc/framing.ts';
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { creation } from '../../../fixtures/conversation.ts';
-import { until } from '../../../fixtures/until.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
+import { until } from '../../../fixtures/until.ts';
 
 vi.setConfig({ testTimeout: 90_000 });
 const WAIT_MS = 60_000;

@@ -4,11 +4,8 @@ import http2 from 'node:http2';
 import https from 'node:https';
 import type tls from 'node:tls';
 import { afterEach, expect, test } from 'vitest';
-import {
-  type ClientTls,
-  createClientServer,
-  defaultClientServerLimits,
-} from '../../../../cluster-node/server/api/client-server.ts';
+import { type ClientTls, createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
+import { defaultClientServerLimits } from '../../../../cluster-node/server/api/limits/server-limits.ts';
 import {
   clientApiLeafRequest,
   createCertificateAuthority,

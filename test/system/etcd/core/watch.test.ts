@@ -1,20 +1,20 @@
 /** etcdserverpb.Watch: the same to watch in a real etcd and here, and what happens to those who take nothing or whom nobody leads. */
 import { afterEach, expect, test } from 'vitest';
+import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
 import {
   type ClientServerLimits,
-  createClientServer,
   defaultClientServerLimits,
-} from '../../../../cluster-node/server/api/client-server.ts';
+} from '../../../../cluster-node/server/api/limits/server-limits.ts';
 import { MIN_WATCHERS_TO_BATCH } from '../../../../cluster-node/server/api/services/watch/watch-event-buffer.ts';
 import { Event } from '../../../../cluster-node/shared/contract/etcd/kv.ts';
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { GrpcChannel } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';
 import { type Conversation, clientOf, creation, keepAlive, watch } from '../../../fixtures/conversation.ts';
-import { until } from '../../../fixtures/until.ts';
-import { ask } from '../ask.ts';
 import { Random, randomRequest } from '../../../fixtures/etcd/random-requests.ts';
 import { hasEtcd, startEtcd } from '../../../fixtures/etcd/real-etcd.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
+import { until } from '../../../fixtures/until.ts';
+import { ask } from '../ask.ts';
 
 const seed = Number(process.env['SEED'] ?? 20_261_222);
 const closing: (() => unknown)[] = [];

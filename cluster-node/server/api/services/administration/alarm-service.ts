@@ -2,13 +2,14 @@
  * etcdserverpb.Maintenance/Alarm. An alarm that a client activates is replicated and stays until a client deactivates it. A node's own
  * alarm ends with its cause and cannot be deactivated.
  */
-import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import { grpcCode } from '../../../../kv/errors.ts';
-import { proposeAdminChange } from './propose-admin-change.ts';
-import { throwEtcdError, EtcdResponseHeaders, unaryMethod } from '../basics/unary-method.ts';
-import type { GrpcCall, UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
-import { etcdMemberIdOf } from '../basics/etcd-ids.ts';
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import type { GrpcCall, UnaryMethod } from '../../identity/identified-call.ts';
+import { throwEtcdError } from '../../transport/grpc/errors.ts';
+import { EtcdResponseHeaders, etcdMemberIdOf } from '../basics/etcd-ids.ts';
+import { unaryMethod } from '../basics/unary-method.ts';
+import { proposeAdminChange } from './propose-admin-change.ts';
 
 const { GET, ACTIVATE, DEACTIVATE } = pb.AlarmRequest_AlarmAction;
 const { NONE, NOSPACE, CORRUPT } = pb.AlarmType;

@@ -2,25 +2,21 @@
  * etcdserverpb.Auth: users, roles and logins. The node that receives a password hashes it, so no password reaches the
  * log.
  */
-import { CONSOLE_USER } from '../../../../shared/contract/clients/console-user.ts';
-import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import type { AuthChange } from '../../../../kv/admin/admin-change.ts';
 import type { AuthStore } from '../../../../kv/admin/auth-store.ts';
 import { etcdPermission, storedPermissionOf } from '../../../../kv/admin/etcd-auth.ts';
 import { rootOnly, keyRangeAsText } from '../../../../kv/admin/rights.ts';
 import { authErrors, etcdErrors } from '../../../../kv/errors.ts';
-import { proposeAdminChange } from './propose-admin-change.ts';
-import type { ApiCaller } from '../../identity/caller.ts';
-import {
-  type Decoder,
-  rethrowAsGrpcError,
-  throwEtcdError,
-  EtcdResponseHeaders,
-  unaryMethod,
-} from '../basics/unary-method.ts';
-import type { GrpcCall, UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
+import { CONSOLE_USER } from '../../../../shared/contract/clients/console-user.ts';
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import type { ApiCaller } from '../../identity/caller.ts';
+import type { GrpcCall, UnaryMethod } from '../../identity/identified-call.ts';
 import type { AuthTokens } from '../../identity/tokens.ts';
+import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.ts';
+import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
+import { type Decoder, unaryMethod } from '../basics/unary-method.ts';
+import { proposeAdminChange } from './propose-admin-change.ts';
 
 /** bcrypt ignores any further bytes. */
 const MAX_PASSWORD_BYTES = 72;

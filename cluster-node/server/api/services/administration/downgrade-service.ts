@@ -1,10 +1,11 @@
 /**
  * etcdserverpb.Maintenance/Downgrade. Synod emulates one version of etcd, so no target is valid and no downgrade runs.
  */
-import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import { downgradeErrors } from '../../../../kv/errors.ts';
-import { throwEtcdError, unaryMethod } from '../basics/unary-method.ts';
-import type { UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
+import type { UnaryMethod } from '../../identity/identified-call.ts';
+import { throwEtcdError } from '../../transport/grpc/errors.ts';
+import { unaryMethod } from '../basics/unary-method.ts';
 
 export function downgradeMethods(): [string, UnaryMethod][] {
   const method = unaryMethod(

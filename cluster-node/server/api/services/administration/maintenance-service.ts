@@ -1,12 +1,13 @@
 /** The active calls of etcdserverpb.Maintenance: they hand leadership over, free memory, and compare nodes. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
-import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import { etcdErrors } from '../../../../kv/errors.ts';
-import { throwEtcdError, EtcdResponseHeaders, unaryMethod } from '../basics/unary-method.ts';
-import type { GrpcCall, UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
-import { etcdMemberIdOf } from '../basics/etcd-ids.ts';
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import type { GrpcCall, UnaryMethod } from '../../identity/identified-call.ts';
+import { throwEtcdError } from '../../transport/grpc/errors.ts';
+import { EtcdResponseHeaders, etcdMemberIdOf } from '../basics/etcd-ids.ts';
+import { unaryMethod } from '../basics/unary-method.ts';
 
 const SWEPT_AT_ONCE = 10_000;
 

@@ -1,15 +1,16 @@
 /** etcdserverpb.Cluster: lists and changes the members. A new member is always a learner, so adding one cannot cost the quorum. */
-import type { ConfigurationChange, Member } from '../../../../shared/contract/cluster/configuration.ts';
-import * as pb from '../../../../shared/contract/etcd/rpc.ts';
-import { clientEndpointOf, joinHostPort } from '../../../../shared/contract/cluster/node-addresses.ts';
-import { memberAddressSchema } from '../../../../shared/contract/cluster/node-config.ts';
 import { rootOnly } from '../../../../kv/admin/rights.ts';
 import { etcdErrors, grpcCode, memberErrors } from '../../../../kv/errors.ts';
-import { proposeAdminChange } from './propose-admin-change.ts';
-import { rethrowAsGrpcError, throwEtcdError, EtcdResponseHeaders, unaryMethod } from '../basics/unary-method.ts';
-import type { GrpcCall, UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
-import { etcdMemberIdOf } from '../basics/etcd-ids.ts';
+import type { ConfigurationChange, Member } from '../../../../shared/contract/cluster/configuration.ts';
+import { clientEndpointOf, joinHostPort } from '../../../../shared/contract/cluster/node-addresses.ts';
+import { memberAddressSchema } from '../../../../shared/contract/cluster/node-config.ts';
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import type { GrpcCall, UnaryMethod } from '../../identity/identified-call.ts';
+import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.ts';
+import { EtcdResponseHeaders, etcdMemberIdOf } from '../basics/etcd-ids.ts';
+import { unaryMethod } from '../basics/unary-method.ts';
+import { proposeAdminChange } from './propose-admin-change.ts';
 
 type Endpoint = Pick<Member, 'address' | 'peerPort'>;
 

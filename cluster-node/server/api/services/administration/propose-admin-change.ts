@@ -1,12 +1,12 @@
 /** Proposes an administrative change. A cluster's first change is refused during an upgrade: old nodes cannot execute it. */
-import { DEFAULT_MAX_REQUEST_BYTES } from '../../../../shared/contract/cluster/cluster-settings.ts';
 import { type AdminChange, adminChangeSchema } from '../../../../kv/admin/admin-change.ts';
 import { AdminState } from '../../../../kv/admin/admin-state.ts';
 import { rootOnly } from '../../../../kv/admin/rights.ts';
 import { authErrors, etcdErrors } from '../../../../kv/errors.ts';
-import { rethrowAsGrpcError, throwEtcdError } from '../basics/unary-method.ts';
-import type { GrpcCall } from '../../transport/grpc/serve-grpc.ts';
+import { DEFAULT_MAX_REQUEST_BYTES } from '../../../../shared/contract/cluster/cluster-settings.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import type { GrpcCall } from '../../identity/identified-call.ts';
+import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.ts';
 import { refuseWhileUpgrading } from '../basics/upgrade-guard.ts';
 
 /** Resolves with false if nothing had to change. Rejects with GrpcError. */

@@ -4,21 +4,23 @@
  * of 512 bytes and followed by the SHA-256 of everything before.
  */
 import { createHash } from 'node:crypto';
+import { etcdErrors } from '../../../../kv/errors.ts';
+import { boltFileBytes } from '../../../../kv/etcd-database/bolt-writer.ts';
+import { exportEtcdDatabase } from '../../../../kv/etcd-database/export.ts';
+import { protobufFieldHeader } from '../../../../kv/pair-encoding.ts';
 import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
-import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import {
   ETCD_SNAPSHOT_METHOD,
   LOCAL_SNAPSHOT_METHOD,
   SYNOD_SNAPSHOT_METHOD,
 } from '../../../../shared/contract/cluster/snapshot-preamble.ts';
-import { boltFileBytes } from '../../../../kv/etcd-database/bolt-writer.ts';
-import { exportEtcdDatabase } from '../../../../kv/etcd-database/export.ts';
-import { etcdErrors } from '../../../../kv/errors.ts';
-import { protobufFieldHeader } from '../../../../kv/pair-encoding.ts';
-import type { ApiCaller } from '../../identity/caller.ts';
-import { rethrowAsGrpcError, throwEtcdError, EtcdResponseHeaders } from '../basics/unary-method.ts';
-import type { StreamingResponseSource, StreamingMethod } from '../../transport/grpc/streaming-call.ts';
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import type { ClientApiBackend, SnapshotSource } from '../../backend/backend.ts';
+import type { ApiCaller } from '../../identity/caller.ts';
+import type { StreamingMethod } from '../../identity/identified-call.ts';
+import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.ts';
+import type { StreamingResponseSource } from '../../transport/grpc/methods.ts';
+import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
 import { waitUntilApplied } from '../basics/wait-until-applied.ts';
 
 /** Maximum number of concurrent snapshots. Each holds memory until it has been read. */

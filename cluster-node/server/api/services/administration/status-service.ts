@@ -1,11 +1,11 @@
 /** etcdserverpb.Maintenance/Status: this node's status. */
 import * as pb from '../../../../shared/contract/etcd/rpc.ts';
-import { etcdAlarmsOf } from './alarm-service.ts';
-import { EtcdResponseHeaders, unaryMethod } from '../basics/unary-method.ts';
-import { ETCD_MINOR_VERSION, ETCD_VERSION } from '../basics/etcd-version.ts';
-import type { UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
-import { etcdMemberIdOf, etcdRaftTermOf } from '../basics/etcd-ids.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import type { UnaryMethod } from '../../identity/identified-call.ts';
+import { EtcdResponseHeaders, etcdMemberIdOf, etcdRaftTermOf } from '../basics/etcd-ids.ts';
+import { ETCD_MINOR_VERSION, ETCD_VERSION } from '../basics/etcd-version.ts';
+import { unaryMethod } from '../basics/unary-method.ts';
+import { etcdAlarmsOf } from './alarm-service.ts';
 
 export function clusterMethods(port: ClientApiBackend): [string, UnaryMethod][] {
   const headers = new EtcdResponseHeaders(port);

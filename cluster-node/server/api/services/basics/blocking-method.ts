@@ -2,14 +2,10 @@
 import type { BinaryWriter } from '@bufbuild/protobuf/wire';
 import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
 import type { ApiCaller } from '../../identity/caller.ts';
+import type { BidiMethod, BidiStream } from '../../identity/identified-call.ts';
 import type { FairSharing } from '../../limits/fair-sharing.ts';
-import {
-  type BidiHandler,
-  type BidiMethod,
-  budgetExhaustedError,
-  type BidiStream,
-} from '../../transport/grpc/bidi-call.ts';
-import { MalformedRequestError } from '../../transport/grpc/framing.ts';
+import { budgetExhaustedError, MalformedRequestError } from '../../transport/grpc/errors.ts';
+import type { BidiHandler } from '../../transport/grpc/methods.ts';
 
 /** A call is charged this many times its request's size: it keeps the request, and the keys and ranges built from it. */
 const COPIES = 4;

@@ -1,5 +1,7 @@
 /** etcd's clients know clusters and members by 64-bit numbers; ours have names that are never reused. */
 import { createHash } from 'node:crypto';
+import type { ResponseHeader } from '../../../../shared/contract/etcd/rpc.ts';
+import type { ClientApiBackend } from '../../backend/backend.ts';
 
 /** A stable unsigned 64-bit id, never 0. */
 export function etcdClusterIdOf(clusterId: string): bigint {
@@ -23,4 +25,39 @@ const TERMS_PER_GENERATION = 10n ** 12n;
  */
 export function etcdRaftTermOf({ leaderBallot, generation }: { leaderBallot: number; generation: number }): bigint {
   return leaderBallot === 0 ? 0n : BigInt(generation - 1) * TERMS_PER_GENERATION + BigInt(leaderBallot);
+}
+
+/** Fills in the fields of a response's header that the state machine does not know. */
+export class EtcdResponseHeaders {
+  readonly #port: ClientApiBackend;
+  readonly #clusterId: bigint;
+  readonly #memberId: bigint;
+  /** Computing with bigints allocates, so the term is kept until the ballot changes. */
+  #term = { leaderBallot: 0, raftTerm: 0n };
+
+  constructor(port: ClientApiBackend) {
+    this.#port = port;
+    this.#clusterId = etcdClusterIdOf(port.clusterId);
+    this.#memberId = etcdMemberIdOf(port.self.nodeId);
+  }
+
+  get memberId(): bigint {
+    return this.#memberId;
+  }
+
+  at(revision: bigint): ResponseHeader {
+    const { leaderBallot, generation } = this.#port;
+    if (leaderBallot !== this.#term.leaderBallot)
+      this.#term = { leaderBallot, raftTerm: etcdRaftTermOf({ leaderBallot, generation }) };
+    const { raftTerm } = this.#term;
+    return { clusterId: this.#clusterId, memberId: this.#memberId, revision, raftTerm };
+  }
+
+  now(): ResponseHeader {
+    return this.at(BigInt(this.#port.machine.revision));
+  }
+
+  complete<T extends { header: ResponseHeader | undefined }>(response: T): T {
+    return { ...response, header: this.at(response.header?.revision ?? 0n) };
+  }
 }

@@ -1,8 +1,8 @@
 /** Keeps entries out of the log that some member could not execute. */
-import { supportsFeature, type PeerRelease } from '../../../../shared/contract/cluster/peer-release.ts';
 import { grpcCode } from '../../../../kv/errors.ts';
-import { throwEtcdError } from './unary-method.ts';
+import { supportsFeature, type PeerRelease } from '../../../../shared/contract/cluster/peer-release.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import { throwEtcdError } from '../../transport/grpc/errors.ts';
 
 type Port = Pick<ClientApiBackend, 'members' | 'releaseOf'>;
 

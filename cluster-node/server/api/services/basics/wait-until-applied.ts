@@ -1,7 +1,7 @@
 /** Lets a call wait for the end of a long entry, for no longer than its client waits. */
 import { etcdErrors } from '../../../../kv/errors.ts';
-import { throwEtcdError } from './unary-method.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import { throwEtcdError } from '../../transport/grpc/errors.ts';
 
 /** Resolves when no entry is partly executed. Rejects with GrpcError. */
 export async function waitUntilApplied(

@@ -1,17 +1,17 @@
 /** grpc.health.v1.Health. Clients with health checking enabled keep a `Watch` open on each connection. */
+import { grpcCode } from '../../../../kv/errors.ts';
 import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
 import {
   HealthCheckRequest,
   HealthCheckResponse,
   HealthCheckResponse_ServingStatus as Status,
 } from '../../../../shared/contract/etcd/health.ts';
-import { grpcCode } from '../../../../kv/errors.ts';
 import { HEALTH_WATCH_PATH } from '../../accounting/call-counting.ts';
-import { decodeRequest, throwEtcdError, unaryMethod } from '../basics/unary-method.ts';
-import type { BidiMethod } from '../../transport/grpc/bidi-call.ts';
-import type { UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
-import { singleRequestHandler } from '../basics/blocking-method.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import type { BidiMethod, UnaryMethod } from '../../identity/identified-call.ts';
+import { throwEtcdError } from '../../transport/grpc/errors.ts';
+import { singleRequestHandler } from '../basics/blocking-method.ts';
+import { decodeRequest, unaryMethod } from '../basics/unary-method.ts';
 
 const SERVICES = new Set(['', 'etcdserverpb.Health']);
 /** How often the status is compared with the one that the watchers were sent. */

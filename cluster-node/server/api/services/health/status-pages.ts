@@ -1,7 +1,8 @@
 /** What load balancers, Prometheus and etcd's clients read with a GET: /metrics, /version, /health, /livez and /readyz, as etcd answers them. */
-import { ETCD_MINOR_VERSION, ETCD_VERSION } from '../basics/etcd-version.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import type { HttpPages } from '../../transport/http/endpoint.ts';
 import type { HttpResponse, HttpRequest } from '../../transport/http/exchange.ts';
+import { ETCD_MINOR_VERSION, ETCD_VERSION } from '../basics/etcd-version.ts';
 import { type HealthCheckSource, healthCheckPaths, HealthChecks } from './health-checks.ts';
 
 /**
@@ -22,14 +23,9 @@ interface Page {
 
 export type StatusPageSource = HealthCheckSource & Pick<ClientApiBackend, 'metrics'>;
 
-export const STATUS_PAGE_PATHS: ReadonlySet<string> = new Set([
-  '/metrics',
-  '/version',
-  '/health',
-  ...healthCheckPaths.keys(),
-]);
+const PATHS = new Set(['/metrics', '/version', '/health', ...healthCheckPaths.keys()]);
 
-export class StatusPages {
+export class StatusPages implements HttpPages {
   readonly #node: StatusPageSource;
   readonly #checks: HealthChecks;
   #metrics = Buffer.alloc(0);
@@ -40,12 +36,15 @@ export class StatusPages {
     this.#checks = new HealthChecks(node);
   }
 
-  /** False: there is no such page. */
+  has(path: string): boolean {
+    return PATHS.has(path);
+  }
+
   answer(
     { method, path, query }: Pick<HttpRequest, 'method' | 'path' | 'query'>,
     answer: Pick<HttpResponse, 'whole' | 'isOpen'>,
   ): boolean {
-    if (!STATUS_PAGE_PATHS.has(path)) return false;
+    if (!PATHS.has(path)) return false;
     const send = ({ status, type, text }: Page) => {
       if (answer.isOpen) answer.whole(status, type, method === 'HEAD' ? Buffer.alloc(0) : text);
     };

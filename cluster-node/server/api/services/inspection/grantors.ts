@@ -1,4 +1,5 @@
 /** Finds the leases that a client has granted. */
+import type { WorkSteps } from '../../../../kv/steps.ts';
 import { clientSelectorsOf } from '../../../../shared/contract/clients/client-calls.ts';
 import {
   type InspectionAnswer,
@@ -6,10 +7,9 @@ import {
   MAX_LISTED_KEY_VALUE_BYTES,
 } from '../../../../shared/contract/clients/inspection.ts';
 import { parseAuthor, authorName, type EncodedAuthor } from '../../../../shared/contract/clients/stamp.ts';
-import type { WorkSteps } from '../../../../kv/steps.ts';
+import { lockKeySuffixes } from '../../accounting/lock-waits.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
 import type { KvMachineAccess } from './keys.ts';
-import { lockKeySuffixes } from './leases.ts';
 
 /** Leases and keys in one step: about a millisecond. */
 export const LEASES_PER_INSPECTION_STEP = 4000;

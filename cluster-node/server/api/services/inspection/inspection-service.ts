@@ -13,13 +13,13 @@ import {
   formatLeaseId,
   type TailedKeyChange,
 } from '../../../../shared/contract/clients/inspection.ts';
-import { decodeRequest, rethrowAsGrpcError } from '../basics/unary-method.ts';
-import { tooManyRequestsError } from '../../transport/grpc/framing.ts';
-import type { UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
 import { leaseClients } from '../../accounting/lease-clients.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
-import { waitUntilApplied } from '../basics/wait-until-applied.ts';
+import type { UnaryMethod } from '../../identity/identified-call.ts';
+import { rethrowAsGrpcError, tooManyRequestsError } from '../../transport/grpc/errors.ts';
+import { decodeRequest } from '../basics/unary-method.ts';
 import { membersBeforeRelease } from '../basics/upgrade-guard.ts';
+import { waitUntilApplied } from '../basics/wait-until-applied.ts';
 import { changeActivityOf, listKeyChanges } from './changes.ts';
 import { listKeyFolder } from './folders.ts';
 import { grantedLeases } from './grantors.ts';

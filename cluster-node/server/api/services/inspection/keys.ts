@@ -1,16 +1,16 @@
 /** Search, sizes and versions of keys. One answer covers a bounded part of the store, and says where to continue. */
+import { etcdErrors } from '../../../../kv/errors.ts';
+import { type KeyText, keyText } from '../../../../kv/ordered-map.ts';
+import type { WorkSteps } from '../../../../kv/steps.ts';
+import { NO_VERSION, type VersionRef, type VersionStore } from '../../../../kv/versions.ts';
 import {
   type InspectionAnswer,
   type InspectionRequest,
   type KeyVersion,
   formatLeaseId,
 } from '../../../../shared/contract/clients/inspection.ts';
-import { etcdErrors } from '../../../../kv/errors.ts';
-import { type KeyText, keyText } from '../../../../kv/ordered-map.ts';
-import type { WorkSteps } from '../../../../kv/steps.ts';
-import { NO_VERSION, type VersionRef, type VersionStore } from '../../../../kv/versions.ts';
-import { throwEtcdError } from '../basics/unary-method.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import { throwEtcdError } from '../../transport/grpc/errors.ts';
 import { substringMatcher } from './matcher.ts';
 import { revisionStampOf } from './stamps.ts';
 

@@ -2,6 +2,10 @@
  * Lists leases, and the locks and elections that are built on them. Clients queue with a key `NAME/LEASE` that is
  * attached to that lease, and the key that was created first holds the lock (lock-queue.ts).
  */
+import type { LeaseTableEntry } from '../../../../kv/leases.ts';
+import { type KeyText, keyText } from '../../../../kv/ordered-map.ts';
+import { type WorkSteps, sortedInSteps } from '../../../../kv/steps.ts';
+import { NO_VERSION } from '../../../../kv/versions.ts';
 import {
   type InspectionAnswer,
   type InspectionRequest,
@@ -12,10 +16,7 @@ import {
   MAX_LISTED_KEY_VALUE_BYTES,
 } from '../../../../shared/contract/clients/inspection.ts';
 import { parseAuthor } from '../../../../shared/contract/clients/stamp.ts';
-import type { LeaseTableEntry } from '../../../../kv/leases.ts';
-import { type KeyText, keyText } from '../../../../kv/ordered-map.ts';
-import { type WorkSteps, sortedInSteps } from '../../../../kv/steps.ts';
-import { NO_VERSION } from '../../../../kv/versions.ts';
+import { lockKeySuffixes } from '../../accounting/lock-waits.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
 import { substringMatcher } from './matcher.ts';
 
@@ -83,9 +84,6 @@ export function* listLocks(port: Port, request: InspectionRequest<'Locks'>): Wor
   }
   return { revision: port.machine.revision, total: names.length, locks };
 }
-
-/** How a key of this lease ends if it queues for a lock. Go's and Java's clients write the id in hex, etcd3 for Node.js in decimal. */
-export const lockKeySuffixes = (lease: bigint): string[] => [`/${lease.toString(16)}`, `/${lease}`];
 
 /** Keyed by name. A queue is not sorted yet. */
 function* queuesOf(port: Port, request: InspectionRequest<'Locks'>): WorkSteps<Map<KeyText, Waiter[]>> {

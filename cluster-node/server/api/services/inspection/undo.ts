@@ -2,6 +2,9 @@
  * Works out what it takes to undo some revisions, key by key. It writes nothing: the console does, as a client.
  * A key is written only while its newest version is of those revisions, so no later write is ever overwritten.
  */
+import type { KeyText } from '../../../../kv/ordered-map.ts';
+import type { WorkSteps } from '../../../../kv/steps.ts';
+import { NO_VERSION, type VersionRef, type VersionStore } from '../../../../kv/versions.ts';
 import {
   type InspectionAnswer,
   type InspectionRequest,
@@ -17,11 +20,8 @@ import {
 import { keySelector } from '../../../../shared/contract/clients/key-selection.ts';
 import { isInRevisionSpans } from '../../../../shared/contract/clients/revision-spans.ts';
 import { parseAuthor } from '../../../../shared/contract/clients/stamp.ts';
-import type { KeyText } from '../../../../kv/ordered-map.ts';
-import type { WorkSteps } from '../../../../kv/steps.ts';
-import { NO_VERSION, type VersionRef, type VersionStore } from '../../../../kv/versions.ts';
+import { lockKeySuffixes } from '../../accounting/lock-waits.ts';
 import { storeAtRevision, versionLeaseOf, type KvMachineAccess, scanKeys } from './keys.ts';
-import { lockKeySuffixes } from './leases.ts';
 
 type Request = InspectionRequest<'Undo'>;
 type Answer = InspectionAnswer<'Undo'>;

@@ -1,8 +1,9 @@
-/** A response that is too large to build at once. Each chunk is built when the client has read the previous chunk. */
-import { scheduleWorkStep } from '../../limits/step-scheduler.ts';
+/** Builds the chunks of a long answer one at a time, each as a step that shares the event loop with other long reads. */
 import type { KeyedClient } from '../../../../monitoring/metrics/clients/counted-call.ts';
+import { scheduleWorkStep } from '../../limits/step-scheduler.ts';
+import type { ChunkedResponse, ChunkedResponseSink } from '../../transport/grpc/methods.ts';
 
-export interface ChunkedResponseContent {
+interface ChunkedResponseContent {
   readonly owner: KeyedClient;
   /** Size of the whole answer in protobuf. */
   readonly bytes: number;
@@ -12,14 +13,7 @@ export interface ChunkedResponseContent {
   readonly close: () => void;
 }
 
-export interface ChunkedResponseSink {
-  /** The sink calls `ChunkedResponse.onDrained` when the chunk has been sent. */
-  readonly write: (chunk: Buffer) => void;
-  readonly end: () => void;
-  readonly fail: (error: unknown) => void;
-}
-
-export class ChunkedResponse {
+export class ChunkedAnswer implements ChunkedResponse {
   readonly #content: ChunkedResponseContent;
   #sending: { readonly chunks: Iterator<Buffer, void>; readonly sink: ChunkedResponseSink } | null = null;
   /** Prevents scheduling a second step, which would overwrite the first step's chunk: all chunks share one buffer. */
@@ -44,7 +38,6 @@ export class ChunkedResponse {
     scheduleWorkStep(this.#sendNext, this.#content.owner);
   }
 
-  /** Must be called however the call ends, and may be called again. */
   close(): void {
     this.#sending = null;
     this.#content.close();

@@ -2,8 +2,6 @@
  * etcdserverpb.KV. Changes are replicated and answered once applied here. Reads wait until this node has applied all that
  * was acknowledged before them, unless the caller settles for this node's own state (`serializable`).
  */
-import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
-import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import { checkKvOperation, checkRangeRequest, checkTxn, exceedsLegacyOperationLimits } from '../../../../kv/check.ts';
 import type { KvOperation } from '../../../../kv/command.ts';
 import { type EtcdError, etcdErrors } from '../../../../kv/errors.ts';
@@ -11,29 +9,23 @@ import type { KvOperationResult } from '../../../../kv/execute.ts';
 import { decodePut } from '../../../../kv/put-request.ts';
 import { type KvResponse, isReadOnlyTxn, isSerializableTxn, kvResponseBytes } from '../../../../kv/transaction.ts';
 import { prefixOfKey } from '../../../../monitoring/metrics/clients/prefix.ts';
-import {
-  decodeRequest,
-  rethrowAsGrpcError,
-  throwEtcdError,
-  EtcdResponseHeaders,
-  unaryMethod,
-  withRequestBytes,
-} from '../basics/unary-method.ts';
-import type { GrpcResponse, GrpcCall, UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
+import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
+import { firstKeyOfTxn } from '../../accounting/call-counting.ts';
 import { recordTxnConflict } from '../../accounting/lock-waits.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import type { GrpcCall, UnaryMethod } from '../../identity/identified-call.ts';
+import type { RequestLimits } from '../../limits/server-limits.ts';
+import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.ts';
+import type { GrpcResponse } from '../../transport/grpc/methods.ts';
 import { authorizeAndPropose } from '../basics/authorize-and-propose.ts';
+import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
+import { decodeRequest, unaryMethod, withRequestBytes } from '../basics/unary-method.ts';
 import { refuseWhileUpgrading } from '../basics/upgrade-guard.ts';
 import { answerRange, answerTransaction } from './read-answer.ts';
 
 type ChangeCall = GrpcCall & { readonly requestBytes: number };
 type ResponseOf<K> = Extract<KvOperationResult, { kind: K; response: unknown }>['response'];
-
-export interface RequestLimits {
-  readonly maxTxnOps: number;
-  /** For a request that changes keys. */
-  readonly maxRequestBytes: number;
-}
 
 export function kvMethods(
   port: ClientApiBackend,
@@ -154,11 +146,6 @@ function reject({ counted }: GrpcCall, flaw: EtcdError): never {
 function about<C extends GrpcCall>(call: C, key: Uint8Array | undefined): C {
   if (key !== undefined) call.counted.prefix = prefixOfKey(key);
   return call;
-}
-
-export function firstKeyOfTxn({ compare, success, failure }: pb.TxnRequest): Uint8Array | undefined {
-  const first = (success[0] ?? failure[0])?.request?.value;
-  return first !== undefined && 'key' in first ? first.key : compare[0]?.key;
 }
 
 function responseOf<K extends KvOperation['kind']>(kind: K): (result: KvOperationResult) => ResponseOf<K> {

@@ -1,4 +1,12 @@
 /** Makes the answer to a Range, or to a transaction that only reads: whole if it is small, and otherwise in chunks. */
+import { etcdErrors, grpcCode } from '../../../../kv/errors.ts';
+import type { KeyValueMachine } from '../../../../kv/machine.ts';
+import { protobufFieldHeader, KeyValueEncoder } from '../../../../kv/pair-encoding.ts';
+import { keyValuesBytes, keyValuesOf, revisionHeader } from '../../../../kv/range.ts';
+import type { RangeRead, KvReadResult, ReadTransaction, KvReadSteps } from '../../../../kv/reading.ts';
+import { KEYS_PER_WORK_STEP, type WorkSteps } from '../../../../kv/steps.ts';
+import type { VersionRef } from '../../../../kv/versions.ts';
+import type { KeyedClient } from '../../../../monitoring/metrics/clients/counted-call.ts';
 import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
 import { KeyValue } from '../../../../shared/contract/etcd/kv.ts';
 import {
@@ -9,19 +17,13 @@ import {
   type TxnRequest,
   TxnResponse,
 } from '../../../../shared/contract/etcd/rpc.ts';
-import { etcdErrors, grpcCode } from '../../../../kv/errors.ts';
-import type { KeyValueMachine } from '../../../../kv/machine.ts';
-import { keyValuesBytes, keyValuesOf, revisionHeader } from '../../../../kv/range.ts';
-import type { RangeRead, KvReadResult, ReadTransaction, KvReadSteps } from '../../../../kv/reading.ts';
-import { KEYS_PER_WORK_STEP, type WorkSteps } from '../../../../kv/steps.ts';
-import type { VersionRef } from '../../../../kv/versions.ts';
-import { throwEtcdError, type EtcdResponseHeaders } from '../basics/unary-method.ts';
-import type { GrpcResponse, GrpcCall } from '../../transport/grpc/serve-grpc.ts';
-import { HTTP2_BULK_WRITE_BYTES } from '../../transport/http2/output-memory.ts';
+import type { GrpcCall } from '../../identity/identified-call.ts';
 import { runStepsDeferred } from '../../limits/step-scheduler.ts';
-import { ChunkedResponse } from './chunked-answer.ts';
-import { protobufFieldHeader, KeyValueEncoder } from '../../../../kv/pair-encoding.ts';
-import type { KeyedClient } from '../../../../monitoring/metrics/clients/counted-call.ts';
+import { throwEtcdError } from '../../transport/grpc/errors.ts';
+import type { GrpcResponse } from '../../transport/grpc/methods.ts';
+import { HTTP2_BULK_WRITE_BYTES } from '../../transport/http2/output-memory.ts';
+import type { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
+import { ChunkedAnswer } from './chunked-answer.ts';
 
 /** A chunk ends with the pair that fills it to this size. It should then still fit into one write to the socket. */
 const CHUNK_BYTES = HTTP2_BULK_WRITE_BYTES - 16 * 1024;
@@ -86,7 +88,7 @@ function* answerInSteps(
     answer = writer.answer(read, headers.at(BigInt(reading.revision)), call.counted.who);
     return answer;
   } finally {
-    if (!(answer instanceof ChunkedResponse)) reading.close();
+    if (!(answer instanceof ChunkedAnswer)) reading.close();
   }
 }
 
@@ -147,7 +149,7 @@ class AnswerWriter {
     }
     this.#keep(this.#largestChunk);
     const close = () => this.#reading.close();
-    return new ChunkedResponse({
+    return new ChunkedAnswer({
       owner,
       bytes,
       close,

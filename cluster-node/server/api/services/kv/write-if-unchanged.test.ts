@@ -1,13 +1,13 @@
 import { expect, test, vi } from 'vitest';
-import { writeIfUnchangedCall } from '../../../../shared/contract/clients/console-writes.ts';
-import { UNDO_GROUP_SIZE } from '../../../../shared/contract/clients/key-changes.ts';
-import { DeleteRangeRequest, type RequestOp, TxnRequest } from '../../../../shared/contract/etcd/rpc.ts';
 import { decodeCommand, type KvOperation } from '../../../../kv/command.ts';
 import { etcdErrors } from '../../../../kv/errors.ts';
 import { bytes, op, span, times, txnOf } from '../../../../kv/machine-under-test.ts';
+import { writeIfUnchangedCall } from '../../../../shared/contract/clients/console-writes.ts';
+import { UNDO_GROUP_SIZE } from '../../../../shared/contract/clients/key-changes.ts';
+import { DeleteRangeRequest, type RequestOp, TxnRequest } from '../../../../shared/contract/etcd/rpc.ts';
 import { callOf, LoneNode, put, settle } from '../../../clients/port-under-test.ts';
-import { MalformedRequestError } from '../../transport/grpc/framing.ts';
 import { NodeUnavailableError } from '../../backend/backend.ts';
+import { MalformedRequestError } from '../../transport/grpc/errors.ts';
 import { writeIfUnchangedMethod } from './write-if-unchanged.ts';
 
 const MAX_REQUEST_BYTES = 4 * 1024 * 1024;

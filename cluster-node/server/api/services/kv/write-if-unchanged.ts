@@ -3,20 +3,21 @@
  * created and deleted again. The leader runs the check on the state that the entry is applied to, and logs a plain
  * transaction.
  */
+import { checkKvOperation, exceedsLegacyOperationLimits } from '../../../../kv/check.ts';
+import type { KvOperation } from '../../../../kv/command.ts';
+import { type EtcdError, etcdErrors } from '../../../../kv/errors.ts';
+import { revisionError } from '../../../../kv/range.ts';
 import {
   writeIfUnchangedCall,
   type WriteIfUnchangedResult,
 } from '../../../../shared/contract/clients/console-writes.ts';
 import { UNDO_GROUP_SIZE, groupUndoWrites } from '../../../../shared/contract/clients/key-changes.ts';
 import { type RequestOp, TxnRequest } from '../../../../shared/contract/etcd/rpc.ts';
-import { checkKvOperation, exceedsLegacyOperationLimits } from '../../../../kv/check.ts';
-import type { KvOperation } from '../../../../kv/command.ts';
-import { type EtcdError, etcdErrors } from '../../../../kv/errors.ts';
-import { revisionError } from '../../../../kv/range.ts';
-import { decodeRequest, rethrowAsGrpcError, throwEtcdError } from '../basics/unary-method.ts';
-import type { UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
-import type { RequestLimits } from './kv-service.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import type { UnaryMethod } from '../../identity/identified-call.ts';
+import type { RequestLimits } from '../../limits/server-limits.ts';
+import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.ts';
+import { decodeRequest } from '../basics/unary-method.ts';
 import { refuseWhileUpgrading } from '../basics/upgrade-guard.ts';
 
 interface Write {

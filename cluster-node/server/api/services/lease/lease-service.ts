@@ -4,35 +4,30 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
-import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import { checkKvOperation } from '../../../../kv/check.ts';
 import type { KvOperation } from '../../../../kv/command.ts';
 import type { KvOperationResult } from '../../../../kv/execute.ts';
+import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
+import type { Client } from '../../../../shared/contract/clients/client-calls.ts';
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
+import { noteLeaseClient } from '../../accounting/lease-clients.ts';
+import { leasedKeySummary, leaseOwner, recordLeaseRevocation } from '../../accounting/lease-conflicts.ts';
+import type { ClientApiBackend } from '../../backend/backend.ts';
+import { LeaseRenewalBatcher, NO_LEASE_ID, type LeaseRenewal } from '../../backend/lease-renewals.ts';
+import type { BidiMethod, BidiStream, GrpcCall, UnaryMethod } from '../../identity/identified-call.ts';
+import type { FairSharing } from '../../limits/fair-sharing.ts';
 import {
-  decodeRequest,
   rethrowAsGrpcError,
   throwEtcdError,
-  EtcdResponseHeaders,
   tryAnotherNodeError,
-  unaryMethod,
-} from '../basics/unary-method.ts';
-import { leasedKeySummary, leaseOwner, recordLeaseRevocation } from '../../accounting/lease-conflicts.ts';
-import {
-  type BidiHandler,
-  type BidiMethod,
   budgetExhaustedError,
-  type BidiStream,
-} from '../../transport/grpc/bidi-call.ts';
-import { tooManyRequestsError } from '../../transport/grpc/framing.ts';
-import type { GrpcCall, UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
-import { noteLeaseClient } from '../../accounting/lease-clients.ts';
-import { LeaseRenewalBatcher, NO_LEASE_ID, type LeaseRenewal } from '../../backend/lease-renewals.ts';
-import type { ClientApiBackend } from '../../backend/backend.ts';
-import type { FairSharing } from '../../limits/fair-sharing.ts';
-import { waitUntilApplied } from '../basics/wait-until-applied.ts';
+  tooManyRequestsError,
+} from '../../transport/grpc/errors.ts';
+import type { BidiHandler } from '../../transport/grpc/methods.ts';
 import { authorizeAndPropose } from '../basics/authorize-and-propose.ts';
-import type { Client } from '../../../../shared/contract/clients/client-calls.ts';
+import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
+import { decodeRequest, unaryMethod } from '../basics/unary-method.ts';
+import { waitUntilApplied } from '../basics/wait-until-applied.ts';
 
 /** Approximate overhead per key in an answer, including the memory needed to build it. */
 const KEY_OVERHEAD_BYTES = 128;

@@ -1,18 +1,19 @@
 /** Revokes a client's leases in batches. The entries only free space, so they are accepted at a full quota. */
+import type { KvOperation } from '../../../../kv/command.ts';
+import { etcdErrors } from '../../../../kv/errors.ts';
+import type { LeaseTableEntry } from '../../../../kv/leases.ts';
+import type { WorkSteps } from '../../../../kv/steps.ts';
 import {
   revokeClientLeasesCall,
   type RevokedLeases,
   type RevokeClientLeasesRequest,
 } from '../../../../shared/contract/clients/console-writes.ts';
-import type { KvOperation } from '../../../../kv/command.ts';
-import { etcdErrors } from '../../../../kv/errors.ts';
-import type { LeaseTableEntry } from '../../../../kv/leases.ts';
-import type { WorkSteps } from '../../../../kv/steps.ts';
-import { decodeRequest, rethrowAsGrpcError, throwEtcdError } from '../basics/unary-method.ts';
-import type { GrpcCall, UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
+import type { ClientApiBackend } from '../../backend/backend.ts';
+import type { GrpcCall, UnaryMethod } from '../../identity/identified-call.ts';
+import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.ts';
+import { decodeRequest } from '../basics/unary-method.ts';
 import { grantorsNamed, leaseCountOf, LEASES_PER_INSPECTION_STEP } from '../inspection/grantors.ts';
 import { runTimeSliced } from '../inspection/inspection-service.ts';
-import type { ClientApiBackend } from '../../backend/backend.ts';
 
 /** Leases and their keys in one entry. Other clients' writes wait while it is applied. */
 const MAX_BATCH = 4096;

@@ -1,11 +1,12 @@
 /** Revokes one lease, with the check that revoke-granted.ts makes for a client's leases. */
-import { revokeIfUnchangedCall } from '../../../../shared/contract/clients/console-writes.ts';
-import { parseLeaseId } from '../../../../shared/contract/clients/inspection.ts';
 import type { KvOperation } from '../../../../kv/command.ts';
 import { etcdErrors } from '../../../../kv/errors.ts';
-import { decodeRequest, rethrowAsGrpcError, throwEtcdError } from '../basics/unary-method.ts';
-import type { UnaryMethod } from '../../transport/grpc/serve-grpc.ts';
+import { revokeIfUnchangedCall } from '../../../../shared/contract/clients/console-writes.ts';
+import { parseLeaseId } from '../../../../shared/contract/clients/inspection.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import type { UnaryMethod } from '../../identity/identified-call.ts';
+import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.ts';
+import { decodeRequest } from '../basics/unary-method.ts';
 import { hasNewlyAttachedKeys } from './revoke-client-leases.ts';
 
 /** A reserved slot must be filled. */

@@ -4,18 +4,18 @@
  * first holds the lock, and each waiter watches the key before its own.
  */
 import { randomBytes } from 'node:crypto';
-import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
-import type { KeyValue } from '../../../../shared/contract/etcd/kv.ts';
-import { DEFAULT_MAX_REQUEST_BYTES } from '../../../../shared/contract/cluster/cluster-settings.ts';
-import * as pb from '../../../../shared/contract/etcd/rpc.ts';
-import type { EncodedAuthor } from '../../../../shared/contract/clients/stamp.ts';
 import type { KvOperation } from '../../../../kv/command.ts';
 import { etcdErrors, grpcCode } from '../../../../kv/errors.ts';
 import type { KeyRange } from '../../../../kv/store.ts';
 import type { Watcher } from '../../../../kv/watches.ts';
-import type { ApiCaller } from '../../identity/caller.ts';
-import { rethrowAsGrpcError, throwEtcdError, rethrowAfterWrite } from '../basics/unary-method.ts';
+import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
+import type { EncodedAuthor } from '../../../../shared/contract/clients/stamp.ts';
+import { DEFAULT_MAX_REQUEST_BYTES } from '../../../../shared/contract/cluster/cluster-settings.ts';
+import type { KeyValue } from '../../../../shared/contract/etcd/kv.ts';
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import type { ClientCall, ClientApiBackend } from '../../backend/backend.ts';
+import type { ApiCaller } from '../../identity/caller.ts';
+import { rethrowAsGrpcError, throwEtcdError, rethrowAfterWrite } from '../../transport/grpc/errors.ts';
 import { authorizeAndPropose } from '../basics/authorize-and-propose.ts';
 
 const PROPOSAL_MS = 7000;

@@ -2,20 +2,22 @@
  * v3lockpb.Lock and v3electionpb.Election: locks and elections as services, for client libraries that do not implement
  * them on the client.
  */
+import { grpcCode } from '../../../../kv/errors.ts';
 import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
 import * as election from '../../../../shared/contract/etcd/election.ts';
 import type { KeyValue } from '../../../../shared/contract/etcd/kv.ts';
 import * as lock from '../../../../shared/contract/etcd/lock.ts';
 import * as pb from '../../../../shared/contract/etcd/rpc.ts';
-import { grpcCode } from '../../../../kv/errors.ts';
-import type { ApiCaller } from '../../identity/caller.ts';
-import { throwEtcdError, EtcdResponseHeaders } from '../basics/unary-method.ts';
-import type { FairSharing } from '../../limits/fair-sharing.ts';
-import type { BidiHandler, BidiMethod, BidiStream } from '../../transport/grpc/bidi-call.ts';
-import { LockQueue } from './lock-queue.ts';
 import { LockWaitTracker } from '../../accounting/lock-waits.ts';
-import { singleRequestHandler, blockingGrpcMethod } from '../basics/blocking-method.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import type { ApiCaller } from '../../identity/caller.ts';
+import type { BidiMethod, BidiStream } from '../../identity/identified-call.ts';
+import type { FairSharing } from '../../limits/fair-sharing.ts';
+import { throwEtcdError } from '../../transport/grpc/errors.ts';
+import type { BidiHandler } from '../../transport/grpc/methods.ts';
+import { singleRequestHandler, blockingGrpcMethod } from '../basics/blocking-method.ts';
+import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
+import { LockQueue } from './lock-queue.ts';
 
 const LEADER_MISSING = { code: grpcCode.unknown, message: '"leader" field must be provided' };
 

@@ -3,7 +3,7 @@
  * about ten times as much as one more event in it. So after a round of responses the stream pauses, and each watcher
  * then gets all its new events in one response. The first event after a quiet time is sent at once.
  */
-import type { BidiStream } from '../../transport/grpc/bidi-call.ts';
+import type { BidiStream } from '../../identity/identified-call.ts';
 import { type EncodedWatchEvents, WATCH_RESPONSE_OVERHEAD_BYTES } from './watch-events.ts';
 
 /** From this many watchers of the same keys on one node, their events are gathered. */

@@ -1,11 +1,11 @@
 /** Encodes the events of a batch of changes, once for all watchers that get the batch with the same options. */
+import type { KeyChange } from '../../../../kv/key-change.ts';
+import { WatchEventEncoder } from '../../../../kv/pair-encoding.ts';
+import type { VersionStore } from '../../../../kv/versions.ts';
 import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
 import { Event_EventType as EventType } from '../../../../shared/contract/etcd/kv.ts';
 import { WatchResponse } from '../../../../shared/contract/etcd/rpc.ts';
-import type { KeyChange } from '../../../../kv/key-change.ts';
-import type { VersionStore } from '../../../../kv/versions.ts';
-import type { EtcdResponseHeaders } from '../basics/unary-method.ts';
-import { WatchEventEncoder } from '../../../../kv/pair-encoding.ts';
+import type { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
 
 /** Largest response for clients that ask for fragments; the same limit as etcd's. */
 const MAX_FRAGMENT_BYTES = 2 * 1024 * 1024;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import { ByteAccount, ByteBudget } from '../../accounting/byte-budget.ts';
-import type { BidiStream } from '../../transport/grpc/bidi-call.ts';
+import type { BidiStream } from '../../identity/identified-call.ts';
 import { WatchRequestQueue } from './watch-requests.ts';
 
 /** Watch 1 exists, and every new watch is delayed until `admit`. */
@@ -10,7 +10,7 @@ function stream() {
   const waiting: (() => void)[] = [];
   const handled: string[] = [];
   const requests = new WatchRequestQueue({
-    speaker: { lastingRoom, isOpen: true } as BidiStream,
+    speaker: { lastingRoom, isOpen: true } as unknown as BidiStream,
     delays: (_, create) => waiting.push(create) > 0,
     watchers: new Map([[1n, null]]),
     handle: (request) =>

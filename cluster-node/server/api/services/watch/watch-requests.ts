@@ -3,9 +3,10 @@
  * clients match responses to requests by their order. Only the cancellation of an existing watch passes at once.
  */
 import * as pb from '../../../../shared/contract/etcd/rpc.ts';
-import { decodeRequest } from '../basics/unary-method.ts';
-import { budgetExhaustedError, type BidiStream } from '../../transport/grpc/bidi-call.ts';
+import type { BidiStream } from '../../identity/identified-call.ts';
 import type { RateLimitGate } from '../../limits/rate-limit-gate.ts';
+import { budgetExhaustedError } from '../../transport/grpc/errors.ts';
+import { decodeRequest } from '../basics/unary-method.ts';
 
 /** Approximate memory of a delayed request besides its bytes. */
 const DELAYED_BYTES = 512;

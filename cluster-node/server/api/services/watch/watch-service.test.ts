@@ -4,18 +4,19 @@
  */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Random } from '../../../../shared/basics/random.ts';
-import { type Event, Event_EventType as EventType, KeyValue } from '../../../../shared/contract/etcd/kv.ts';
-import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import { encodeCommand, type KvOperation } from '../../../../kv/command.ts';
 import { KeyValueMachine } from '../../../../kv/machine.ts';
 import { keyText } from '../../../../kv/ordered-map.ts';
 import type { KeyRange } from '../../../../kv/store.ts';
 import { WatchRegistry } from '../../../../kv/watches.ts';
+import { Random } from '../../../../shared/basics/random.ts';
+import { type Event, Event_EventType as EventType, KeyValue } from '../../../../shared/contract/etcd/kv.ts';
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import { ByteAccount, ByteBudget } from '../../accounting/byte-budget.ts';
-import type { BidiHandler, BidiMethod, BidiStream } from '../../transport/grpc/bidi-call.ts';
-import { MIN_WATCHERS_TO_BATCH } from './watch-event-buffer.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import type { BidiMethod, BidiStream } from '../../identity/identified-call.ts';
+import type { BidiHandler } from '../../transport/grpc/methods.ts';
+import { MIN_WATCHERS_TO_BATCH } from './watch-event-buffer.ts';
 import { watchMethods } from './watch-service.ts';
 
 const SEEDS = Number(process.env['SYNOD_WATCH_SEEDS'] ?? 4);

@@ -2,10 +2,6 @@
  * etcdserverpb.Watch: many watchers on one stream, each with a number. Events come from this node's own state as slots
  * are applied, so a node that is cut off reports late, but never wrongly and never twice.
  */
-import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
-import { isKubeApiServerWatch } from '../../../../shared/contract/clients/kubernetes.ts';
-import { Event_EventType as EventType } from '../../../../shared/contract/etcd/kv.ts';
-import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import type { PermissionCheck } from '../../../../kv/admin/rights.ts';
 import { type EtcdError, etcdErrors, grpcCode, formatGrpcStatus } from '../../../../kv/errors.ts';
 import type { KeyChange } from '../../../../kv/key-change.ts';
@@ -13,12 +9,17 @@ import { isOpenEndedRange, type KeyRange } from '../../../../kv/store.ts';
 import type { VersionStore } from '../../../../kv/versions.ts';
 import type { Watcher } from '../../../../kv/watches.ts';
 import { prefixOfKey } from '../../../../monitoring/metrics/clients/prefix.ts';
-import { EtcdResponseHeaders } from '../basics/unary-method.ts';
-import type { BidiHandler, BidiMethod, BidiStream } from '../../transport/grpc/bidi-call.ts';
-import { WatchEventBuffer, shouldBatchEvents, type WatchEventRecipient } from './watch-event-buffer.ts';
-import type { RateLimitGate } from '../../limits/rate-limit-gate.ts';
+import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
+import { isKubeApiServerWatch } from '../../../../shared/contract/clients/kubernetes.ts';
+import { Event_EventType as EventType } from '../../../../shared/contract/etcd/kv.ts';
+import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import { LockWaitTracker } from '../../accounting/lock-waits.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import type { BidiMethod, BidiStream } from '../../identity/identified-call.ts';
+import type { RateLimitGate } from '../../limits/rate-limit-gate.ts';
+import type { BidiHandler } from '../../transport/grpc/methods.ts';
+import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
+import { WatchEventBuffer, shouldBatchEvents, type WatchEventRecipient } from './watch-event-buffer.ts';
 import {
   WatchEventBatchCache,
   type WatchEventOptions,

@@ -2,61 +2,23 @@
  * A bidirectional streaming gRPC call (a "conversation"): both sides send any number of messages, for any length of
  * time.
  */
-import { etcdErrors } from '../../../../kv/errors.ts';
-import type { MeteredCall } from '../../../../monitoring/metrics/clients/counted-call.ts';
-import type { ByteAccount } from '../../accounting/byte-budget.ts';
-import type { ApiCaller } from '../../identity/caller.ts';
-import { GrpcFrameReader, grpcFrame, grpcFrameHead, GrpcError, MalformedRequestError } from './framing.ts';
-import type { StreamingResponseCallbacks } from './streaming-call.ts';
 import type { Http2Stream, Http2StreamListener } from '../http2/stream.ts';
-import type { TimeSlicedTask, TimeSliceQueue } from '../../accounting/time-slices.ts';
 import { http2ErrorCode } from '../http2/wire.ts';
+import type { TimeSlicedTask, TaskScheduler } from './call-stages.ts';
+import { MalformedRequestError, budgetExhaustedError } from './errors.ts';
+import { GrpcFrameReader, grpcFrame, grpcFrameHead } from './framing.ts';
+import type { CallContext, BidiMethodOf, CallMemory, BidiStreamOf, BidiHandler } from './methods.ts';
+import type { StreamingResponseCallbacks } from './streaming-call.ts';
 
-/** A service's handler for one call. An error that it throws ends the call. */
-export interface BidiHandler {
-  onMessage(message: Uint8Array): void;
-  /** All sent messages have left the send queue. */
-  onDrained?(): void;
-  /** The client has finished sending. The service ends the call once it has sent everything itself. */
-  onEnd(): void;
-  /** The call is over. Called once; no other callback follows. */
-  onClose(): void;
-}
-
-/** The service's side of one call. */
-export interface BidiStream {
-  readonly caller: ApiCaller;
-  readonly counted: MeteredCall;
-  /** False once the call has ended or is ending. */
-  readonly isOpen: boolean;
-  /** The cost in bytes of the messages that the client has not read yet. */
-  readonly unsentBytes: number;
-  /** `tail` is the rest of the message. It may be sent without a copy, so it must not change. */
-  say(message: Uint8Array, tail?: Uint8Array): void;
-  end(): void;
-  /** Ends the call with a GrpcError's status; any other error becomes an internal error. */
-  fail(error: unknown): void;
-  /** Like `fail`, but it frees the call's memory at once, even if the client does not read. */
-  abort(error: unknown): void;
-  /** The account for memory held while a request is in progress. */
-  readonly room: ByteAccount;
-  /** The account for memory that the client may hold indefinitely. */
-  readonly lastingRoom: ByteAccount;
-  /** Whether this many messages, with this total size, could be sent now. */
-  hasRoomFor(messages: number, bytes: number): boolean;
-}
-
-export type BidiMethod = (speaker: BidiStream) => BidiHandler;
-
-export interface BidiCallDeps {
-  readonly method: BidiMethod;
-  readonly caller: ApiCaller;
-  readonly counted: MeteredCall;
+interface BidiCallDeps<C extends CallContext> {
+  readonly method: BidiMethodOf<C>;
+  readonly caller: C['caller'];
+  readonly counted: C['counted'];
   readonly ends: StreamingResponseCallbacks;
-  readonly room: ByteAccount;
-  readonly lastingRoom: ByteAccount;
+  readonly room: CallMemory;
+  readonly lastingRoom: CallMemory;
   readonly maxMessageBytes: number;
-  readonly timeSlices: TimeSliceQueue;
+  readonly timeSlices: TaskScheduler;
   readonly onClose: () => void;
 }
 
@@ -71,31 +33,27 @@ const SMALL_BYTES = 12 * 1024;
 const COPIED_BYTES = 2048;
 const NO_TAIL = new Uint8Array(0);
 
-export function budgetExhaustedError(): GrpcError {
-  return new GrpcError(etcdErrors.noRoom.code, etcdErrors.noRoom.message);
-}
-
 /** Takes bytes, or gives them back if the number is negative. */
-function settle(account: ByteAccount, bytes: number): void {
+function settle(account: CallMemory, bytes: number): void {
   if (bytes > 0 && !account.take(bytes)) throw budgetExhaustedError();
   if (bytes < 0) account.give(-bytes);
 }
 
-export class BidiCall implements Http2StreamListener, BidiStream, TimeSlicedTask {
+export class BidiCall<C extends CallContext> implements Http2StreamListener, BidiStreamOf<C>, TimeSlicedTask {
   unsentBytes = 0;
   /** The client has sent messages that are not processed yet. */
   isBehind = false;
-  readonly room: ByteAccount;
-  readonly lastingRoom: ByteAccount;
+  readonly room: CallMemory;
+  readonly lastingRoom: CallMemory;
   readonly #stream: Http2Stream;
-  readonly #deps: BidiCallDeps;
+  readonly #deps: BidiCallDeps<C>;
   readonly #reader: GrpcFrameReader;
   readonly #conversation: BidiHandler;
   /** Unprocessed bytes that are charged to the budget. */
   #unheardBytes = 0;
   #isEnded = false;
 
-  constructor(stream: Http2Stream, deps: BidiCallDeps) {
+  constructor(stream: Http2Stream, deps: BidiCallDeps<C>) {
     this.#stream = stream;
     this.#deps = deps;
     this.room = deps.room;
@@ -104,11 +62,11 @@ export class BidiCall implements Http2StreamListener, BidiStream, TimeSlicedTask
     this.#conversation = deps.method(this);
   }
 
-  get caller(): ApiCaller {
+  get caller(): C['caller'] {
     return this.#deps.caller;
   }
 
-  get counted(): MeteredCall {
+  get counted(): C['counted'] {
     return this.#deps.counted;
   }
 

@@ -1,7 +1,7 @@
 /** Ends a call at the deadline that its client has set, for clients that do not leave by themselves. */
 import { grpcCode } from '../../../../kv/errors.ts';
-import type { MeteredCall } from '../../../../monitoring/metrics/clients/counted-call.ts';
-import { GrpcError } from './framing.ts';
+import { GrpcError } from './errors.ts';
+import type { CallObserver } from './methods.ts';
 
 /** Node's timers fire at once if they are longer. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
@@ -12,7 +12,7 @@ export function deadlineExceededError(): GrpcError {
 
 /** An expired call counts as one whose client has left, so its write is no longer sent. Clear the timer when the call ends. */
 export function startDeadline(
-  counted: MeteredCall,
+  counted: CallObserver,
   timeoutMs: number,
   fail: (error: GrpcError) => void,
 ): NodeJS.Timeout | undefined {

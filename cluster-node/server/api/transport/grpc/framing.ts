@@ -2,38 +2,10 @@
  * gRPC's framing of messages in an HTTP/2 body (gRPC over HTTP/2, "Length-Prefixed-Message"): a byte that says whether the
  * message is compressed, its length in four bytes, the message.
  */
-import { type EtcdError, etcdErrors, grpcCode } from '../../../../kv/errors.ts';
+import { grpcCode } from '../../../../kv/errors.ts';
+import { GrpcError } from './errors.ts';
 
 const PREFIX_BYTES = 5;
-
-/** A call that ends with a status other than OK. */
-export class GrpcError extends Error {
-  override readonly name = 'GrpcError';
-  /** gRPC status code. */
-  readonly code: number;
-  constructor(code: number, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
-  }
-}
-
-/** A request that cannot be read. gRPC gives it the code of an internal error, but the fault is the client's. */
-export class MalformedRequestError extends GrpcError {
-  constructor(message: string, options?: ErrorOptions) {
-    super(grpcCode.internal, message, options);
-  }
-}
-
-/** The status that a call ends with. Any error other than a GrpcError becomes an internal error. */
-export function grpcStatusOf(error: unknown): EtcdError {
-  const message = error instanceof Error ? error.message : String(error);
-  if (error instanceof MalformedRequestError) return { code: error.code, message, isMalformed: true };
-  return { code: error instanceof GrpcError ? error.code : grpcCode.internal, message };
-}
-
-export function tooManyRequestsError(): GrpcError {
-  return new GrpcError(etcdErrors.tooManyRequests.code, etcdErrors.tooManyRequests.message);
-}
 
 /** The prefix followed by the message, which `tail` continues. */
 export function grpcFrame(message: Uint8Array, tail?: Uint8Array): Buffer {

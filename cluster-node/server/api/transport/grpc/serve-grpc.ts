@@ -1,80 +1,27 @@
 /**
- * A thin gRPC server over HTTP/2: routes a stream to its method, reads the framed request, answers with one framed
- * message (grpc-stream.ts: with many) and the status in the trailers. Methods come from a table by path
- * ("/etcdserverpb.KV/Put"); any other path is Unimplemented. Compression is not offered. Tested against etcd's Go
- * client and grpc-js.
+ * A thin gRPC server over HTTP/2: routes a stream to its method, reads the framed request, and answers with framed
+ * messages and the status in the trailers. An unknown path is Unimplemented. Compression is not offered.
  */
-import { ETCD_SNAPSHOT_METHOD, SYNOD_SNAPSHOT_METHOD } from '../../../../shared/contract/cluster/snapshot-preamble.ts';
 import { type EtcdError, etcdErrors, grpcCode } from '../../../../kv/errors.ts';
-import type { MeteredCall } from '../../../../monitoring/metrics/clients/counted-call.ts';
-import { ByteAccount } from '../../accounting/byte-budget.ts';
-import { type BeginMeteredCall, isEssentialMethod } from '../../accounting/call-counting.ts';
-import { startDeadline } from './deadline.ts';
-import type { ApiCaller, CallerResolver } from '../../identity/caller.ts';
-import { BidiCall, type BidiMethod } from './bidi-call.ts';
-import {
-  encodeGrpcStatusMessage,
-  GrpcFrameReader,
-  grpcFrame,
-  MalformedRequestError,
-  parseGrpcTimeout,
-  grpcLengthPrefix,
-  grpcStatusOf,
-  tooManyRequestsError,
-} from './framing.ts';
-import { type StreamingResponseCallbacks, StreamingCall, type StreamingMethod } from './streaming-call.ts';
+import { ETCD_SNAPSHOT_METHOD, SYNOD_SNAPSHOT_METHOD } from '../../../../shared/contract/cluster/snapshot-preamble.ts';
 import { encodeHpackHeaders } from '../http2/header-block.ts';
 import type { RequestHeaders } from '../http2/header-decoder.ts';
 import type { Http2Stream, Http2StreamListener } from '../http2/stream.ts';
-import { ChunkedResponse } from '../../services/kv/chunked-answer.ts';
-import type { OpenBidiCalls } from '../../limits/open-bidi-calls.ts';
-import type { ClientRequestBudgets } from '../../accounting/client-connection.ts';
-
-export interface GrpcCall {
-  readonly caller: ApiCaller;
-  readonly counted: MeteredCall;
-  /** Milliseconds left for this call at its start, the caller's deadline bounded by the server's. */
-  readonly timeoutMs: number;
-  /** The client's own timeout, not capped by the server's: how long a rate limit may delay the call. Default: `timeoutMs`. */
-  readonly clientTimeoutMs?: number;
-  /** False: a limit must refuse the call instead of delaying it. */
-  readonly mayWait?: boolean;
-  /** The memory that the call holds. */
-  readonly room?: Pick<ByteAccount, 'takenBytes'>;
-  /**
-   * Call this with the estimated size before building an answer that may be large. Returns false if the client's budget
-   * cannot hold it or the client is gone. The bytes are returned when the stream closes.
-   */
-  readonly keepAnswer: (bytes: number) => boolean;
-  /** Frees the memory of a request that only waits for its refusal. */
-  readonly discard?: () => void;
-}
-
-export type GrpcResponse = Uint8Array | ChunkedResponse;
-
-/** One request, one response, both in protobuf. Throws or rejects with GrpcError. */
-export type UnaryMethod = (request: Uint8Array, call: GrpcCall) => GrpcResponse | Promise<GrpcResponse>;
-
-export interface GrpcLimits {
-  /** Largest request message. */
-  readonly maxMessageBytes: number;
-  /** The deadline of a call that sets none, and the longest that is honoured. */
-  readonly maxTimeoutMs: number;
-}
-
-export interface GrpcService {
-  readonly methods: ReadonlyMap<string, UnaryMethod>;
-  readonly streams: ReadonlyMap<string, StreamingMethod>;
-  readonly conversations: ReadonlyMap<string, BidiMethod>;
-  readonly openConversations: OpenBidiCalls;
-  readonly limits: GrpcLimits;
-  readonly callerOf: CallerResolver;
-  readonly beginCall: BeginMeteredCall;
-  /** Returns why a call with these headers is refused outright, or null. */
-  readonly refuse: (headers: RequestHeaders) => EtcdError | null;
-  /** `beginCall` sets `current` to the allowance of the call's client. */
-  readonly connection: { readonly current: ClientRequestBudgets; readonly areConnectionsScarce?: boolean };
-}
+import { BidiCall } from './bidi-call.ts';
+import type { CallStages } from './call-stages.ts';
+import { startDeadline } from './deadline.ts';
+import { MalformedRequestError, grpcStatusOf, tooManyRequestsError } from './errors.ts';
+import { encodeGrpcStatusMessage, GrpcFrameReader, grpcFrame, parseGrpcTimeout, grpcLengthPrefix } from './framing.ts';
+import type {
+  ChunkedResponse,
+  CallContext,
+  CallObserver,
+  UnaryMethodOf,
+  GrpcCallOf,
+  CallMemory,
+  GrpcResponse,
+} from './methods.ts';
+import { type StreamingResponseCallbacks, StreamingCall } from './streaming-call.ts';
 
 /** Approximate overhead of a stream besides large bodies, and of a chunk besides its bytes. */
 const STREAM_BYTES = 16 * 1024;
@@ -96,14 +43,6 @@ const answerBlock = encodeHpackHeaders(answerHeaders);
 const okBlock = encodeHpackHeaders({ 'grpc-status': '0' });
 const notGrpcBlock = encodeHpackHeaders({ ':status': '415' });
 
-/** Calls that go through the whole store. Only the client's deadline limits them. */
-const longCalls = new Set(['Defragment', 'Hash', 'HashKV'].map((name) => `/etcdserverpb.Maintenance/${name}`));
-
-/** The longest time that the server allows for a call. */
-export function maxCallTimeoutMs(path: string, limits: GrpcLimits): number {
-  return longCalls.has(path) ? Infinity : limits.maxTimeoutMs;
-}
-
 /**
  * Consoles request Synod's snapshot through etcd's method, which nodes of every release know. They are recognized by
  * the missing user-agent header, which gRPC libraries send.
@@ -114,48 +53,52 @@ function methodOf(headers: RequestHeaders): string {
 }
 
 /** Serves one stream. The stream must be fresh: nothing read, nothing answered. */
-export function serveGrpc(stream: Http2Stream, headers: RequestHeaders, service: GrpcService): void {
+export function serveGrpc<C extends CallContext>(
+  stream: Http2Stream,
+  headers: RequestHeaders,
+  stages: CallStages<C>,
+): void {
   if (!headers.get('content-type')?.startsWith('application/grpc')) return stream.end(notGrpcBlock);
   const path = methodOf(headers);
-  const method = service.methods.get(path);
-  const streaming = service.streams.get(path);
-  const conversing = service.conversations.get(path);
-  const caller = service.callerOf(headers);
-  const counted = service.beginCall(path, headers, caller);
+  const method = stages.methods.get(path);
+  const streaming = stages.streams.get(path);
+  const conversing = stages.conversations.get(path);
+  const caller = stages.callerOf(headers);
+  const counted = stages.beginCall(path, headers, caller);
   if (!method && !streaming && !conversing)
     return endWithStatus(stream, counted, { code: grpcCode.unimplemented, message: `unknown method ${path}` });
-  const refusal = service.refuse(headers);
+  const refusal = stages.refusalOf(headers);
   if (refusal) return endWithStatus(stream, counted, refusal);
-  const { budget, lasting, timeSlices } = service.connection.current;
-  const room = new ByteAccount(budget);
-  const mayConverse = conversing && (!room.isScarce || isEssentialMethod(counted.method) || !counted.counts);
-  const hasRoom = conversing ? mayConverse && room.take(CONVERSATION_BYTES) : room.take(STREAM_BYTES);
+  const { connection, openConversations, maxMessageBytes } = stages;
+  const room = connection.openRoom();
+  const hasRoom = conversing
+    ? openConversations.admits(counted, room) && room.take(CONVERSATION_BYTES)
+    : room.take(STREAM_BYTES);
   if (!hasRoom) return endWithStatus(stream, counted, conversing ? etcdErrors.noRoom : etcdErrors.tooManyRequests);
-  const { maxMessageBytes } = service.limits;
   const askedMs = parseGrpcTimeout(headers.get('grpc-timeout')) ?? Infinity;
-  const timeoutMs = method ? Math.min(askedMs, maxCallTimeoutMs(path, service.limits)) : askedMs;
+  const timeoutMs = method ? Math.min(askedMs, stages.maxTimeoutMs(path)) : askedMs;
   counted.deadlineMs = counted.startedAtMs + timeoutMs;
   if (conversing) {
-    const lastingRoom = new ByteAccount(lasting);
+    const lastingRoom = connection.openLastingRoom();
     const deadline = startDeadline(counted, askedMs, (error) => call.fail(error));
     const onClose = () => {
       clearTimeout(deadline);
-      service.openConversations.delete(call);
+      openConversations.delete(call);
     };
     const parts = { method: conversing, ends: endsOf(counted), room, lastingRoom, maxMessageBytes, onClose };
-    const call = new BidiCall(stream, { ...parts, caller, counted, timeSlices });
-    service.openConversations.add(call, headers);
+    const call = new BidiCall<C>(stream, { ...parts, caller, counted, timeSlices: connection.timeSlices });
+    openConversations.add(call, headers);
     return stream.listen(call);
   }
   if (streaming) {
     const parts = { method: streaming, caller, counted, ends: endsOf(counted), room };
-    return stream.listen(new StreamingCall(stream, { ...parts, maxMessageBytes: SMALL_REQUEST_BYTES }));
+    return stream.listen(new StreamingCall<C>(stream, { ...parts, maxMessageBytes: SMALL_REQUEST_BYTES }));
   }
   if (method)
-    stream.listen(new UnaryCall(stream, { method, caller, counted, room, timeoutMs, askedMs, maxMessageBytes }));
+    stream.listen(new UnaryCall<C>(stream, { method, caller, counted, room, timeoutMs, askedMs, maxMessageBytes }));
 }
 
-function endsOf(counted: MeteredCall): StreamingResponseCallbacks {
+function endsOf(counted: CallObserver): StreamingResponseCallbacks {
   return {
     begin: (stream) => stream.respond(answerBlock),
     succeed: (stream) => {
@@ -166,11 +109,11 @@ function endsOf(counted: MeteredCall): StreamingResponseCallbacks {
   };
 }
 
-class UnaryCall implements Http2StreamListener {
+class UnaryCall<C extends CallContext> implements Http2StreamListener {
   readonly #stream: Http2Stream;
-  readonly #method: UnaryMethod;
-  readonly #call: GrpcCall;
-  readonly #room: ByteAccount;
+  readonly #method: UnaryMethodOf<C>;
+  readonly #call: GrpcCallOf<C>;
+  readonly #room: CallMemory;
   readonly #reader: GrpcFrameReader;
   #request: Uint8Array | null = null;
   /** Bytes of the answer that are counted in the budget, including the part that the stream's own share covers. */
@@ -181,10 +124,10 @@ class UnaryCall implements Http2StreamListener {
 
   constructor(
     stream: Http2Stream,
-    call: Pick<GrpcCall, 'caller' | 'counted' | 'timeoutMs'> & {
+    call: Pick<GrpcCallOf<C>, 'caller' | 'counted' | 'timeoutMs'> & {
       readonly askedMs: number;
-      readonly method: UnaryMethod;
-      readonly room: ByteAccount;
+      readonly method: UnaryMethodOf<C>;
+      readonly room: CallMemory;
       readonly maxMessageBytes: number;
     },
   ) {
@@ -286,7 +229,7 @@ class UnaryCall implements Http2StreamListener {
   }
 
   #answer(response: GrpcResponse): void {
-    if (response instanceof ChunkedResponse) return this.#answerInChunks(response);
+    if (!(response instanceof Uint8Array)) return this.#answerInChunks(response);
     const stream = this.#stream;
     const { counted } = this.#call;
     if (!stream.isOpen) return;
@@ -315,7 +258,7 @@ function beyondSmall(answerBytes: number): number {
 }
 
 /** Sends the status in the trailers, or as a response of headers only ("Trailers-Only"). */
-function endWithStatus(stream: Http2Stream, counted: MeteredCall, error: EtcdError): void {
+function endWithStatus(stream: Http2Stream, counted: CallObserver, error: EtcdError): void {
   counted.failed(error);
   if (!stream.isOpen) return;
   const status = { 'grpc-status': String(error.code), 'grpc-message': encodeGrpcStatusMessage(error.message) };

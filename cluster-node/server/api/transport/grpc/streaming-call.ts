@@ -3,27 +3,10 @@
  * source is never polled while an earlier answer is queued, or twice in one iteration of the event loop.
  */
 
-import type { MeteredCall } from '../../../../monitoring/metrics/clients/counted-call.ts';
-import type { ByteAccount } from '../../accounting/byte-budget.ts';
-import type { ApiCaller } from '../../identity/caller.ts';
-import { GrpcFrameReader, MalformedRequestError, grpcLengthPrefix } from './framing.ts';
 import type { Http2Stream, Http2StreamListener } from '../http2/stream.ts';
-
-/** Yields answers until `next` returns null. `close` is called once, however the call ends. */
-export interface StreamingResponseSource {
-  /** An answer is valid until the next is requested. */
-  readonly next: () => Uint8Array | null;
-  /** A counter that changes whenever the node has done work for other calls. */
-  readonly otherWork: () => number;
-  readonly close: () => void;
-}
-
-/** Throws or rejects with GrpcError. */
-export type StreamingMethod = (
-  request: Uint8Array,
-  caller: ApiCaller,
-  counted: MeteredCall,
-) => Promise<StreamingResponseSource>;
+import { MalformedRequestError } from './errors.ts';
+import { GrpcFrameReader, grpcLengthPrefix } from './framing.ts';
+import type { CallContext, StreamingMethodOf, CallMemory, StreamingResponseSource } from './methods.ts';
 
 /** How an answer is begun and ended. */
 export interface StreamingResponseCallbacks {
@@ -32,12 +15,12 @@ export interface StreamingResponseCallbacks {
   readonly fail: (stream: Http2Stream, error: unknown) => void;
 }
 
-export interface StreamingCallDeps {
-  readonly method: StreamingMethod;
-  readonly caller: ApiCaller;
-  readonly counted: MeteredCall;
+interface StreamingCallDeps<C extends CallContext> {
+  readonly method: StreamingMethodOf<C>;
+  readonly caller: C['caller'];
+  readonly counted: C['counted'];
   readonly ends: StreamingResponseCallbacks;
-  readonly room: ByteAccount;
+  readonly room: CallMemory;
   /** Largest request message. */
   readonly maxMessageBytes: number;
 }
@@ -48,16 +31,16 @@ export interface StreamingCallDeps {
  */
 const YIELD_MS = 2;
 
-export class StreamingCall implements Http2StreamListener {
+export class StreamingCall<C extends CallContext> implements Http2StreamListener {
   readonly #stream: Http2Stream;
-  readonly #deps: StreamingCallDeps;
+  readonly #deps: StreamingCallDeps<C>;
   readonly #reader: GrpcFrameReader;
   #request: Uint8Array | null = null;
   #source: StreamingResponseSource | null = null;
   #isSliceDue = false;
   #otherWork = 0;
 
-  constructor(stream: Http2Stream, deps: StreamingCallDeps) {
+  constructor(stream: Http2Stream, deps: StreamingCallDeps<C>) {
     this.#stream = stream;
     this.#deps = deps;
     this.#reader = new GrpcFrameReader(deps.maxMessageBytes);

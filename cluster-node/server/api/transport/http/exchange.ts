@@ -3,7 +3,7 @@
  * at once and may keep answering for as long as the client listens.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { ByteAccount } from '../../accounting/byte-budget.ts';
+import type { CallMemory } from '../grpc/methods.ts';
 import { encodeHpackHeaders } from '../http2/header-block.ts';
 import type { RequestHeaders } from '../http2/header-decoder.ts';
 import type { Http2Stream } from '../http2/stream.ts';
@@ -21,7 +21,7 @@ export interface HttpRequest {
 
 export interface HttpResponse {
   /** The account for memory held until the answer ends. */
-  readonly room: ByteAccount;
+  readonly room: CallMemory;
   readonly isOpen: boolean;
   /** Set this for a response that may wait for its client without a time limit, such as a watch. */
   isLasting: boolean;
@@ -44,7 +44,7 @@ export type HttpHandler = (request: HttpRequest, answer: HttpResponse) => void;
 export interface HttpServeOptions {
   /** A longer body is refused. */
   readonly maxBytes: number;
-  readonly room: ByteAccount;
+  readonly room: CallMemory;
   readonly handle: HttpHandler;
   /** The request is answered with this status, and never reaches `handle`. Returns the answer's JSON. */
   readonly onRefused: (status: number) => Buffer;
@@ -147,12 +147,12 @@ class Http1Answer implements HttpResponse {
   isLasting = false;
   onDrained = NOTHING;
   onClose = NOTHING;
-  readonly room: ByteAccount;
+  readonly room: CallMemory;
   readonly #response: ServerResponse;
   readonly #open: OpenResponses;
   #waiting = 0;
 
-  constructor(response: ServerResponse, { room, open }: { room: ByteAccount; open: OpenResponses }) {
+  constructor(response: ServerResponse, { room, open }: { room: CallMemory; open: OpenResponses }) {
     this.#response = response;
     this.room = room;
     this.#open = open.add(this);
@@ -235,10 +235,10 @@ class Http2Answer implements HttpResponse {
   isLasting = false;
   onDrained = NOTHING;
   onClose = NOTHING;
-  readonly room: ByteAccount;
+  readonly room: CallMemory;
   readonly #stream: Http2Stream;
 
-  constructor(stream: Http2Stream, room: ByteAccount) {
+  constructor(stream: Http2Stream, room: CallMemory) {
     this.#stream = stream;
     this.room = room;
   }

@@ -3,18 +3,23 @@
  * protocol files, bytes in base64 and 64-bit numbers as strings. Each call is the gRPC call of the same name, with the same limits.
  */
 import { etcdErrors, grpcCode } from '../../../../kv/errors.ts';
-import type { MeteredCall } from '../../../../monitoring/metrics/clients/counted-call.ts';
-import { ByteAccount } from '../../accounting/byte-budget.ts';
-import type { BeginMeteredCall } from '../../accounting/call-counting.ts';
-import { deadlineExceededError, startDeadline } from '../grpc/deadline.ts';
-import type { ApiCaller, CallerResolver } from '../../identity/caller.ts';
-import { type BidiMethod, budgetExhaustedError, type BidiStream } from '../grpc/bidi-call.ts';
-import { GrpcError, parseGatewayTimeout, grpcStatusOf, tooManyRequestsError } from '../grpc/framing.ts';
-import { type GrpcResponse, type GrpcService, maxCallTimeoutMs, type UnaryMethod } from '../grpc/serve-grpc.ts';
-import type { StreamingResponseSource, StreamingMethod } from '../grpc/streaming-call.ts';
-import type { RequestHeaders } from '../http2/header-decoder.ts';
 import { NodeUnavailableError, TIME_TO_ANSWER_MS } from '../../backend/backend.ts';
-import { ChunkedResponse } from '../../services/kv/chunked-answer.ts';
+import type { CallStages } from '../grpc/call-stages.ts';
+import { deadlineExceededError, startDeadline } from '../grpc/deadline.ts';
+import { budgetExhaustedError, GrpcError, grpcStatusOf, tooManyRequestsError } from '../grpc/errors.ts';
+import { parseGatewayTimeout } from '../grpc/framing.ts';
+import type {
+  GrpcResponse,
+  StreamingResponseSource,
+  ChunkedResponse,
+  CallContext,
+  CallMemory,
+  UnaryMethodOf,
+  BidiMethodOf,
+  BidiStreamOf,
+  StreamingMethodOf,
+} from '../grpc/methods.ts';
+import type { RequestHeaders } from '../http2/header-decoder.ts';
 import { JSON_CONTENT_TYPE, type HttpResponse, type HttpRequest, HTTP_TOO_LARGE } from './exchange.ts';
 import { type GatewayCall, gatewayCalls } from './gateway-calls.ts';
 import { parseGatewayJson, splitJsonObjects } from './gateway-json.ts';
@@ -25,18 +30,12 @@ const UNSENT_BYTES = 256;
 /** A header with this prefix is passed on as gRPC metadata, without the prefix. */
 const METADATA = /^grpc-metadata-/;
 
-export interface GatewayDeps {
-  readonly service: Pick<
-    GrpcService,
-    'methods' | 'streams' | 'refuse' | 'conversations' | 'openConversations' | 'limits'
-  >;
-  readonly callerOf: CallerResolver;
-  readonly beginCall: BeginMeteredCall;
-  readonly connection: GrpcService['connection'];
-}
-
 /** False: there is no such call. */
-export function answerGatewayRequest(deps: GatewayDeps, request: HttpRequest, answer: HttpResponse): boolean {
+export function answerGatewayRequest<C extends CallContext>(
+  stages: CallStages<C>,
+  request: HttpRequest,
+  answer: HttpResponse,
+): boolean {
   const call = gatewayCalls.get(request.path);
   if (call === undefined) return false;
   if (request.method !== 'POST') {
@@ -44,22 +43,21 @@ export function answerGatewayRequest(deps: GatewayDeps, request: HttpRequest, an
     return true;
   }
   const { room } = answer;
-  const { headers, caller, counted } = beginCall(deps, call, request.headers);
+  const { headers, caller, counted } = beginCall(stages, call, request.headers);
   answer.onClose = () => counted.closed();
   try {
     if (!room.take(COPIES * request.body.length)) throw tooManyRequestsError();
     const askedMs = parseGatewayTimeout(headers.get('grpc-timeout'));
     if (askedMs < 1) throw deadlineExceededError();
     counted.deadlineMs = counted.startedAtMs + askedMs;
-    const { service } = deps;
-    const refusal = service.refuse(headers);
+    const refusal = stages.refusalOf(headers);
     if (refusal) throw new GrpcError(refusal.code, refusal.message);
     const messages = messagesIn(call, request.body);
     for (const { length } of messages) counted.received(length);
-    const asked = { call, messages, headers, askedMs, caller, counted, answer, room, deps };
-    const method = service.methods.get(call.rpc);
-    const streaming = service.streams.get(call.rpc);
-    const conversing = streaming ? asBidiMethod(streaming) : service.conversations.get(call.rpc);
+    const asked = { call, messages, headers, askedMs, caller, counted, answer, room, stages };
+    const method = stages.methods.get(call.rpc);
+    const streaming = stages.streams.get(call.rpc);
+    const conversing = streaming ? asBidiMethod(streaming) : stages.conversations.get(call.rpc);
     if (method !== undefined) answerOnce({ ...asked, method });
     else if (conversing !== undefined) converse({ ...asked, method: conversing });
     else throw new GrpcError(grpcCode.unimplemented, `unknown method ${call.rpc}`);
@@ -70,50 +68,50 @@ export function answerGatewayRequest(deps: GatewayDeps, request: HttpRequest, an
 }
 
 /** Counts a request whose body was refused with this HTTP status before the gateway saw it. Returns its answer. */
-export function refuseGatewayBody(
-  deps: GatewayDeps,
+export function refuseGatewayBody<C extends CallContext>(
+  stages: CallStages<C>,
   request: Pick<HttpRequest, 'path' | 'headers'>,
   status: number,
 ): Buffer {
   const call = gatewayCalls.get(request.path);
   const error = status === HTTP_TOO_LARGE ? etcdErrors.requestTooLarge : etcdErrors.tooManyRequests;
-  if (call !== undefined) beginCall(deps, call, request.headers).counted.failed(error);
+  if (call !== undefined) beginCall(stages, call, request.headers).counted.failed(error);
   return Buffer.from(JSON.stringify(bodyOf(new GrpcError(error.code, error.message))));
 }
 
-function beginCall(deps: GatewayDeps, call: GatewayCall, given: RequestHeaders) {
+function beginCall<C extends CallContext>(stages: CallStages<C>, call: GatewayCall, given: RequestHeaders) {
   const headers = new Map([...given].map(([name, value]) => [name.replace(METADATA, ''), value]));
-  const caller = deps.callerOf(headers);
-  return { headers, caller, counted: deps.beginCall(call.rpc, headers, caller) };
+  const caller = stages.callerOf(headers);
+  return { headers, caller, counted: stages.beginCall(call.rpc, headers, caller) };
 }
 
 type Messages = readonly [Uint8Array, ...Uint8Array[]];
 
-interface Answering<Method> {
+interface Answering<C extends CallContext, Method> {
   readonly call: GatewayCall;
   readonly method: Method;
   readonly messages: Messages;
   readonly headers: RequestHeaders;
   /** The client's timeout. Infinity: none. */
   readonly askedMs: number;
-  readonly caller: ApiCaller;
-  readonly counted: MeteredCall;
+  readonly caller: C['caller'];
+  readonly counted: C['counted'];
   readonly answer: HttpResponse;
-  readonly room: ByteAccount;
-  readonly deps: GatewayDeps;
+  readonly room: CallMemory;
+  readonly stages: CallStages<C>;
 }
 
-function answerOnce(asked: Answering<UnaryMethod>): void {
-  const { call, method, messages, askedMs, caller, counted, answer, room, deps } = asked;
-  const timeoutMs = Math.min(askedMs, maxCallTimeoutMs(call.rpc, deps.service.limits));
+function answerOnce<C extends CallContext>(asked: Answering<C, UnaryMethodOf<C>>): void {
+  const { call, method, messages, askedMs, caller, counted, answer, room, stages } = asked;
+  const timeoutMs = Math.min(askedMs, stages.maxTimeoutMs(call.rpc));
   counted.deadlineMs = counted.startedAtMs + timeoutMs;
   const keepAnswer = (bytes: number) => room.take(COPIES * bytes);
   const send = (response: GrpcResponse) => {
-    if (response instanceof ChunkedResponse) sendInChunks({ answer, counted }, response);
+    if (!(response instanceof Uint8Array)) sendInChunks({ answer, counted }, response);
     else if (answer.isOpen) succeed({ call, answer, counted }, response);
   };
   // Over HTTP/1.1, each delayed request occupies a connection, so delays must not use up the node's connections.
-  const mayWait = !deps.connection.areConnectionsScarce;
+  const mayWait = !stages.connection.areConnectionsScarce;
   const response = method(messages[0], {
     caller,
     counted,
@@ -136,7 +134,10 @@ function answerOnce(asked: Answering<UnaryMethod>): void {
 }
 
 /** The node stops waiting for a leader shortly before the client's deadline. To the client, the call has then expired. */
-function endedWaitAtDeadline(error: unknown, { counted, askedMs }: Answering<UnaryMethod>): boolean {
+function endedWaitAtDeadline<C extends CallContext>(
+  error: unknown,
+  { counted, askedMs }: Answering<C, UnaryMethodOf<C>>,
+): boolean {
   const cause = error instanceof GrpcError ? error.cause : null;
   const hasWaited = cause instanceof NodeUnavailableError && ['noLeader', 'timeout'].includes(cause.reason);
   return hasWaited && performance.now() - counted.startedAtMs >= askedMs - 2 * TIME_TO_ANSWER_MS;
@@ -167,17 +168,17 @@ function sendInChunks({ answer, counted }: Answerable, long: ChunkedResponse): v
  * The client sends all its messages at once and receives `{"result": …}`, one per line, until either side ends the
  * call.
  */
-function converse(asked: Answering<BidiMethod>): void {
-  const { call, method, messages, headers, askedMs, caller, counted, answer, room, deps } = asked;
-  const lastingRoom = new ByteAccount(deps.connection.current.lasting);
-  const { openConversations } = deps.service;
+function converse<C extends CallContext>(asked: Answering<C, BidiMethodOf<C>>): void {
+  const { call, method, messages, headers, askedMs, caller, counted, answer, room, stages } = asked;
+  const lastingRoom = stages.connection.openLastingRoom();
+  const { openConversations } = stages;
   let hasBegun = false;
   let isEnded = false;
   const begin = () => {
     if (!hasBegun) answer.begin(200, JSON_CONTENT_TYPE);
     hasBegun = true;
   };
-  const speaker: BidiStream & { unsentBytes: number } = {
+  const speaker: BidiStreamOf<C> & { unsentBytes: number } = {
     get isOpen() {
       return answer.isOpen && !isEnded;
     },
@@ -238,10 +239,10 @@ function converse(asked: Answering<BidiMethod>): void {
   };
   openConversations.add(speaker, headers);
   // An unread snapshot must time out: it keeps old versions in memory and blocks other backups.
-  answer.isLasting = !call.hasOneAnswer && !deps.service.streams.has(call.rpc);
+  answer.isLasting = !call.hasOneAnswer && !stages.streams.has(call.rpc);
   // A failed renewal needs an error status: clients take a response without a TTL to mean that the lease is lost.
   // So does a call that expires before its first answer.
-  const mayFail = counted.isLimited || call.rpc.endsWith('/LeaseKeepAlive') || askedMs < Infinity;
+  const mayFail = openConversations.isHeldBack(counted) || call.rpc.endsWith('/LeaseKeepAlive') || askedMs < Infinity;
   if (answer.isLasting && !mayFail) begin();
   try {
     for (const message of messages) if (speaker.isOpen) conversation.onMessage(message);
@@ -262,7 +263,7 @@ function messagesIn(call: GatewayCall, body: Buffer): Messages {
   }
 }
 
-type Answerable = Pick<Answering<never>, 'answer' | 'counted'>;
+type Answerable = Pick<Answering<CallContext, never>, 'answer' | 'counted'>;
 
 function succeed({ call, answer, counted }: Answerable & { readonly call: GatewayCall }, response: Uint8Array): void {
   const text = Buffer.from(JSON.stringify(call.read(response)));
@@ -303,7 +304,7 @@ function httpStatusOf(code: number): number {
 }
 
 /** Lets the gateway serve a call with a stream of answers, such as a snapshot, as fast as the client reads. */
-function asBidiMethod(method: StreamingMethod): BidiMethod {
+function asBidiMethod<C extends CallContext>(method: StreamingMethodOf<C>): BidiMethodOf<C> {
   return (speaker) => {
     let source: StreamingResponseSource | null = null;
     const sendNext = (): void => {
