@@ -11,7 +11,11 @@ import type { ClientApiBackend } from '../backend/backend.ts';
 
 /** null: the lease does not exist, or is not known to belong to a client. */
 export function leaseOwner({ machine }: Pick<ClientApiBackend, 'machine'>, id: bigint): Client | null {
-  const text = machine.leases.get(id)?.grantor.author;
+  return clientOfAuthor(machine.leases.get(id)?.grantor.author);
+}
+
+/** null: the author is unknown, or is not a client. */
+export function clientOfAuthor(text: string | null | undefined): Client | null {
   const author = text ? parseAuthor(text) : null;
   return author?.kind === 'client'
     ? { address: author.address, certificate: author.certificate, user: author.user }

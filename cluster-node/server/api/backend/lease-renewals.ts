@@ -6,12 +6,11 @@
  * stay until it expires, so that nobody gets a lock while the holder may still count on it.
  */
 import type { LeaseRenewalsResult as Renewed } from '../../../kv/execute.ts';
-import type { ClientApiBackend, Requester } from './backend.ts';
+import { type ClientApiBackend, type Requester, MAX_CALL_TIMEOUT_MS } from './backend.ts';
 
 /** How long renewals wait for the previous proposal to be answered. */
 const PATIENCE_MS = 100;
 const LEASES_AT_ONCE = 10_000;
-const PROPOSAL_MS = 7000;
 
 /** No lease has this ID. */
 export const NO_LEASE_ID = 0n;
@@ -46,7 +45,7 @@ export class LeaseRenewalBatcher {
     const port = this.#port;
     if (port.takenBackTo > 0 && this.#originOf(id) !== 'since') {
       // This node may lag: it may lack the restored state, or a new lease with the same id.
-      await port.readBarrier(PROPOSAL_MS, this.#by);
+      await port.readBarrier(MAX_CALL_TIMEOUT_MS, this.#by);
       if (this.#originOf(id) === 'restored') return { seconds: null, revision: BigInt(port.machine.revision) };
     }
     if ((this.#next?.ids.size ?? 0) >= LEASES_AT_ONCE) this.#propose();
@@ -68,7 +67,11 @@ export class LeaseRenewalBatcher {
     const ids = new Map<bigint, number>();
     const { promise: isDue, resolve: begin } = Promise.withResolvers<void>();
     const outcome = isDue.then(async () => {
-      const result = await this.#port.propose({ kind: 'leaseRenew', request: [...ids.keys()] }, PROPOSAL_MS, this.#by);
+      const result = await this.#port.propose(
+        { kind: 'leaseRenew', request: [...ids.keys()] },
+        MAX_CALL_TIMEOUT_MS,
+        this.#by,
+      );
       if (result.kind !== 'leaseRenew') throw new Error(`renewals were answered with the result of a ${result.kind}`);
       return result.response;
     });

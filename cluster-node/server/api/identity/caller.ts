@@ -21,7 +21,7 @@ import { lastCommonName } from '../../../shared/contract/cluster/trust.ts';
 import { remoteAddressOf } from '../../net/address.ts';
 import { presentedChainOf } from '../../net/current-tls.ts';
 import type { ClientApiBackend } from '../backend/backend.ts';
-import { GrpcError } from '../transport/grpc/errors.ts';
+import { throwEtcdError } from '../transport/grpc/errors.ts';
 import type { RequestHeaders } from '../transport/http2/header-decoder.ts';
 import { isUnixSocket } from '../transport/local-socket.ts';
 import { type AuthTokenClaims, authTokenSlotOf, type AuthTokens } from './tokens.ts';
@@ -114,7 +114,7 @@ export class ApiCaller {
    */
   user(): string | undefined {
     if (!this.#connection.port.machine.admin.isUsed) return undefined;
-    return this.#name() ?? refuse(authErrors.invalidToken);
+    return this.#name() ?? throwEtcdError(authErrors.invalidToken);
   }
 
   /** For the stamp of a change. */
@@ -138,7 +138,7 @@ export class ApiCaller {
   /** Throws the denial as a GrpcError. */
   require(need: PermissionCheck): void {
     const denial = this.denial(need);
-    if (denial !== null) refuse(denial);
+    if (denial !== null) throwEtcdError(denial);
   }
 
   /** null: the token is invalid. */
@@ -154,8 +154,4 @@ export class ApiCaller {
     const name = commonName();
     return name === CONSOLE_USER || auth.users.get(name) !== undefined ? name : '';
   }
-}
-
-function refuse({ code, message }: EtcdError): never {
-  throw new GrpcError(code, message);
 }

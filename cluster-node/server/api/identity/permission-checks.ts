@@ -5,7 +5,7 @@
  */
 import { rootOnly } from '../../../kv/admin/rights.ts';
 import { LOCAL_SNAPSHOT_METHOD } from '../../../shared/contract/cluster/snapshot-preamble.ts';
-import type { ClientApiBackend } from '../backend/backend.ts';
+import { type ClientApiBackend, MAX_CALL_TIMEOUT_MS } from '../backend/backend.ts';
 import { rethrowAsGrpcError, budgetExhaustedError } from '../transport/grpc/errors.ts';
 import type { BidiHandler } from '../transport/grpc/methods.ts';
 import type { ApiCaller } from './caller.ts';
@@ -36,7 +36,6 @@ const FOR_OPERATORS = [
   LOCAL_SNAPSHOT_METHOD,
 ];
 
-export const CALL_CATCH_UP_TIMEOUT_MS = 7000;
 /** Overhead in bytes of one waiting message. */
 const MESSAGE_BYTES = 256;
 
@@ -45,7 +44,7 @@ export function withPermissionChecks(
   { methods, streams, conversations }: GrpcMethods,
 ): GrpcMethods {
   const catchUp = (caller: ApiCaller, timeoutMs: number) =>
-    port.readBarrier(Math.min(timeoutMs, CALL_CATCH_UP_TIMEOUT_MS), caller).catch(rethrowAsGrpcError);
+    port.readBarrier(Math.min(timeoutMs, MAX_CALL_TIMEOUT_MS), caller).catch(rethrowAsGrpcError);
   /** What a call must wait for; null: nothing. */
   const before = (caller: ApiCaller, timeoutMs: number, isServing: boolean): Promise<void> | null => {
     const admission = isServing ? port.admission() : null;
@@ -66,7 +65,7 @@ export function withPermissionChecks(
       streams,
       (method, { needsRoot, isServing }): StreamingMethod =>
         async (request, caller, counted) => {
-          const ready = before(caller, CALL_CATCH_UP_TIMEOUT_MS, isServing);
+          const ready = before(caller, MAX_CALL_TIMEOUT_MS, isServing);
           if (ready !== null) await ready;
           if (needsRoot) caller.require(rootOnly);
           return method(request, caller, counted);
@@ -76,7 +75,7 @@ export function withPermissionChecks(
       if (needsRoot) throw new Error('a conversation must check permissions itself');
       return (speaker) => {
         const conversation = method(speaker);
-        const ready = before(speaker.caller, CALL_CATCH_UP_TIMEOUT_MS, isServing);
+        const ready = before(speaker.caller, MAX_CALL_TIMEOUT_MS, isServing);
         return ready === null ? conversation : bufferUntilReady(ready, speaker, conversation);
       };
     }),

@@ -8,14 +8,13 @@
  */
 import { createPublicKey, generateKeyPairSync, type KeyObject, sign, verify } from 'node:crypto';
 import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
-import type { ClientApiBackend } from '../backend/backend.ts';
+import { type ClientApiBackend, MAX_CALL_TIMEOUT_MS } from '../backend/backend.ts';
 
 /** Every node accepts a token for this long after the login. */
 const LIFE_MS = 24 * 3_600_000;
 /** After `LIFE_MS`, a node accepts a token until its client is idle for longer than this, as etcd does. */
 const IDLE_MS = 300_000;
 const REMEMBERED_TOKENS = 10_000;
-const PROPOSAL_MS = 7000;
 const TOKEN = /^(\d{1,16}\.(\d{1,16})\.([\w-]+)\.([\w-]{43}))\.([\w-]{86})$/;
 
 /** What a verified token says. */
@@ -107,7 +106,7 @@ export class AuthTokens {
   async #publishKey(): Promise<SigningKey> {
     const { publicKey, privateKey } = generateKeyPairSync('ed25519');
     const signer = publicKey.export({ format: 'der', type: 'spki' }).subarray(-32).toString('base64url');
-    await this.#port.propose({ kind: 'admin', request: { verb: 'signer add', signer } }, PROPOSAL_MS);
+    await this.#port.propose({ kind: 'admin', request: { verb: 'signer add', signer } }, MAX_CALL_TIMEOUT_MS);
     this.#key = { signer, privateKey };
     return this.#key;
   }

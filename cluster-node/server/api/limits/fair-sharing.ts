@@ -6,10 +6,10 @@ import { etcdErrors } from '../../../kv/errors.ts';
 import type { MeteredCall } from '../../../monitoring/metrics/clients/counted-call.ts';
 import { isConsoleClient } from '../../../shared/contract/clients/client-calls.ts';
 import type { FairSharingReport } from '../../../shared/contract/clients/client-limits.ts';
-import { type ClientApiBackend, NodeUnavailableError } from '../backend/backend.ts';
+import type { ClientApiBackend } from '../backend/backend.ts';
 import { LeaseRenewalBatcher, NO_LEASE_ID } from '../backend/lease-renewals.ts';
 import type { BidiMethod, GrpcCall, UnaryMethod, GrpcMethods } from '../identity/identified-call.ts';
-import { throwEtcdError, tryAnotherNodeError, GrpcError } from '../transport/grpc/errors.ts';
+import { throwEtcdError, tryAnotherNodeError, unavailabilityOf, grpcErrorOf } from '../transport/grpc/errors.ts';
 import type { GrpcResponse } from '../transport/grpc/methods.ts';
 import { ClientLimits } from './client-limits.ts';
 import { MAX_LIMITER_SEATS, type ReleaseSeats, ConcurrencyLimiter } from './concurrency-limiter.ts';
@@ -168,8 +168,7 @@ export class FairSharing {
   /** A write that has timed out stays in the leader's backlog, so it keeps its seats until that backlog has been written. */
   #releaseAfterFailure(release: ReleaseSeats): (error: unknown) => void {
     return (failure) => {
-      const cause = failure instanceof GrpcError ? failure.cause : null;
-      if (this.#hasLeader && cause instanceof NodeUnavailableError && cause.mayHaveHappened)
+      if (this.#hasLeader && unavailabilityOf(failure)?.mayHaveHappened)
         this.#barriers.renew(NO_LEASE_ID).then(
           () => release(true),
           () => release(),
@@ -302,8 +301,7 @@ function queued(
       const reason = lacksLeader() ? 'noLeader' : 'timeout';
       // A write that its client has cancelled in time has not failed.
       if (isWrite && isLate) port.onWriteFailed(reason);
-      const { code, message } = etcdErrors[reason];
-      reject(new GrpcError(code, message));
+      reject(grpcErrorOf(etcdErrors[reason]));
       return true;
     };
     const start = (release: ReleaseSeats) => {

@@ -1,7 +1,7 @@
 /** How much of the quota each client's leases take. A leak of leases must not stop the puts of other clients. */
 import { applicationNameOf, type Client, clientKey } from '../../../shared/contract/clients/client-calls.ts';
 import type { ClientResourceUse } from '../../../shared/contract/clients/resource-use.ts';
-import { parseAuthor } from '../../../shared/contract/clients/stamp.ts';
+import { clientOfAuthor } from '../accounting/lease-conflicts.ts';
 import type { ClientApiBackend } from '../backend/backend.ts';
 
 /** An application whose leases take this share of the quota is reported. */
@@ -53,11 +53,7 @@ export class ClientLeaseQuotas {
   #clientOf(grantor: { readonly author: string | null }): Client | null {
     const known = this.#clients.get(grantor);
     if (known !== undefined) return known;
-    const author = grantor.author === null ? null : parseAuthor(grantor.author);
-    const client =
-      author?.kind === 'client'
-        ? { address: author.address, certificate: author.certificate, user: author.user }
-        : null;
+    const client = clientOfAuthor(grantor.author);
     this.#clients.set(grantor, client);
     return client;
   }

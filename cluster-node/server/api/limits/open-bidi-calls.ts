@@ -6,7 +6,7 @@ import { isEssentialMethod } from '../accounting/call-counting.ts';
 import { hasRequireLeaderHeader } from '../identity/caller.ts';
 import type { BidiStream, IdentifiedCall } from '../identity/identified-call.ts';
 import type { OpenConversations } from '../transport/grpc/call-stages.ts';
-import { GrpcError, tooManyRequestsError } from '../transport/grpc/errors.ts';
+import { tooManyRequestsError, grpcErrorOf } from '../transport/grpc/errors.ts';
 import type { CallMemory } from '../transport/grpc/methods.ts';
 import type { RequestHeaders } from '../transport/http2/header-decoder.ts';
 
@@ -39,8 +39,8 @@ export class OpenBidiCalls implements OpenConversations<IdentifiedCall> {
   poll(hasLeader: boolean): void {
     this.#pollsWithoutLeader = hasLeader ? 0 : this.#pollsWithoutLeader + 1;
     if (this.#pollsWithoutLeader < POLLS_WITHOUT_LEADER) return;
-    const { code, message } = etcdErrors.noLeader;
-    for (const [speaker, isUseless] of this.#needsLeader) if (isUseless) speaker.fail(new GrpcError(code, message));
+    for (const [speaker, needsLeader] of this.#needsLeader)
+      if (needsLeader) speaker.fail(grpcErrorOf(etcdErrors.noLeader));
   }
 
   /** Ends watches and waits for locks. Probes, renewals and releases go on. */
@@ -55,7 +55,6 @@ export class OpenBidiCalls implements OpenConversations<IdentifiedCall> {
 
   /** The node is stopping or is no longer a member. */
   endAll(): void {
-    const { code, message } = etcdErrors.stopped;
-    for (const speaker of this.#needsLeader.keys()) speaker.fail(new GrpcError(code, message));
+    for (const speaker of this.#needsLeader.keys()) speaker.fail(grpcErrorOf(etcdErrors.stopped));
   }
 }

@@ -5,10 +5,10 @@
  */
 import type { MeteredCall } from '../../../monitoring/metrics/clients/counted-call.ts';
 import { isEssentialMethod } from '../accounting/call-counting.ts';
-import type { ClientApiBackend } from '../backend/backend.ts';
+import { type ClientApiBackend, MAX_CALL_TIMEOUT_MS } from '../backend/backend.ts';
 import type { ApiCaller } from '../identity/caller.ts';
 import type { BidiMethod, BidiStream, GrpcCall, UnaryMethod, StreamingMethod } from '../identity/identified-call.ts';
-import { CALL_CATCH_UP_TIMEOUT_MS, bufferUntilReady } from '../identity/permission-checks.ts';
+import { bufferUntilReady } from '../identity/permission-checks.ts';
 import { rethrowAsGrpcError, tryAnotherNodeError, tooManyRequestsError } from '../transport/grpc/errors.ts';
 import type { BidiHandler, GrpcResponse } from '../transport/grpc/methods.ts';
 import type { ClientLimits } from './client-limits.ts';
@@ -183,7 +183,7 @@ export class RateLimitGate {
         setTimeout(resolve, BARRIER_INTERVAL_MS).unref();
       }).then(() => {
         this.#nextBarriers.delete(isPatient);
-        return this.#deps.port.readBarrier(CALL_CATCH_UP_TIMEOUT_MS, { isPatient });
+        return this.#deps.port.readBarrier(MAX_CALL_TIMEOUT_MS, { isPatient });
       });
     this.#nextBarriers.set(isPatient, barrier);
     return barrier;

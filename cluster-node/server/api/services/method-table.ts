@@ -9,11 +9,10 @@ import type { FairSharing } from '../limits/fair-sharing.ts';
 import type { ClientServerLimits } from '../limits/server-limits.ts';
 import { alarmMethods } from './administration/alarm-service.ts';
 import { authMethods } from './administration/auth-service.ts';
-import { downgradeMethods } from './administration/downgrade-service.ts';
 import { maintenanceMethods } from './administration/maintenance-service.ts';
 import { memberMethods } from './administration/member-service.ts';
 import { snapshotMethods } from './administration/snapshot-service.ts';
-import { clusterMethods } from './administration/status-service.ts';
+import { statusMethods } from './administration/status-service.ts';
 import { healthCheckMethod, healthWatchMethod } from './health/health-service.ts';
 import { inspectionMethods } from './inspection/inspection-service.ts';
 import { kvMethods } from './kv/kv-service.ts';
@@ -41,8 +40,7 @@ export function serviceMethods(
       ...kvMethods(port, limits),
       ...leaseMethods(port),
       ...maintenanceMethods(port),
-      ...downgradeMethods(),
-      ...clusterMethods(port),
+      ...statusMethods(port),
       healthCheckMethod(port),
       ...memberMethods(port, clientScheme),
       ...alarmMethods(port),

@@ -9,7 +9,7 @@ import { defaultClientServerLimits } from '../../../../cluster-node/server/api/l
 import { alarmMethods } from '../../../../cluster-node/server/api/services/administration/alarm-service.ts';
 import { memberMethods } from '../../../../cluster-node/server/api/services/administration/member-service.ts';
 import { snapshotMethods } from '../../../../cluster-node/server/api/services/administration/snapshot-service.ts';
-import { clusterMethods } from '../../../../cluster-node/server/api/services/administration/status-service.ts';
+import { statusMethods } from '../../../../cluster-node/server/api/services/administration/status-service.ts';
 import { inspectionMethods } from '../../../../cluster-node/server/api/services/inspection/inspection-service.ts';
 import { kvMethods } from '../../../../cluster-node/server/api/services/kv/kv-service.ts';
 import { writeIfUnchangedMethod } from '../../../../cluster-node/server/api/services/kv/write-if-unchanged.ts';
@@ -155,7 +155,7 @@ function serviceOf({ deps: { port } }: NodeProcess, commonName: () => string): S
     methods: new Map([
       ...kvMethods(port, defaultClientServerLimits),
       ...leaseMethods(port),
-      ...clusterMethods(port),
+      ...statusMethods(port),
       ...memberMethods(port, 'https'),
       ...alarmMethods(port),
       ...inspectionMethods(port),

@@ -15,7 +15,7 @@ import type { GrpcCall, UnaryMethod } from '../../identity/identified-call.ts';
 import type { AuthTokens } from '../../identity/tokens.ts';
 import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.ts';
 import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
-import { type Decoder, unaryMethod } from '../basics/unary-method.ts';
+import { type Decoder, unaryMethod, methodsOf } from '../basics/unary-method.ts';
 import { proposeAdminChange } from './propose-admin-change.ts';
 
 /** bcrypt ignores any further bytes. */
@@ -24,8 +24,7 @@ const MAX_PASSWORD_BYTES = 72;
 const BCRYPT_HASH = /^\$2[aby]\$(0[4-9]|1[0-5])\$[./A-Za-z0-9]{53}$/;
 
 export function authMethods(port: ClientApiBackend, tokens: AuthTokens): [string, UnaryMethod][] {
-  const methods = { Authenticate: login(port, tokens), ...changes(port), ...queries(port) };
-  return Object.entries(methods).map(([name, method]) => [`/etcdserverpb.Auth/${name}`, method]);
+  return methodsOf('etcdserverpb.Auth', { Authenticate: login(port, tokens), ...changes(port), ...queries(port) });
 }
 
 function login(port: ClientApiBackend, tokens: AuthTokens): UnaryMethod {

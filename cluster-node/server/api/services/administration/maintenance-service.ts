@@ -1,13 +1,13 @@
 /** The active calls of etcdserverpb.Maintenance: they hand leadership over, free memory, and compare nodes. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
-import { etcdErrors } from '../../../../kv/errors.ts';
+import { etcdErrors, downgradeErrors } from '../../../../kv/errors.ts';
 import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
 import type { GrpcCall, UnaryMethod } from '../../identity/identified-call.ts';
 import { throwEtcdError } from '../../transport/grpc/errors.ts';
 import { EtcdResponseHeaders, etcdMemberIdOf } from '../basics/etcd-ids.ts';
-import { unaryMethod } from '../basics/unary-method.ts';
+import { unaryMethod, methodsOf } from '../basics/unary-method.ts';
 
 const SWEPT_AT_ONCE = 10_000;
 
@@ -69,19 +69,19 @@ export function maintenanceMethods(port: ClientApiBackend): [string, UnaryMethod
     return { header, hash: crc32(admin, hash) };
   };
 
-  const service = '/etcdserverpb.Maintenance';
-  return [
-    [
-      `${service}/MoveLeader`,
-      unaryMethod({ request: pb.MoveLeaderRequest, response: pb.MoveLeaderResponse }, moveLeader),
-    ],
-    [
-      `${service}/Defragment`,
-      unaryMethod({ request: pb.DefragmentRequest, response: pb.DefragmentResponse }, defragment),
-    ],
-    [`${service}/Hash`, unaryMethod({ request: pb.HashRequest, response: pb.HashResponse }, hashAll)],
-    [`${service}/HashKV`, unaryMethod({ request: pb.HashKVRequest, response: pb.HashKVResponse }, hashKeys)],
-  ];
+  return methodsOf('etcdserverpb.Maintenance', {
+    MoveLeader: unaryMethod({ request: pb.MoveLeaderRequest, response: pb.MoveLeaderResponse }, moveLeader),
+    Defragment: unaryMethod({ request: pb.DefragmentRequest, response: pb.DefragmentResponse }, defragment),
+    Hash: unaryMethod({ request: pb.HashRequest, response: pb.HashResponse }, hashAll),
+    HashKV: unaryMethod({ request: pb.HashKVRequest, response: pb.HashKVResponse }, hashKeys),
+    Downgrade: unaryMethod({ request: pb.DowngradeRequest, response: pb.DowngradeResponse }, refuseDowngrade),
+  });
+}
+
+/** Synod emulates one version of etcd, so no target is valid and no downgrade runs. */
+function refuseDowngrade({ action, version }: pb.DowngradeRequest): never {
+  if (action === pb.DowngradeRequest_DowngradeAction.CANCEL) throwEtcdError(downgradeErrors.noneRunning);
+  throwEtcdError(/^\d+\.\d+(\.\d+)?$/.test(version) ? downgradeErrors.invalidTarget : downgradeErrors.wrongFormat);
 }
 
 function* sweeping({ machine }: ClientApiBackend): Generator<void, void, void> {

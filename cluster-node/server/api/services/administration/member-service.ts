@@ -9,7 +9,7 @@ import type { ClientApiBackend } from '../../backend/backend.ts';
 import type { GrpcCall, UnaryMethod } from '../../identity/identified-call.ts';
 import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.ts';
 import { EtcdResponseHeaders, etcdMemberIdOf } from '../basics/etcd-ids.ts';
-import { unaryMethod } from '../basics/unary-method.ts';
+import { unaryMethod, methodsOf } from '../basics/unary-method.ts';
 import { proposeAdminChange } from './propose-admin-change.ts';
 
 type Endpoint = Pick<Member, 'address' | 'peerPort'>;
@@ -36,7 +36,7 @@ export function memberMethods(port: ClientApiBackend, clientScheme: 'http' | 'ht
       call.caller.require(rootOnly);
       return listOf(await act(port, request, call));
     };
-  const methods = {
+  return methodsOf('etcdserverpb.Cluster', {
     MemberList: unaryMethod({ request: pb.MemberListRequest, response: pb.MemberListResponse }, list),
     MemberAdd: unaryMethod({ request: pb.MemberAddRequest, response: pb.MemberAddResponse }, async (request, call) => {
       const answer = await changing(add)(request, call);
@@ -48,8 +48,7 @@ export function memberMethods(port: ClientApiBackend, clientScheme: 'http' | 'ht
     ),
     MemberUpdate: unaryMethod({ request: pb.MemberUpdateRequest, response: pb.MemberUpdateResponse }, changing(update)),
     MemberRemove: unaryMethod({ request: pb.MemberRemoveRequest, response: pb.MemberRemoveResponse }, changing(remove)),
-  };
-  return Object.entries(methods).map(([name, method]) => [`/etcdserverpb.Cluster/${name}`, method]);
+  });
 }
 
 /**

@@ -15,7 +15,7 @@ import {
   SYNOD_SNAPSHOT_METHOD,
 } from '../../../../shared/contract/cluster/snapshot-preamble.ts';
 import * as pb from '../../../../shared/contract/etcd/rpc.ts';
-import type { ClientApiBackend, SnapshotSource } from '../../backend/backend.ts';
+import { type ClientApiBackend, type SnapshotSource, MAX_CALL_TIMEOUT_MS } from '../../backend/backend.ts';
 import type { ApiCaller } from '../../identity/caller.ts';
 import type { StreamingMethod } from '../../identity/identified-call.ts';
 import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.ts';
@@ -25,7 +25,6 @@ import { waitUntilApplied } from '../basics/wait-until-applied.ts';
 
 /** Maximum number of concurrent snapshots. Each holds memory until it has been read. */
 const AT_ONCE = 2;
-const READ_BARRIER_MS = 7000;
 const ALIGNED_BYTES = 512;
 /** Far below the 4 MiB that gRPC libraries accept by default, however large the values are. */
 const MAX_BLOB_BYTES = 256 * 1024;
@@ -46,7 +45,7 @@ export function snapshotMethods(port: ClientApiBackend): [string, StreamingMetho
     open++;
     try {
       await barrier();
-      await waitUntilApplied(port, READ_BARRIER_MS);
+      await waitUntilApplied(port, MAX_CALL_TIMEOUT_MS);
       const source = sourceOf();
       const header = headers.at(BigInt(source.revision));
       const answers = answersOf(source.bytes, header);
@@ -63,7 +62,8 @@ export function snapshotMethods(port: ClientApiBackend): [string, StreamingMetho
       throw error;
     }
   };
-  const acknowledged = (caller: ApiCaller) => () => port.readBarrier(READ_BARRIER_MS, caller).catch(rethrowAsGrpcError);
+  const acknowledged = (caller: ApiCaller) => () =>
+    port.readBarrier(MAX_CALL_TIMEOUT_MS, caller).catch(rethrowAsGrpcError);
   const own = () => port.snapshot();
   return [
     [ETCD_SNAPSHOT_METHOD, (_, caller) => send(acknowledged(caller), () => databaseOf(port), databaseAnswers)],

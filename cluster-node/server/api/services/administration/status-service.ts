@@ -4,17 +4,14 @@ import type { ClientApiBackend } from '../../backend/backend.ts';
 import type { UnaryMethod } from '../../identity/identified-call.ts';
 import { EtcdResponseHeaders, etcdMemberIdOf, etcdRaftTermOf } from '../basics/etcd-ids.ts';
 import { ETCD_MINOR_VERSION, ETCD_VERSION } from '../basics/etcd-version.ts';
-import { unaryMethod } from '../basics/unary-method.ts';
+import { unaryMethod, methodsOf } from '../basics/unary-method.ts';
 import { etcdAlarmsOf } from './alarm-service.ts';
 
-export function clusterMethods(port: ClientApiBackend): [string, UnaryMethod][] {
+export function statusMethods(port: ClientApiBackend): [string, UnaryMethod][] {
   const headers = new EtcdResponseHeaders(port);
-  return [
-    [
-      '/etcdserverpb.Maintenance/Status',
-      unaryMethod({ request: pb.StatusRequest, response: pb.StatusResponse }, () => statusOf(port, headers)),
-    ],
-  ];
+  return methodsOf('etcdserverpb.Maintenance', {
+    Status: unaryMethod({ request: pb.StatusRequest, response: pb.StatusResponse }, () => statusOf(port, headers)),
+  });
 }
 
 /** etcd's Raft figures in our terms: term = ballot (unique, growing), index = decided slot, applied index = applied slot. */

@@ -1,59 +1,52 @@
 /** A call with one answer that may take as long as the client waits for it. */
-import type { BinaryWriter } from '@bufbuild/protobuf/wire';
 import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
-import type { ApiCaller } from '../../identity/caller.ts';
-import type { BidiMethod, BidiStream } from '../../identity/identified-call.ts';
+import type { BidiMethod, BidiStream, IdentifiedCall } from '../../identity/identified-call.ts';
 import type { FairSharing } from '../../limits/fair-sharing.ts';
 import { budgetExhaustedError, MalformedRequestError } from '../../transport/grpc/errors.ts';
 import type { BidiHandler } from '../../transport/grpc/methods.ts';
+import type { Codecs } from './unary-method.ts';
 
 /** A call is charged this many times its request's size: it keeps the request, and the keys and ranges built from it. */
 const COPIES = 4;
 
-interface PatientCall extends Pick<BidiStream, 'counted'> {
+interface BlockingCall extends IdentifiedCall {
   /** Aborts when the client is gone. */
   readonly signal: AbortSignal;
   /** Call it before waiting for another client, so that other requests can run meanwhile. */
   readonly onWait: () => void;
 }
 
-/** `answer` runs when fair sharing admits the call. */
-export function blockingGrpcMethod<Request, Response>(
-  sharing: Pick<FairSharing, 'takeSeats'>,
-  codecs: {
-    readonly request: { decode(bytes: Uint8Array): Request };
-    readonly response: { encode(message: Response, writer: BinaryWriter): BinaryWriter };
-  },
-  answer: (request: Request, caller: ApiCaller, call: PatientCall) => Promise<Response>,
-): BidiMethod {
-  return (speaker): BidiHandler => {
-    const gone = new AbortController();
-    const answerWhenAdmitted = async (request: Request, requestBytes: number) => {
-      const release = await sharing.takeSeats(speaker.counted, requestBytes);
-      try {
-        gone.signal.throwIfAborted();
-        return await answer(request, speaker.caller, {
-          counted: speaker.counted,
-          signal: gone.signal,
-          onWait: release,
-        });
-      } finally {
-        release();
-      }
+/** Returns a function that declares such a method. Its `answer` runs when fair sharing admits the call. */
+export function blockingMethodsWith(sharing: Pick<FairSharing, 'takeSeats'>) {
+  return <Request, Response>(
+    codecs: Codecs<Request, Response>,
+    answer: (request: Request, call: BlockingCall) => Promise<Response>,
+  ): BidiMethod =>
+    (speaker) => {
+      const gone = new AbortController();
+      const answerWhenAdmitted = async (request: Request, requestBytes: number) => {
+        const release = await sharing.takeSeats(speaker.counted, requestBytes);
+        try {
+          gone.signal.throwIfAborted();
+          const { caller, counted } = speaker;
+          return await answer(request, { caller, counted, signal: gone.signal, onWait: release });
+        } finally {
+          release();
+        }
+      };
+      return {
+        ...singleRequestHandler(speaker, (bytes) => {
+          answerWhenAdmitted(codecs.request.decode(bytes), bytes.length).then(
+            (response) => {
+              speaker.say(encodeProtobufMessage(codecs.response, response));
+              speaker.end();
+            },
+            (error: unknown) => speaker.fail(error),
+          );
+        }),
+        onClose: () => gone.abort(),
+      };
     };
-    return {
-      ...singleRequestHandler(speaker, (bytes) => {
-        answerWhenAdmitted(codecs.request.decode(bytes), bytes.length).then(
-          (response) => {
-            speaker.say(encodeProtobufMessage(codecs.response, response));
-            speaker.end();
-          },
-          (error: unknown) => speaker.fail(error),
-        );
-      }),
-      onClose: () => gone.abort(),
-    };
-  };
 }
 
 /** For a streaming call with a single request. The request is charged to the budget until the call ends. */

@@ -13,8 +13,18 @@ export interface Decoder<T> {
   decode(bytes: Uint8Array): T;
 }
 
+export interface Codecs<Request, Response> {
+  readonly request: Decoder<Request>;
+  readonly response: Encoder<Response>;
+}
+
+/** Entries for the method table. `service` is a full name, such as "etcdserverpb.KV". */
+export function methodsOf<Method>(service: string, methods: Record<string, Method>): [string, Method][] {
+  return Object.entries(methods).map(([name, method]) => [`/${service}/${name}`, method]);
+}
+
 export function unaryMethod<Request, Response>(
-  codecs: { readonly request: Decoder<Request>; readonly response: Encoder<Response> },
+  codecs: Codecs<Request, Response>,
   answer: (request: Request, call: GrpcCall & { readonly requestBytes: number }) => Response | Promise<Response>,
 ): UnaryMethod {
   const encode = (response: Response) => encodeProtobufMessage(codecs.response, response);
@@ -37,4 +47,9 @@ export function decodeRequest<Request>(codec: Decoder<Request>, bytes: Uint8Arra
     if (cause instanceof NestingError) throwEtcdError(etcdErrors.txnTooDeep);
     throw new MalformedRequestError('grpc: error unmarshalling request', { cause });
   }
+}
+
+/** Synod's own methods carry JSON. */
+export function decodeJsonRequest<Request>(schema: { parse(json: unknown): Request }, bytes: Uint8Array): Request {
+  return decodeRequest({ decode: () => schema.parse(JSON.parse(Buffer.from(bytes).toString())) }, bytes);
 }

@@ -5,11 +5,15 @@
 import { createServer } from 'node:http';
 import { explainListenError, listenOn } from '../../../net/listen.ts';
 import { PendingConnectionLimiter } from '../../../net/pending-connections.ts';
-import { parseRequestTarget } from '../../transport/http/exchange.ts';
+import {
+  parseRequestTarget,
+  MAX_HTTP1_HEADER_BYTES,
+  TEXT_CONTENT_TYPE,
+  NOT_FOUND_PAGE,
+} from '../../transport/http/exchange.ts';
 import { type StatusPageSource, StatusPages } from './status-pages.ts';
 
 const CONNECTIONS = { atMost: 128, deadlineMs: 10_000 };
-const MAX_HEADER_BYTES = 8192;
 
 /** Resolves with the function that closes the listener. Rejects with ListenError. */
 export async function listenForMetrics(
@@ -17,13 +21,13 @@ export async function listenForMetrics(
   { address: host, port }: { readonly address: string; readonly port: number },
 ): Promise<() => void> {
   const pages = new StatusPages(node);
-  const server = createServer({ maxHeaderSize: MAX_HEADER_BYTES }, ({ method = '', url }, response) => {
+  const server = createServer({ maxHeaderSize: MAX_HTTP1_HEADER_BYTES }, ({ method = '', url }, response) => {
     const whole = (status: number, type: string, text: Buffer) =>
       response
         .writeHead(status, { 'content-type': type, 'content-length': text.length, connection: 'close' })
         .end(text);
     if (!pages.answer({ method, ...parseRequestTarget(url) }, { whole, isOpen: true }))
-      whole(404, 'text/plain; charset=utf-8', Buffer.from('404 page not found\n'));
+      whole(404, TEXT_CONTENT_TYPE, NOT_FOUND_PAGE);
   });
   server.maxRequestsPerSocket = 1;
   const connections = new PendingConnectionLimiter(server, CONNECTIONS);

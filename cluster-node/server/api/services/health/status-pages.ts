@@ -1,7 +1,12 @@
 /** What load balancers, Prometheus and etcd's clients read with a GET: /metrics, /version, /health, /livez and /readyz, as etcd answers them. */
 import type { ClientApiBackend } from '../../backend/backend.ts';
 import type { HttpPages } from '../../transport/http/endpoint.ts';
-import type { HttpResponse, HttpRequest } from '../../transport/http/exchange.ts';
+import {
+  type HttpResponse,
+  type HttpRequest,
+  JSON_CONTENT_TYPE,
+  TEXT_CONTENT_TYPE,
+} from '../../transport/http/exchange.ts';
 import { ETCD_MINOR_VERSION, ETCD_VERSION } from '../basics/etcd-version.ts';
 import { type HealthCheckSource, healthCheckPaths, HealthChecks } from './health-checks.ts';
 
@@ -10,8 +15,6 @@ import { type HealthCheckSource, healthCheckPaths, HealthChecks } from './health
  * nothing.
  */
 const KEPT_MS = 1000;
-const JSON_TYPE = 'application/json';
-const TEXT_TYPE = 'text/plain; charset=utf-8';
 const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 const VERSIONS = { etcdserver: ETCD_VERSION, etcdcluster: ETCD_MINOR_VERSION, storage: ETCD_MINOR_VERSION };
 
@@ -76,7 +79,7 @@ export class StatusPages implements HttpPages {
 
 const json = (status: number, body: object): Page => ({
   status,
-  type: JSON_TYPE,
+  type: JSON_CONTENT_TYPE,
   text: Buffer.from(JSON.stringify(body)),
 });
-const text = (status: number, words: string): Page => ({ status, type: TEXT_TYPE, text: Buffer.from(words) });
+const text = (status: number, words: string): Page => ({ status, type: TEXT_CONTENT_TYPE, text: Buffer.from(words) });

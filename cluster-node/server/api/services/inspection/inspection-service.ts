@@ -17,7 +17,7 @@ import { leaseClients } from '../../accounting/lease-clients.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
 import type { UnaryMethod } from '../../identity/identified-call.ts';
 import { rethrowAsGrpcError, tooManyRequestsError } from '../../transport/grpc/errors.ts';
-import { decodeRequest } from '../basics/unary-method.ts';
+import { decodeJsonRequest } from '../basics/unary-method.ts';
 import { membersBeforeRelease } from '../basics/upgrade-guard.ts';
 import { waitUntilApplied } from '../basics/wait-until-applied.ts';
 import { changeActivityOf, listKeyChanges } from './changes.ts';
@@ -46,9 +46,8 @@ export function inspectionMethods(port: ClientApiBackend): [string, UnaryMethod]
     schema: z.ZodType<Request>,
     answerTo: (port: ClientApiBackend, request: Request) => WorkSteps<InspectionAnswer<Name>> | InspectionAnswer<Name>,
   ): [string, UnaryMethod] {
-    const decode = (bytes: Uint8Array) => schema.parse(JSON.parse(Buffer.from(bytes).toString()));
     const answer: UnaryMethod = async (bytes, call) => {
-      const request = decodeRequest({ decode }, bytes);
+      const request = decodeJsonRequest(schema, bytes);
       if (!request.serializable) await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
       const work = answerTo(port, request);
       const encoded = Buffer.from(

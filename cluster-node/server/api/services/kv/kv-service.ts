@@ -20,7 +20,7 @@ import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.
 import type { GrpcResponse } from '../../transport/grpc/methods.ts';
 import { authorizeAndPropose } from '../basics/authorize-and-propose.ts';
 import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
-import { decodeRequest, unaryMethod, withRequestBytes } from '../basics/unary-method.ts';
+import { decodeRequest, unaryMethod, withRequestBytes, methodsOf } from '../basics/unary-method.ts';
 import { refuseWhileUpgrading } from '../basics/upgrade-guard.ts';
 import { answerRange, answerTransaction } from './read-answer.ts';
 
@@ -108,33 +108,25 @@ export function kvMethods(
     });
   };
 
-  return [
-    ['/etcdserverpb.KV/Range', range],
-    [
-      '/etcdserverpb.KV/Put',
-      unaryMethod({ request: { decode: (bytes) => decodePut(bytes, 0) }, response: pb.PutResponse }, (request, call) =>
-        change({ kind: 'put', request }, about(call, request.key), responseOf('put')),
-      ),
-    ],
-    [
-      '/etcdserverpb.KV/DeleteRange',
-      unaryMethod({ request: pb.DeleteRangeRequest, response: pb.DeleteRangeResponse }, (request, call) =>
-        change({ kind: 'deleteRange', request }, about(call, request.key), (result) => {
-          const response = responseOf('deleteRange')(result);
-          call.counted.note('deletedKeys', Number(response.deleted));
-          return response;
-        }),
-      ),
-    ],
-    ['/etcdserverpb.KV/Txn', txn],
-    [
-      '/etcdserverpb.KV/Compact',
-      unaryMethod({ request: pb.CompactionRequest, response: pb.CompactionResponse }, (request, call) => {
-        call.counted.compactsAt = Number(request.revision);
-        return change({ kind: 'compact', request }, call, responseOf('compact'));
+  return methodsOf('etcdserverpb.KV', {
+    Range: range,
+    Put: unaryMethod(
+      { request: { decode: (bytes) => decodePut(bytes, 0) }, response: pb.PutResponse },
+      (request, call) => change({ kind: 'put', request }, about(call, request.key), responseOf('put')),
+    ),
+    DeleteRange: unaryMethod({ request: pb.DeleteRangeRequest, response: pb.DeleteRangeResponse }, (request, call) =>
+      change({ kind: 'deleteRange', request }, about(call, request.key), (result) => {
+        const response = responseOf('deleteRange')(result);
+        call.counted.note('deletedKeys', Number(response.deleted));
+        return response;
       }),
-    ],
-  ];
+    ),
+    Txn: txn,
+    Compact: unaryMethod({ request: pb.CompactionRequest, response: pb.CompactionResponse }, (request, call) => {
+      call.counted.compactsAt = Number(request.revision);
+      return change({ kind: 'compact', request }, call, responseOf('compact'));
+    }),
+  });
 }
 
 function reject({ counted }: GrpcCall, flaw: EtcdError): never {

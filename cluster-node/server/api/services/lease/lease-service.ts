@@ -26,7 +26,7 @@ import {
 import type { BidiHandler } from '../../transport/grpc/methods.ts';
 import { authorizeAndPropose } from '../basics/authorize-and-propose.ts';
 import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
-import { decodeRequest, unaryMethod } from '../basics/unary-method.ts';
+import { decodeRequest, unaryMethod, methodsOf } from '../basics/unary-method.ts';
 import { waitUntilApplied } from '../basics/wait-until-applied.ts';
 
 /** Approximate overhead per key in an answer, including the memory needed to build it. */
@@ -80,7 +80,7 @@ export function leaseMethods(port: ClientApiBackend): [string, UnaryMethod][] {
     return { header, ID, TTL, grantedTTL: BigInt(lease.ttl), keys: attached };
   };
 
-  const list = async (call: GrpcCall): Promise<pb.LeaseLeasesResponse> => {
+  const list = async (_: pb.LeaseLeasesRequest, call: GrpcCall): Promise<pb.LeaseLeasesResponse> => {
     await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
     await waitUntilApplied(port, call.timeoutMs);
     const { leases } = port.machine;
@@ -89,24 +89,15 @@ export function leaseMethods(port: ClientApiBackend): [string, UnaryMethod][] {
     return { header: headers.now(), leases: Array.from(leases.all(), ({ id }) => ({ ID: id })) };
   };
 
-  return [
-    [
-      '/etcdserverpb.Lease/LeaseGrant',
-      unaryMethod({ request: pb.LeaseGrantRequest, response: pb.LeaseGrantResponse }, grant),
-    ],
-    [
-      '/etcdserverpb.Lease/LeaseRevoke',
-      unaryMethod({ request: pb.LeaseRevokeRequest, response: pb.LeaseRevokeResponse }, revoke),
-    ],
-    [
-      '/etcdserverpb.Lease/LeaseTimeToLive',
-      unaryMethod({ request: pb.LeaseTimeToLiveRequest, response: pb.LeaseTimeToLiveResponse }, timeToLive),
-    ],
-    [
-      '/etcdserverpb.Lease/LeaseLeases',
-      unaryMethod({ request: pb.LeaseLeasesRequest, response: pb.LeaseLeasesResponse }, (_, call) => list(call)),
-    ],
-  ];
+  return methodsOf('etcdserverpb.Lease', {
+    LeaseGrant: unaryMethod({ request: pb.LeaseGrantRequest, response: pb.LeaseGrantResponse }, grant),
+    LeaseRevoke: unaryMethod({ request: pb.LeaseRevokeRequest, response: pb.LeaseRevokeResponse }, revoke),
+    LeaseTimeToLive: unaryMethod(
+      { request: pb.LeaseTimeToLiveRequest, response: pb.LeaseTimeToLiveResponse },
+      timeToLive,
+    ),
+    LeaseLeases: unaryMethod({ request: pb.LeaseLeasesRequest, response: pb.LeaseLeasesResponse }, list),
+  });
 }
 
 /** Positive, as etcd chooses them. */

@@ -11,7 +11,7 @@ import {
 import type { ClientApiBackend } from '../../backend/backend.ts';
 import type { GrpcCall, UnaryMethod } from '../../identity/identified-call.ts';
 import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.ts';
-import { decodeRequest } from '../basics/unary-method.ts';
+import { decodeJsonRequest } from '../basics/unary-method.ts';
 import { grantorsNamed, leaseCountOf, LEASES_PER_INSPECTION_STEP } from '../inspection/grantors.ts';
 import { runTimeSliced } from '../inspection/inspection-service.ts';
 
@@ -19,10 +19,9 @@ import { runTimeSliced } from '../inspection/inspection-service.ts';
 const MAX_BATCH = 4096;
 
 export function revokeClientLeasesMethod(port: ClientApiBackend): [string, UnaryMethod] {
-  const decode = (bytes: Uint8Array) => revokeClientLeasesCall.request.parse(JSON.parse(Buffer.from(bytes).toString()));
   const method: UnaryMethod = async (bytes, call) => {
     call.counted.isWrite = true;
-    const request = decodeRequest({ decode }, bytes);
+    const request = decodeJsonRequest(revokeClientLeasesCall.request, bytes);
     await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
     if (port.status().believedLeader !== port.self.memberSlot) throwEtcdError(etcdErrors.notLeader);
     const { batch, matching, spared } = await runTimeSliced(nextBatch(port, request), port, call.timeoutMs);

@@ -1,4 +1,4 @@
-/** Revokes one lease, with the check that revoke-granted.ts makes for a client's leases. */
+/** Revokes one lease, with the check that revoke-client-leases.ts makes for a client's leases. */
 import type { KvOperation } from '../../../../kv/command.ts';
 import { etcdErrors } from '../../../../kv/errors.ts';
 import { revokeIfUnchangedCall } from '../../../../shared/contract/clients/console-writes.ts';
@@ -6,18 +6,17 @@ import { parseLeaseId } from '../../../../shared/contract/clients/inspection.ts'
 import type { ClientApiBackend } from '../../backend/backend.ts';
 import type { UnaryMethod } from '../../identity/identified-call.ts';
 import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.ts';
-import { decodeRequest } from '../basics/unary-method.ts';
+import { decodeJsonRequest } from '../basics/unary-method.ts';
 import { hasNewlyAttachedKeys } from './revoke-client-leases.ts';
 
 /** A reserved slot must be filled. */
 const NO_CHANGE: KvOperation = { kind: 'leaseEnd', request: [] };
 
 export function revokeIfUnchangedMethod(port: ClientApiBackend): [string, UnaryMethod] {
-  const decode = (bytes: Uint8Array) => revokeIfUnchangedCall.request.parse(JSON.parse(Buffer.from(bytes).toString()));
   const answer = (revision: number | null) => Buffer.from(JSON.stringify({ revision }));
   const method: UnaryMethod = async (bytes, { caller, counted, timeoutMs }) => {
     counted.isWrite = true;
-    const request = decodeRequest({ decode }, bytes);
+    const request = decodeJsonRequest(revokeIfUnchangedCall.request, bytes);
     const id = parseLeaseId(request.lease);
     const mustStay = () => {
       const lease = port.machine.leases.get(id);

@@ -13,12 +13,11 @@ import type { EncodedAuthor } from '../../../../shared/contract/clients/stamp.ts
 import { DEFAULT_MAX_REQUEST_BYTES } from '../../../../shared/contract/cluster/cluster-settings.ts';
 import type { KeyValue } from '../../../../shared/contract/etcd/kv.ts';
 import * as pb from '../../../../shared/contract/etcd/rpc.ts';
-import type { ClientCall, ClientApiBackend } from '../../backend/backend.ts';
+import { type ClientCall, type ClientApiBackend, MAX_CALL_TIMEOUT_MS } from '../../backend/backend.ts';
 import type { ApiCaller } from '../../identity/caller.ts';
 import { rethrowAsGrpcError, throwEtcdError, rethrowAfterWrite } from '../../transport/grpc/errors.ts';
 import { authorizeAndPropose } from '../basics/authorize-and-propose.ts';
 
-const PROPOSAL_MS = 7000;
 /** Length of the lease for a client that supplied none. Nobody renews it. */
 const OWN_LEASE_SECONDS = 60n;
 
@@ -112,7 +111,7 @@ export class LockQueue {
 
   /** Resolves once this node has applied all that was acknowledged before. Throws GrpcError. */
   catchUp(): Promise<void> {
-    return this.#port.readBarrier(PROPOSAL_MS, { isPatient: this.#isPatient }).catch(rethrowAsGrpcError);
+    return this.#port.readBarrier(MAX_CALL_TIMEOUT_MS, { isPatient: this.#isPatient }).catch(rethrowAsGrpcError);
   }
 
   /** The holder's key, according to this node's state; null: there is none. */
@@ -167,7 +166,7 @@ export class LockQueue {
 
   #propose(operation: KvOperation, call: ClientCall | undefined) {
     const caller = { user: () => this.#user, author: () => this.#author, isPatient: this.#isPatient };
-    return authorizeAndPropose(this.#port, operation, { caller, timeoutMs: PROPOSAL_MS, counted: call });
+    return authorizeAndPropose(this.#port, operation, { caller, timeoutMs: MAX_CALL_TIMEOUT_MS, counted: call });
   }
 
   async #grant(): Promise<bigint> {

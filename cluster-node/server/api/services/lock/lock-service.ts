@@ -10,18 +10,18 @@ import * as lock from '../../../../shared/contract/etcd/lock.ts';
 import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import { LockWaitTracker } from '../../accounting/lock-waits.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
-import type { ApiCaller } from '../../identity/caller.ts';
-import type { BidiMethod, BidiStream } from '../../identity/identified-call.ts';
+import type { BidiMethod, BidiStream, IdentifiedCall } from '../../identity/identified-call.ts';
 import type { FairSharing } from '../../limits/fair-sharing.ts';
 import { throwEtcdError } from '../../transport/grpc/errors.ts';
 import type { BidiHandler } from '../../transport/grpc/methods.ts';
-import { singleRequestHandler, blockingGrpcMethod } from '../basics/blocking-method.ts';
+import { singleRequestHandler, blockingMethodsWith } from '../basics/blocking-method.ts';
 import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
+import { methodsOf } from '../basics/unary-method.ts';
 import { LockQueue } from './lock-queue.ts';
 
 const LEADER_MISSING = { code: grpcCode.unknown, message: '"leader" field must be provided' };
 
-type QueueOf = (caller: ApiCaller, call: Pick<BidiStream, 'counted'>) => LockQueue;
+type QueueOf = (call: IdentifiedCall) => LockQueue;
 
 export function lockMethods(
   port: ClientApiBackend,
@@ -30,99 +30,69 @@ export function lockMethods(
 ): [string, BidiMethod][] {
   const headers = new EtcdResponseHeaders(port);
   const waits = new LockWaitTracker(port);
-  const queueOf: QueueOf = (caller, { counted }) => new LockQueue(port, caller, { maxRequestBytes, call: counted });
+  const blocking = blockingMethodsWith(sharing);
+  const queueOf: QueueOf = ({ caller, counted }) => new LockQueue(port, caller, { maxRequestBytes, call: counted });
   return [
-    [
-      '/v3lockpb.Lock/Lock',
-      blockingGrpcMethod(
-        sharing,
-        { request: lock.LockRequest, response: lock.LockResponse },
-        async ({ name, lease }, caller, call) => {
-          if (lease === 0n) sharing.checkLeaseShare(call.counted);
-          const queue = queueOf(caller, call);
-          const endWait = waits.begin(call.counted.who, name);
-          const { key } = await queue
-            .enter({ name, lease }, call.signal, call.onWait)
-            .finally(() => endWait(call.signal.aborted));
-          return { header: headers.now(), key };
-        },
-      ),
-    ],
-    [
-      '/v3lockpb.Lock/Unlock',
-      blockingGrpcMethod(
-        sharing,
-        { request: lock.UnlockRequest, response: lock.UnlockResponse },
-        async ({ key }, caller, call) => {
-          const value = pb.DeleteRangeRequest.fromPartial({ key });
-          await queueOf(caller, call).txn({
-            compare: [],
-            success: [{ request: { $case: 'requestDeleteRange', value } }],
-            failure: [],
-          });
-          return { header: headers.now() };
-        },
-      ),
-    ],
+    ...methodsOf('v3lockpb.Lock', {
+      Lock: blocking({ request: lock.LockRequest, response: lock.LockResponse }, async ({ name, lease }, call) => {
+        if (lease === 0n) sharing.checkLeaseShare(call.counted);
+        const queue = queueOf(call);
+        const endWait = waits.begin(call.counted.who, name);
+        const { key } = await queue
+          .enter({ name, lease }, call.signal, call.onWait)
+          .finally(() => endWait(call.signal.aborted));
+        return { header: headers.now(), key };
+      }),
+      Unlock: blocking({ request: lock.UnlockRequest, response: lock.UnlockResponse }, async ({ key }, call) => {
+        const value = pb.DeleteRangeRequest.fromPartial({ key });
+        await queueOf(call).txn({
+          compare: [],
+          success: [{ request: { $case: 'requestDeleteRange', value } }],
+          failure: [],
+        });
+        return { header: headers.now() };
+      }),
+    }),
     ...electionMethods(headers, queueOf, sharing),
   ];
 }
 
 function electionMethods(headers: EtcdResponseHeaders, queueOf: QueueOf, sharing: FairSharing): [string, BidiMethod][] {
-  return [
-    [
-      '/v3electionpb.Election/Campaign',
-      blockingGrpcMethod(
-        sharing,
-        { request: election.CampaignRequest, response: election.CampaignResponse },
-        async ({ name, lease, value }, caller, call) => {
-          if (lease === 0n) sharing.checkLeaseShare(call.counted);
-          const place = await queueOf(caller, call).enter({ name, lease, value }, call.signal, call.onWait);
-          const leader = { name, key: place.key, rev: place.createRevision, lease: place.lease };
-          return { header: headers.now(), leader };
-        },
-      ),
-    ],
-    [
-      '/v3electionpb.Election/Proclaim',
-      blockingGrpcMethod(
-        sharing,
-        { request: election.ProclaimRequest, response: election.ProclaimResponse },
-        async ({ leader, value }, caller, call) => {
-          const { key, rev, lease } = leader ?? throwEtcdError(LEADER_MISSING);
-          await queueOf(caller, call).proclaim({ key, createRevision: rev, lease }, value);
-          return { header: headers.now() };
-        },
-      ),
-    ],
-    [
-      '/v3electionpb.Election/Leader',
-      blockingGrpcMethod(
-        sharing,
-        { request: election.LeaderRequest, response: election.LeaderResponse },
-        async ({ name }, caller, call) => {
-          await queueOf(caller, call).catchUp();
-          const kv =
-            queueOf(caller, call).first(name) ??
-            throwEtcdError({ code: grpcCode.unknown, message: 'election: no leader' });
-          return { header: headers.now(), kv };
-        },
-      ),
-    ],
-    [
-      '/v3electionpb.Election/Resign',
-      blockingGrpcMethod(
-        sharing,
-        { request: election.ResignRequest, response: election.ResignResponse },
-        async ({ leader }, caller, call) => {
-          const { key, rev } = leader ?? throwEtcdError(LEADER_MISSING);
-          await queueOf(caller, call).leave({ key, createRevision: rev });
-          return { header: headers.now() };
-        },
-      ),
-    ],
-    ['/v3electionpb.Election/Observe', (speaker) => observation(speaker, headers, queueOf)],
-  ];
+  const blocking = blockingMethodsWith(sharing);
+  return methodsOf<BidiMethod>('v3electionpb.Election', {
+    Campaign: blocking(
+      { request: election.CampaignRequest, response: election.CampaignResponse },
+      async ({ name, lease, value }, call) => {
+        if (lease === 0n) sharing.checkLeaseShare(call.counted);
+        const place = await queueOf(call).enter({ name, lease, value }, call.signal, call.onWait);
+        const leader = { name, key: place.key, rev: place.createRevision, lease: place.lease };
+        return { header: headers.now(), leader };
+      },
+    ),
+    Proclaim: blocking(
+      { request: election.ProclaimRequest, response: election.ProclaimResponse },
+      async ({ leader, value }, call) => {
+        const { key, rev, lease } = leader ?? throwEtcdError(LEADER_MISSING);
+        await queueOf(call).proclaim({ key, createRevision: rev, lease }, value);
+        return { header: headers.now() };
+      },
+    ),
+    Leader: blocking({ request: election.LeaderRequest, response: election.LeaderResponse }, async ({ name }, call) => {
+      await queueOf(call).catchUp();
+      const kv =
+        queueOf(call).first(name) ?? throwEtcdError({ code: grpcCode.unknown, message: 'election: no leader' });
+      return { header: headers.now(), kv };
+    }),
+    Resign: blocking(
+      { request: election.ResignRequest, response: election.ResignResponse },
+      async ({ leader }, call) => {
+        const { key, rev } = leader ?? throwEtcdError(LEADER_MISSING);
+        await queueOf(call).leave({ key, createRevision: rev });
+        return { header: headers.now() };
+      },
+    ),
+    Observe: (speaker) => observation(speaker, headers, queueOf),
+  });
 }
 
 /** Reports the election's leader, now and whenever the leader or its proclaimed value changes. */
@@ -136,7 +106,7 @@ function observation(speaker: BidiStream, headers: EtcdResponseHeaders, queueOf:
   };
   const begin = (bytes: Uint8Array) => {
     const { name } = election.LeaderRequest.decode(bytes);
-    const queue = queueOf(speaker.caller, speaker);
+    const queue = queueOf(speaker);
     const poll = () => {
       try {
         tell(queue.first(name));

@@ -19,6 +19,7 @@ import type { BidiMethod, BidiStream } from '../../identity/identified-call.ts';
 import type { RateLimitGate } from '../../limits/rate-limit-gate.ts';
 import type { BidiHandler } from '../../transport/grpc/methods.ts';
 import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
+import { methodsOf } from '../basics/unary-method.ts';
 import { WatchEventBuffer, shouldBatchEvents, type WatchEventRecipient } from './watch-event-buffer.ts';
 import {
   WatchEventBatchCache,
@@ -53,12 +54,9 @@ export function watchMethods(
   const headers = new EtcdResponseHeaders(port);
   const batches = new WatchEventBatchCache(headers);
   const lockWaits = new LockWaitTracker(port);
-  return [
-    [
-      '/etcdserverpb.Watch/Watch',
-      (speaker) => new WatchStream({ port, headers, batches, lockWaits, speaker, progressMs, delays }),
-    ],
-  ];
+  return methodsOf<BidiMethod>('etcdserverpb.Watch', {
+    Watch: (speaker) => new WatchStream({ port, headers, batches, lockWaits, speaker, progressMs, delays }),
+  });
 }
 
 interface WatchStreamDeps {

@@ -27,16 +27,15 @@ export function grpcStatusOf(error: unknown): EtcdError {
   return { code: error instanceof GrpcError ? error.code : grpcCode.internal, message };
 }
 
-export function tooManyRequestsError(): GrpcError {
-  return new GrpcError(etcdErrors.tooManyRequests.code, etcdErrors.tooManyRequests.message);
+export function grpcErrorOf({ code, message }: EtcdError): GrpcError {
+  return new GrpcError(code, message);
 }
 
-export function budgetExhaustedError(): GrpcError {
-  return new GrpcError(etcdErrors.noRoom.code, etcdErrors.noRoom.message);
-}
+export const tooManyRequestsError = () => grpcErrorOf(etcdErrors.tooManyRequests);
+export const budgetExhaustedError = () => grpcErrorOf(etcdErrors.noRoom);
 
 export function throwEtcdError(error: EtcdError): never {
-  throw new GrpcError(error.code, error.message);
+  throw grpcErrorOf(error);
 }
 
 /** Converts "node unavailable" into the error that etcd's clients expect. Other errors pass unchanged. */
@@ -48,10 +47,8 @@ export function rethrowAsGrpcError(cause: unknown): never {
 
 /** Rethrows an error of a call that has already written something. "Node unavailable" becomes an unknown outcome. */
 export function rethrowAfterWrite(error: unknown): never {
-  const cause = error instanceof GrpcError ? error.cause : null;
-  return rethrowAsGrpcError(
-    cause instanceof NodeUnavailableError ? new NodeUnavailableError(cause.reason, true) : error,
-  );
+  const cause = unavailabilityOf(error);
+  return rethrowAsGrpcError(cause === null ? error : new NodeUnavailableError(cause.reason, true));
 }
 
 /**
@@ -60,9 +57,7 @@ export function rethrowAfterWrite(error: unknown): never {
  */
 const TRY_ANOTHER_NODE: EtcdError = { code: grpcCode.unavailable, message: 'there is no connection available' };
 
-export function tryAnotherNodeError(): GrpcError {
-  return new GrpcError(TRY_ANOTHER_NODE.code, TRY_ANOTHER_NODE.message);
-}
+export const tryAnotherNodeError = () => grpcErrorOf(TRY_ANOTHER_NODE);
 
 const unavailable: Record<NodeUnavailableError['reason'], EtcdError> = {
   busy: etcdErrors.tooManyRequests,
@@ -82,3 +77,8 @@ const outcomeUnknown: Record<NodeUnavailableError['reason'], EtcdError> = {
   timeout: etcdErrors.timeout,
   stopping: etcdErrors.timeoutConnectionLost,
 };
+
+/** The reason behind an error from `rethrowAsGrpcError`. null: it is another error. */
+export function unavailabilityOf(error: unknown): NodeUnavailableError | null {
+  return error instanceof GrpcError && error.cause instanceof NodeUnavailableError ? error.cause : null;
+}

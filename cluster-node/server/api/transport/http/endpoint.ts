@@ -15,12 +15,14 @@ import {
   urlPathOf,
   type HttpRequest,
   type HttpResponse,
+  MAX_HTTP1_HEADER_BYTES,
+  TEXT_CONTENT_TYPE,
+  NOT_FOUND_PAGE,
 } from './exchange.ts';
 import { answerGatewayRequest, refuseGatewayBody } from './gateway.ts';
 
 /** Longer than the usual interval of scraping, so that a connection serves many scrapes. */
 const IDLE_MS = 90_000;
-const MAX_HEADER_BYTES = 8192;
 /** Also matches paths that name no call, so they are answered as over HTTP/1.1, not as invalid gRPC. */
 const API_PATH = /^\/v\d(beta)?\//;
 
@@ -42,7 +44,7 @@ interface HttpEndpointOptions {
 export class HttpEndpoint<C extends CallContext> {
   readonly #options: HttpEndpointOptions;
   readonly #sockets = new Map<Socket, { readonly stages: CallStages<C>; readonly open: OpenResponses }>();
-  readonly #http1 = createServer({ maxHeaderSize: MAX_HEADER_BYTES }, (request, response) => {
+  readonly #http1 = createServer({ maxHeaderSize: MAX_HTTP1_HEADER_BYTES }, (request, response) => {
     const connection = this.#sockets.get(request.socket);
     if (connection === undefined) return void response.destroy();
     const { stages, open } = connection;
@@ -104,7 +106,7 @@ export class HttpEndpoint<C extends CallContext> {
   #handlerFor(stages: CallStages<C>): HttpHandler {
     return (request, answer) => {
       if (this.#options.pages.answer(request, answer) || answerGatewayRequest(stages, request, answer)) return;
-      answer.whole(404, 'text/plain; charset=utf-8', Buffer.from('404 page not found\n'));
+      answer.whole(404, TEXT_CONTENT_TYPE, NOT_FOUND_PAGE);
     };
   }
 }

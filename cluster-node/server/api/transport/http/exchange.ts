@@ -53,6 +53,9 @@ export interface HttpServeOptions {
 export const HTTP_TOO_LARGE = 413;
 const TOO_MANY = 429;
 export const JSON_CONTENT_TYPE = 'application/json';
+export const TEXT_CONTENT_TYPE = 'text/plain; charset=utf-8';
+export const NOT_FOUND_PAGE = Buffer.from('404 page not found\n');
+export const MAX_HTTP1_HEADER_BYTES = 8192;
 
 interface Refusal {
   readonly status: number;

@@ -3,10 +3,18 @@
  * protocol files, bytes in base64 and 64-bit numbers as strings. Each call is the gRPC call of the same name, with the same limits.
  */
 import { etcdErrors, grpcCode } from '../../../../kv/errors.ts';
-import { NodeUnavailableError, TIME_TO_ANSWER_MS } from '../../backend/backend.ts';
+import { TIME_TO_ANSWER_MS } from '../../backend/backend.ts';
 import type { CallStages } from '../grpc/call-stages.ts';
 import { deadlineExceededError, startDeadline } from '../grpc/deadline.ts';
-import { budgetExhaustedError, GrpcError, grpcStatusOf, tooManyRequestsError } from '../grpc/errors.ts';
+import {
+  budgetExhaustedError,
+  GrpcError,
+  grpcStatusOf,
+  tooManyRequestsError,
+  throwEtcdError,
+  grpcErrorOf,
+  unavailabilityOf,
+} from '../grpc/errors.ts';
 import { parseGatewayTimeout } from '../grpc/framing.ts';
 import type {
   GrpcResponse,
@@ -20,7 +28,13 @@ import type {
   StreamingMethodOf,
 } from '../grpc/methods.ts';
 import type { RequestHeaders } from '../http2/header-decoder.ts';
-import { JSON_CONTENT_TYPE, type HttpResponse, type HttpRequest, HTTP_TOO_LARGE } from './exchange.ts';
+import {
+  JSON_CONTENT_TYPE,
+  type HttpResponse,
+  type HttpRequest,
+  HTTP_TOO_LARGE,
+  TEXT_CONTENT_TYPE,
+} from './exchange.ts';
 import { type GatewayCall, gatewayCalls } from './gateway-calls.ts';
 import { parseGatewayJson, splitJsonObjects } from './gateway-json.ts';
 
@@ -39,7 +53,7 @@ export function answerGatewayRequest<C extends CallContext>(
   const call = gatewayCalls.get(request.path);
   if (call === undefined) return false;
   if (request.method !== 'POST') {
-    answer.whole(405, 'text/plain; charset=utf-8', Buffer.from('Method Not Allowed\n'));
+    answer.whole(405, TEXT_CONTENT_TYPE, Buffer.from('Method Not Allowed\n'));
     return true;
   }
   const { room } = answer;
@@ -51,7 +65,7 @@ export function answerGatewayRequest<C extends CallContext>(
     if (askedMs < 1) throw deadlineExceededError();
     counted.deadlineMs = counted.startedAtMs + askedMs;
     const refusal = stages.refusalOf(headers);
-    if (refusal) throw new GrpcError(refusal.code, refusal.message);
+    if (refusal) throwEtcdError(refusal);
     const messages = messagesIn(call, request.body);
     for (const { length } of messages) counted.received(length);
     const asked = { call, messages, headers, askedMs, caller, counted, answer, room, stages };
@@ -76,7 +90,7 @@ export function refuseGatewayBody<C extends CallContext>(
   const call = gatewayCalls.get(request.path);
   const error = status === HTTP_TOO_LARGE ? etcdErrors.requestTooLarge : etcdErrors.tooManyRequests;
   if (call !== undefined) beginCall(stages, call, request.headers).counted.failed(error);
-  return Buffer.from(JSON.stringify(bodyOf(new GrpcError(error.code, error.message))));
+  return Buffer.from(JSON.stringify(bodyOf(grpcErrorOf(error))));
 }
 
 function beginCall<C extends CallContext>(stages: CallStages<C>, call: GatewayCall, given: RequestHeaders) {
@@ -138,8 +152,8 @@ function endedWaitAtDeadline<C extends CallContext>(
   error: unknown,
   { counted, askedMs }: Answering<C, UnaryMethodOf<C>>,
 ): boolean {
-  const cause = error instanceof GrpcError ? error.cause : null;
-  const hasWaited = cause instanceof NodeUnavailableError && ['noLeader', 'timeout'].includes(cause.reason);
+  const reason = unavailabilityOf(error)?.reason;
+  const hasWaited = reason === 'noLeader' || reason === 'timeout';
   return hasWaited && performance.now() - counted.startedAtMs >= askedMs - 2 * TIME_TO_ANSWER_MS;
 }
 
