@@ -16,7 +16,7 @@ function openStream(isOverLimit: boolean, paceOf?: NonNullable<Parameters<typeof
     caller: { require: () => {} },
     counted: { who: { client: { address: '10.0.0.7', certificate: 'registry', user: null } }, answered: () => {} },
     room: { take: (bytes: number) => (heldBytes += bytes), give: (bytes: number) => (heldBytes -= bytes) },
-    say: (bytes: Uint8Array) => responses.push(pb.LeaseKeepAliveResponse.decode(bytes)),
+    send: (bytes: Uint8Array) => responses.push(pb.LeaseKeepAliveResponse.decode(bytes)),
     fail: ({ message }: Error) => failures.push(message),
   } as unknown as BidiStream;
   const port = new SingleMachinePort();

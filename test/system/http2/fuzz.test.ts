@@ -132,7 +132,7 @@ class Talk implements BidiHandler {
       case 4:
         speaker.lastingRoom.take(1000);
     }
-    speaker.say(message);
+    speaker.send(message);
   }
 
   onEnd(): void {

@@ -25,7 +25,7 @@ interface Capacities {
 
 type Share = Record<keyof Capacities, FairByteBudget> & { readonly timeSlices: TimeSliceQueue };
 
-function partOf({ connections, bytes, lastingBytes, timeSlices }: Share): Share {
+function subShareOf({ connections, bytes, lastingBytes, timeSlices }: Share): Share {
   return {
     connections: connections.part(),
     bytes: bytes.part(),
@@ -119,10 +119,10 @@ export class ClientResourceAccounts {
 
   #open(who: KeyedClient): ClientResourceAccount {
     const name = applicationNameOf(who.client);
-    const application = this.#applications.get(name) ?? { share: partOf(this.#whole), accounts: 0 };
+    const application = this.#applications.get(name) ?? { share: subShareOf(this.#whole), accounts: 0 };
     this.#applications.set(name, application);
     application.accounts += 1;
-    const share = partOf(application.share);
+    const share = subShareOf(application.share);
     const counts = { references: 0, connections: 0, connectionsInUse: 0, watches: 0 };
     const isKubernetes = hasKubeApiServerName(who.client);
     const account = { ...who, application, share, ...counts, isKubernetes, hasCalled: false };

@@ -113,7 +113,7 @@ export function recordTxnConflict(
   call: MeteredCall,
   { request, response }: { request: pb.TxnRequest; response: pb.TxnResponse },
 ): void {
-  const holder = rivalOf(port, request, response);
+  const holder = blockingKeyOf(port, request, response);
   if (holder !== NO_VERSION) {
     call.note('busyLocks');
     noteHolder(port, holder, call.prefix);
@@ -125,7 +125,11 @@ export function recordTxnConflict(
  * Finds the key that blocks a lock attempt, which is a transaction that creates a leased key unless it exists. Either
  * that key is the lock itself, or it joins a queue whose first key the transaction reads.
  */
-function rivalOf(port: ClientApiBackend, { compare, success }: pb.TxnRequest, response: pb.TxnResponse): VersionRef {
+function blockingKeyOf(
+  port: ClientApiBackend,
+  { compare, success }: pb.TxnRequest,
+  response: pb.TxnResponse,
+): VersionRef {
   const put = success[0]?.request;
   if (put?.$case !== 'requestPut' || put.value.lease === 0n || compare[0]?.targetUnion?.value !== 0n) return NO_VERSION;
   const { keys } = port.machine;

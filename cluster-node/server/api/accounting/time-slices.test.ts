@@ -12,16 +12,16 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** A talker with `messages` messages; each takes `costMs`. */
-function talker(messages: number, costMs: number) {
+/** A task with `messages` messages; each takes `costMs`. */
+function task(messages: number, costMs: number) {
   return {
-    heard: 0,
-    hear(untilMs: number) {
+    processed: 0,
+    runSlice(untilMs: number) {
       do {
         nowMs += costMs;
-        this.heard += 1;
-      } while (this.heard < messages && nowMs < untilMs);
-      return this.heard < messages;
+        this.processed += 1;
+      } while (this.processed < messages && nowMs < untilMs);
+      return this.processed < messages;
     },
   };
 }
@@ -31,12 +31,12 @@ function pass(ms: number): void {
   vi.advanceTimersByTime(ms);
 }
 
-test('who says little is heard at once', () => {
+test('who says little is processed at once', () => {
   const slices = new TimeSliceQueue(new TaskThrottle());
   for (let count = 0; count < 9; count++) {
-    const little = talker(1, 0.1);
-    slices.ask(little);
-    expect(little.heard).toBe(1);
+    const little = task(1, 0.1);
+    slices.schedule(little);
+    expect(little.processed).toBe(1);
   }
   pass(0);
   expect(vi.getTimerCount()).toBe(0);
@@ -44,70 +44,70 @@ test('who says little is heard at once', () => {
 
 test('who talks without end leaves most of the time, and their turn to others', () => {
   const slices = new TimeSliceQueue(new TaskThrottle());
-  const endless = [talker(Infinity, 0.01), talker(Infinity, 0.01)];
-  for (const one of endless) slices.ask(one);
-  const little = talker(1, 0.01);
-  slices.ask(little);
-  expect(little.heard).toBe(0);
+  const endless = [task(Infinity, 0.01), task(Infinity, 0.01)];
+  for (const one of endless) slices.schedule(one);
+  const little = task(1, 0.01);
+  slices.schedule(little);
+  expect(little.processed).toBe(0);
   pass(10);
-  expect(little.heard).toBe(1);
+  expect(little.processed).toBe(1);
   while (nowMs < 3000) pass(1);
-  const heardMs = endless.map(({ heard }) => heard * 0.01);
-  for (const ms of heardMs) expect(ms / nowMs).toBeGreaterThan(0.1);
-  expect(heardMs.reduce((sum, ms) => sum + ms) / nowMs).toBeLessThan(0.35);
+  const busyMs = endless.map(({ processed }) => processed * 0.01);
+  for (const ms of busyMs) expect(ms / nowMs).toBeGreaterThan(0.1);
+  expect(busyMs.reduce((sum, ms) => sum + ms) / nowMs).toBeLessThan(0.35);
 });
 
 test('a client with many streams has one turn where another client has one', () => {
   const clients = new TimeSliceQueue(new TaskThrottle());
   const [many, one] = [new TimeSliceQueue(clients), new TimeSliceQueue(clients)];
-  for (let count = 0; count < 100; count++) many.ask(talker(Infinity, 0.01));
-  const little = talker(1, 0.01);
-  one.ask(little);
+  for (let count = 0; count < 100; count++) many.schedule(task(Infinity, 0.01));
+  const little = task(1, 0.01);
+  one.schedule(little);
   for (let rest = 0; rest < 2; rest++) {
-    expect(little.heard).toBe(0);
+    expect(little.processed).toBe(0);
     pass(3);
   }
-  expect(little.heard).toBe(1);
+  expect(little.processed).toBe(1);
 });
 
 test('who was held up by something else does not rest for long', () => {
   const slices = new TimeSliceQueue(new TaskThrottle());
-  slices.ask(talker(1, 30_000));
-  const next = talker(1, 0.01);
-  slices.ask(next);
-  expect(next.heard).toBe(0);
+  slices.schedule(task(1, 30_000));
+  const next = task(1, 0.01);
+  slices.schedule(next);
+  expect(next.processed).toBe(0);
   pass(20);
-  expect(next.heard).toBe(1);
+  expect(next.processed).toBe(1);
 });
 
-test('who has gone is not heard any more', () => {
+test('who has gone is not processed any more', () => {
   const slices = new TimeSliceQueue(new TaskThrottle());
-  const one = talker(Infinity, 0.01);
-  slices.ask(one);
-  const { heard } = one;
+  const one = task(Infinity, 0.01);
+  slices.schedule(one);
+  const { processed } = one;
   slices.delete(one);
   pass(10);
-  expect(one.heard).toBe(heard);
+  expect(one.processed).toBe(processed);
 });
 
 test('short messages cause a rest only when many come in one turn of the event loop', () => {
   const slices = new TimeSliceQueue(new TaskThrottle());
-  const isHeard = () => {
-    const one = talker(1, 0.25);
-    slices.ask(one);
-    return one.heard === 1;
+  const runsAtOnce = () => {
+    const one = task(1, 0.25);
+    slices.schedule(one);
+    return one.processed === 1;
   };
-  for (let count = 0; count < 20; count++, pass(0)) expect(isHeard()).toBe(true);
-  expect(Array.from({ length: 5 }, isHeard)).toEqual([true, true, true, true, false]);
+  for (let count = 0; count < 20; count++, pass(0)) expect(runsAtOnce()).toBe(true);
+  expect(Array.from({ length: 5 }, runsAtOnce)).toEqual([true, true, true, true, false]);
 });
 
 test('messages keep their share of the time while other work makes the event loop slow', () => {
-  const endless = talker(Infinity, 0.125);
-  new TimeSliceQueue(new TaskThrottle()).ask(endless);
+  const endless = task(Infinity, 0.125);
+  new TimeSliceQueue(new TaskThrottle()).schedule(endless);
   for (let count = 0; count < 100; count++) {
     nowMs += 20;
     vi.advanceTimersToNextTimer();
   }
-  expect((endless.heard * 0.125) / nowMs).toBeGreaterThan(0.2);
-  expect((endless.heard * 0.125) / nowMs).toBeLessThan(0.35);
+  expect((endless.processed * 0.125) / nowMs).toBeGreaterThan(0.2);
+  expect((endless.processed * 0.125) / nowMs).toBeLessThan(0.35);
 });

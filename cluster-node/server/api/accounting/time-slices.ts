@@ -4,30 +4,30 @@
  * else.
  */
 import type { TaskScheduler, TimeSlicedTask } from '../transport/grpc/call-stages.ts';
-type Listener = Pick<TaskScheduler, 'ask'>;
+type ParentScheduler = Pick<TaskScheduler, 'schedule'>;
 
 /** A queue of tasks, which run one after another whenever the queue itself gets a time slice. */
 export class TimeSliceQueue implements TimeSlicedTask, TaskScheduler {
-  readonly #listener: Listener;
+  readonly #parent: ParentScheduler;
   readonly #waiting = new Set<TimeSlicedTask>();
 
-  constructor(listener: Listener) {
-    this.#listener = listener;
+  constructor(parent: ParentScheduler) {
+    this.#parent = parent;
   }
 
-  ask(talker: TimeSlicedTask): void {
-    this.#waiting.add(talker);
-    this.#listener.ask(this);
+  schedule(task: TimeSlicedTask): void {
+    this.#waiting.add(task);
+    this.#parent.schedule(this);
   }
 
-  delete(talker: TimeSlicedTask): void {
-    this.#waiting.delete(talker);
+  delete(task: TimeSlicedTask): void {
+    this.#waiting.delete(task);
   }
 
-  hear(untilMs: number): boolean {
-    for (const talker of this.#waiting) {
-      this.#waiting.delete(talker);
-      if (talker.hear(untilMs)) this.#waiting.add(talker);
+  runSlice(untilMs: number): boolean {
+    for (const task of this.#waiting) {
+      this.#waiting.delete(task);
+      if (task.runSlice(untilMs)) this.#waiting.add(task);
       if (performance.now() >= untilMs) break;
     }
     return this.#waiting.size > 0;
@@ -43,33 +43,33 @@ const REST = 2;
 const MAX_REST_MS = 20;
 
 /** Runs one task, with pauses between its time slices. */
-export class TaskThrottle implements Listener {
+export class TaskThrottle implements ParentScheduler {
   /** Processing time in this event loop iteration only, so a client that awaits each response causes no pause. */
-  #heardMs = 0;
-  #isResting = false;
+  #busyMs = 0;
+  #isPaused = false;
 
-  ask(talker: TimeSlicedTask): void {
-    if (!this.#isResting) this.#serve(talker, 1);
+  schedule(task: TimeSlicedTask): void {
+    if (!this.#isPaused) this.#serve(task, 1);
   }
 
-  #serve(talker: TimeSlicedTask, slices: number): void {
+  #serve(task: TimeSlicedTask, slices: number): void {
     const beganMs = performance.now();
-    if (this.#heardMs === 0) setImmediate(() => (this.#heardMs = 0));
-    for (let served = 0; served < slices; served++) if (!talker.hear(performance.now() + SLICE_MS)) break;
-    this.#heardMs += performance.now() - beganMs;
-    if (this.#heardMs >= SLICE_MS) this.#rest(talker);
+    if (this.#busyMs === 0) setImmediate(() => (this.#busyMs = 0));
+    for (let served = 0; served < slices; served++) if (!task.runSlice(performance.now() + SLICE_MS)) break;
+    this.#busyMs += performance.now() - beganMs;
+    if (this.#busyMs >= SLICE_MS) this.#pause(task);
   }
 
-  #rest(talker: TimeSlicedTask): void {
-    this.#isResting = true;
-    const restMs = Math.min(this.#heardMs * REST, MAX_REST_MS);
-    this.#heardMs = 0;
+  #pause(task: TimeSlicedTask): void {
+    this.#isPaused = true;
+    const restMs = Math.min(this.#busyMs * REST, MAX_REST_MS);
+    this.#busyMs = 0;
     const dueAtMs = performance.now() + restMs;
     setTimeout(() => {
-      this.#isResting = false;
+      this.#isPaused = false;
       // Grant extra slices after an overlong pause, or other work, such as handshakes, would starve lease renewals.
       const lateMs = Math.min(performance.now() - dueAtMs, MAX_REST_MS);
-      this.#serve(talker, Math.max(1, Math.floor(lateMs / (REST * SLICE_MS))));
+      this.#serve(task, Math.max(1, Math.floor(lateMs / (REST * SLICE_MS))));
     }, restMs);
   }
 }

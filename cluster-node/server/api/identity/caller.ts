@@ -147,7 +147,7 @@ export class ApiCaller {
     const { auth } = port.machine.admin;
     if (this.#token !== null && auth.isEnabled) {
       this.#login ??= tokens.read(this.#token);
-      return this.#login !== null && tokens.holds(this.#login) ? this.#login.user : null;
+      return this.#login !== null && tokens.isStillValid(this.#login) ? this.#login.user : null;
     }
     // Every client has a certificate. If it names no known user, return an empty name: the resulting error, "user name is
     // empty", makes client libraries log in.

@@ -46,7 +46,7 @@ export function withPermissionChecks(
   const catchUp = (caller: ApiCaller, timeoutMs: number) =>
     port.readBarrier(Math.min(timeoutMs, MAX_CALL_TIMEOUT_MS), caller).catch(rethrowAsGrpcError);
   /** What a call must wait for; null: nothing. */
-  const before = (caller: ApiCaller, timeoutMs: number, isServing: boolean): Promise<void> | null => {
+  const waitFor = (caller: ApiCaller, timeoutMs: number, isServing: boolean): Promise<void> | null => {
     const admission = isServing ? port.admission() : null;
     if (admission !== null)
       return admission.then(() => (caller.isAhead ? catchUp(caller, timeoutMs) : undefined), rethrowAsGrpcError);
@@ -59,13 +59,13 @@ export function withPermissionChecks(
         return method(request, call);
       };
       return (request, call) =>
-        before(call.caller, call.timeoutMs, isServing)?.then(() => checked(request, call)) ?? checked(request, call);
+        waitFor(call.caller, call.timeoutMs, isServing)?.then(() => checked(request, call)) ?? checked(request, call);
     }),
     streams: wrap(
       streams,
       (method, { needsRoot, isServing }): StreamingMethod =>
         async (request, caller, counted) => {
-          const ready = before(caller, MAX_CALL_TIMEOUT_MS, isServing);
+          const ready = waitFor(caller, MAX_CALL_TIMEOUT_MS, isServing);
           if (ready !== null) await ready;
           if (needsRoot) caller.require(rootOnly);
           return method(request, caller, counted);
@@ -75,7 +75,7 @@ export function withPermissionChecks(
       if (needsRoot) throw new Error('a conversation must check permissions itself');
       return (speaker) => {
         const conversation = method(speaker);
-        const ready = before(speaker.caller, MAX_CALL_TIMEOUT_MS, isServing);
+        const ready = waitFor(speaker.caller, MAX_CALL_TIMEOUT_MS, isServing);
         return ready === null ? conversation : bufferUntilReady(ready, speaker, conversation);
       };
     }),
@@ -98,7 +98,7 @@ export function bufferUntilReady(ready: Promise<void>, speaker: BidiStream, conv
   let waiting: (() => void)[] | null = [];
   ready
     .then(() => {
-      for (const hear of waiting ?? []) if (speaker.isOpen) hear();
+      for (const deliver of waiting ?? []) if (speaker.isOpen) deliver();
       waiting = null;
     })
     .catch((error: unknown) => speaker.fail(error));

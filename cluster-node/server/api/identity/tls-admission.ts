@@ -12,7 +12,7 @@ import type { OnRefusedHandshake } from './refused-handshakes.ts';
 export function createTlsAdmission(texts: TlsPems, onRefused: OnRefusedHandshake): (socket: TLSSocket) => boolean {
   const open = new Set<TLSSocket>();
   let trust = parseTlsTrust(texts);
-  const stays = (socket: TLSSocket) => {
+  const admitOrClose = (socket: TLSSocket) => {
     const refusal = refusalOf(socket, trust);
     if (refusal === null) return true;
     onRefused(remoteAddressOf(socket), refusal, commonNameOf(socket));
@@ -21,12 +21,12 @@ export function createTlsAdmission(texts: TlsPems, onRefused: OnRefusedHandshake
   };
   texts.onChange?.(() => {
     trust = parseTlsTrust(texts);
-    for (const socket of open) if (!socket.destroyed) stays(socket);
+    for (const socket of open) if (!socket.destroyed) admitOrClose(socket);
   });
   return (socket) => {
     open.add(socket);
     socket.on('close', () => open.delete(socket));
-    return stays(socket);
+    return admitOrClose(socket);
   };
 }
 

@@ -62,7 +62,7 @@ export class AuthTokens {
     return `${claims}.${sign(null, this.#signed(claims, passwordHash), privateKey).toString('base64url')}`;
   }
 
-  /** null: the token is not this cluster's, or has expired. Also check `holds`. */
+  /** null: the token is not this cluster's, or has expired. Also check `isStillValid`. */
   read(token: string): AuthTokenClaims | null {
     const login = this.#verified.get(token) ?? this.#verify(token);
     const nowUnixMs = this.#clock();
@@ -72,7 +72,7 @@ export class AuthTokens {
   }
 
   /** False once the user is deleted, the password is changed, or authentication was disabled. */
-  holds({ user, passwordHash, signer }: AuthTokenClaims): boolean {
+  isStillValid({ user, passwordHash, signer }: AuthTokenClaims): boolean {
     const { auth } = this.#port.machine.admin;
     return auth.users.get(user)?.passwordHash === passwordHash && auth.hasSigner(signer);
   }

@@ -105,7 +105,7 @@ export class FairSharing {
   }
 
   onPeerReport(memberSlot: number, { active, isWriting, inUse }: Omit<FairSharingReport, 'orders'>): void {
-    for (const key of active) this.#noteAnywhere(key, nowMs());
+    for (const key of active) this.#noteRequest(key, nowMs());
     if (isWriting) this.#writingPeers.set(memberSlot, nowMs());
     this.#divideWriteSeats();
     this.limits.onPeerUse(memberSlot, inUse);
@@ -187,12 +187,15 @@ export class FairSharing {
    * Counts a slow console call as contention. Consoles skip the lanes but still wait behind the leader's backlog, which
    * shrinks only under contention.
    */
-  #competeIfSlow(
+  #noteContentionIfSlow(
     { counts, who }: MeteredCall,
     answer: GrpcResponse | Promise<GrpcResponse>,
   ): GrpcResponse | Promise<GrpcResponse> {
     if (!counts || !(answer instanceof Promise)) return answer;
-    const timer = setTimeout(() => this.#note(who.key, nowMs()), this.idleLatencyMs + CONSOLE_DELAY_MS).unref();
+    const timer = setTimeout(
+      () => this.#noteLocalRequest(who.key, nowMs()),
+      this.idleLatencyMs + CONSOLE_DELAY_MS,
+    ).unref();
     return answer.finally(() => clearTimeout(timer));
   }
 
@@ -218,16 +221,16 @@ export class FairSharing {
     };
     const enter: UnaryMethod = (request, call) => {
       const { who, startedAtMs } = call.counted;
-      this.#note(who.key, startedAtMs);
+      this.#noteLocalRequest(who.key, startedAtMs);
       const bytes = request.length;
       if (lane.enter(bytes, startedAtMs)) return run(request, call, (isWritten) => lane.leave(bytes, isWritten));
-      return queued(lane, { call, bytes, isWrite, lacksLeader, port: this.#port }, (rest, release) =>
+      return enqueue(lane, { call, bytes, isWrite, lacksLeader, port: this.#port }, (rest, release) =>
         run(request, rest, release),
       );
     };
     return (request, call) => {
       const { counted } = call;
-      if (isExempt(counted)) return this.#competeIfSlow(counted, method(request, call));
+      if (isExempt(counted)) return this.#noteContentionIfSlow(counted, method(request, call));
       if (this.limits.appliesTo(counted.who.client, counted.startedAtMs)) return this.gate.unary(enter, request, call);
       return enter(request, call);
     };
@@ -240,7 +243,7 @@ export class FairSharing {
       const conversation = this.gate.conversation(method, speaker);
       return {
         onMessage: (message) => {
-          this.#note(counted.who.key, nowMs());
+          this.#noteLocalRequest(counted.who.key, nowMs());
           conversation.onMessage(message);
         },
         onDrained: () => conversation.onDrained?.(),
@@ -250,12 +253,12 @@ export class FairSharing {
     };
   }
 
-  #note(key: string, atMs: number): void {
+  #noteLocalRequest(key: string, atMs: number): void {
     if (this.#active.size < 2) this.#active.add(key);
-    this.#noteAnywhere(key, atMs);
+    this.#noteRequest(key, atMs);
   }
 
-  #noteAnywhere(key: string, atMs: number): void {
+  #noteRequest(key: string, atMs: number): void {
     const latest = this.#latest;
     if (key !== latest.key) this.#otherAtMs = latest.atMs;
     latest.key = key;
@@ -276,7 +279,7 @@ interface QueuedCall {
  * writes stay queued, or the next leader would start with all of them as its backlog. While the disk is backlogged,
  * running requests do not finish, so all queued requests are redirected to another node.
  */
-function queued(
+function enqueue(
   lane: ConcurrencyLimiter,
   { call, bytes, isWrite, lacksLeader, port }: QueuedCall,
   run: (call: GrpcCall, release: ReleaseSeats) => GrpcResponse | Promise<GrpcResponse>,

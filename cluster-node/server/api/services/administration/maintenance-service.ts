@@ -1,5 +1,5 @@
 /** The active calls of etcdserverpb.Maintenance: they hand leadership over, free memory, and compare nodes. */
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { etcdErrors, downgradeErrors } from '../../../../kv/errors.ts';
 import * as pb from '../../../../shared/contract/etcd/rpc.ts';
@@ -29,7 +29,7 @@ export function maintenanceMethods(port: ClientApiBackend): [string, UnaryMethod
   };
 
   /** Scans all keys in small steps. One call at a time: each slows the node down. */
-  async function inSteps<T>({ timeoutMs, keepAnswer }: GrpcCall, steps: Iterator<void, T>): Promise<T> {
+  async function runInSteps<T>({ timeoutMs, keepAnswer }: GrpcCall, steps: Iterator<void, T>): Promise<T> {
     if (isBusy) throwEtcdError(etcdErrors.tooManyRequests);
     isBusy = true;
     const endMs = performance.now() + timeoutMs;
@@ -38,7 +38,7 @@ export function maintenanceMethods(port: ClientApiBackend): [string, UnaryMethod
         if (step.done) return step.value;
         const isClientGone = !keepAnswer(0);
         if (isClientGone || performance.now() > endMs) throwEtcdError(etcdErrors.timeout);
-        await nextTurn();
+        await nextIteration();
       }
     } finally {
       isBusy = false;
@@ -48,7 +48,7 @@ export function maintenanceMethods(port: ClientApiBackend): [string, UnaryMethod
 
   /** There are no files to shrink; this frees at once the memory that compactions left behind. */
   const defragment = async (_: pb.DefragmentRequest, call: GrpcCall): Promise<pb.DefragmentResponse> => {
-    await inSteps(call, sweeping(port));
+    await runInSteps(call, sweepSteps(port));
     return { header: headers.now() };
   };
 
@@ -59,7 +59,7 @@ export function maintenanceMethods(port: ClientApiBackend): [string, UnaryMethod
     const hashing = machine.hashAt(revision);
     if ('error' in hashing) throwEtcdError(hashing.error);
     const hashRevision = revision > 0n ? revision : header.revision;
-    return { header, hash: await inSteps(call, hashing), compactRevision, hashRevision };
+    return { header, hash: await runInSteps(call, hashing), compactRevision, hashRevision };
   };
 
   /** Covers users, roles and alarms besides the keys. */
@@ -84,6 +84,6 @@ function refuseDowngrade({ action, version }: pb.DowngradeRequest): never {
   throwEtcdError(/^\d+\.\d+(\.\d+)?$/.test(version) ? downgradeErrors.invalidTarget : downgradeErrors.wrongFormat);
 }
 
-function* sweeping({ machine }: ClientApiBackend): Generator<void, void, void> {
+function* sweepSteps({ machine }: ClientApiBackend): Generator<void, void, void> {
   while (machine.sweep(SWEPT_AT_ONCE)) yield;
 }

@@ -15,7 +15,7 @@ import { proposeAdminChange } from './propose-admin-change.ts';
 type Endpoint = Pick<Member, 'address' | 'peerPort'>;
 
 const PEER_URL = /^https?:\/\/(?:\[(.+)\]|([^:]+)):(\d+)$/;
-const placeSchema = memberAddressSchema.pick({ address: true, peerPort: true });
+const endpointSchema = memberAddressSchema.pick({ address: true, peerPort: true });
 const CATCH_UP_MS = 1000;
 
 export function memberMethods(port: ClientApiBackend, clientScheme: 'http' | 'https'): [string, UnaryMethod][] {
@@ -56,7 +56,7 @@ export function memberMethods(port: ClientApiBackend, clientScheme: 'http' | 'ht
  * be configured to match (docs/reference/files.md).
  */
 function add(port: ClientApiBackend, { peerURLs }: pb.MemberAddRequest, call: GrpcCall) {
-  const place = placeIn(peerURLs);
+  const place = peerEndpointIn(peerURLs);
   if (port.members.some((member) => isAt(member, place))) throwEtcdError(memberErrors.urlExists);
   const slot = port.nextMemberSlot;
   const nodeId = `n-${port.clusterId.slice(2, 6)}${String(slot).padStart(4, '0')}`;
@@ -78,7 +78,7 @@ function remove(port: ClientApiBackend, { ID }: pb.MemberRemoveRequest, call: Gr
 }
 
 async function update(port: ClientApiBackend, { ID, peerURLs }: pb.MemberUpdateRequest, call: GrpcCall) {
-  const place = placeIn(peerURLs);
+  const place = peerEndpointIn(peerURLs);
   const member = memberWith(port, ID);
   if (isAt(member, place)) return port.members;
   if (port.members.some((other) => isAt(other, place))) throwEtcdError(memberErrors.urlExists);
@@ -114,10 +114,10 @@ function memberWith(port: ClientApiBackend, id: bigint): Member {
   return port.members.find(({ nodeId }) => etcdMemberIdOf(nodeId) === id) ?? throwEtcdError(memberErrors.notFound);
 }
 
-function placeIn(urls: readonly string[]): Endpoint {
+function peerEndpointIn(urls: readonly string[]): Endpoint {
   if (urls.length > 1) refuse('a node has exactly one peer URL');
   const [, bracketed, plain, port] = PEER_URL.exec(urls[0] ?? '') ?? [];
-  const { data } = placeSchema.safeParse({ address: bracketed ?? plain, peerPort: Number(port) });
+  const { data } = endpointSchema.safeParse({ address: bracketed ?? plain, peerPort: Number(port) });
   return data !== undefined && data.peerPort > 1 ? data : throwEtcdError(memberErrors.badUrls);
 }
 

@@ -38,7 +38,7 @@ export function blockingMethodsWith(sharing: Pick<FairSharing, 'takeSeats'>) {
         ...singleRequestHandler(speaker, (bytes) => {
           answerWhenAdmitted(codecs.request.decode(bytes), bytes.length).then(
             (response) => {
-              speaker.say(encodeProtobufMessage(codecs.response, response));
+              speaker.send(encodeProtobufMessage(codecs.response, response));
               speaker.end();
             },
             (error: unknown) => speaker.fail(error),
@@ -52,7 +52,7 @@ export function blockingMethodsWith(sharing: Pick<FairSharing, 'takeSeats'>) {
 /** For a streaming call with a single request. The request is charged to the budget until the call ends. */
 export function singleRequestHandler(
   speaker: BidiStream,
-  hear: (request: Uint8Array) => void,
+  onRequest: (request: Uint8Array) => void,
 ): Pick<BidiHandler, 'onMessage' | 'onEnd'> {
   let hasRequest = false;
   return {
@@ -61,7 +61,7 @@ export function singleRequestHandler(
       hasRequest = true;
       if (!speaker.room.take(COPIES * bytes.length)) throw budgetExhaustedError();
       // Copy the bytes, because they may be a slice of a larger buffer.
-      hear(new Uint8Array(bytes));
+      onRequest(new Uint8Array(bytes));
     },
     onEnd: () => {
       if (!hasRequest) throw new MalformedRequestError('the request ended before its message');

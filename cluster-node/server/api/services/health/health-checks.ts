@@ -42,8 +42,8 @@ export class HealthChecks {
   }
 
   /** Why the node is unhealthy; "": healthy. Liveness probes set the parameters to avoid needless restarts. */
-  async illness(query: URLSearchParams): Promise<string> {
-    const alarm = alarmsThatHinder(this.#node).find((name) => !query.getAll('exclude').includes(name));
+  async unhealthyReason(query: URLSearchParams): Promise<string> {
+    const alarm = alarmsAffectingClients(this.#node).find((name) => !query.getAll('exclude').includes(name));
     if (alarm !== undefined) return `ALARM ${alarm}`;
     if (query.get('serializable') === 'true') return '';
     if (this.#node.status().believedLeader === 0) return 'RAFT NO LEADER';
@@ -56,7 +56,7 @@ export class HealthChecks {
     const { members, self } = this.#node;
     switch (check) {
       case 'data_corruption':
-        return alarmsThatHinder(this.#node).includes('CORRUPT') ? 'alarm activated: CORRUPT' : null;
+        return alarmsAffectingClients(this.#node).includes('CORRUPT') ? 'alarm activated: CORRUPT' : null;
       case 'serializable_read':
         // Always passes: the store is in memory, on the same thread that answers this check.
         return null;
@@ -86,7 +86,7 @@ function describeFailure(error: unknown): string {
 }
 
 /** The alarms that affect this node's clients. Other members' own alarms do not, as long as the rest form a quorum. */
-function alarmsThatHinder(node: HealthCheckSource): string[] {
+function alarmsAffectingClients(node: HealthCheckSource): string[] {
   const troubles = new Map(node.troubles().map((trouble) => [trouble.nodeId, trouble]));
   const own = troubles.get(node.self.nodeId);
   const voters = node.members.filter(({ role }) => role === 'voter');

@@ -47,7 +47,7 @@ export function healthWatchMethod(port: ClientApiBackend): [string, BidiMethod] 
   const method: BidiMethod = (speaker) => {
     let reported: Status | null = null;
     const tell = (status: Status) => {
-      if (status !== reported) speaker.say(encodeProtobufMessage(HealthCheckResponse, { status }));
+      if (status !== reported) speaker.send(encodeProtobufMessage(HealthCheckResponse, { status }));
       reported = status;
     };
     const begin = (bytes: Uint8Array) => {

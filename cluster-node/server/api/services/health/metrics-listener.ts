@@ -22,12 +22,12 @@ export async function listenForMetrics(
 ): Promise<() => void> {
   const pages = new StatusPages(node);
   const server = createServer({ maxHeaderSize: MAX_HTTP1_HEADER_BYTES }, ({ method = '', url }, response) => {
-    const whole = (status: number, type: string, text: Buffer) =>
+    const sendWhole = (status: number, type: string, text: Buffer) =>
       response
         .writeHead(status, { 'content-type': type, 'content-length': text.length, connection: 'close' })
         .end(text);
-    if (!pages.answer({ method, ...parseRequestTarget(url) }, { whole, isOpen: true }))
-      whole(404, TEXT_CONTENT_TYPE, NOT_FOUND_PAGE);
+    if (!pages.answer({ method, ...parseRequestTarget(url) }, { sendWhole, isOpen: true }))
+      sendWhole(404, TEXT_CONTENT_TYPE, NOT_FOUND_PAGE);
   });
   server.maxRequestsPerSocket = 1;
   const connections = new PendingConnectionLimiter(server, CONNECTIONS);

@@ -45,11 +45,11 @@ export class StatusPages implements HttpPages {
 
   answer(
     { method, path, query }: Pick<HttpRequest, 'method' | 'path' | 'query'>,
-    answer: Pick<HttpResponse, 'whole' | 'isOpen'>,
+    answer: Pick<HttpResponse, 'sendWhole' | 'isOpen'>,
   ): boolean {
     if (!PATHS.has(path)) return false;
     const send = ({ status, type, text }: Page) => {
-      if (answer.isOpen) answer.whole(status, type, method === 'HEAD' ? Buffer.alloc(0) : text);
+      if (answer.isOpen) answer.sendWhole(status, type, method === 'HEAD' ? Buffer.alloc(0) : text);
     };
     if (method !== 'GET' && method !== 'HEAD') send(text(405, 'Method Not Allowed\n'));
     else if (path === '/metrics') send({ status: 200, type: METRICS_TYPE, text: this.#currentMetrics() });
@@ -60,7 +60,7 @@ export class StatusPages implements HttpPages {
 
   async #checked(path: string, query: URLSearchParams): Promise<Page> {
     if (path === '/health') {
-      const reason = await this.#checks.illness(query);
+      const reason = await this.#checks.unhealthyReason(query);
       return json(reason === '' ? 200 : 503, { health: String(reason === ''), reason });
     }
     const { isOk, lines } = await this.#checks.run(path, query);

@@ -1,6 +1,6 @@
 /** Answers the queries of contract/clients/inspection.ts. Long queries run in steps, so that clients hardly wait. */
 import { randomUUID } from 'node:crypto';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import type * as z from 'zod';
 import type { WorkSteps } from '../../../../kv/steps.ts';
 import type { VersionRef } from '../../../../kv/versions.ts';
@@ -88,7 +88,7 @@ export async function runTimeSliced<Result>(
     await waitUntilApplied(port, timeoutMs);
     const step = steps.next();
     if (step.done) return step.value;
-    await nextTurn();
+    await nextIteration();
   }
 }
 

@@ -79,7 +79,7 @@ export function kvMethods(
 
   const range: UnaryMethod = (bytes, call) => {
     const request = decodeRequest(pb.RangeRequest, bytes);
-    about(call, request.key);
+    countUnderKey(call, request.key);
     const error = checkRangeRequest(request);
     if (error) throwEtcdError(error);
     return read(call, request.serializable, () => {
@@ -90,7 +90,7 @@ export function kvMethods(
 
   const txn: UnaryMethod = (bytes, call) => {
     const request = decodeRequest(pb.TxnRequest, bytes);
-    about(call, firstKeyOfTxn(request));
+    countUnderKey(call, firstKeyOfTxn(request));
     call.counted.isWrite = !isReadOnlyTxn(request);
     if (call.counted.isWrite) {
       const changed = change({ kind: 'txn', request }, withRequestBytes(call, bytes.length), responseOf('txn'));
@@ -112,10 +112,10 @@ export function kvMethods(
     Range: range,
     Put: unaryMethod(
       { request: { decode: (bytes) => decodePut(bytes, 0) }, response: pb.PutResponse },
-      (request, call) => change({ kind: 'put', request }, about(call, request.key), responseOf('put')),
+      (request, call) => change({ kind: 'put', request }, countUnderKey(call, request.key), responseOf('put')),
     ),
     DeleteRange: unaryMethod({ request: pb.DeleteRangeRequest, response: pb.DeleteRangeResponse }, (request, call) =>
-      change({ kind: 'deleteRange', request }, about(call, request.key), (result) => {
+      change({ kind: 'deleteRange', request }, countUnderKey(call, request.key), (result) => {
         const response = responseOf('deleteRange')(result);
         call.counted.note('deletedKeys', Number(response.deleted));
         return response;
@@ -135,7 +135,7 @@ function reject({ counted }: GrpcCall, flaw: EtcdError): never {
 }
 
 /** Counts the call under the key's prefix. */
-function about<C extends GrpcCall>(call: C, key: Uint8Array | undefined): C {
+function countUnderKey<C extends GrpcCall>(call: C, key: Uint8Array | undefined): C {
   if (key !== undefined) call.counted.prefix = prefixOfKey(key);
   return call;
 }

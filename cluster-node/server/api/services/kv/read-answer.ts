@@ -153,12 +153,12 @@ class AnswerWriter {
       owner,
       bytes,
       close,
-      protobuf: () => this.#inTime(this.#protobuf(parts)),
-      json: () => this.#inTime(this.#json(read, header)),
+      protobuf: () => this.#failIfHeldTooLong(this.#protobuf(parts)),
+      json: () => this.#failIfHeldTooLong(this.#json(read, header)),
     });
   }
 
-  *#inTime(chunks: Iterable<Buffer>): Generator<Buffer, void> {
+  *#failIfHeldTooLong(chunks: Iterable<Buffer>): Generator<Buffer, void> {
     for (const chunk of chunks) {
       if (this.#reading.holdsBackCompaction) this.#holdsBackSinceMs ??= performance.now();
       if (performance.now() - (this.#holdsBackSinceMs ?? Infinity) > HOLDS_BACK_MS)

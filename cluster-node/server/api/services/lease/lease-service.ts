@@ -212,7 +212,7 @@ class KeepAliveStream implements BidiHandler {
     this.#inFlight += 1;
     const renewed = pacedId === undefined ? renewals.renew(ID) : this.#renewLater(ID, pacedId);
     void renewed.catch(rethrowAsGrpcError).then(
-      ({ seconds, revision }) => this.#answer(ID, { seconds: leftOf(seconds, askedAtMs), revision }),
+      ({ seconds, revision }) => this.#answer(ID, { seconds: secondsLeftOf(seconds, askedAtMs), revision }),
       (error: unknown) => speaker.fail(error),
     );
   }
@@ -250,7 +250,7 @@ class KeepAliveStream implements BidiHandler {
   #respond(ID: bigint, { seconds, revision }: { seconds: number; revision: bigint }): void {
     const { port, speaker, headers } = this.#deps;
     if (seconds === 0) port.meter.onConflict({ ...speaker.counted.who.client, kind: 'lostLease' });
-    speaker.say(
+    speaker.send(
       encodeProtobufMessage(pb.LeaseKeepAliveResponse, { header: headers.at(revision), ID, TTL: BigInt(seconds) }),
     );
   }
@@ -260,6 +260,6 @@ class KeepAliveStream implements BidiHandler {
  * Subtracts the whole seconds that the renewal took, because the lease's time runs from the renewal but its holder
  * counts from the response. 0: no such lease.
  */
-function leftOf(seconds: number | null, askedAtMs: number): number {
+function secondsLeftOf(seconds: number | null, askedAtMs: number): number {
   return Math.max(0, (seconds ?? 0) - Math.floor((performance.now() - askedAtMs) / 1000));
 }

@@ -33,7 +33,7 @@ export class LockQueue {
   readonly #isPatient: boolean;
   readonly #user: string | undefined;
   readonly #author: EncodedAuthor;
-  readonly #mostBytes: number;
+  readonly #maxBytes: number;
   readonly #call: ClientCall | undefined;
 
   /** Throws GrpcError for an invalid token. */
@@ -48,7 +48,7 @@ export class LockQueue {
     this.#author = caller.author();
     this.#isPatient = caller.isPatient;
     // Cap the size at the default limit, because nodes of every release must be able to execute the request.
-    this.#mostBytes = Math.min(maxRequestBytes, DEFAULT_MAX_REQUEST_BYTES);
+    this.#maxBytes = Math.min(maxRequestBytes, DEFAULT_MAX_REQUEST_BYTES);
   }
 
   /**
@@ -140,7 +140,7 @@ export class LockQueue {
   }
 
   async #txn(request: pb.TxnRequest, call: ClientCall | undefined): Promise<pb.TxnResponse> {
-    if (encodeProtobufMessage(pb.TxnRequest, request).length > this.#mostBytes)
+    if (encodeProtobufMessage(pb.TxnRequest, request).length > this.#maxBytes)
       throwEtcdError(etcdErrors.requestTooLarge);
     const result = await this.#propose({ kind: 'txn', request }, call).catch(rethrowAsGrpcError);
     // Like etcd, pass on only the message of a store error, not its code.
@@ -181,14 +181,14 @@ export class LockQueue {
   async #waitForLock(name: Uint8Array, createRevision: bigint, signal: AbortSignal): Promise<boolean> {
     for (let hasWaited = false; ; hasWaited = true) {
       signal.throwIfAborted();
-      const before = this.#before(name, createRevision);
+      const before = this.#predecessorOf(name, createRevision);
       if (before === null) return hasWaited;
-      await this.#deletion(before.key, signal);
+      await this.#waitForChange(before.key, signal);
     }
   }
 
   /** The key just before this one in the queue. */
-  #before(name: Uint8Array, createRevision: bigint): KeyValue | null {
+  #predecessorOf(name: Uint8Array, createRevision: bigint): KeyValue | null {
     const [last = null] = this.#range({
       ...rangeBelow(name),
       limit: 1n,
@@ -209,7 +209,7 @@ export class LockQueue {
   }
 
   /** Resolves when the key changes next, or when nobody waits any more. */
-  #deletion(key: Uint8Array, signal: AbortSignal): Promise<void> {
+  #waitForChange(key: Uint8Array, signal: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       const end = () => {
         stop();

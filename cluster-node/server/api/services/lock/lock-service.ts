@@ -102,7 +102,7 @@ function observation(speaker: BidiStream, headers: EtcdResponseHeaders, queueOf:
   const tell = (kv: KeyValue | null) => {
     if (kv === null || !speaker.isOpen || kv.modRevision === reportedRevision) return;
     reportedRevision = kv.modRevision;
-    speaker.say(encodeProtobufMessage(election.LeaderResponse, { header: headers.now(), kv }));
+    speaker.send(encodeProtobufMessage(election.LeaderResponse, { header: headers.now(), kv }));
   };
   const begin = (bytes: Uint8Array) => {
     const { name } = election.LeaderRequest.decode(bytes);

@@ -47,7 +47,7 @@ class EventBatch {
     this.bytes = encoder.bytesOf(events);
     this.responses = fragment ? 1 + Math.ceil((2 * this.bytes) / MAX_FRAGMENT_BYTES) : 1;
     this.#encode = () => {
-      const parts = events.length === 0 ? [] : fragment ? cut(events, encoder) : [events];
+      const parts = events.length === 0 ? [] : fragment ? splitIntoFragments(events, encoder) : [events];
       const header = encodeProtobufMessage(WatchResponse, {
         ...emptyWatchResponse,
         header: headers.at(BigInt(changes.at(-1)?.revision ?? 0)),
@@ -101,7 +101,7 @@ function idOfOptions({ prevKv, fragment, leavesOut }: WatchEventOptions): number
 }
 
 /** Splits events into fragments within the size limit; a single event may exceed it. */
-function cut(events: readonly KeyChange[], encoder: WatchEventEncoder): KeyChange[][] {
+function splitIntoFragments(events: readonly KeyChange[], encoder: WatchEventEncoder): KeyChange[][] {
   const parts: KeyChange[][] = [[]];
   let bytes = 0;
   for (const event of events) {

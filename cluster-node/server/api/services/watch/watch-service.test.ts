@@ -189,7 +189,7 @@ class Client {
     return !this.isRefusing;
   }
 
-  say(message: Uint8Array, tail: Uint8Array = Buffer.alloc(0)): void {
+  send(message: Uint8Array, tail: Uint8Array = Buffer.alloc(0)): void {
     this.unsentBytes += (message.length + tail.length) * this.#slowness;
     const response = pb.WatchResponse.decode(Buffer.concat([message, tail]));
     if (response.created) return;

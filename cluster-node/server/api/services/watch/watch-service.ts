@@ -81,10 +81,10 @@ class WatchStream implements BidiHandler {
   #isProgressDue = false;
 
   constructor(deps: WatchStreamDeps) {
-    const held = new WatchEventBuffer({ speaker: deps.speaker, onRoundEnded: () => this.#tellProgressSoon() });
+    const held = new WatchEventBuffer({ speaker: deps.speaker, onRoundEnded: () => this.#sendProgressSoon() });
     this.#deps = { ...deps, held };
     this.#requests = new WatchRequestQueue({ ...deps, watchers: this.#watchers, handle: (one) => this.#handle(one) });
-    this.#progress = setInterval(() => this.#tellProgressOfEach(), deps.progressMs).unref();
+    this.#progress = setInterval(() => this.#sendProgressOfEach(), deps.progressMs).unref();
   }
 
   onMessage(bytes: Uint8Array): void {
@@ -99,7 +99,7 @@ class WatchStream implements BidiHandler {
         return this.#cancel(request.value.watchId);
       case 'progressRequest':
         this.#isProgressAskedFor = true;
-        return this.#tellProgressSoon();
+        return this.#sendProgressSoon();
       case undefined:
         // A request kind of a later version; etcd ignores it, too.
         return;
@@ -145,7 +145,7 @@ class WatchStream implements BidiHandler {
       progressNotify: request.progressNotify,
       // A filter's enum value equals the value of the event type that it excludes.
       leavesOut: allTypes.filter((type) => request.filters.includes(type)),
-      onInStep: () => this.#tellProgressSoon(),
+      onInStep: () => this.#sendProgressSoon(),
       onLost: () => this.#forget(watchId),
     });
     if (!speaker.lastingRoom.take(watcher.keptBytes)) return this.#refuse(prefix, etcdErrors.tooManyRequests);
@@ -154,7 +154,7 @@ class WatchStream implements BidiHandler {
     speaker.counted.addWatches(1);
     if (isKubeApiServerWatch(request)) speaker.counted.who.isKubernetes = true;
     watcher.endLockWait = this.#deps.lockWaits.onWatch(speaker.counted.who, watcher.range);
-    this.#say({ watchId, created: true });
+    this.#respond({ watchId, created: true });
     // Sending the response may have exceeded the budget and ended the call.
     if (!this.#watchers.has(watchId)) return;
     const next = port.machine.revision + 1;
@@ -163,7 +163,7 @@ class WatchStream implements BidiHandler {
 
   #refuse(prefix: string, error: EtcdError, cancelReason = error.message): void {
     countRequest(this.#deps.speaker, prefix, error);
-    this.#say({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
+    this.#respond({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
   }
 
   /** Why the request is invalid, in etcd's wording. */
@@ -184,7 +184,7 @@ class WatchStream implements BidiHandler {
     const watcher = this.#watchers.get(watchId);
     if (watcher === undefined) return;
     this.#deps.held.release(watcher);
-    this.#say({ watchId, canceled: true });
+    this.#respond({ watchId, canceled: true });
     this.#forget(watchId);
   }
 
@@ -199,34 +199,36 @@ class WatchStream implements BidiHandler {
     this.#deps.speaker.lastingRoom.give(watcher.keptBytes);
     // This watcher's buffered events may have been all that kept the other watchers waiting.
     this.#deps.port.watches.resume(this.#deps.speaker);
-    this.#tellProgressSoon();
+    this.#sendProgressSoon();
   }
 
   /** Deferred, so that it does not run while the watchers are being notified of the same changes one by one. */
-  #tellProgressSoon(): void {
+  #sendProgressSoon(): void {
     if (!this.#isProgressAskedFor || this.#isProgressDue) return;
     this.#isProgressDue = true;
-    queueMicrotask(() => this.#tellProgress());
+    queueMicrotask(() => this.#sendProgress());
   }
 
   /** Reports progress once all watchers of the stream have received everything up to now. */
-  #tellProgress(): void {
+  #sendProgress(): void {
     this.#isProgressDue = false;
     for (const watcher of this.#watchers.values()) if (!watcher.isUpToDate) return;
     this.#isProgressAskedFor = false;
-    this.#say({ watchId: NO_WATCH_ID });
+    this.#respond({ watchId: NO_WATCH_ID });
   }
 
-  #tellProgressOfEach(): void {
+  #sendProgressOfEach(): void {
     // Notices would pile up for a client that does not read.
     if (this.#deps.speaker.unsentBytes >= MAX_UNSENT_BYTES) return;
     for (const [watchId, watcher] of this.#watchers)
-      if (watcher.takeIdleness() && watcher.isUpToDate) this.#say({ watchId });
+      if (watcher.takeNeedsProgress() && watcher.isUpToDate) this.#respond({ watchId });
   }
 
-  #say(response: Partial<pb.WatchResponse>): void {
+  #respond(response: Partial<pb.WatchResponse>): void {
     const { speaker, headers } = this.#deps;
-    speaker.say(encodeProtobufMessage(pb.WatchResponse, { ...emptyWatchResponse, header: headers.now(), ...response }));
+    speaker.send(
+      encodeProtobufMessage(pb.WatchResponse, { ...emptyWatchResponse, header: headers.now(), ...response }),
+    );
   }
 }
 
@@ -254,7 +256,7 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
   readonly #stream: StreamDeps;
   readonly #deps: WatcherDeps;
   readonly #encodedId: Uint8Array;
-  #hasHeard = false;
+  #hasSentEvents = false;
 
   constructor(stream: StreamDeps, deps: WatcherDeps) {
     this.#stream = stream;
@@ -288,9 +290,9 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
   }
 
   /** Whether the watcher requested progress notifications and has received nothing since the last call. */
-  takeIdleness(): boolean {
-    const isIdle = !this.#hasHeard;
-    this.#hasHeard = false;
+  takeNeedsProgress(): boolean {
+    const isIdle = !this.#hasSentEvents;
+    this.#hasSentEvents = false;
     return isIdle && this.#deps.progressNotify;
   }
 
@@ -316,7 +318,7 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
 
   sendEvents(header: Uint8Array, events: Uint8Array): void {
     const { counted } = this.#stream.speaker;
-    this.#hasHeard = true;
+    this.#hasSentEvents = true;
     counted.isDelivering = true;
     const head = new Uint8Array(header.length + this.#encodedId.length);
     head.set(header);
@@ -335,7 +337,7 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
     const denial = user ? admin.denial(user, need) : speaker.caller.denial(need);
     if (denial === null) return false;
     countRequest(speaker, this.#deps.prefix, denial);
-    this.#say({ canceled: true, cancelReason: formatGrpcStatus(denial) });
+    this.#respond({ canceled: true, cancelReason: formatGrpcStatus(denial) });
     this.#deps.onLost();
     return true;
   }
@@ -347,12 +349,13 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
   onLost(compactedUpTo: number | null): void {
     if (compactedUpTo !== null) countRequest(this.#stream.speaker, this.#deps.prefix, etcdErrors.compacted);
     // As in etcd, the response header carries no revision.
-    if (compactedUpTo !== null) this.#say({ canceled: true, compactRevision: BigInt(compactedUpTo) });
-    else this.#say({ canceled: true, cancelReason: 'etcdserver: the events of one revision are too large to send' });
+    if (compactedUpTo !== null) this.#respond({ canceled: true, compactRevision: BigInt(compactedUpTo) });
+    else
+      this.#respond({ canceled: true, cancelReason: 'etcdserver: the events of one revision are too large to send' });
     this.#deps.onLost();
   }
 
-  #say(response: Partial<pb.WatchResponse>): void {
+  #respond(response: Partial<pb.WatchResponse>): void {
     this.#stream.held.release(this);
     const header = this.#stream.headers.at(0n);
     this.#send(
@@ -368,7 +371,7 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
   #send(response: Uint8Array, events?: Uint8Array): void {
     const { speaker } = this.#stream;
     speaker.counted.prefix = this.#deps.prefix;
-    speaker.say(response, events);
+    speaker.send(response, events);
     speaker.counted.prefix = null;
   }
 }

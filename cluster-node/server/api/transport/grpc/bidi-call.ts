@@ -34,7 +34,7 @@ const COPIED_BYTES = 2048;
 const NO_TAIL = new Uint8Array(0);
 
 /** Takes bytes, or gives them back if the number is negative. */
-function settle(account: CallMemory, bytes: number): void {
+function adjustCharge(account: CallMemory, bytes: number): void {
   if (bytes > 0 && !account.take(bytes)) throw budgetExhaustedError();
   if (bytes < 0) account.give(-bytes);
 }
@@ -50,7 +50,7 @@ export class BidiCall<C extends CallContext> implements Http2StreamListener, Bid
   readonly #reader: GrpcFrameReader;
   readonly #conversation: BidiHandler;
   /** Unprocessed bytes that are charged to the budget. */
-  #unheardBytes = 0;
+  #unprocessedBytes = 0;
   #isEnded = false;
 
   constructor(stream: Http2Stream, deps: BidiCallDeps<C>) {
@@ -74,7 +74,7 @@ export class BidiCall<C extends CallContext> implements Http2StreamListener, Bid
     return this.#stream.isOpen && !this.#isEnded;
   }
 
-  get isContent(): boolean {
+  get mayBeSilent(): boolean {
     return this.isBehind || this.#reader.unreadBytes === 0;
   }
 
@@ -82,7 +82,7 @@ export class BidiCall<C extends CallContext> implements Http2StreamListener, Bid
     return !this.room.isScarce;
   }
 
-  say(message: Uint8Array, tail: Uint8Array = NO_TAIL): void {
+  send(message: Uint8Array, tail: Uint8Array = NO_TAIL): void {
     if (!this.isOpen) return;
     this.#begin();
     const length = message.length + tail.length;
@@ -123,24 +123,24 @@ export class BidiCall<C extends CallContext> implements Http2StreamListener, Bid
     if (!this.isOpen) return;
     this.isBehind = true;
     this.#try(() => this.#reader.push(chunk));
-    this.#deps.timeSlices.ask(this);
-    this.#try(() => this.#payForUnheard());
+    this.#deps.timeSlices.schedule(this);
+    this.#try(() => this.#chargeUnprocessed());
   }
 
-  hear(untilMs: number): boolean {
+  runSlice(untilMs: number): boolean {
     this.isBehind = false;
     this.#try(() => {
-      this.isBehind = this.#hearUntil(untilMs);
-      this.#payForUnheard();
+      this.isBehind = this.#processUntil(untilMs);
+      this.#chargeUnprocessed();
     });
     if (this.isBehind) return true;
-    this.#stream.takeMore();
-    if (this.#stream.hasRequest) this.#hearEnd();
+    this.#stream.extendReceiveWindow();
+    if (this.#stream.hasRequest) this.#processEnd();
     return false;
   }
 
   /** Returns true if more messages may be waiting. */
-  #hearUntil(untilMs: number): boolean {
+  #processUntil(untilMs: number): boolean {
     while (this.isOpen) {
       const message = this.#reader.next();
       if (message === null) return false;
@@ -158,10 +158,10 @@ export class BidiCall<C extends CallContext> implements Http2StreamListener, Bid
   }
 
   onEnd(): void {
-    if (!this.isBehind) this.#hearEnd();
+    if (!this.isBehind) this.#processEnd();
   }
 
-  #hearEnd(): void {
+  #processEnd(): void {
     if (!this.isOpen) return;
     if (this.#reader.unreadBytes > 0) this.fail(new MalformedRequestError('the request ended inside a message'));
     else this.#try(() => this.#conversation.onEnd());
@@ -180,13 +180,13 @@ export class BidiCall<C extends CallContext> implements Http2StreamListener, Bid
     if (!this.#stream.hasResponded) this.#deps.ends.begin(this.#stream);
   }
 
-  #payForUnheard(): void {
+  #chargeUnprocessed(): void {
     if (!this.isOpen) return;
     const bytes = this.#reader.unreadBytes;
-    const small = Math.min(bytes, SMALL_BYTES) - Math.min(this.#unheardBytes, SMALL_BYTES);
-    settle(this.room, small);
-    settle(this.lastingRoom, bytes - this.#unheardBytes - small);
-    this.#unheardBytes = bytes;
+    const small = Math.min(bytes, SMALL_BYTES) - Math.min(this.#unprocessedBytes, SMALL_BYTES);
+    adjustCharge(this.room, small);
+    adjustCharge(this.lastingRoom, bytes - this.#unprocessedBytes - small);
+    this.#unprocessedBytes = bytes;
   }
 
   #try(act: () => void): void {

@@ -39,12 +39,12 @@ export interface TimeSlicedTask {
   /**
    * Processes at least one message, and more until `untilMs` (performance.now). Returns true if more may be waiting.
    */
-  hear(untilMs: number): boolean;
+  runSlice(untilMs: number): boolean;
 }
 
 /** Decides when the messages of a bidirectional call are processed. */
 export interface TaskScheduler {
   /** The task may run before this returns. */
-  ask(task: TimeSlicedTask): void;
+  schedule(task: TimeSlicedTask): void;
   delete(task: TimeSlicedTask): void;
 }

@@ -117,7 +117,7 @@ export interface BidiStreamOf<C extends CallContext> {
   /** The cost in bytes of the messages that the client has not read yet. */
   readonly unsentBytes: number;
   /** `tail` is the rest of the message. It may be sent without a copy, so it must not change. */
-  say(message: Uint8Array, tail?: Uint8Array): void;
+  send(message: Uint8Array, tail?: Uint8Array): void;
   end(): void;
   /** Ends the call with a GrpcError's status; any other error becomes an internal error. */
   fail(error: unknown): void;

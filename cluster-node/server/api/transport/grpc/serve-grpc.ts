@@ -85,20 +85,27 @@ export function serveGrpc<C extends CallContext>(
       clearTimeout(deadline);
       openConversations.delete(call);
     };
-    const parts = { method: conversing, ends: endsOf(counted), room, lastingRoom, maxMessageBytes, onClose };
+    const parts = {
+      method: conversing,
+      ends: responseCallbacksOf(counted),
+      room,
+      lastingRoom,
+      maxMessageBytes,
+      onClose,
+    };
     const call = new BidiCall<C>(stream, { ...parts, caller, counted, timeSlices: connection.timeSlices });
     openConversations.add(call, headers);
     return stream.listen(call);
   }
   if (streaming) {
-    const parts = { method: streaming, caller, counted, ends: endsOf(counted), room };
+    const parts = { method: streaming, caller, counted, ends: responseCallbacksOf(counted), room };
     return stream.listen(new StreamingCall<C>(stream, { ...parts, maxMessageBytes: SMALL_REQUEST_BYTES }));
   }
   if (method)
     stream.listen(new UnaryCall<C>(stream, { method, caller, counted, room, timeoutMs, askedMs, maxMessageBytes }));
 }
 
-function endsOf(counted: CallObserver): StreamingResponseCallbacks {
+function responseCallbacksOf(counted: CallObserver): StreamingResponseCallbacks {
   return {
     begin: (stream) => stream.respond(answerBlock),
     succeed: (stream) => {
@@ -223,7 +230,7 @@ class UnaryCall<C extends CallContext> implements Http2StreamListener {
         counted.sent(chunk.length);
         stream.write(chunk);
       },
-      end: () => endsOf(counted).succeed(stream),
+      end: () => responseCallbacksOf(counted).succeed(stream),
       fail: (error) => this.#fail(error),
     });
   }

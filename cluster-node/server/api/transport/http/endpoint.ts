@@ -106,7 +106,7 @@ export class HttpEndpoint<C extends CallContext> {
   #handlerFor(stages: CallStages<C>): HttpHandler {
     return (request, answer) => {
       if (this.#options.pages.answer(request, answer) || answerGatewayRequest(stages, request, answer)) return;
-      answer.whole(404, TEXT_CONTENT_TYPE, NOT_FOUND_PAGE);
+      answer.sendWhole(404, TEXT_CONTENT_TYPE, NOT_FOUND_PAGE);
     };
   }
 }

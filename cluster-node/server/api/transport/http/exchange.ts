@@ -32,7 +32,7 @@ export interface HttpResponse {
   /** Ends the answer at once. What was not sent is lost. */
   destroy(): void;
   /** The whole answer. */
-  whole(status: number, type: string, text: Buffer): void;
+  sendWhole(status: number, type: string, text: Buffer): void;
   /** Everything written has left the send queue. */
   onDrained: () => void;
   /** The client has its answer, or is gone. Called once. */
@@ -194,7 +194,7 @@ class Http1Answer implements HttpResponse {
     this.#response.destroy();
   }
 
-  whole(status: number, type: string, text: Buffer): void {
+  sendWhole(status: number, type: string, text: Buffer): void {
     this.#response.writeHead(status, { 'content-type': type, 'content-length': text.length }).end(text);
   }
 }
@@ -218,10 +218,10 @@ export function answerHttp2(
       const refusal = body.add(chunk);
       // Send "too large" only after the upload ends, because curl loses a response that interrupts its upload.
       if (refusal?.status === HTTP_TOO_LARGE) late = refusal;
-      else if (refusal !== null) answer.whole(refusal.status, JSON_CONTENT_TYPE, refusal.text);
+      else if (refusal !== null) answer.sendWhole(refusal.status, JSON_CONTENT_TYPE, refusal.text);
     },
     onEnd: () => {
-      if (late !== null) answer.whole(late.status, JSON_CONTENT_TYPE, late.text);
+      if (late !== null) answer.sendWhole(late.status, JSON_CONTENT_TYPE, late.text);
       if (body.isRefused) return;
       const method = headers.get(':method') ?? '';
       serving.handle({ headers, method, ...parseRequestTarget(headers.get(':path')), body: body.take() }, answer);
@@ -267,7 +267,7 @@ class Http2Answer implements HttpResponse {
     this.#stream.reset(http2ErrorCode.cancel);
   }
 
-  whole(status: number, type: string, text: Buffer): void {
+  sendWhole(status: number, type: string, text: Buffer): void {
     const length = String(text.length);
     const block = encodeHpackHeaders({ ':status': String(status), 'content-type': type, 'content-length': length });
     if (text.length === 0) return this.#stream.end(block);

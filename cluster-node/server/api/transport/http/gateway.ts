@@ -53,7 +53,7 @@ export function answerGatewayRequest<C extends CallContext>(
   const call = gatewayCalls.get(request.path);
   if (call === undefined) return false;
   if (request.method !== 'POST') {
-    answer.whole(405, TEXT_CONTENT_TYPE, Buffer.from('Method Not Allowed\n'));
+    answer.sendWhole(405, TEXT_CONTENT_TYPE, Buffer.from('Method Not Allowed\n'));
     return true;
   }
   const { room } = answer;
@@ -72,8 +72,8 @@ export function answerGatewayRequest<C extends CallContext>(
     const method = stages.methods.get(call.rpc);
     const streaming = stages.streams.get(call.rpc);
     const conversing = streaming ? asBidiMethod(streaming) : stages.conversations.get(call.rpc);
-    if (method !== undefined) answerOnce({ ...asked, method });
-    else if (conversing !== undefined) converse({ ...asked, method: conversing });
+    if (method !== undefined) serveUnary({ ...asked, method });
+    else if (conversing !== undefined) serveConversation({ ...asked, method: conversing });
     else throw new GrpcError(grpcCode.unimplemented, `unknown method ${call.rpc}`);
   } catch (error) {
     fail({ answer, counted }, error);
@@ -115,7 +115,7 @@ interface Answering<C extends CallContext, Method> {
   readonly stages: CallStages<C>;
 }
 
-function answerOnce<C extends CallContext>(asked: Answering<C, UnaryMethodOf<C>>): void {
+function serveUnary<C extends CallContext>(asked: Answering<C, UnaryMethodOf<C>>): void {
   const { call, method, messages, askedMs, caller, counted, answer, room, stages } = asked;
   const timeoutMs = Math.min(askedMs, stages.maxTimeoutMs(call.rpc));
   counted.deadlineMs = counted.startedAtMs + timeoutMs;
@@ -182,7 +182,7 @@ function sendInChunks({ answer, counted }: Answerable, long: ChunkedResponse): v
  * The client sends all its messages at once and receives `{"result": …}`, one per line, until either side ends the
  * call.
  */
-function converse<C extends CallContext>(asked: Answering<C, BidiMethodOf<C>>): void {
+function serveConversation<C extends CallContext>(asked: Answering<C, BidiMethodOf<C>>): void {
   const { call, method, messages, headers, askedMs, caller, counted, answer, room, stages } = asked;
   const lastingRoom = stages.connection.openLastingRoom();
   const { openConversations } = stages;
@@ -202,7 +202,7 @@ function converse<C extends CallContext>(asked: Answering<C, BidiMethodOf<C>>): 
     room,
     lastingRoom,
     hasRoomFor: (messages, bytes) => room.has(COPIES * (bytes + messages * UNSENT_BYTES)),
-    say: (message, tail) => {
+    send: (message, tail) => {
       if (!speaker.isOpen) return;
       const response = tail === undefined ? message : Buffer.concat([message, tail]);
       if (call.hasOneAnswer) {
@@ -283,14 +283,14 @@ function succeed({ call, answer, counted }: Answerable & { readonly call: Gatewa
   const text = Buffer.from(JSON.stringify(call.read(response)));
   counted.sent(response.length);
   counted.succeeded();
-  answer.whole(200, JSON_CONTENT_TYPE, text);
+  answer.sendWhole(200, JSON_CONTENT_TYPE, text);
 }
 
 function fail({ answer, counted }: Answerable, error: unknown): void {
   if (!answer.isOpen) return;
   counted.failed(grpcStatusOf(error));
   const body = bodyOf(error);
-  answer.whole(httpStatusOf(body.code), JSON_CONTENT_TYPE, Buffer.from(JSON.stringify(body)));
+  answer.sendWhole(httpStatusOf(body.code), JSON_CONTENT_TYPE, Buffer.from(JSON.stringify(body)));
 }
 
 /** `error` and `message` are the same: old clients read `error`, and new clients read `message`. */
@@ -327,7 +327,7 @@ function asBidiMethod<C extends CallContext>(method: StreamingMethodOf<C>): Bidi
         const answer = source.next();
         if (answer === null) speaker.end();
         else if (answer.length === 0) setImmediate(sendNext);
-        else speaker.say(answer);
+        else speaker.send(answer);
       } catch (error) {
         speaker.fail(error);
       }

@@ -135,15 +135,15 @@ export class Http2Connection implements Http2StreamOwner {
     this.output.frame({ type: http2FrameType.headers, flags, streamId }, payload);
   }
 
-  grant(streamId: number, bytes: number): void {
+  sendWindowUpdate(streamId: number, bytes: number): void {
     this.output.frame({ type: http2FrameType.windowUpdate, flags: 0, streamId }, encodeUint32(bytes));
   }
 
-  wait(stream: Http2Stream): void {
+  waitForWindow(stream: Http2Stream): void {
     this.#waiting.add(stream);
   }
 
-  leave(stream: Http2Stream, code: number | null): void {
+  closeStream(stream: Http2Stream, code: number | null): void {
     if (code !== null) this.#resetStream(stream.id, code);
     if (!stream.hasRequest) this.#remember(stream.id);
     this.#forget(stream);
@@ -208,10 +208,10 @@ export class Http2Connection implements Http2StreamOwner {
     if (streamId % 2 === 0) throw http2ProtocolError('a client opens streams with odd numbers');
     const isLast = (flags & http2FrameFlag.endStream) !== 0;
     if (streamId <= this.#lastStreamId) {
-      this.#decoder.fields(payload);
+      this.#decoder.decodeFields(payload);
       return this.#onTrailers(streamId, isLast);
     }
-    const headers = this.#decoder.request(payload);
+    const headers = this.#decoder.decodeRequest(payload);
     this.#lastStreamId = streamId;
     if (!headers) return this.#refuse(streamId, http2ErrorCode.protocolError);
     if (this.#isClosing || this.#streams.size >= MAX_HTTP2_STREAMS)
@@ -292,7 +292,7 @@ export class Http2Connection implements Http2StreamOwner {
     const used = CONNECTION_WINDOW - this.#receiveWindow;
     if (used < CONNECTION_WINDOW / 2) return;
     this.#receiveWindow = CONNECTION_WINDOW;
-    this.grant(0, used);
+    this.sendWindowUpdate(0, used);
   }
 
   #expectKnown(streamId: number): void {
@@ -340,7 +340,7 @@ export class Http2Connection implements Http2StreamOwner {
     if (this.#waiting.size === 0 || this.#isOver) return;
     const waiting = this.#waiting;
     this.#waiting = new Set();
-    for (const stream of waiting) if (!stream.pump()) this.wait(stream);
+    for (const stream of waiting) if (!stream.pump()) this.waitForWindow(stream);
   }
 
   #sendSettings(): void {
@@ -350,7 +350,7 @@ export class Http2Connection implements Http2StreamOwner {
       headerBytes: MAX_HEADER_BYTES,
     });
     this.output.frame({ type: http2FrameType.settings, flags: 0, streamId: 0 }, payload);
-    this.grant(0, CONNECTION_WINDOW - DEFAULT_HTTP2_WINDOW_BYTES);
+    this.sendWindowUpdate(0, CONNECTION_WINDOW - DEFAULT_HTTP2_WINDOW_BYTES);
   }
 
   #sendGoaway(code: number, reason: string): void {

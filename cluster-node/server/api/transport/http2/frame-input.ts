@@ -47,7 +47,7 @@ export class Http2FrameReader {
       const size = this.#filled === 0 ? sizeAt(chunk, at) : Infinity;
       if (at + size > chunk.length) at = this.#gather(chunk, at);
       else {
-        this.#take(frameAt(chunk, at, size));
+        this.#onFrameRead(frameAt(chunk, at, size));
         at += size;
       }
     }
@@ -74,25 +74,25 @@ export class Http2FrameReader {
     } else {
       this.#unfinished = NOTHING;
       this.#filled = 0;
-      this.#take(frameAt(gathered, 0, size));
+      this.#onFrameRead(frameAt(gathered, 0, size));
     }
     return at + copied;
   }
 
-  #take(frame: Http2Frame): void {
+  #onFrameRead(frame: Http2Frame): void {
     const block = this.#block;
     if (block) {
       if (frame.type !== http2FrameType.continuation || frame.streamId !== block.streamId)
         throw http2ProtocolError('a header block is interrupted');
-      return this.#continue(block, frame);
+      return this.#continueHeaderBlock(block, frame);
     }
     if (frame.type === http2FrameType.continuation)
       throw http2ProtocolError('a header block is continued that was not begun');
-    if (frame.type === http2FrameType.headers) this.#begin(frame);
+    if (frame.type === http2FrameType.headers) this.#beginHeaderBlock(frame);
     else this.#onFrame(frame);
   }
 
-  #begin(frame: Http2Frame): void {
+  #beginHeaderBlock(frame: Http2Frame): void {
     const { type, flags, streamId } = frame;
     let payload = withoutPadding(frame);
     if (flags & http2FrameFlag.priority) {
@@ -104,7 +104,7 @@ export class Http2FrameReader {
     else this.#block = { streamId, flags, parts: [Buffer.from(payload)], bytes: payload.length };
   }
 
-  #continue(block: OpenBlock, { flags, payload }: Http2Frame): void {
+  #continueHeaderBlock(block: OpenBlock, { flags, payload }: Http2Frame): void {
     // Count the frame header too, so that empty frames also count towards the limit.
     block.bytes += HTTP2_FRAME_HEADER_BYTES + payload.length;
     if (block.bytes > this.#maxBlockBytes)

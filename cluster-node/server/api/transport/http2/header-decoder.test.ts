@@ -7,7 +7,7 @@ import { decodeHuffman } from './huffman.ts';
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(/\s/g, ''), 'hex');
 const decoder = (): HpackDecoder => new HpackDecoder(32 * 1024);
 const listOf = (using: HpackDecoder, block: string): string[] =>
-  using.fields(hex(block)).map(({ name, value }) => `${name}: ${value}`);
+  using.decodeFields(hex(block)).map(({ name, value }) => `${name}: ${value}`);
 
 test.each([
   ['C.2.1', '400a637573746f6d2d6b65790d637573746f6d2d686561646572', 'custom-key: custom-header'],
@@ -87,7 +87,7 @@ test.each([
   expect(blocks.map((block) => listOf(using, block))).toEqual(answers);
   // The first of four that fit, and no fifth.
   expect(listOf(using, 'c0')).toEqual([`date: Mon, 21 Oct 2013 20:13:22 GMT`]);
-  expect(() => using.fields(hex('c1'))).toThrow('no header has index 65');
+  expect(() => using.decodeFields(hex('c1'))).toThrow('no header has index 65');
 });
 
 test.each([
@@ -103,26 +103,26 @@ test.each([
   ['padding of more than seven bits', '008207ff00', 'not in the Huffman code'],
   ['padding that is not of ones', '00810000', 'not in the Huffman code'],
 ])('refuses %s', (_, block, flaw) => {
-  expect(() => decoder().fields(hex(block))).toThrow(flaw);
+  expect(() => decoder().decodeFields(hex(block))).toThrow(flaw);
 });
 
 test('a list that becomes too large ends it, however small its block', () => {
   const using = decoder();
   // A length of 4000: 127 and 3873 more.
   const long = Buffer.concat([hex('40016b7fa11e'), Buffer.alloc(4000, 'v')]);
-  expect(using.fields(long)[0]?.value).toHaveLength(4000);
-  expect(() => using.fields(Buffer.alloc(9, 0xbe))).toThrow('headers of more than 32768 bytes');
+  expect(using.decodeFields(long)[0]?.value).toHaveLength(4000);
+  expect(() => using.decodeFields(Buffer.alloc(9, 0xbe))).toThrow('headers of more than 32768 bytes');
 });
 
 test('a remembered block is read anew once the table has changed', () => {
   const using = decoder();
   const withIndex = hex('838684be');
-  using.fields(hex('40 0161 0131'));
-  const first = using.request(withIndex);
+  using.decodeFields(hex('40 0161 0131'));
+  const first = using.decodeRequest(withIndex);
   expect(first?.get('a')).toBe('1');
-  expect(using.request(withIndex)).toBe(first);
-  using.fields(hex('40 0161 0132'));
-  expect(using.request(withIndex)?.get('a')).toBe('2');
+  expect(using.decodeRequest(withIndex)).toBe(first);
+  using.decodeFields(hex('40 0161 0132'));
+  expect(using.decodeRequest(withIndex)?.get('a')).toBe('2');
 });
 
 test.each([
@@ -135,13 +135,13 @@ test.each([
   ['an empty path', { ':path': '' }],
 ])('no request: %s', (_, more: Record<string, string>) => {
   const pseudo = { ':method': 'POST', ':scheme': 'http', ':path': '/' };
-  expect(decoder().request(encodeHpackHeaders(pseudo))?.get(':path')).toBe('/');
-  expect(decoder().request(encodeHpackHeaders({ ...pseudo, ...more }))).toBeNull();
+  expect(decoder().decodeRequest(encodeHpackHeaders(pseudo))?.get(':path')).toBe('/');
+  expect(decoder().decodeRequest(encodeHpackHeaders({ ...pseudo, ...more }))).toBeNull();
 });
 
 test('a header that comes twice is joined, a pseudo-header must not', () => {
   const pseudo = encodeHpackHeaders({ ':method': 'POST', ':scheme': 'http', ':path': '/' });
-  const twice = (block: Buffer) => decoder().request(Buffer.concat([pseudo, block, block]));
+  const twice = (block: Buffer) => decoder().decodeRequest(Buffer.concat([pseudo, block, block]));
   expect(twice(encodeHpackHeaders({ a: '1' }))?.get('a')).toBe('1, 1');
   expect(twice(encodeHpackHeaders({ ':authority': 'x' }))).toBeNull();
 });
@@ -149,7 +149,7 @@ test('a header that comes twice is joined, a pseudo-header must not', () => {
 test('strings of any length are written as they are read', () => {
   for (const length of [0, 1, 126, 127, 128, 254, 255, 300, 5000]) {
     const value = 'v'.repeat(length);
-    expect(decoder().fields(encodeHpackHeaders({ ':status': '200', k: value }))).toEqual([
+    expect(decoder().decodeFields(encodeHpackHeaders({ ':status': '200', k: value }))).toEqual([
       { name: ':status', value: '200' },
       { name: 'k', value },
     ]);

@@ -34,17 +34,17 @@ export class HpackDecoder {
   }
 
   /** Null if the block decodes but is not a valid request. Throws ConnectionError. */
-  request(block: Buffer): RequestHeaders | null {
+  decodeRequest(block: Buffer): RequestHeaders | null {
     const known = this.#recall(block);
     if (known) return known.headers;
     const before = this.#table.changes;
-    const headers = requestOf(this.fields(block));
+    const headers = requestOf(this.decodeFields(block));
     if (this.#table.changes === before) this.#remember(block, headers);
     return headers;
   }
 
   /** Throws ConnectionError. */
-  fields(block: Buffer): HpackHeaderField[] {
+  decodeFields(block: Buffer): HpackHeaderField[] {
     this.#block = block;
     this.#at = 0;
     const fields: HpackHeaderField[] = [];
@@ -73,7 +73,7 @@ export class HpackDecoder {
     }
     if ((byte & 0x20) === 0) return this.#literal(0x0f);
     const maxBytes = this.#integer(0x1f);
-    if (!mayResize || maxBytes > TABLE_BYTES) throw damaged('a change of the table that is not allowed');
+    if (!mayResize || maxBytes > TABLE_BYTES) throw compressionError('a change of the table that is not allowed');
     this.#table.resize(maxBytes);
     return null;
   }
@@ -86,7 +86,7 @@ export class HpackDecoder {
 
   #indexed(index: number): HpackHeaderField {
     const field = this.#table.at(index);
-    if (!field) throw damaged(`no header has index ${index}`);
+    if (!field) throw compressionError(`no header has index ${index}`);
     return field;
   }
 
@@ -97,7 +97,7 @@ export class HpackDecoder {
     for (let scale = 1; ; scale *= 128) {
       const byte = this.#byte();
       value += (byte & 0x7f) * scale;
-      if (value > MAX_INTEGER || scale > MAX_INTEGER) throw damaged('an integer is too large');
+      if (value > MAX_INTEGER || scale > MAX_INTEGER) throw compressionError('an integer is too large');
       if (byte < 0x80) return value;
     }
   }
@@ -106,18 +106,18 @@ export class HpackDecoder {
     const isHuffman = ((this.#block[this.#at] ?? 0) & 0x80) !== 0;
     const length = this.#integer(0x7f);
     const end = this.#at + length;
-    if (end > this.#block.length) throw damaged('a string is longer than its block');
+    if (end > this.#block.length) throw compressionError('a string is longer than its block');
     const text = isHuffman
       ? decodeHuffman(this.#block.subarray(this.#at, end))
       : this.#block.toString('latin1', this.#at, end);
-    if (text === null) throw damaged('a string is not in the Huffman code');
+    if (text === null) throw compressionError('a string is not in the Huffman code');
     this.#at = end;
     return text;
   }
 
   #byte(): number {
     const byte = this.#block[this.#at++];
-    if (byte === undefined) throw damaged('a block ends inside a field');
+    if (byte === undefined) throw compressionError('a block ends inside a field');
     return byte;
   }
 
@@ -134,7 +134,7 @@ export class HpackDecoder {
   }
 }
 
-function damaged(flaw: string): ConnectionError {
+function compressionError(flaw: string): ConnectionError {
   return new ConnectionError(http2ErrorCode.compressionError, flaw);
 }
 

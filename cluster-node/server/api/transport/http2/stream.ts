@@ -9,8 +9,8 @@ export interface Http2StreamListener {
   /** The chunk is part of the block in which it was received; copy it if you keep a small part for long. */
   onData(chunk: Buffer): void;
   /** True while nothing is expected of the client, though it has not finished sending. */
-  readonly isContent?: boolean;
-  /** True while the client's window should not be extended; `takeMore` extends it later. */
+  readonly mayBeSilent?: boolean;
+  /** True while the client's window should not be extended; `extendReceiveWindow` extends it later. */
   readonly isBehind?: boolean;
   /**
    * Only on long-lived streams, such as watches: true while what was written may wait for the client without a time
@@ -35,11 +35,11 @@ export interface Http2StreamOwner {
   /** The send window that each stream starts with; the client may change it at any time. */
   readonly initialSendWindow: number;
   sendHeaders(streamId: number, block: Buffer, isLast: boolean): void;
-  grant(streamId: number, bytes: number): void;
+  sendWindowUpdate(streamId: number, bytes: number): void;
   /** The stream has more to send than flow control allows now. */
-  wait(stream: Http2Stream): void;
+  waitForWindow(stream: Http2Stream): void;
   /** The stream is over. `code` is sent to the client as a reset; null sends none. */
-  leave(stream: Http2Stream, code: number | null): void;
+  closeStream(stream: Http2Stream, code: number | null): void;
 }
 
 /**
@@ -123,7 +123,7 @@ export class Http2Stream {
 
   /** Ends the stream at once; what was not sent is lost. */
   reset(code: number): void {
-    if (this.#isOpen) this.#host.leave(this, code);
+    if (this.#isOpen) this.#host.closeStream(this, code);
   }
 
   /** For the connection: a DATA frame of this stream; `bytes` with its padding. */
@@ -132,17 +132,17 @@ export class Http2Stream {
     this.#receiveWindow -= bytes;
     if (this.#receiveWindow < 0) return this.reset(http2ErrorCode.flowControlError);
     if (data.length > 0) this.#listener.onData(data);
-    this.takeMore();
+    this.extendReceiveWindow();
   }
 
   /** Extends the client's window if little of it is left. */
-  takeMore(): void {
+  extendReceiveWindow(): void {
     if (!this.#isOpen || this.#listener.isBehind === true) return;
     this.#movedAt = this.#host.round;
     const used = STREAM_RECEIVE_WINDOW_BYTES - this.#receiveWindow;
     if (used <= STREAM_RECEIVE_WINDOW_BYTES / 2) return;
     this.#receiveWindow = STREAM_RECEIVE_WINDOW_BYTES;
-    this.#host.grant(this.id, used);
+    this.#host.sendWindowUpdate(this.id, used);
   }
 
   /** For the connection: the client has finished sending. */
@@ -173,7 +173,7 @@ export class Http2Stream {
     else {
       this.#host.sendHeaders(this.id, this.#trailers, true);
       // A client that still sends may stop: it has its answer (RFC 9113, 8.1).
-      this.#host.leave(this, this.#hasRequest ? null : http2ErrorCode.noError);
+      this.#host.closeStream(this, this.#hasRequest ? null : http2ErrorCode.noError);
     }
     return true;
   }
@@ -184,7 +184,7 @@ export class Http2Stream {
    */
   resetIfStalled(rounds: number): void {
     if (this.#host.round - this.#movedAt <= rounds) return;
-    if (!this.#hasRequest && this.#listener.isContent !== true) return this.reset(http2ErrorCode.cancel);
+    if (!this.#hasRequest && this.#listener.mayBeSilent !== true) return this.reset(http2ErrorCode.cancel);
     if (this.#first() === undefined || this.mayWait) return;
     // Reset long-lived streams with an internal error: etcd's clients reopen a watch after that, but not after a
     // cancellation.
@@ -201,7 +201,7 @@ export class Http2Stream {
   }
 
   #pumpOrWait(): void {
-    if (!this.pump()) this.#host.wait(this);
+    if (!this.pump()) this.#host.waitForWindow(this);
   }
 
   #first(): Uint8Array | undefined {
