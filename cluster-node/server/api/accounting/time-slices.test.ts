@@ -31,7 +31,7 @@ function pass(ms: number): void {
   vi.advanceTimersByTime(ms);
 }
 
-test('who says little is processed at once', () => {
+test('a short task runs at once', () => {
   const slices = new TimeSliceQueue(new TaskThrottle());
   for (let count = 0; count < 9; count++) {
     const little = task(1, 0.1);
@@ -42,7 +42,7 @@ test('who says little is processed at once', () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test('who talks without end leaves most of the time, and their turn to others', () => {
+test('endless tasks use about a third of the time, and do not starve a short one', () => {
   const slices = new TimeSliceQueue(new TaskThrottle());
   const endless = [task(Infinity, 0.01), task(Infinity, 0.01)];
   for (const one of endless) slices.schedule(one);
@@ -57,7 +57,7 @@ test('who talks without end leaves most of the time, and their turn to others', 
   expect(busyMs.reduce((sum, ms) => sum + ms) / nowMs).toBeLessThan(0.35);
 });
 
-test('a client with many streams has one turn where another client has one', () => {
+test('a client with many streams gets no more time slices than a client with one', () => {
   const clients = new TimeSliceQueue(new TaskThrottle());
   const [many, one] = [new TimeSliceQueue(clients), new TimeSliceQueue(clients)];
   for (let count = 0; count < 100; count++) many.schedule(task(Infinity, 0.01));
@@ -70,7 +70,7 @@ test('a client with many streams has one turn where another client has one', () 
   expect(little.processed).toBe(1);
 });
 
-test('who was held up by something else does not rest for long', () => {
+test('the pause after a stalled task is at most 20 ms', () => {
   const slices = new TimeSliceQueue(new TaskThrottle());
   slices.schedule(task(1, 30_000));
   const next = task(1, 0.01);
@@ -80,7 +80,7 @@ test('who was held up by something else does not rest for long', () => {
   expect(next.processed).toBe(1);
 });
 
-test('who has gone is not processed any more', () => {
+test('a deleted task does not run again', () => {
   const slices = new TimeSliceQueue(new TaskThrottle());
   const one = task(Infinity, 0.01);
   slices.schedule(one);
@@ -90,7 +90,7 @@ test('who has gone is not processed any more', () => {
   expect(one.processed).toBe(processed);
 });
 
-test('short messages cause a rest only when many come in one turn of the event loop', () => {
+test('short messages cause a pause only if many arrive in one event loop iteration', () => {
   const slices = new TimeSliceQueue(new TaskThrottle());
   const runsAtOnce = () => {
     const one = task(1, 0.25);

@@ -34,7 +34,7 @@ test('renewals that arrive during a proposal share the next, which starts as soo
   expect((await Promise.all(answers)).map(({ seconds }) => seconds)).toEqual([10, 10, 20, 10]);
 });
 
-test('a proposal that is lost holds the next back for a tenth of a second only', async () => {
+test('a lost proposal delays the next by only 100 ms', async () => {
   const { proposed, renewals } = renewalsOnHeldLog();
   for (const id of [1n, 2n]) void renewals.renew(id);
   await vi.advanceTimersByTimeAsync(100);
@@ -74,7 +74,7 @@ test.for([0, 100])('a renewal is not answered by a proposal that began %i ms bef
   expect(answered).toEqual(['first', 'second']);
 });
 
-test('a renewal whose proposal fails is not acknowledged, and holds no later one back', async () => {
+test('a renewal whose proposal fails is not acknowledged, and does not delay later renewals', async () => {
   const response = { header: { revision: 5n }, seconds: [null] };
   const propose = vi.fn().mockRejectedValueOnce(new Error('no leader'));
   propose.mockResolvedValueOnce({ kind: 'error', response }).mockResolvedValue({ kind: 'leaseRenew', response });

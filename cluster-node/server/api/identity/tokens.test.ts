@@ -47,7 +47,7 @@ beforeEach(() => {
   );
 });
 
-test('every node of the cluster takes a token for its user, and no other cluster does', async () => {
+test('every node of the cluster accepts a token, and another cluster refuses it', async () => {
   const token = await startNode().tokens.issue('ann', 'first');
   expect(startNode().callerWith(token).user()).toBe('ann');
   expect(startNode().callerWith(token).denial(rootOnly)).toBe(authErrors.permissionDenied);
@@ -101,7 +101,7 @@ test('a token lasts a day, then as long as it is used every five minutes, or its
   expect(stream.user()).toBe('ann');
 });
 
-test('logins share one write, and a token names the slot that a node needs to judge it', async () => {
+test('logins share one write, and a token names the slot that a node must have applied to verify it', async () => {
   const { tokens } = startNode();
   const issued = await Promise.all([tokens.issue('ann', 'first'), tokens.issue('root', 'first')]);
   issued.push(await tokens.issue('ann', 'first'));

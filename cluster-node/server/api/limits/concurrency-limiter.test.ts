@@ -90,7 +90,7 @@ test("a burst of short requests does not wait for another client's long ones", (
   expect(started).toEqual({ long: 8, short: 20 });
 });
 
-test('a slow link is no overload', () => {
+test('does not mistake a slow link for overload', () => {
   expect(
     simulate(
       many(300, () => quiet),
@@ -108,7 +108,7 @@ test('a client that is alone is limited only by the reserve', () => {
   ).toHaveLength(MAX_LIMITER_SEATS);
 });
 
-test('the queue serves applications in turn, and the addresses of each in turn', () => {
+test("the queue serves applications round-robin, and each application's addresses too", () => {
   const queue = new FairQueue<string>();
   for (const item of ['a1x', 'a1y', 'a2x', 'b1x', 'b1y']) queue.push(client(item.charAt(0), item.charAt(1)), item);
   expect(Array.from({ length: 6 }, () => queue.shift())).toEqual(['a1x', 'b1x', 'a2x', 'b1y', 'a1y', undefined]);

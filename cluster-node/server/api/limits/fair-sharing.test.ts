@@ -113,7 +113,7 @@ test('writes that are rejected at once do not raise the limit', async () => {
   expect(running).toHaveLength(32);
 });
 
-test('a lone client fills a fast link with a long round trip', async () => {
+test('a sole client is not throttled on a fast link with a long round trip', async () => {
   expect((await flood({ syncMs: 100, perSync: 4 })).succeeded).toBeGreaterThan(380);
 });
 
@@ -168,7 +168,7 @@ test('only small writes of light clients bypass a full window', async () => {
   expect(outcomes.toSorted()).toEqual([...names, 'quiet'].sort());
 });
 
-test("a quiet client's large write gets the next turn beside a flood", async () => {
+test("a light client's large write overtakes a queued flood", async () => {
   const { outcomes, putLarge, drain } = node();
   for (let sent = 0; sent < 20; sent++) putLarge('shop');
   putLarge('quiet');
@@ -179,18 +179,21 @@ test("a quiet client's large write gets the next turn beside a flood", async () 
 test.for([
   { stallsMs: [3000], succeeded: 20 },
   { stallsMs: [1500, 1500], succeeded: 2 },
-])('after syncs of $stallsMs ms, $succeeded of 20 writes are worth starting', async ({ stallsMs, succeeded }) => {
-  const { sharing, running, outcomes, putLarge, drain } = node();
-  sharing.onPeerReport(2, { active: ['quiet'], isWriting: true, inUse: [] });
-  for (let sent = 0; sent < 20; sent++) putLarge('shop', 5000);
-  for (const ms of stallsMs) {
-    await vi.advanceTimersByTimeAsync(ms);
-    for (const finish of running.splice(0)) finish();
-  }
-  await vi.advanceTimersByTimeAsync(5);
-  await drain();
-  expect(outcomes.filter((outcome) => outcome === 'shop')).toHaveLength(succeeded);
-});
+])(
+  'after syncs of $stallsMs ms, $succeeded of 20 queued writes are started in time',
+  async ({ stallsMs, succeeded }) => {
+    const { sharing, running, outcomes, putLarge, drain } = node();
+    sharing.onPeerReport(2, { active: ['quiet'], isWriting: true, inUse: [] });
+    for (let sent = 0; sent < 20; sent++) putLarge('shop', 5000);
+    for (const ms of stallsMs) {
+      await vi.advanceTimersByTimeAsync(ms);
+      for (const finish of running.splice(0)) finish();
+    }
+    await vi.advanceTimersByTimeAsync(5);
+    await drain();
+    expect(outcomes.filter((outcome) => outcome === 'shop')).toHaveLength(succeeded);
+  },
+);
 
 test('only repeated renewals are delayed, and only while clients compete', () => {
   const { sharing, put } = node();

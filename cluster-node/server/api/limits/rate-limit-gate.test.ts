@@ -170,7 +170,7 @@ async function revokeRepeatedly(lease: object | undefined) {
   return { barriers: readBarrier.mock.calls.length, served: serve.mock.calls.length };
 }
 
-test('removals of what a client does not hold share their read barriers', async () => {
+test('revocations of unknown leases share their read barriers', async () => {
   expect(await revokeRepeatedly(undefined)).toEqual({ barriers: 5, served: 0 });
 });
 

@@ -43,7 +43,7 @@ test.for([
   { change: 'a put', key: 'a', writes: [put('a', 'later')], left: 'later' },
   { change: 'a deletion', key: 'a', writes: [remove('a')], left: null },
   { change: 'a put and a deletion', key: 'new', writes: [put('new'), remove('new')], left: null },
-])('keeps $change that is still undecided when the undo takes its place in the log', async ({ key, writes, left }) => {
+])("keeps $change that is still undecided when the undo's slot is reserved", async ({ key, writes, left }) => {
   const { node, undo } = await started();
   node.holdDisk();
   const earlier = writes.map((write) => node.write(write));
@@ -142,7 +142,7 @@ test.for<[string, bigint, RequestOp[], string | typeof MalformedRequestError]>([
   expect(node.machine.appliedUpTo).toBe(appliedUpTo);
 });
 
-test('only a node that is confirmed as the leader takes it', async () => {
+test('only a confirmed leader accepts the write', async () => {
   const { node, undo } = await started();
   vi.spyOn(node.port, 'readBarrier').mockRejectedValueOnce(new NodeUnavailableError('noLeader', false));
   await expect(undo(3n, [restore('a')])).rejects.toThrow(etcdErrors.noLeader.message);

@@ -50,7 +50,7 @@ test('spares a lease that has gained a key since the preview', async () => {
   expect(left()).toEqual([2n, 3n]);
 });
 
-test('revokes a lease whose new key has gone again', async () => {
+test('revokes a lease whose new key has been deleted again', async () => {
   const { node, revoke } = await previewed();
   for (const lease of [2n, 0n]) await node.write(put('new', '', lease));
   expect(await revoke()).toMatchObject({ revoked: 2, spared: 0 });
@@ -60,7 +60,7 @@ test.for<[string, KvOperation[], bigint[]]>([
   ['gains a key', [put('new', '', 2n)], [2n, 3n]],
   ['is granted anew', [{ kind: 'leaseRevoke', request: { ID: 2n } }, grant(2n)], [2n, 3n]],
   ['is renewed', [{ kind: 'leaseRenew', request: [2n] }], [3n]],
-])('checks a lease again that %s in an undecided slot before the revocation', async ([, writes, expected]) => {
+])('rechecks a lease that %s in an undecided slot before the revocation', async ([, writes, expected]) => {
   const { node, revoke, left } = await previewed();
   node.holdDisk();
   for (const write of writes) void node.write(write);
@@ -87,7 +87,7 @@ test('revokes nothing for a client that has gone', async () => {
   expect(left()).toEqual([1n, 2n, 3n]);
 });
 
-test('only a node that is confirmed as the leader takes it, and an error of the machine is not acknowledged', async () => {
+test('only a confirmed leader revokes, and it reports an error of the state machine', async () => {
   const { node, revoke, left } = await previewed();
   vi.spyOn(node.port, 'readBarrier').mockRejectedValueOnce(new NodeUnavailableError('noLeader', false));
   await expect(revoke()).rejects.toThrow(etcdErrors.noLeader.message);

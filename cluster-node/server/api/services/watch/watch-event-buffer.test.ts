@@ -27,7 +27,7 @@ function setUp() {
   return { room, speaker, held, sent, watcher };
 }
 
-test('the first event leaves at once, and later ones together after the rest', async () => {
+test('sends the first event at once, and later events together after a pause', async () => {
   const { sent, watcher, room } = setUp();
   const [a, b] = [watcher('a'), watcher('b')];
   a.hold(1, 'x');
@@ -45,14 +45,14 @@ test('the first event leaves at once, and later ones together after the rest', a
   expect(room.has(ROOM_BYTES)).toBe(true);
 });
 
-test('a response does not grow without end', () => {
+test('sends a batch early when it reaches the size limit', () => {
   const { sent, watcher } = setUp();
   const a = watcher('a');
   for (const revision of [1, 2, 3]) a.hold(revision, `${revision}`.padEnd(30_000));
   expect(sent).toEqual(['a 2: 12']);
 });
 
-test('a round waits for a client that does not read', async () => {
+test('stops sending batches until the client reads', async () => {
   const { sent, watcher, held, speaker } = setUp();
   for (const name of 'abc') watcher(name).hold(1, 'x'.padEnd(150_000));
   await vi.advanceTimersByTimeAsync(1000);
@@ -62,7 +62,7 @@ test('a round waits for a client that does not read', async () => {
   expect(sent).toHaveLength(3);
 });
 
-test('events wait for room, and those of an ended watcher give theirs back', async () => {
+test('events wait for memory, and an ended watcher frees the memory of its events', async () => {
   const { sent, watcher, held } = setUp();
   const [a, b] = [watcher('a'), watcher('b')];
   expect([a.hold(1, 'x'.padEnd(400_000)), b.hold(1, 'y'.padEnd(400_000))]).toEqual([true, true]);

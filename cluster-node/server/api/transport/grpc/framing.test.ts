@@ -11,18 +11,15 @@ function readAll(reader: GrpcFrameReader, chunk: Buffer): Uint8Array[] {
   return messages;
 }
 
-test.each([1, 2, 3, 4, 5, 6, 7, 100, 2000])(
-  'messages come whole however the body is cut (%d bytes a chunk)',
-  (size) => {
-    const reader = new GrpcFrameReader(1000);
-    const read: Uint8Array[] = [];
-    for (let at = 0; at < body.length; at += size) read.push(...readAll(reader, body.subarray(at, at + size)));
-    expect(read.map((message) => Buffer.from(message))).toEqual(messages);
-    expect(reader.unreadBytes).toBe(0);
-  },
-);
+test.each([1, 2, 3, 4, 5, 6, 7, 100, 2000])('reassembles messages from chunks of %d bytes', (size) => {
+  const reader = new GrpcFrameReader(1000);
+  const read: Uint8Array[] = [];
+  for (let at = 0; at < body.length; at += size) read.push(...readAll(reader, body.subarray(at, at + size)));
+  expect(read.map((message) => Buffer.from(message))).toEqual(messages);
+  expect(reader.unreadBytes).toBe(0);
+});
 
-test('what waits for the end of its message takes hardly more memory than its bytes, however it came', () => {
+test('an incomplete message holds little more memory than its bytes, however it was split', () => {
   const reader = new GrpcFrameReader(50_000);
   const sent = grpcFrame(Buffer.from(Array.from({ length: 50_000 }, (_, at) => at % 251)));
   const made = vi.spyOn(Buffer, 'allocUnsafeSlow');
@@ -34,7 +31,7 @@ test('what waits for the end of its message takes hardly more memory than its by
   expect(readAll(reader, sent.subarray(-1)).map((message) => Buffer.from(message))).toEqual([sent.subarray(5)]);
 });
 
-test('what follows a large message does not keep its memory', () => {
+test('the bytes after a large message do not keep that message in memory', () => {
   const reader = new GrpcFrameReader(50_000);
   const sent = Buffer.concat([grpcFrame(Buffer.alloc(50_000)), Buffer.of(0)]);
   readAll(reader, sent.subarray(0, 20_000));
@@ -45,7 +42,7 @@ test('what follows a large message does not keep its memory', () => {
   expect(sizes.at(-1)).toBe(1);
 });
 
-test('a message past the bound is refused from its length alone', () => {
+test('refuses an oversized message from its length prefix alone', () => {
   expect(() => readAll(new GrpcFrameReader(999), grpcFrame(Buffer.alloc(1000)).subarray(0, 5))).toThrow(
     'grpc: received message larger than max (1000 vs. 999)',
   );
@@ -67,6 +64,6 @@ test.each([
   ['', null],
   ['5', null],
   ['123456789S', null],
-])('grpc-timeout %s is %s ms', (header, expected) => {
+])('parses grpc-timeout %s as %s ms', (header, expected) => {
   expect(parseGrpcTimeout(header)).toBe(expected);
 });

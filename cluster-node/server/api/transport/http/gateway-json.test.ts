@@ -16,7 +16,7 @@ test.for([7n, 2n ** 53n - 1n, 2n ** 53n + 1n, -(2n ** 53n) - 1n, 758786947012345
   },
 );
 
-test('values beside a long number stay what they are', () => {
+test('parsing a 64-bit number leaves the other values unchanged', () => {
   expect(parseGatewayJson('{"ID":9007199254740993,"TTL":5,"name":"a:12345678901234567","keys":true}')).toEqual({
     ID: '9007199254740993',
     TTL: 5,
@@ -30,17 +30,17 @@ test('the error for a broken body does not quote it', () => {
   expect(() => parseGatewayJson('{"password":"secret",}')).toThrow(/^the body is not valid JSON at position 21$/);
 });
 
-test('a body is cut after each outermost object, not at braces in strings', () => {
+test('splits a body after each outermost object, not at braces in strings', () => {
   const objects = ['{"a":{"b":1}}', '\n{"c":"}{"}', String.raw`{"d":"\"}","e":"\\"}`, '{"unfinished":'];
   expect(splitJsonObjects(objects.join(''))).toEqual(objects);
 });
 
-test('a body holds 1024 requests and no more', () => {
+test('refuses a body with more than 1024 requests', () => {
   expect(splitJsonObjects('{}'.repeat(1024))).toHaveLength(1024);
   expect(() => splitJsonObjects('{}'.repeat(1025))).toThrow(RangeError);
 });
 
-test('names in camel case are read as those of the protocol, at any depth', () => {
+test("converts camel-case names to the protocol's field names, at any depth", () => {
   const given = { TTL: 5, memberID: '1', success: [{ requestRange: { rangeEnd: 'YQ==', keys_only: true } }] };
   expect(toProtoFieldNames(given, requestFieldsOf('KV/Txn'))).toEqual({
     TTL: 5,

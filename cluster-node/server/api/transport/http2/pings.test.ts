@@ -14,7 +14,7 @@ function pinged() {
   return { answers, output, pings };
 }
 
-test('a ping for the bandwidth is answered late while little is sent', () => {
+test('delays the answer to a bandwidth ping while little data is sent', () => {
   const { answers } = pinged();
   vi.advanceTimersByTime(9999);
   expect(answers).toEqual([]);
@@ -27,7 +27,7 @@ test('closing cancels the timer of a waiting answer', () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test('it is answered at once when much is sent, after it or before it', () => {
+test('answers a bandwidth ping at once if much data is sent before or after it', () => {
   const { answers, output, pings } = pinged();
   output.totalBytes += 20_000;
   pings.onWritten();
@@ -37,7 +37,7 @@ test('it is answered at once when much is sent, after it or before it', () => {
   expect([answers.length, vi.getTimerCount()]).toEqual([2, 0]);
 });
 
-test('any other ping is answered at once, and in order', () => {
+test('answers other pings at once and in order', () => {
   const { answers, pings } = pinged();
   pings.onPing(Buffer.alloc(8));
   expect(answers).toEqual([BANDWIDTH_PING_PAYLOAD, Buffer.alloc(8)]);
