@@ -1,10 +1,10 @@
-/** etcd's clients know clusters and members by 64-bit numbers; ours have names that are never reused. */
+/** The numbers by which etcd's clients know a cluster, a member and a term, and the response headers that carry them. */
 import { createHash } from 'node:crypto';
 import type { ResponseHeader } from '../../../../shared/contract/etcd/rpc.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
 
 /** A stable unsigned 64-bit id, never 0. */
-export function etcdClusterIdOf(clusterId: string): bigint {
+function etcdClusterIdOf(clusterId: string): bigint {
   return idOf(`cluster ${clusterId}`);
 }
 

@@ -58,7 +58,7 @@ export function* planUndo(port: KvMachineAccess, request: Request): WorkSteps<An
     if (!isSelected(key)) return 0;
     const { chain, steps } = chainOf(versions, newest, request);
     if (chain === null) return steps * BYTES_AS_A_VERSION;
-    const { fate, to, doneAt } = judge(port, key, chain, request);
+    const { fate, to, doneAt } = decideUndo(port, key, chain, request);
     const bytes = to === undefined ? 0 : writeBytes(versions, key, to);
     if (writing !== null && to !== undefined) {
       const room = Math.min(writing.pageBytes, request.requestBytes) - TRANSACTION_BYTES;
@@ -77,7 +77,7 @@ export function* planUndo(port: KvMachineAccess, request: Request): WorkSteps<An
   storeAtRevision(port, before);
   const next = writes[0]?.key ?? scanned.next;
   if (!request.knowsLiveLease) Reflect.deleteProperty(tallies, 'liveLease');
-  return { revision, next, tallies, ...sum, writes, undoneAt: byConsoles(port, undoneAt) };
+  return { revision, next, tallies, ...sum, writes, undoneAt: undoneByConsoles(port, undoneAt) };
 }
 
 /** `chain` null: the revisions did not touch the key. */
@@ -103,7 +103,7 @@ function chainOf(
  * Decides how to undo one key. `to`: the version to write. `doneAt`: the revision that has already written it since the
  * preview.
  */
-function judge(
+function decideUndo(
   { machine: { keys, leases } }: KvMachineAccess,
   key: KeyText,
   { newest, following, undone, wanted }: Chain,
@@ -168,7 +168,7 @@ function writeOf(versions: VersionStore, key: KeyText, { newest, to }: Record<'n
  * Keeps only revisions written by a console, since a client may have made the same write. Revisions without an author
  * are kept too.
  */
-function byConsoles({ machine }: KvMachineAccess, undoneAt: ReadonlyMap<number, number>): Answer['undoneAt'] {
+function undoneByConsoles({ machine }: KvMachineAccess, undoneAt: ReadonlyMap<number, number>): Answer['undoneAt'] {
   return [...undoneAt].flatMap(([revision, keys]) => {
     const stamp = machine.stamps.of(revision);
     if (stamp !== null && parseAuthor(stamp.author)?.kind !== 'console') return [];
