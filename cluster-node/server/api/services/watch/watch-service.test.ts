@@ -162,7 +162,7 @@ class Client {
     this.close();
     this.#stream = node.watch(this as unknown as BidiStream);
     for (const { request, next } of this.watches.values())
-      this.send({ $case: 'createRequest', value: { ...request, startRevision: BigInt(next) } });
+      this.sendRequest({ $case: 'createRequest', value: { ...request, startRevision: BigInt(next) } });
   }
 
   close(): void {
@@ -172,10 +172,10 @@ class Client {
   create(options: Partial<pb.WatchCreateRequest>): void {
     const request = pb.WatchCreateRequest.create({ ...options, watchId: ++this.#lastId });
     this.watches.set(request.watchId, { request, next: Number(request.startRevision), fragments: [] });
-    this.send({ $case: 'createRequest', value: request });
+    this.sendRequest({ $case: 'createRequest', value: request });
   }
 
-  send(requestUnion: pb.WatchRequest['requestUnion']): void {
+  sendRequest(requestUnion: pb.WatchRequest['requestUnion']): void {
     this.#stream?.onMessage(pb.WatchRequest.encode({ requestUnion }).finish());
   }
 
@@ -238,9 +238,9 @@ function describePair({ key, value, modRevision, createRevision, version }: KeyV
 function act(client: Client, model: Model, random: Random): void {
   client.isRefusing = random.chance(0.1);
   if (random.chance(0.3)) client.read();
-  if (random.chance(0.05)) client.send({ $case: 'progressRequest', value: {} });
+  if (random.chance(0.05)) client.sendRequest({ $case: 'progressRequest', value: {} });
   const [watchId = 0n] = client.watches.keys();
-  if (random.chance(0.004 * client.watches.size)) client.send({ $case: 'cancelRequest', value: { watchId } });
+  if (random.chance(0.004 * client.watches.size)) client.sendRequest({ $case: 'cancelRequest', value: { watchId } });
   if (!random.chance(0.05)) return;
   const from = random.pick([Math.max(...model.compactions), model.events.length - random.integer(-20, 400)]);
   const range = randomRange(random);
@@ -282,7 +282,7 @@ test.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
     for (const node of nodes) node.apply(model, Infinity);
     for (const client of clients) {
       client.isRefusing = false;
-      client.send({ $case: 'progressRequest', value: {} });
+      client.sendRequest({ $case: 'progressRequest', value: {} });
       const isBehind = () => [...client.watches.values()].some(({ next }) => next < model.events.length);
       for (let round = 0; round < 2000 && isBehind(); round++) {
         client.read();
