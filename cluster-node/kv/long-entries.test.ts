@@ -52,7 +52,7 @@ describe.for<[string, KvOperation]>([
     let isSettled = false;
     let progress = machine.begin(...entryOf(machine, operation));
     const settled = machine.settled().then(() => (isSettled = true));
-    for (; progress === 'unfinished'; progress = machine.goOn(), steps++) {
+    for (; progress === 'unfinished'; progress = machine.continueEntry(), steps++) {
       machine.sweep(KEYS);
       expect(seenIn(machine)).toEqual(before);
       expect(() => machine.snapshot()).toThrow('unfinished');
@@ -74,10 +74,10 @@ describe.for<[string, KvOperation]>([
     const reported: string[][] = [];
     const tell = (changes: readonly { key: string }[]) => reported.push(changes.map(({ key }) => key)) > 0;
     let progress = machine.begin(...entryOf(machine, operation));
-    while (machine.history.versions.slabs.count < 2 * KEYS + 1000) progress = machine.goOn();
+    while (machine.history.versions.slabs.count < 2 * KEYS + 1000) progress = machine.continueEntry();
     expect(progress).toBe('unfinished');
     watches.add({ range: all, hasRoom: true, tell, onInStep: () => {}, onLost: () => {} }, machine.revision + 1);
-    while (machine.goOn() === 'unfinished') watches.onApplied();
+    while (machine.continueEntry() === 'unfinished') watches.onApplied();
     watches.onApplied();
     expect(reported).toEqual([Array.from({ length: KEYS }, (_, at) => `k${at}`).sort()]);
   });
@@ -106,13 +106,13 @@ test('a transaction of many short ranges takes a step for each', () => {
   const ranges = Array.from({ length: 20 }, () => ({ $case: 'requestRange', value: short }) as const);
   let steps = 1;
   const entry = entryOf(machine, txnOf({ $case: 'requestPut', value: putOf('a') }, ...ranges));
-  for (let progress = machine.begin(...entry); progress === 'unfinished'; progress = machine.goOn()) steps++;
+  for (let progress = machine.begin(...entry); progress === 'unfinished'; progress = machine.continueEntry()) steps++;
   expect(steps).toBeGreaterThan(2 * ranges.length);
 });
 
 test('no entry begins and no content is exported while an entry is unfinished', () => {
   const machine = new KeyValueMachine();
-  expect(() => machine.goOn()).toThrow('no entry is unfinished');
+  expect(() => machine.continueEntry()).toThrow('no entry is unfinished');
   const entry = entryOf(machine, txnOf({ $case: 'requestDeleteRange', value: deletion }));
   expect(machine.begin(...entry)).toBe('unfinished');
   expect(() => machine.begin(...entry)).toThrow('slot 1 is unfinished');

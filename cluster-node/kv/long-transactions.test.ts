@@ -52,7 +52,7 @@ function inShortSteps<Result>(steps: WorkSteps<Result>): Result {
 
 function* applying(request: pb.TxnRequest) {
   let progress = shared.begin(...entryOf(shared, { kind: 'txn', request, isLarge: true }));
-  for (; progress === 'unfinished'; progress = shared.goOn()) yield;
+  for (; progress === 'unfinished'; progress = shared.continueEntry()) yield;
   return progress?.result;
 }
 

@@ -112,7 +112,14 @@ export class KeyValueMachine {
   /** For consoles that inspect the keys. Refs are valid until the next `sweep`. */
   get keys(): Pick<
     MvccStore,
-    'forEachFrom' | 'countSome' | 'latest' | 'changedAt' | 'visibleRevision' | 'versions' | 'revision' | 'compactedUpTo'
+    | 'forEachFrom'
+    | 'countExisting'
+    | 'latest'
+    | 'changedAt'
+    | 'visibleRevision'
+    | 'versions'
+    | 'revision'
+    | 'compactedUpTo'
   > {
     return this.#store;
   }
@@ -152,12 +159,12 @@ export class KeyValueMachine {
    */
   apply(slot: Slot, value: Uint8Array): AppliedEntry | null {
     let progress = this.begin(slot, value);
-    while (progress === 'unfinished') progress = this.goOn();
+    while (progress === 'unfinished') progress = this.continueEntry();
     return progress;
   }
 
   /**
-   * Like `apply`, but takes only the first step. While the entry is unfinished, call `goOn` and do not change `value`.
+   * Like `apply`, but takes only the first step. While the entry is unfinished, call `continueEntry` and do not change `value`.
    * Reads of keys see only whole revisions meanwhile; an expiry creates one revision for each lease. Readers of leases
    * must wait for `settled`.
    */
@@ -176,11 +183,11 @@ export class KeyValueMachine {
     if ('kind' in change) return this.#end({ request, result: change }, value.length);
     const { hash, liveKeys: keyCount } = this.#store;
     this.#running = { steps: change, request, valueBytes: value.length, hash, keyCount, waiting: [] };
-    return this.goOn();
+    return this.continueEntry();
   }
 
   /** Takes the next step of the unfinished entry. */
-  goOn(): ApplyProgress {
+  continueEntry(): ApplyProgress {
     if (this.#running === null) throw new Error('no entry is unfinished');
     const { steps, request, valueBytes, waiting } = this.#running;
     this.#store.resume();

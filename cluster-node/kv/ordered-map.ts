@@ -145,7 +145,7 @@ export class OrderedMap<Value> {
   }
 
   /** Counts the keys in [from, end) that existed at a revision. `next` is where to go on; null: the range has ended. */
-  countSome(
+  countExisting(
     from: KeyText,
     end: KeyText | null,
     { revision, existed, atMost }: Counting<Value>,

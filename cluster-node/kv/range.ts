@@ -131,7 +131,7 @@ export function* selectRange(
   }
   if (known !== undefined) from = null;
   while (from !== null) {
-    const some = store.countSome(from, keyRangeEnd(request), { revision, atMost: SELECTED / 2 });
+    const some = store.countExisting(from, keyRangeEnd(request), { revision, atMost: SELECTED / 2 });
     count += some.count;
     from = some.next;
     if (from !== null) yield;

@@ -139,13 +139,13 @@ export class MvccStore {
     return next;
   }
 
-  /** Counts some of the keys in [from, end) that exist at `revision`: see `OrderedMap.countSome`. */
-  countSome(from: KeyText, end: KeyText | null, { revision, atMost }: { revision: number; atMost: number }) {
+  /** Counts some of the keys in [from, end) that exist at `revision`: see `OrderedMap.countExisting`. */
+  countExisting(from: KeyText, end: KeyText | null, { revision, atMost }: { revision: number; atMost: number }) {
     const existed = (newest: VersionRef) => {
       const ref = this.versions.at(newest, revision);
       return ref !== NO_VERSION && !this.versions.isDeletion(ref);
     };
-    return this.#keys.countSome(from, end, { revision, atMost, existed });
+    return this.#keys.countExisting(from, end, { revision, atMost, existed });
   }
 
   #collect(newest: VersionRef, revision: number, found: VersionRef[]): void {

@@ -46,7 +46,7 @@ export class StateManager {
     const { appliedUpTo } = this.#machine;
     if (slot !== appliedUpTo + 1)
       reportInvariantViolation('each slot is applied once, in order', { slot, appliedUpTo });
-    const applied = this.#machine.isSettled ? this.#machine.begin(slot, value) : this.#machine.goOn();
+    const applied = this.#machine.isSettled ? this.#machine.begin(slot, value) : this.#machine.continueEntry();
     if (applied === 'unfinished') return applied;
     // Clear the alarm that no peer could supply a snapshot: receiving the entries from a peer's log also solves the
     // problem.

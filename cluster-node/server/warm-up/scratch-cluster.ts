@@ -113,7 +113,7 @@ class ScratchNode {
         attend: ignore,
         readEntries: () => Promise.resolve([]),
       },
-      apply: (slot, value) => (machine.isSettled ? machine.begin(slot, value) : machine.goOn()),
+      apply: (slot, value) => (machine.isSettled ? machine.begin(slot, value) : machine.continueEntry()),
       decidesAlone: () => false,
       peers: { send: (to, message) => this.#send(to, message), flush: ignore },
       onApplied: ({ request, result }) => {

@@ -18,6 +18,6 @@ test('a call waits for an unfinished entry until its timeout', async () => {
   );
   await expect(waitUntilApplied({ machine }, 1)).rejects.toThrow('timed out');
   const waiting = waitUntilApplied({ machine }, 60_000);
-  while (!machine.isSettled) machine.goOn();
+  while (!machine.isSettled) machine.continueEntry();
   await expect(waiting).resolves.toBeUndefined();
 });

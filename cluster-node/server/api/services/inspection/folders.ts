@@ -69,7 +69,7 @@ function* countKeys(
   { prefix, first, revision }: { prefix: KeyText; first: KeyText; revision: number },
 ): WorkSteps<number> {
   for (let [from, count] = [first, 0]; ; yield) {
-    const some = storeAtRevision(port, revision).countSome(from, prefix + ABOVE_BYTES, {
+    const some = storeAtRevision(port, revision).countExisting(from, prefix + ABOVE_BYTES, {
       revision,
       atMost: KEYS_PER_INSPECTION_STEP,
     });
