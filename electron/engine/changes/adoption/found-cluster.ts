@@ -2,9 +2,9 @@
 import * as z from 'zod';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { membersInConfig } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
+import { tryParseJson } from '../../../../cluster-node/shared/contract/common/parse-json.ts';
 import { nameSchema } from '../../../contract/model/model.ts';
 import { settingTexts } from '../../../contract/model/settings.ts';
-import { parseJsonAs } from '../../state/basics/attempt.ts';
 import { splitPemCertificates } from '../../state/certificates/certificates.ts';
 import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -56,7 +56,7 @@ const namedSchema = z.object({ cluster: z.object({ name: nameSchema }) });
 
 /** The name in a record that is not verified yet. Only used to search. */
 export function nameIn(text: string): string | null {
-  return parseJsonAs(namedSchema, text)?.cluster.name ?? null;
+  return tryParseJson(namedSchema, text)?.cluster.name ?? null;
 }
 
 export interface AcceptedAuthorities {

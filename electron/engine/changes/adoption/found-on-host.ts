@@ -3,6 +3,7 @@
  * Changes nothing. Private keys are only read when a cluster is adopted. All data comes through standard output,
  * which is never logged.
  */
+import { tryParseJson } from '../../../../cluster-node/shared/contract/common/parse-json.ts';
 import { type DutiesFile, parseDuties } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import {
   type HostPaths,
@@ -15,7 +16,6 @@ import { loginForInstallMode } from '../../hosts/port/host-port.ts';
 import { hasFolderScript } from '../../hosts/port/probes.ts';
 import type { ReadOnlyShellScript } from '../../hosts/port/script.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
-import { parseJsonAs } from '../../state/basics/attempt.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 
@@ -120,7 +120,7 @@ function parseFound(stdout: string): Pick<HostScanResult, 'records' | 'nodes'> {
     const launch = launchedFrom(launches.get(nodeId));
     return {
       nodeId,
-      config: parseJsonAs(nodeConfigSchema, configs.get(nodeId)),
+      config: tryParseJson(nodeConfigSchema, configs.get(nodeId)),
       duties: parseDuties(texts('duties').get(nodeId) ?? ''),
       tls: new Map(
         [...certificateFiles, ...keyFiles].flatMap((name) => {

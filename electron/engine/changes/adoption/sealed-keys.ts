@@ -6,8 +6,8 @@
 import { createCipheriv, createDecipheriv, createPrivateKey, randomBytes, scrypt, X509Certificate } from 'node:crypto';
 import { promisify } from 'node:util';
 import * as z from 'zod';
+import { tryParseJson } from '../../../../cluster-node/shared/contract/common/parse-json.ts';
 import { clusterIdSchema, nameSchema } from '../../../contract/model/model.ts';
-import { parseJsonAs } from '../../state/basics/attempt.ts';
 import { splitPemCertificates, type KeyPair } from '../../state/certificates/certificates.ts';
 import type { IntermediateIssuer } from '../../state/certificates/issuer.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -70,7 +70,7 @@ export async function encryptCaKeyFile(portable: ExportedCa, passphrase: string)
 
 /** Throws FailureError `badKeyFile`, `wrongPassphrase`. */
 export async function decryptCaKeyFile(text: string, passphrase: string): Promise<ExportedCa> {
-  const sealed = parseJsonAs(sealedSchema, text);
+  const sealed = tryParseJson(sealedSchema, text);
   if (sealed === null) throw badFile('it is not a key export, or it was exported by a later version');
   const { tag, sealedKey, ...open } = sealed;
   const key = await keyFrom(passphrase, Buffer.from(open.kdf.salt, 'base64'));

@@ -1,7 +1,7 @@
 /** Writes and reads backups in the format of cluster-node/shared/formats/backup-format.ts. */
 import { createHash, type Hash } from 'node:crypto';
 import { type FileHandle, open, stat } from 'node:fs/promises';
-import * as z from 'zod';
+import { tryParseJson } from '../../../../cluster-node/shared/contract/common/parse-json.ts';
 import {
   BACKUP_END_MAGIC,
   BACKUP_MAGIC,
@@ -124,25 +124,13 @@ async function manifestOf(
   const snapshotEnd = size - TRAILER_BYTES - length;
   if (length > MAX_MANIFEST_BYTES || snapshotEnd < BACKUP_MAGIC_BYTES.length)
     throw badBackupError(path, 'the length of its manifest is wrong');
-  const parsed = manifestTextSchema.safeParse((await bytesAt(file, snapshotEnd, length)).toString('utf8'));
-  if (!parsed.success)
+  const manifest = tryParseJson(backupManifestSchema, (await bytesAt(file, snapshotEnd, length)).toString('utf8'));
+  if (manifest === null)
     throw badBackupError(path, 'its manifest cannot be read: it is damaged, or from another version of Synod');
-  if (parsed.data.snapshotBytes !== snapshotEnd - BACKUP_MAGIC_BYTES.length)
+  if (manifest.snapshotBytes !== snapshotEnd - BACKUP_MAGIC_BYTES.length)
     throw badBackupError(
       path,
-      `its snapshot has ${snapshotEnd - BACKUP_MAGIC_BYTES.length} bytes and should have ${parsed.data.snapshotBytes}`,
+      `its snapshot has ${snapshotEnd - BACKUP_MAGIC_BYTES.length} bytes and should have ${manifest.snapshotBytes}`,
     );
-  return { manifest: parsed.data, snapshotEnd, size };
+  return { manifest, snapshotEnd, size };
 }
-
-const manifestTextSchema = z
-  .string()
-  .transform((text, context): unknown => {
-    try {
-      return JSON.parse(text);
-    } catch {
-      context.addIssue({ code: 'custom', message: 'no JSON' });
-      return z.NEVER;
-    }
-  })
-  .pipe(backupManifestSchema);

@@ -4,6 +4,7 @@
  * new catches up, and the log outlives the hosts on which it began.
  */
 import * as z from 'zod';
+import { tryParseJson } from '../../../../cluster-node/shared/contract/common/parse-json.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { loginForInstallMode } from '../../hosts/port/host-port.ts';
 import { entryAfterGap, MAX_AUDIT_LOG_BYTES } from '../../state/audit/pure/cluster-log.ts';
@@ -12,7 +13,7 @@ import {
   type ClusterAuditEntry,
   clusterAuditEntrySchema,
 } from '../../state/audit/pure/shared-entry.ts';
-import { tryOrNull, parseJsonAs } from '../../state/basics/attempt.ts';
+import { tryOrNull } from '../../state/basics/attempt.ts';
 import type { KeyPair } from '../../state/certificates/certificates.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { ApplyContext } from '../install/host/context.ts';
@@ -336,7 +337,7 @@ function auditLineVerifier(
 ): (line: string) => VerifiedAuditLine | null {
   const verify = createSignatureVerifier(authorities);
   return (line) => {
-    const fields = Buffer.byteLength(line) > MAX_LINE_BYTES ? null : parseJsonAs(objectSchema, line);
+    const fields = Buffer.byteLength(line) > MAX_LINE_BYTES ? null : tryParseJson(objectSchema, line);
     const entry = clusterAuditEntrySchema.safeParse(fields).data;
     if (fields === null || entry?.clusterId !== clusterId) return null;
     const verdict = tryOrNull(() => verify(fields).kind) ?? 'mismatch';

@@ -7,6 +7,7 @@
  */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
+import { tryParseJson } from '../../../../cluster-node/shared/contract/common/parse-json.ts';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { hasNetworkOverrides } from '../../../contract/model/host-network.ts';
 import { hostAddressSchema } from '../../../contract/model/model.ts';
@@ -17,7 +18,6 @@ import {
   settingNames,
   settingTexts,
 } from '../../../contract/model/settings.ts';
-import { parseJsonAs } from '../../state/basics/attempt.ts';
 import type { KeyPair } from '../../state/certificates/certificates.ts';
 import {
   type StoredCluster,
@@ -168,7 +168,7 @@ export class NewerFormatError extends RangeError {
 
 /** `authorities`: certificates as PEM. Throws RangeError with the reason if the record is not valid. */
 export function verifyClusterRecord(text: string, authorities: readonly string[]): SignedClusterRecord {
-  const fields = parseJsonAs(objectSchema, text);
+  const fields = tryParseJson(objectSchema, text);
   if (fields === null) throw new RangeError('it is not a record');
   const verdict = createSignatureVerifier(authorities)(fields);
   if (verdict.kind === 'none') throw new RangeError('it is not signed');
@@ -183,17 +183,17 @@ export function verifyClusterRecord(text: string, authorities: readonly string[]
 
 /** The number in a record, without verifying it. null: none. */
 export function unverifiedRecordSequence(text: string): number | null {
-  return parseJsonAs(numberedSchema, text)?.sequence ?? null;
+  return tryParseJson(numberedSchema, text)?.sequence ?? null;
 }
 
 /** Whether a record says that the nodes may hold stamps, without verifying it. */
 export function recordClaimsStamps(text: string): boolean {
-  return parseJsonAs(stampedSchema, text) !== null;
+  return tryParseJson(stampedSchema, text) !== null;
 }
 
 /** The authority that the file claims as its signer, unverified. null: none. */
 export function unverifiedRecordSigner(text: string): string | null {
-  return parseJsonAs(signedSchema, text)?.signature.authority ?? null;
+  return tryParseJson(signedSchema, text)?.signature.authority ?? null;
 }
 
 export function clusterRecordDigestOf(text: string): string {

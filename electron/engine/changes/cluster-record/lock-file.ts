@@ -4,7 +4,7 @@
  * read and written by the host's shell (`host-scripts.ts`), so each of these fields is on its own line.
  */
 import * as z from 'zod';
-import { parseJsonAs } from '../../state/basics/attempt.ts';
+import { tryParseJson } from '../../../../cluster-node/shared/contract/common/parse-json.ts';
 
 /**
  * Seconds until the lock expires, unless it is renewed. Long enough for a laptop that sleeps briefly, or a slow host.
@@ -42,5 +42,5 @@ export function lockFileLines(lock: Omit<LockFile, 'formatVersion' | 'bootId' | 
 
 /** null: not a lock of Synod. */
 export function parseOperationLockOwner(text: string): OperationLockOwner | null {
-  return parseJsonAs(lockFileSchema, text)?.owner ?? null;
+  return tryParseJson(lockFileSchema, text)?.owner ?? null;
 }

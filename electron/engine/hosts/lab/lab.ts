@@ -12,7 +12,7 @@ import { mkdir, open, readFile, realpath, rm, writeFile } from 'node:fs/promises
 import { dirname, resolve } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { setTimeout as delay } from 'node:timers/promises';
-import { parseJsonAs } from '../../state/basics/attempt.ts';
+import { tryParseJson } from '../../../../cluster-node/shared/contract/common/parse-json.ts';
 import { currentOsUser } from '../../state/computer/own-user.ts';
 import { makePrivateFile, writeDurably } from '../../state/computer/private-files.ts';
 import { failureOf } from '../../state/failures/failure.ts';
@@ -198,7 +198,7 @@ type RunningServer = Pick<LabListeningReport, 'identity' | 'hosts'>;
  * hosts it serves.
  */
 async function runningServer(root: string): Promise<RunningServer | null> {
-  const report = parseJsonAs(labServerReportSchema, await readIfPresent(labLayout(root).server));
+  const report = tryParseJson(labServerReportSchema, await readIfPresent(labLayout(root).server));
   if (report?.kind === 'listening' && (await isProcessAlive(report.identity))) {
     // If the lab's folder is a copy, its report names the original lab's server, so check the owner.
     const owner = await labRootOf(report.identity.pid);

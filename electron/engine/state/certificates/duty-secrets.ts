@@ -2,13 +2,13 @@
 import { hash } from 'node:crypto';
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { tryParseJson } from '../../../../cluster-node/shared/contract/common/parse-json.ts';
 import {
   type NodeDuties,
   type DutiesFile,
   serializeDuties,
   dutySecretsSchema,
 } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { parseJsonAs } from '../basics/attempt.ts';
 import { writeDurably } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { StoredCluster } from '../store/records.ts';
@@ -27,7 +27,7 @@ export async function loadDuties(dir: string, { duties, name }: StoredCluster): 
   if (duties === undefined) return null;
   const path = join(dir, FILE);
   const text = (await readTextIfExists(pendingPath(dir, duties))) ?? (await readTextIfExists(path));
-  const secrets = parseJsonAs(dutySecretsSchema, text ?? '{}');
+  const secrets = tryParseJson(dutySecretsSchema, text ?? '{}');
   if (secrets !== null) return { duties, secrets };
   // The failure has no cause, because the parser's message may quote a secret.
   throw new FailureError({

@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import * as z from 'zod';
+import { tryParseJson } from '../../../../../cluster-node/shared/contract/common/parse-json.ts';
 import {
   firstStartPathOf,
   type HostPaths,
@@ -15,7 +16,6 @@ import {
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { loginForInstallMode } from '../../../hosts/port/host-port.ts';
 import type { GatheredHostFacts } from '../../../hosts/registry/facts.ts';
-import { parseJsonAs } from '../../../state/basics/attempt.ts';
 import type { FailureFacts } from '../../../state/failures/failure.ts';
 import {
   dataFoldersOf,
@@ -132,7 +132,7 @@ export async function inspectHost(
 }
 
 function releaseIn({ contents, links }: ObservedHost, { configDir, versionLinks }: NodePaths): string {
-  const launch = parseJsonAs(launchSchema, contents.get(`${configDir}/${nodeLayout.launch}`));
+  const launch = tryParseJson(launchSchema, contents.get(`${configDir}/${nodeLayout.launch}`));
   return posix.basename(launch ? posix.dirname(launch.release) : (links.get(versionLinks.release) ?? ''));
 }
 

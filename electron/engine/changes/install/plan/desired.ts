@@ -6,6 +6,7 @@ import {
   nodeConfigSchema,
 } from '../../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { TRUST_STORE_FILE } from '../../../../../cluster-node/shared/contract/cluster/trust.ts';
+import { tryParseJson } from '../../../../../cluster-node/shared/contract/common/parse-json.ts';
 import {
   firstStartPathOf,
   dataDirUnder,
@@ -369,13 +370,10 @@ function equivalentContacts(
   return found !== null && ofMembers(found) === ofMembers(wanted) ? found : null;
 }
 
+/** null: the file is damaged, so it is rewritten anyway. */
 function contactsIn(text: string): NodeConfig['contacts'] | null {
-  try {
-    return nodeConfigSchema.parse(JSON.parse(text)).contacts;
-  } catch {
-    // The file is damaged, so it is rewritten anyway.
-    return null;
-  }
+  const config = tryParseJson(nodeConfigSchema, text);
+  return config && config.contacts;
 }
 
 /**

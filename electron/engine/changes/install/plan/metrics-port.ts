@@ -9,6 +9,7 @@ import {
   listenAddressesOf,
   type NodeAddresses,
 } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { tryParseJson } from '../../../../../cluster-node/shared/contract/common/parse-json.ts';
 import type { TcpListener } from '../../../hosts/registry/facts.ts';
 import { type HostCheckFinding, failedCheck, blockingFinding } from './check-item.ts';
 import { type HostFitnessInput, listenerOverlaps } from './fitness.ts';
@@ -50,9 +51,6 @@ export function metricsPortProblem(input: MetricsPortInput): HostCheckFinding | 
 
 /** A damaged file does not say where the node listens, and the plan that repairs it must not be refused. */
 function mayListenOn(port: number, config: string): boolean {
-  try {
-    return clusterSettingsSchema.parse(JSON.parse(config)).listenMetrics?.port === port;
-  } catch {
-    return true;
-  }
+  const settings = tryParseJson(clusterSettingsSchema, config);
+  return settings === null || settings.listenMetrics?.port === port;
 }

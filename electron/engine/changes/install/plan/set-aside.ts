@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { tryParseJson } from '../../../../../cluster-node/shared/contract/common/parse-json.ts';
 import { firstStartPathOf, oldGenerationFolder } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ObservedHost } from './observed-host.ts';
 import type { GenerationDataDirResource } from './resources.ts';
@@ -28,9 +29,6 @@ export function oldGenerationTargetDir(
 
 /** The generation in a node's configuration file. null: there is no file, or it is damaged. */
 export function generationInConfig(config: string | undefined): number | null {
-  try {
-    return configuredSchema.parse(JSON.parse(config ?? '')).generation?.number ?? 1;
-  } catch {
-    return null;
-  }
+  const configured = tryParseJson(configuredSchema, config);
+  return configured && (configured.generation?.number ?? 1);
 }

@@ -6,6 +6,7 @@
 import * as z from 'zod';
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { tryParseJson } from '../../../../../cluster-node/shared/contract/common/parse-json.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { isUnprovenGeneration } from '../../../monitoring/status/unfinished-order.ts';
 import { type Advice, advice, joinAdvice } from '../../../state/failures/pure/advice.ts';
@@ -27,11 +28,7 @@ const knownDisksSchema = z.object({ disks: z.record(z.string(), z.unknown()) });
 
 /** The member slots in the text of `PEER_DISKS_FILE`. None if it is missing or damaged. */
 export function parseKnownMemberSlots(text = ''): number[] {
-  try {
-    return Object.keys(knownDisksSchema.parse(JSON.parse(text)).disks).map(Number);
-  } catch {
-    return [];
-  }
+  return Object.keys(tryParseJson(knownDisksSchema, text)?.disks ?? {}).map(Number);
 }
 
 interface SeenMember extends Pick<StoredMember, 'name' | 'joined' | 'memberSlot'> {
