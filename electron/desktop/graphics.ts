@@ -6,6 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { app, type BrowserWindow } from 'electron';
 import { NO_GPU_DRIVER_SWITCH } from '../cli/window/electron-line.ts';
+import { tryOrNull } from '../engine/state/basics/attempt.ts';
 import { cacheDir } from '../engine/state/computer/folders.ts';
 import { makePrivateFolder } from '../engine/state/computer/private-files.ts';
 import { isStartedByCli, reportWindowStateToCli } from './command.ts';
@@ -59,11 +60,7 @@ function restart(): void {
 }
 
 function isRemembered(): boolean {
-  try {
-    return readFileSync(memory, 'utf8') === process.versions.electron;
-  } catch {
-    return false;
-  }
+  return tryOrNull(() => readFileSync(memory, 'utf8')) === process.versions.electron;
 }
 
 function remember(): void {

@@ -5,6 +5,7 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import * as z from 'zod';
+import { tryOrNull } from '../engine/state/basics/attempt.ts';
 import { replaceFileSync } from '../engine/state/computer/private-files.ts';
 import type { SecretCipher } from './sealing.ts';
 
@@ -45,12 +46,8 @@ export class EncryptedSecretsFile {
   }
 
   #read(): Record<string, string> {
-    try {
-      return fileSchema.parse(JSON.parse(readFileSync(this.#path, 'utf8')));
-    } catch {
-      // Missing or damaged: Synod asks for the secrets again, and the next one starts a new file.
-      return {};
-    }
+    // Missing or damaged: Synod asks for the secrets again, and the next one starts a new file.
+    return tryOrNull(() => fileSchema.parse(JSON.parse(readFileSync(this.#path, 'utf8')))) ?? {};
   }
 
   #write(secrets: Record<string, string>): void {

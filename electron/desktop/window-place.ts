@@ -1,6 +1,7 @@
 /** Remembers the window's position and size for the next start, in a file of the state folder. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import * as z from 'zod';
+import { tryOrNull } from '../engine/state/basics/attempt.ts';
 
 const rectangleSchema = z.object({
   x: z.number().int(),
@@ -31,11 +32,7 @@ export function initialWindowBounds(area: Rectangle): WindowBounds {
 
 /** Returns null when the file is missing or unreadable. */
 export function readWindowBounds(path: string): WindowBounds | null {
-  try {
-    return placeSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
-  } catch {
-    return null;
-  }
+  return tryOrNull(() => placeSchema.parse(JSON.parse(readFileSync(path, 'utf8'))));
 }
 
 export function saveWindowBounds(path: string, place: WindowBounds): void {

@@ -15,6 +15,7 @@ import { RPCHandler } from '@orpc/server/ws';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { BUNDLE_PAGE_QUERY, BUNDLE_URL_PATH } from '../contract/incidents/bundle.ts';
 import type { Engine } from '../engine/engine.ts';
+import { tryOrNull } from '../engine/state/basics/attempt.ts';
 import { contentSecurityPolicy } from '../shared/content-policy.ts';
 import { serveRpcClient, MAX_RPC_MESSAGE_BYTES } from './rpc-client.ts';
 import { BrowserSessions } from './session.ts';
@@ -180,13 +181,8 @@ async function sendFile(response: ServerResponse, root: string, path: string): P
 }
 
 function resolveBelow(root: string, path: string): string | null {
-  let decoded: string;
-  try {
-    decoded = decodeURIComponent(path);
-  } catch {
-    return null;
-  }
-  if (decoded.includes('\0')) return null;
+  const decoded = tryOrNull(() => decodeURIComponent(path));
+  if (decoded === null || decoded.includes('\0')) return null;
   const file = normalize(join(root, decoded === '/' ? 'index.html' : decoded));
   return file.startsWith(root + sep) ? file : null;
 }

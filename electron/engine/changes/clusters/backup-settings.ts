@@ -17,6 +17,7 @@ import {
 } from '../../../contract/model/scheduled-backups.ts';
 import { titleWithChanges } from '../../../contract/model/settings.ts';
 import type { LiveFleetContext } from '../../monitoring/live/context.ts';
+import { tryOrNull } from '../../state/basics/attempt.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { encrypterFor } from '../backup/age.ts';
@@ -157,11 +158,7 @@ function checkForOlderNodes({ name }: StoredCluster, { store, sessionToken }: Ba
 }
 
 function isCertificate(pem: string): boolean {
-  try {
-    return new X509Certificate(pem).raw.length > 0 && !pem.includes('KEY-----');
-  } catch {
-    return false;
-  }
+  return tryOrNull(() => new X509Certificate(pem)) !== null && !pem.includes('KEY-----');
 }
 
 /** The stored secret key is reused only for the same endpoint and access key. Throws FailureError `s3LoginNeeded`. */

@@ -1,5 +1,6 @@
 /** Why a call to the etcd API failed, and whether it may have been executed. */
 import type { IncomingHttpHeaders } from 'node:http2';
+import { tryOrNull } from '../../state/basics/attempt.ts';
 
 type Refusal =
   | 'noSpace'
@@ -75,18 +76,11 @@ const refusals = new Map<string, Refusal>([
 
 export function errorOfGrpcStatus(trailers: IncomingHttpHeaders, endpoint: string): EtcdCallError {
   const code = Number(trailers['grpc-status']);
-  const text = decodeMessage(String(trailers['grpc-message'] ?? ''));
+  const encoded = String(trailers['grpc-message'] ?? '');
+  const text = tryOrNull(() => decodeURIComponent(encoded)) ?? encoded;
   const kind = certainlyNotNow.has(text) ? 'unavailable' : openCodes.has(code) ? 'timeout' : 'refused';
   return new EtcdCallError(kind, `${endpoint}: ${text || `gRPC status ${code}`}`, {
     code,
     refusal: code === UNIMPLEMENTED ? 'unknownMethod' : refusals.get(text),
   });
-}
-
-function decodeMessage(encoded: string): string {
-  try {
-    return decodeURIComponent(encoded);
-  } catch {
-    return encoded;
-  }
 }
