@@ -6,9 +6,10 @@
  *   GET /bundle     the incident bundle, if the server shows one instead of an engine
  *   WebSocket /rpc  the contract; Origin and Host must be this server's (against cross-site calls and DNS rebinding)
  */
+import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { extname, join, normalize, sep } from 'node:path';
 import { RPCHandler } from '@orpc/server/ws';
@@ -58,7 +59,7 @@ export interface ConsoleServerOptions {
 /** Listens on 127.0.0.1 only. Rejects when the port is in use. */
 export async function serveConsole(options: ConsoleServerOptions): Promise<ConsoleServer> {
   const server = createServer();
-  await listen(server, options.port);
+  await once(server.listen(options.port, '127.0.0.1'), 'listening');
   const port = (server.address() as AddressInfo).port;
   const origin = `http://127.0.0.1:${port}`;
   const sessions = new BrowserSessions(port);
@@ -99,16 +100,6 @@ export async function serveConsole(options: ConsoleServerOptions): Promise<Conso
       await new Promise<void>((resolve) => server.close(() => resolve()));
     },
   };
-}
-
-function listen(server: Server, port: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(port, '127.0.0.1', () => {
-      server.removeListener('error', reject);
-      resolve();
-    });
-  });
 }
 
 function answerPage(
