@@ -1,5 +1,5 @@
 /** Takes backups of running clusters, as operations. */
-import { open, readdir, stat } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type BackupManifest, type ListedBackup, takenBackupSchema } from '../../../contract/changes/backup.ts';
@@ -13,6 +13,7 @@ import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { encrypterFor } from './age.ts';
 import { BACKUP_MAGIC_BYTES } from './backup-file.ts';
 import { refuseExistingFile } from './backup-place.ts';
+import { firstBytesOf } from './file-chunks.ts';
 import { type BackupWriteOptions, takeBackup } from './take-backup.ts';
 import { formatZonedTime } from '../../../shared/times.ts';
 
@@ -174,18 +175,8 @@ async function leftoverAt(path: string): Promise<PartialBackup | null> {
 
 /** Also true for an empty file. */
 async function beginsAsBackup(path: string): Promise<boolean> {
-  const file = await open(path, 'r');
-  try {
-    const { buffer, bytesRead } = await file.read(
-      Buffer.alloc(BACKUP_MAGIC_BYTES.length),
-      0,
-      BACKUP_MAGIC_BYTES.length,
-      0,
-    );
-    return bytesRead === 0 || buffer.equals(BACKUP_MAGIC_BYTES);
-  } finally {
-    await file.close();
-  }
+  const head = await firstBytesOf(path, BACKUP_MAGIC_BYTES.length);
+  return head.length === 0 || head.equals(BACKUP_MAGIC_BYTES);
 }
 
 /** One or two sentences that start with a space. Empty if there are no leftovers. */

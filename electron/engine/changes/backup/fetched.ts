@@ -2,11 +2,9 @@
  * Downloads scheduled backups to this computer and decrypts backups, so that other code handles only plain files. These
  * files stay in the state directory for an hour, or until the engine exits.
  */
-import { createHash } from 'node:crypto';
-import { createReadStream, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { mkdir, mkdtemp, open, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import {
   missingBackupSettingOf,
   type MissingBackupSetting,
@@ -19,11 +17,12 @@ import {
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import type { BackupFetchRequest } from '../../../contract/changes/backup.ts';
 import { isLocalPath } from '../../../shared/local-paths.ts';
+import { sha256OfFile } from '../../hosts/ssh/upload.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { AGE_MAGIC, decryptAgeFile, ageIdentityNeededError } from './age.ts';
 import { readBackup } from './backup-file.ts';
 import { writeBackupFile } from './backup-place.ts';
-import { badBackupError, bytesAt } from './file-chunks.ts';
+import { badBackupError, firstBytesOf } from './file-chunks.ts';
 import type { BackupLocation } from './places.ts';
 import {
   listBackupsPerLocation,
@@ -162,17 +161,14 @@ function named(from: string): ParsedBackupName {
 
 /** How a downloaded file differs from its metadata. null: they match. */
 export async function checkFetchedBackup(path: string, note: BackupMetadata): Promise<string | null> {
-  const hash = createHash('sha256');
-  await pipeline(createReadStream(path), hash);
-  return backupCopyMismatch({ fileBytes: (await stat(path)).size, fileSha256: hash.digest('hex') }, note);
+  const fileSha256 = await sha256OfFile(path);
+  return backupCopyMismatch({ fileBytes: (await stat(path)).size, fileSha256 }, note);
 }
 
 /** Returns false for an unreadable file; `readBackup` reports that error later. */
 async function beginsAsAge(path: string): Promise<boolean> {
   try {
-    if (!(await stat(path)).isFile()) return false;
-    const file = await open(path, 'r');
-    return (await bytesAt(file, 0, AGE_MAGIC.length).finally(() => file.close())).equals(AGE_MAGIC);
+    return (await stat(path)).isFile() && (await firstBytesOf(path, AGE_MAGIC.length)).equals(AGE_MAGIC);
   } catch {
     return false;
   }

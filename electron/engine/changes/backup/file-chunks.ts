@@ -1,6 +1,6 @@
 /** Helpers shared by the readers of all backup formats. */
 import type { Hash } from 'node:crypto';
-import type { FileHandle } from 'node:fs/promises';
+import { type FileHandle, open } from 'node:fs/promises';
 import { FailureError } from '../../state/failures/failure.ts';
 
 const READ_BYTES = 1 << 20;
@@ -27,6 +27,12 @@ export async function bytesAt(file: FileHandle, position: number, length: number
   const bytes = Buffer.alloc(length);
   const { bytesRead } = await file.read(bytes, 0, length, position);
   return bytes.subarray(0, bytesRead);
+}
+
+/** Returns fewer bytes if the file is shorter. */
+export async function firstBytesOf(path: string, length: number): Promise<Buffer> {
+  const file = await open(path, 'r');
+  return bytesAt(file, 0, length).finally(() => file.close());
 }
 
 export function badBackupError(path: string, what: string, cause?: Error): FailureError {

@@ -3,13 +3,12 @@
  * stays next to the cluster's keys until all nodes have started from it, so an interrupted restore can resume without
  * the backup.
  */
-import { createHash } from 'node:crypto';
-import { createReadStream, existsSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import pLimit from 'p-limit';
 import type { BackupContent, RestoreRequest } from '../../../../contract/changes/backup.ts';
+import { sha256OfFile } from '../../../hosts/ssh/upload.ts';
 import { syncFolder } from '../../../state/computer/private-files.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { generationOf, type StoredCluster, seedSnapshotSchema } from '../../../state/store/records.ts';
@@ -48,9 +47,7 @@ export class SeedSnapshots {
     const seed = this.of(cluster);
     const path = this.pathOf(cluster.clusterId, generationOf(cluster));
     if (seed === null || !existsSync(path)) return null;
-    const hash = createHash('sha256');
-    await pipeline(createReadStream(path), hash);
-    return hash.digest('hex') === seed.sha256 ? { ...seed, path } : null;
+    return (await sha256OfFile(path)) === seed.sha256 ? { ...seed, path } : null;
   }
 
   /** The file to upload. Throws FailureError `noSeed` if another console made it. */
