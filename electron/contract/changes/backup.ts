@@ -118,28 +118,27 @@ export const backupFetchRequestSchema = z.object({
 });
 export type BackupFetchRequest = z.input<typeof backupFetchRequestSchema>;
 
+const takeRequestSchema = z.object({
+  clusterId: clusterIdSchema,
+  path: localPathSchema,
+  /** Overwrite an existing file. */
+  force: z.boolean(),
+  /**
+   * Reads from this node only. Works without a majority, but may miss the last changes. null: all acknowledged
+   * changes.
+   */
+  asKnownBy: nodeIdSchema.nullable().default(null),
+  /** Reads the data of this earlier generation from the hosts' disks, in place of the present data. */
+  generation: z.number().int().min(1).max(1_000_000).optional(),
+  /** Encrypts the file to these public keys of age. */
+  recipients: ageRecipientsSchema.default([]),
+  why: z.string().max(500).nullable(),
+});
+export type BeginBackupRequest = z.infer<typeof takeRequestSchema>;
+
 export const backupCalls = {
   /** Writes every acknowledged change to a file on the engine's computer, readable by its user only. */
-  take: baseCall
-    .input(
-      z.object({
-        clusterId: clusterIdSchema,
-        path: localPathSchema,
-        /** Overwrite an existing file. */
-        force: z.boolean(),
-        /**
-         * Reads from this node only. Works without a majority, but may miss the last changes. null: all acknowledged
-         * changes.
-         */
-        asKnownBy: nodeIdSchema.nullable().default(null),
-        /** Reads the data of this earlier generation from the hosts' disks, in place of the present data. */
-        generation: z.number().int().min(1).max(1_000_000).optional(),
-        /** Encrypts the file to these public keys of age. */
-        recipients: ageRecipientsSchema.default([]),
-        why: z.string().max(500).nullable(),
-      }),
-    )
-    .output(operationStartedSchema),
+  take: baseCall.input(takeRequestSchema).output(operationStartedSchema),
   /** The newest 100 backups that this console has taken, newest first. null: of all clusters. */
   list: baseCall.input(z.object({ clusterId: clusterIdSchema.nullable() })).output(z.array(listedBackupSchema)),
   /** Lists a folder on the engine's computer. null: the home folder of the user who runs the engine. */

@@ -35,6 +35,7 @@ import {
   type SettingName,
   settingNames,
   settingTexts,
+  type ConfiguredSettings,
 } from '../model/settings.ts';
 
 /** Large, because a generated file includes its CA bundles. */
@@ -156,11 +157,7 @@ function timeout(bounds: { min: number; max: number }, meaning: string) {
 }
 
 /** What `configure` sets. */
-interface Configured {
-  readonly heartbeatMs: number;
-  readonly electionTimeoutMs: number;
-  readonly settings: ClusterSettings;
-}
+type Configured = ConfiguredSettings & { readonly settings: ClusterSettings };
 
 const settingEntries = z
   .strictObject({
@@ -182,9 +179,7 @@ const settingEntries = z
   });
 
 /** The entries of `settings` for these values. */
-export function clusterFileSettingsOf(
-  of: Omit<Configured, 'settings'> & { readonly settings?: ClusterSettings | undefined },
-): Map<string, string> {
+export function clusterFileSettingsOf(of: ConfiguredSettings): Map<string, string> {
   const { heartbeatMs, electionTimeoutMs, settings = {} } = of;
   return new Map([
     ['heartbeat', `${heartbeatMs}ms`],

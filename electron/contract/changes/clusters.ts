@@ -1,7 +1,6 @@
 /** Calls that plan, create, change and share clusters. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { clusterSettingsSchema } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { paxosTimingBounds, boundedIntSchema } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
 import {
   adoptionRequestSchema,
@@ -22,7 +21,7 @@ import { operationStartedSchema } from '../state/operations.ts';
 import { hostPlanSchema } from './plan.ts';
 import { objectionsSchema, changePreviewSchema } from './preview.ts';
 import { seriesBatchSchema } from '../monitoring/series.ts';
-import { settingsChangeSchema } from '../model/settings.ts';
+import { settingsChangeSchema, configuredSettingsSchema } from '../model/settings.ts';
 import { domainToleranceSchema } from '../model/survival.ts';
 
 export const clusterPlanSchema = objectionsSchema.extend({
@@ -165,13 +164,7 @@ export const clusterCalls = {
     )
     .output(operationStartedSchema),
   /** Sets the desired timeouts and settings. `plan` shows the effect, and `apply` restarts the nodes one at a time. */
-  configure: baseCall.input(configureRequestSchema).output(
-    z.object({
-      heartbeatMs: z.number().int(),
-      electionTimeoutMs: z.number().int(),
-      settings: clusterSettingsSchema.optional(),
-    }),
-  ),
+  configure: baseCall.input(configureRequestSchema).output(configuredSettingsSchema),
   /** Endpoints and certificate files for etcd clients. The files are on the engine's computer. With `user`, issues a certificate in that name. */
   access: baseCall.input(z.object({ clusterId: clusterIdSchema, user: certificateUserSchema.optional() })).output(
     z.object({

@@ -19,6 +19,17 @@ export const preflightRequestSchema = z.object({
 });
 export type PreflightRequest = z.infer<typeof preflightRequestSchema>;
 
+const fixRequestSchema = z.object({
+  hostId: hostIdSchema,
+  check: z.string(),
+  fixId: z.string(),
+  commands: z.array(z.string()),
+  /** The ports of the check that offered the fix. */
+  peerPort: port.nullish(),
+  clientPort: port.nullish(),
+});
+export type HostFixRequest = z.infer<typeof fixRequestSchema>;
+
 /** In the contract's group `hosts`. */
 export const preflightCalls = {
   check: baseCall
@@ -32,16 +43,5 @@ export const preflightCalls = {
     }),
   ),
   /** Runs the fix of one item and checks again. `commands` must equal the ones that were shown for these ports. */
-  fix: baseCall
-    .input(
-      z.object({
-        hostId: hostIdSchema,
-        check: z.string(),
-        fixId: z.string(),
-        commands: z.array(z.string()),
-        peerPort: port.nullish(),
-        clientPort: port.nullish(),
-      }),
-    )
-    .output(operationStartedSchema),
+  fix: baseCall.input(fixRequestSchema).output(operationStartedSchema),
 };

@@ -52,6 +52,7 @@ export const auditEntrySchema = z.object({
   commands: z.array(
     z.object({
       host: z.string(),
+      /** The command, or a description if it was a script. */
       command: z.string(),
       /** null: the command never ran, or the console did not see it end. */
       exitCode: z.number().int().nullable(),

@@ -2,7 +2,12 @@
 import { readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type BackupManifest, type ListedBackup, takenBackupSchema } from '../../../contract/changes/backup.ts';
+import {
+  type BackupManifest,
+  type ListedBackup,
+  takenBackupSchema,
+  type BeginBackupRequest,
+} from '../../../contract/changes/backup.ts';
 import type { Operation } from '../../../contract/model/model.ts';
 import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import { lostQuorumAdvice } from '../../monitoring/status/lost-quorum.ts';
@@ -35,20 +40,6 @@ interface Taken {
 export interface BackupDeps extends LiveFleetContext {
   /** `clusters/` implements this. */
   readonly fromDisks: SaveOldGeneration;
-}
-
-export interface BeginBackupRequest {
-  readonly clusterId: string;
-  /** Absolute path. */
-  readonly path: string;
-  readonly force: boolean;
-  /** Id of a node: only what this node knows. null: everything that was acknowledged. */
-  readonly asKnownBy: string | null;
-  /** An earlier generation, in place of the present data. */
-  readonly generation?: number | undefined;
-  /** Public keys of age. Empty: the file is not encrypted. */
-  readonly recipients: readonly string[];
-  readonly why: string | null;
 }
 
 /**

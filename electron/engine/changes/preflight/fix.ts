@@ -3,6 +3,7 @@
  * operator saw. The result comes from a last check, so it is known even if the end of the commands was not seen.
  */
 import type { HostCheckFix, HostCheckResult } from '../../../contract/changes/checks.ts';
+import type { HostFixRequest } from '../../../contract/changes/preflight.ts';
 import type { Operation } from '../../../contract/model/model.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import { runRemoteScript } from '../../hosts/ssh/run-script.ts';
@@ -10,16 +11,6 @@ import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { OperationBody, OperationRun } from '../../state/operations/operations.ts';
 import { singleHostPreflight, runPreflight } from './preflight.ts';
-
-export interface HostFixRequest {
-  readonly hostId: string;
-  readonly check: string;
-  readonly fixId: string;
-  readonly commands: readonly string[];
-  /** The ports of the check that offered the fix. */
-  readonly peerPort?: number | null | undefined;
-  readonly clientPort?: number | null | undefined;
-}
 
 /** How the fix accesses the host. */
 interface FixDeeds {

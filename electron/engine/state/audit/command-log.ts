@@ -1,20 +1,9 @@
 /** The commands that an operation ran on hosts, for the audit log. Standard input is never recorded. */
-import * as z from 'zod';
+import type { AuditEntry } from '../../../contract/state/audit.ts';
 import { failureOf } from '../failures/failure.ts';
 
-export const loggedCommandSchema = z.object({
-  host: z.string(),
-  /** The command, or a description if it was a script. */
-  command: z.string(),
-  /** null: the end was not seen. */
-  exitCode: z.number().int().nullable(),
-  startedAtUnixMs: z.number(),
-  tookMs: z.number(),
-});
-export type LoggedCommand = z.infer<typeof loggedCommandSchema>;
-
 export class CommandLog {
-  readonly commands: LoggedCommand[] = [];
+  readonly commands: AuditEntry['commands'] = [];
   readonly #clock: () => number;
   readonly #onChange: () => void;
 

@@ -11,6 +11,7 @@ import type { DatabaseSync, SQLInputValue } from 'node:sqlite';
 import type { z } from 'zod';
 import type { ClusterPeriod } from '../../../contract/incidents/incidents.ts';
 import { type FaultView, faultViewSchema, type Operation, operationSchema } from '../../../contract/model/model.ts';
+import type { TimelineEventQuery } from '../../../contract/state/events.ts';
 import { type TimelineEvent, timelineEventSchema } from '../../../contract/state/timeline-event.ts';
 import { Listeners } from '../basics/listeners.ts';
 import { FailureError } from '../failures/failure.ts';
@@ -30,14 +31,6 @@ import {
 const UNFINISHED = "FROM documents WHERE kind IN ('unfinishedChange', 'actionProgress', 'reboot') AND key = ?";
 
 export type NewTimelineEvent = Omit<TimelineEvent, 'eventId' | 'atUnixMs'> & { atUnixMs?: number };
-
-export interface TimelineEventQuery {
-  /** null: of all clusters. */
-  readonly clusterId: string | null;
-  /** Only events before this one. null: start with the newest. */
-  readonly beforeEventId: number | null;
-  readonly limit: number;
-}
 
 /** Throws FailureError `storeCorrupt` or `storeTooNew` if the file cannot be used. */
 export class FleetStore {
