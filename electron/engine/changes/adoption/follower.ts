@@ -20,7 +20,6 @@ import { runningOperationOn } from './take-record.ts';
 /** Once a majority has answered, the others get this long. */
 const GRACE_MS = 250;
 const RETRY_MS = 5000;
-const ignore = () => undefined;
 
 interface Followed {
   readonly readings: HostRecordCache;
@@ -61,7 +60,6 @@ export class ClusterRecordSyncer {
         },
         // After an upgrade by another console, the agent release that this console knows may no longer be installed.
         onState: (hostId, { kind }) => kind === 'lost' && clustersOn(hostId).forEach((one) => this.#refreshIfDue(one)),
-        onNodeEvents: ignore,
       }),
     );
     background.onStop(

@@ -96,12 +96,7 @@ export class AuditLogReplicator {
   /** Starts sending this console's entries, and reading logs that samples show as changed. */
   start(): void {
     const { audit, agents, background } = this.#deps;
-    const ignore = () => undefined;
-    const unsubscribe = agents.listen({
-      onSample: (one) => this.#takeSample(one),
-      onState: ignore,
-      onNodeEvents: ignore,
-    });
+    const unsubscribe = agents.listen({ onSample: (one) => this.#takeSample(one) });
     const send = (clusterId: string) => {
       const sent = this.#exchange(clusterId, 'write', () => true).finally(() => this.#sending.delete(sent));
       this.#sending.add(sent);

@@ -17,7 +17,6 @@ import { findConflictingOperation, conflictsWithOperation } from '../runner/conf
 const AGAIN_AFTER_MS = 10_000;
 /** How long a closing engine waits for fencing, because a command may exit right after it has seen a former member. */
 const STAND_DOWN_MS = 10_000;
-const ignore = () => undefined;
 
 export class FormerMemberMonitor {
   readonly #deps: ProvisioningDeps;
@@ -35,9 +34,7 @@ export class FormerMemberMonitor {
   start(): void {
     const { hosts, agents, background } = this.#deps;
     background.onStop(hosts.onChange((hostId) => this.#inspect(hostId)));
-    background.onStop(
-      agents.listen({ onSample: ({ hostId }) => this.#inspect(hostId), onNodeEvents: ignore, onState: ignore }),
-    );
+    background.onStop(agents.listen({ onSample: ({ hostId }) => this.#inspect(hostId) }));
     background.onStop(() => this.#finish());
   }
 

@@ -46,10 +46,10 @@ export interface ReceivedNodeEvents {
 }
 
 export interface AgentListener {
-  onSample(received: ReceivedSample): void;
-  onNodeEvents(received: ReceivedNodeEvents): void;
+  onSample?(received: ReceivedSample): void;
+  onNodeEvents?(received: ReceivedNodeEvents): void;
   /** The agent is connected now, or was lost, with the reason. */
-  onState(hostId: string, state: AgentState): void;
+  onState?(hostId: string, state: AgentState): void;
 }
 
 export type AgentState =
@@ -153,7 +153,7 @@ export class AgentSession {
   #sampled(sample: AgentSample): void {
     const received = this.#options.clock();
     this.offset.observe(sample.capturedAtUnixMs, received);
-    this.#options.listener.onSample({
+    this.#options.listener.onSample?.({
       hostId: this.target.hostId,
       sample,
       atUnixMs: this.offset.toEngine(sample.capturedAtUnixMs),
@@ -180,7 +180,7 @@ export class AgentSession {
   #happened(push: NodeEventsPush): void {
     if (this.offset.offsetMs === null) return void this.#undated.push(push);
     const events = push.events.map((event) => ({ ...event, atUnixMs: this.offset.toEngine(event.atUnixMs) }));
-    this.#options.listener.onNodeEvents({
+    this.#options.listener.onNodeEvents?.({
       hostId: this.target.hostId,
       nodeId: push.nodeId,
       boot: push.boot,
@@ -198,7 +198,7 @@ export class AgentSession {
       log[level]({ host: target.host, failure: (state.reason as Error).message }, 'agent lost');
     if (state.kind === 'ready') log.info({ host: target.host, version: state.hello.version }, 'agent ready');
     this.#state = state;
-    listener.onState(target.hostId, state);
+    listener.onState?.(target.hostId, state);
   }
 
   /**

@@ -63,12 +63,12 @@ export class AgentPool {
     this.#fanOut = {
       onSample: (received) => {
         const nodes = received.sample.nodes.filter(({ service }) => isAtHome(service.nodeId, received.hostId));
-        this.#tell((listener) => listener.onSample({ ...received, sample: { ...received.sample, nodes } }));
+        this.#tell((listener) => listener.onSample?.({ ...received, sample: { ...received.sample, nodes } }));
       },
       onNodeEvents: (received) => {
-        if (isAtHome(received.nodeId, received.hostId)) this.#tell((listener) => listener.onNodeEvents(received));
+        if (isAtHome(received.nodeId, received.hostId)) this.#tell((listener) => listener.onNodeEvents?.(received));
       },
-      onState: (hostId, state) => this.#tell((listener) => listener.onState(hostId, state)),
+      onState: (hostId, state) => this.#tell((listener) => listener.onState?.(hostId, state)),
     };
   }
 
@@ -144,7 +144,7 @@ export class AgentPool {
   /** Like `call`, for a node outside the fleet. Its agent runs only during `work`, and its samples are discarded. */
   async visit<T>(target: AgentTarget, work: (agent: Pick<AgentSession, 'call'>) => Promise<T>): Promise<T> {
     const tried = Promise.withResolvers<void>();
-    const listener = { onSample() {}, onNodeEvents() {}, onState: () => tried.resolve() };
+    const listener = { onState: () => tried.resolve() };
     const session = new AgentSession({ ...this.#options, target, listener });
     try {
       await tried.promise;

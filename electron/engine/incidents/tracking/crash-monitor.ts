@@ -26,11 +26,7 @@ export class CrashMonitor {
   }
 
   start(): void {
-    this.#deps.agents.listen({
-      onSample: (received) => this.#onSample(received),
-      onNodeEvents: () => {},
-      onState: () => {},
-    });
+    this.#deps.agents.listen({ onSample: (received) => this.#onSample(received) });
     this.#deps.background.every(CHECK_MS, 'look for crashes', () => this.#check());
   }
 

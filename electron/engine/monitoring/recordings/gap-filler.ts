@@ -57,11 +57,7 @@ export class HistoryGapFiller {
 
   constructor(deps: LiveFleetContext) {
     this.#deps = deps;
-    deps.agents.listen({
-      onSample: (received) => this.#onSample(received),
-      onNodeEvents: () => {},
-      onState: () => {},
-    });
+    deps.agents.listen({ onSample: (received) => this.#onSample(received) });
     deps.history.store?.onReplaced(() => this.#refill());
     deps.background.every(TIDY_MS, 'save the monitored period', () => this.#tidy());
     deps.background.onStop(() => this.#tidy());

@@ -20,11 +20,7 @@ export async function waitForAgentReady(
     if (state?.kind === 'ready') resolve();
     if (state?.kind === 'lost' && ++losses >= HOPELESS_AFTER_LOSSES) reject(notReady(host.name, state));
   };
-  const stop = agents.listen({
-    onSample: () => undefined,
-    onNodeEvents: () => undefined,
-    onState: (hostId, state) => hostId === host.hostId && see(state),
-  });
+  const stop = agents.listen({ onState: (hostId, state) => hostId === host.hostId && see(state) });
   // Keep waiting during a connection attempt: if the host is dead, the attempt fails by itself.
   const isSlow = () => agents.stateOf(host.hostId)?.kind === 'connecting';
   const onLate = () => reject(notReady(host.name, agents.stateOf(host.hostId)));
