@@ -19,7 +19,7 @@ import type { ChangeOutcome } from '../runner/change.ts';
 import type { ActionKind, ActionOf, ActionDeps, FaultKind } from './action-kind.ts';
 import type { ConsequenceDraft } from './draft.ts';
 import { splitFaultTargets, whyCannotInject } from './holders.ts';
-import { injectFault } from './inject.ts';
+import { injectFault, describeFaultExpiry } from './inject.ts';
 import { estimatedElectionMs, nodesNotDown, hostCommandPreview } from './on-node.ts';
 import { VERIFY_FAULT_STEP, verifyPartition, whyPartitionUnverified } from './verify-partition.ts';
 
@@ -124,7 +124,7 @@ function consequence(status: ClusterStatus, { links, ttlMs }: ActionOf<'partitio
     }),
     after,
     interruptionMs: leaderLosesQuorum(status, after) ? estimatedElectionMs(status) : 0,
-    undo: `Heal the fault. It expires automatically after ${formatDuration(ttlMs)}, with or without this console.`,
+    undo: describeFaultExpiry(ttlMs),
     actsIn: 'node',
     cutLinks: [...links],
   };

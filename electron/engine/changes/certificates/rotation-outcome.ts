@@ -8,7 +8,7 @@ import { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { EtcdEndpoint } from '../../hosts/etcd/open-session.ts';
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import type { ConsoleTls } from '../../state/certificates/cluster-keys.ts';
-import { chainExpiry } from '../../state/certificates/issuer.ts';
+import { chainExpiry, isoDayOf } from '../../state/certificates/issuer.ts';
 import type { KeyRotationFacts } from '../../state/certificates/next-round.ts';
 import { certificateExpiry, certificateFingerprint, isDueForRenewal } from '../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
@@ -141,7 +141,7 @@ async function seeQuorum(
   return { state: 'succeeded', detail: `${status.working.length} of ${status.voters.length} voters are working` };
 }
 
-const dateOf = (certificate: string) => new Date(certificateExpiry(certificate)).toISOString().slice(0, 10);
+const dateOf = (certificate: string) => isoDayOf(certificateExpiry(certificate));
 
 async function describeEnding(done: Done): Promise<Advice[]> {
   const { deps, ending, before, renewed } = done;

@@ -1,5 +1,6 @@
 /** Waits until a host's agent answers. */
 import { ProgressTimeout } from '../../../../../cluster-node/shared/basics/progress-timeout.ts';
+import { raceWithAbort } from '../../../../shared/or-aborted.ts';
 import type { AgentState } from '../../../hosts/agents/agent-session.ts';
 import type { AgentPool } from '../../../hosts/agents/agents.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
@@ -25,16 +26,12 @@ export async function waitForAgentReady(
   const isSlow = () => agents.stateOf(host.hostId)?.kind === 'connecting';
   const onLate = () => reject(notReady(host.name, agents.stateOf(host.hostId)));
   const patience = new ProgressTimeout(progressTimeoutsMs.start, onLate, { isSlow });
-  const onAbort = () => reject(signal.reason);
-  signal.addEventListener('abort', onAbort);
-  if (signal.aborted) onAbort();
   see(agents.stateOf(host.hostId));
   try {
-    await promise;
+    await raceWithAbort(promise, signal);
   } finally {
     stop();
     patience.stop();
-    signal.removeEventListener('abort', onAbort);
   }
 }
 
