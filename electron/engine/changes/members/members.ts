@@ -63,13 +63,12 @@ function planOf(facts: MembershipFacts, sequence: StepSequence): ChangePlan<Prov
   };
 }
 
-/** `askedBy`: the running operation that asks for the change. Throws FailureError `notFound`. */
+/** Throws FailureError `notFound`. */
 export async function previewMembershipChange(
   deps: ReadOnlyChangeContext<ProvisioningDeps>,
   order: MembershipChangeInput,
-  askedBy?: string,
 ): Promise<MembershipPreview> {
-  const { facts, plan } = await planChange(deps, membershipChangesByKind[order.kind], { order, askedBy });
+  const { facts, plan } = await planChange(deps, membershipChangesByKind[order.kind], { order });
   const { quorums, survival, stopsWrites, consent } = membershipConsequencesOf(facts);
   return { ...previewOfPlan(plan), ...(survival.length > 0 && { survival }), quorums, stopsWrites, consent };
 }

@@ -43,7 +43,6 @@ test('writes, reads back and pages through a prefix at one revision', async () =
   expect(keys).toEqual(['p/0', 'p/1', 'p/2', 'p/3', 'p/4', 'p/5', 'p/6']);
   expect((await etcd.deleteRange({ key: Buffer.from('q') })).deleted).toBe(1n);
   expect((await etcd.status()).raftAppliedIndex).toBe(10n);
-  expect((await etcd.memberList()).members.map((member) => member.name)).toEqual(['node-1', 'node-2']);
 });
 
 test('many large values at once pass over one connection', async () => {

@@ -64,11 +64,6 @@ const methods = {
   },
   status: { path: '/etcdserverpb.Maintenance/Status', request: pb.StatusRequest, response: pb.StatusResponse },
   snapshot: { path: '/etcdserverpb.Maintenance/Snapshot', request: pb.SnapshotRequest, response: pb.SnapshotResponse },
-  memberList: {
-    path: '/etcdserverpb.Cluster/MemberList',
-    request: pb.MemberListRequest,
-    response: pb.MemberListResponse,
-  },
 } as const;
 
 export type EtcdChannel = Pick<GrpcChannel, 'unary' | 'stream' | 'close'>;
@@ -190,10 +185,6 @@ export class EtcdClient {
 
   status(): Promise<pb.StatusResponse> {
     return this.#call(methods.status, {});
-  }
-
-  memberList(options: { linearizable?: boolean } = {}): Promise<pb.MemberListResponse> {
-    return this.#call(methods.memberList, { linearizable: options.linearizable ?? false });
   }
 
   /**

@@ -254,11 +254,10 @@ export class HostRegistry {
     return this.view(hostId);
   }
 
-  async provideSecret(hostId: string, secret: string): Promise<HostView> {
+  async provideSecret(hostId: string, secret: string): Promise<void> {
     this.get(hostId);
     await this.#options.secrets.set(hostId, secret);
     await this.#tryGather(hostId);
-    return this.view(hostId);
   }
 
   /** Connects if necessary. Throws SshError. */

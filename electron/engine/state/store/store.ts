@@ -331,15 +331,13 @@ export class FleetStore {
   }
 
   /** `atUnixMs` defaults to now. */
-  appendEvent(event: NewTimelineEvent): TimelineEvent {
+  appendEvent(event: NewTimelineEvent): void {
     const dated = { ...event, atUnixMs: event.atUnixMs ?? this.#clock() };
     const added = this.#run('INSERT INTO events (cluster_id, doc) VALUES (?, ?)', [
       dated.clusterId,
       JSON.stringify(dated),
     ]);
-    const kept = timelineEventSchema.parse({ ...dated, eventId: Number(added.lastInsertRowid) });
-    this.#eventListeners.tell(kept);
-    return kept;
+    this.#eventListeners.tell(timelineEventSchema.parse({ ...dated, eventId: Number(added.lastInsertRowid) }));
   }
 
   /** Like `#read`, but from the cache if nothing was written since. */

@@ -29,8 +29,8 @@ export function remediesOf(sources: readonly (Advice | WithRemedies | null | und
   return remedies.length === 0 ? {} : { remedies };
 }
 
-export function joinAdvice(parts: readonly Advice[], separator = ' '): Advice {
-  return { text: parts.map(adviceText).join(separator), ...remediesOf(parts) };
+export function joinAdvice(parts: readonly Advice[]): Advice {
+  return { text: parts.map(adviceText).join(' '), ...remediesOf(parts) };
 }
 
 type NextStep = Pick<Failure, 'nextStep' | 'remedies'>;
