@@ -71,19 +71,21 @@ export function failureOf(error: unknown, place: FailureContext = {}): Failure {
       host: error.failure.host ?? place.host ?? null,
       step: error.failure.step ?? place.step ?? null,
     };
-  const fields = fieldsOf(error);
+  const fields: Record<string, unknown> = typeof error === 'object' && error !== null ? { ...error } : {};
+  const text = (name: string) => (typeof fields[name] === 'string' && fields[name]) || null;
+  const { exitCode, remedies, exitReason } = fields;
   return completed({
-    kind: (fields.text('kind') as FailureKind | null) ?? (isAbort(error) ? 'aborted' : 'internal'),
+    kind: (text('kind') as FailureKind | null) ?? (isAbort(error) ? 'aborted' : 'internal'),
     // `problem` does not repeat what is in the other fields.
-    message: fields.text('problem') ?? errorText(error),
-    host: fields.text('host') ?? place.host ?? null,
+    message: text('problem') ?? errorText(error),
+    host: text('host') ?? place.host ?? null,
     step: place.step ?? null,
-    command: fields.text('command'),
-    exitCode: fields.integer('exitCode'),
-    stderr: fields.text('stderr'),
-    nextStep: fields.text('nextStep') ?? nextStepAfter(error),
-    remedies: fields.remedies,
-    exitReason: fields.exitReason,
+    command: text('command'),
+    exitCode: typeof exitCode === 'number' && Number.isInteger(exitCode) ? exitCode : null,
+    stderr: text('stderr'),
+    nextStep: text('nextStep') ?? nextStepAfter(error),
+    remedies: remediesSchema.safeParse(remedies).data,
+    exitReason: failureSchema.shape.exitReason.parse(exitReason),
   });
 }
 
@@ -104,20 +106,4 @@ export function isDiskFull(error: unknown): boolean {
 
 export function isAbort(error: unknown): boolean {
   return error instanceof Error && (error.name === 'AbortError' || ('kind' in error && error.kind === 'aborted'));
-}
-
-function fieldsOf(error: unknown) {
-  const record: Record<string, unknown> = typeof error === 'object' && error !== null ? { ...error } : {};
-  return {
-    remedies: remediesSchema.safeParse(record['remedies']).data,
-    exitReason: failureSchema.shape.exitReason.parse(record['exitReason']),
-    text(name: string): string | null {
-      const value = record[name];
-      return typeof value === 'string' && value !== '' ? value : null;
-    },
-    integer(name: string): number | null {
-      const value = record[name];
-      return typeof value === 'number' && Number.isInteger(value) ? value : null;
-    },
-  };
 }

@@ -241,10 +241,10 @@ export async function verifyHostClean(
 ): Promise<HostComparison | null> {
   if (!isOnlyNodeOnHost(inspected.gone, inspected.observed)) return null;
   const request = baselineRequestOf(desired, inspected);
-  const proof = await compareWithBaseline(deps, request);
-  if (proof === null) return null;
+  const differences = await compareWithBaseline(deps, request);
+  if (differences === null) return null;
   deleteHostBaseline(deps.store, desired.host.hostId);
-  return { host: desired.host.name, differences: proof.differences };
+  return { host: desired.host.name, differences };
 }
 
 export function describeCleanHosts(comparisons: readonly HostComparison[]): string {

@@ -111,16 +111,14 @@ function foldersIn({ folders, lines }: Capture, { dataFolders }: HostBaselineReq
   return folders ?? dataFolders.filter((folder) => lines.some((line) => line.startsWith(`file ${folder} directory `)));
 }
 
-export interface HostBaselineComparison {
-  /** `+ ` for new entries, `- ` for missing ones. */
-  readonly differences: readonly string[];
-}
-
-/** null: there is no capture, because the host was adopted from another console. */
+/**
+ * The differences: `+ ` for new entries, `- ` for missing ones. null: there is no capture, because the host was adopted
+ * from another console.
+ */
 export async function compareWithBaseline(
   { store, port }: ClusterContext,
   request: HostBaselineRequest,
-): Promise<HostBaselineComparison | null> {
+): Promise<string[] | null> {
   const before = store.getDocument(CAPTURES, request.hostId, captureSchema);
   if (before === null || before.place !== request.place.name) return null;
   const found = await capture(port, request, { whole: request, folders: foldersIn(before, request) });
@@ -131,12 +129,10 @@ export async function compareWithBaseline(
   // shows which units are enabled.
   const then = before.lines.filter((line) => !/^unit (?!synod)/.test(line));
   const [was, is] = [new Set(then), new Set(now)];
-  return {
-    differences: [
-      ...now.filter((line) => !was.has(line)).map((line) => `+ ${line}`),
-      ...then.filter((line) => !is.has(line)).map((line) => `- ${line}`),
-    ],
-  };
+  return [
+    ...now.filter((line) => !was.has(line)).map((line) => `+ ${line}`),
+    ...then.filter((line) => !is.has(line)).map((line) => `- ${line}`),
+  ];
 }
 
 export function deleteHostBaseline(store: FleetStore, hostId: string): void {

@@ -364,16 +364,11 @@ function equivalentContacts(
   text: string,
   { wanted, nodeIds }: { wanted: NodeConfig['contacts']; nodeIds: readonly string[] },
 ): NodeConfig['contacts'] | null {
-  const found = contactsIn(text);
+  // A damaged file is rewritten anyway.
+  const found = tryParseJson(nodeConfigSchema, text)?.contacts ?? null;
   const ofMembers = (contacts: readonly MemberAddress[]) =>
     JSON.stringify(contacts.filter(({ nodeId }) => nodeIds.includes(nodeId)));
   return found !== null && ofMembers(found) === ofMembers(wanted) ? found : null;
-}
-
-/** null: the file is damaged, so it is rewritten anyway. */
-function contactsIn(text: string): NodeConfig['contacts'] | null {
-  const config = tryParseJson(nodeConfigSchema, text);
-  return config && config.contacts;
 }
 
 /**
