@@ -30,8 +30,8 @@ export function SettingsFields({ names = settingNames, before, typed, onChange }
   return (
     <div className="grid grid-cols-2 gap-3 *:only:col-span-2">
       {names.map((name) => {
-        const { label, meaning, forms, choices, show } = settingTexts[name];
-        const text = typed[name] ?? show(before);
+        const { label, meaning, forms, choices, show, showPlain = show } = settingTexts[name];
+        const text = typed[name] ?? showPlain(before);
         const field = {
           label,
           value: text,

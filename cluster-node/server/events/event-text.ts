@@ -11,7 +11,7 @@ const CLEARED_PREFIX = 'over: ';
 
 const stepDownReasons = {
   noQuorum: 'it lost contact with a quorum',
-  higherBallot: 'it saw a higher ballot',
+  higherBallot: 'it saw a newer election',
   transfer: 'it transferred leadership',
   reconfigured: 'its configuration has ended',
 } as const;
@@ -45,10 +45,7 @@ export function nodeEventOf(event: PaxosCoreEvent, nameOf: (member: MemberSlot) 
     case 'becameLeader':
       return { ...about(event), text: `leads under ballot ${formatBallot(event.ballot)} from slot ${event.fromSlot}` };
     case 'steppedDown':
-      return {
-        ...about(event),
-        text: `stepped down from ballot ${formatBallot(event.ballot)}: ${stepDownReasons[event.reason]}`,
-      };
+      return { ...about(event), text: `stepped down: ${stepDownReasons[event.reason]}` };
     case 'leaderChanged': {
       const { kind, ballot, leader } = event;
       const text =

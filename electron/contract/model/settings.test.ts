@@ -41,6 +41,17 @@ test.for([
 });
 
 test.for([
+  ['periodic:90m', '90m'],
+  ['revision:1000', '1000 revisions'],
+  ['off', 'off'],
+] as const)('shows the compaction rule %s as %j in a form, and parses that', ([rule, plain]) => {
+  const change = parseSetting('autoCompaction', rule);
+  const settings = applySettingsChange({}, typeof change === 'string' ? {} : change);
+  expect(settingTexts.autoCompaction.showPlain?.(settings)).toBe(plain);
+  expect(parseSetting('autoCompaction', plain)).toStrictEqual(change);
+});
+
+test.for([
   ['autoCompaction', ['', '1000', 'periodic', 'periodic:0s', 'revision:0', 'revision:1h', '366d']],
   ['quotaBytes', ['2', '-1GiB', '1,5GiB', '1constructor', '9'.repeat(30)]],
   ['watchProgressMs', ['5', '1ms', '25d']],

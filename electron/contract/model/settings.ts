@@ -64,6 +64,8 @@ interface Setting {
   /** All values, if there are only a few. */
   readonly choices?: readonly string[];
   readonly show: (settings: ClusterSettings) => string;
+  /** Replaces `show` in forms and sentences. `read` accepts it too. */
+  readonly showPlain?: (settings: ClusterSettings) => string;
   /** What clients or data lose when the setting has changed. false: nothing. */
   readonly lossOf: (now: ClusterSettings, before: ClusterSettings) => string | false;
   /** The format version that a cluster record needs when this is set, so that releases without the setting refuse the record. */
@@ -77,10 +79,10 @@ const rows = {
     flag: '--auto-compaction <rule>',
     label: 'Automatic compaction',
     meaning: 'how much key history automatic compaction keeps',
-    forms: 'a period from 1s to 365d (periodic:1h), a number of revisions (revision:10000), or off',
+    forms: 'a period from 1s to 365d (such as 1h), a number of revisions (such as "10000 revisions"), or off',
     read: (text) => {
       if (text === 'off') return null;
-      const revisions = /^revision:(\d+)$/.exec(text)?.[1];
+      const revisions = (/^revision:(\d+)$/.exec(text) ?? /^(\d+)revisions?$/.exec(text))?.[1];
       if (revisions !== undefined) return { mode: 'revision', revisions: Number(revisions) };
       const ms = parseDurationInput(text.replace(/^periodic:/, ''));
       return typeof ms === 'number' ? { mode: 'periodic', retentionMs: Math.round(ms) } : ms;
@@ -88,6 +90,10 @@ const rows = {
     show: ({ autoCompaction: rule }) => {
       if (rule === undefined) return 'off';
       return `${rule.mode}:${rule.mode === 'periodic' ? formatAmount(rule.retentionMs, times) : rule.revisions}`;
+    },
+    showPlain: ({ autoCompaction: rule }) => {
+      if (rule === undefined) return 'off';
+      return rule.mode === 'periodic' ? formatAmount(rule.retentionMs, times) : `${rule.revisions} revisions`;
     },
     lossOf: (now, before) =>
       keepsLess(now.autoCompaction, before.autoCompaction) && 'older history is permanently deleted',
@@ -254,10 +260,10 @@ export function parseSetting(name: SettingName, text: string): SettingsChange | 
   );
 }
 
-/** Such as "automatic compaction periodic:1h, quota auto, …". */
+/** Such as "automatic compaction 1h, quota auto, …". */
 export function describeSettings(settings: ClusterSettings = {}): string {
   return Object.values(settingTexts)
-    .map(({ label, show }) => `${label.toLowerCase()} ${show(settings)}`)
+    .map(({ label, show, showPlain = show }) => `${label.toLowerCase()} ${showPlain(settings)}`)
     .join(', ');
 }
 
@@ -275,7 +281,8 @@ export function describeSetting(
 ): string {
   if (name === 'heartbeatMs') return `heartbeat ${heartbeatMs} ms`;
   if (name === 'electionTimeoutMs') return `election timeout ${electionTimeoutMs} ms`;
-  return `${settingTexts[name].label.toLowerCase()} ${settingTexts[name].show(settings)}`;
+  const { label, show, showPlain = show } = settingTexts[name];
+  return `${label.toLowerCase()} ${showPlain(settings)}`;
 }
 
 export function changedSettingNames(before: ConfiguredSettings, after: ConfiguredSettings): SettingOrTimeoutName[] {
@@ -287,8 +294,8 @@ export function describeSettingChanges(before: ConfiguredSettings, after: Config
   return changedSettingNames(before, after).map((name) => {
     if (name === 'heartbeatMs' || name === 'electionTimeoutMs')
       return `${name === 'heartbeatMs' ? 'heartbeat' : 'election-timeout'}: ${before[name]}ms -> ${after[name]}ms`;
-    const { flag, show } = settingTexts[name];
-    return `${flag.slice(2, flag.indexOf(' '))}: ${show(before.settings ?? {})} -> ${show(after.settings ?? {})}`;
+    const { flag, show, showPlain = show } = settingTexts[name];
+    return `${flag.slice(2, flag.indexOf(' '))}: ${showPlain(before.settings ?? {})} -> ${showPlain(after.settings ?? {})}`;
   });
 }
 

@@ -3,7 +3,6 @@
  * start a higher ballot. The operation succeeds when a majority follows the target. Otherwise it reports what happened
  * instead.
  */
-import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
 import type { NodeAccess } from '../../monitoring/live/node-port.ts';
@@ -216,7 +215,7 @@ function elsewhere(status: ClusterStatus, wanted: string): FailureError {
   return new FailureError({
     kind: 'transferFailed',
     message: leader
-      ? `${leader.name} is the leader (ballot ${formatBallot(status.leader?.ballot ?? 0)}), not ${wanted}.`
+      ? `${leader.name} is the leader, not ${wanted}.`
       : `There is still no leader ${formatDuration(progressTimeoutsMs.election)} after the leadership transfer to ${wanted}.`,
     nextStep: leader ? 'Fail over again if you still want that node to lead.' : 'Check which nodes can reach a quorum.',
   });

@@ -292,7 +292,7 @@ describe('node operations', () => {
     becomes(led(3));
     expect(await moving).toMatchObject({
       state: 'failed',
-      failure: { kind: 'transferFailed', message: 'node-3 is the leader (ballot 8.3), not node-2.' },
+      failure: { kind: 'transferFailed', message: 'node-3 is the leader, not node-2.' },
     });
   });
 

@@ -6,7 +6,6 @@
 
 import * as z from 'zod';
 import type { NodeEvent } from '../../../../cluster-node/shared/contract/calls/admin.ts';
-import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Operation } from '../../../contract/model/model.ts';
 import type { TimelineEvent } from '../../../contract/state/timeline-event.ts';
@@ -254,7 +253,7 @@ export class TimelineRecorder {
       nodeId: leader?.nodeId ?? null,
       level: 'leader',
       subject: `${leader?.name ?? `member ${change.memberSlot}`} is the leader`,
-      text: `under ballot ${formatBallot(ballot)}${waited}`,
+      text: `now${waited}`,
       atUnixMs: change.atUnixMs,
     });
     // A change that was reported late may have a lower ballot.

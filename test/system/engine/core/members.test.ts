@@ -128,7 +128,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
       expect(removed.outcome).toContain('matches its state before the installation');
     });
     const told = (await at.client.events.list({ clusterId, beforeEventId: null, limit: 200 }))
-      .filter(({ text }) => text.startsWith('under ballot'))
+      .filter(({ subject }) => subject.endsWith(' is the leader'))
       .map(({ text }) => Number(/there was no leader for (\d+) ms/.exec(text)?.[1] ?? 0));
     expect(told.length).toBeGreaterThan(2);
     expect(Math.max(...told)).toBeLessThan(gapMs + CLOCK_DOUBT_MS);

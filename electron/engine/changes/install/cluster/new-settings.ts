@@ -17,9 +17,9 @@ const BEFORE_RECORDING = /^0\.[0-3]\./;
 
 export function settingLossWarnings({ settings: now = {}, lastApplied }: Configured): Advice[] {
   return settingNames.flatMap((name) => {
-    const [{ label, show, lossOf }, before] = [settingTexts[name], lastApplied?.settings ?? now];
+    const [{ label, show, showPlain = show, lossOf }, before] = [settingTexts[name], lastApplied?.settings ?? now];
     const loss = show(now) !== show(before) && lossOf(now, before);
-    return loss ? asLossWarning(`“${label}” changes from ${show(before)} to ${show(now)}: ${loss}.`) : [];
+    return loss ? asLossWarning(`“${label}” changes from ${showPlain(before)} to ${showPlain(now)}: ${loss}.`) : [];
   });
 }
 
