@@ -109,6 +109,34 @@ describe.skipIf(!runs)('a window of 1280 by 800', { timeout: 90_000 }, () => {
     await expectTidy(page);
   });
 
+  it("shows a closed incident's cause, effect and chart, and its advice once for all hosts", async () => {
+    const page = await open('recovered', 'overview');
+    await page.getByRole('link', { name: /^Last incident/ }).click();
+    const plot = page.getByRole('figure', { name: /^Client requests/ }).getByTestId('plot');
+    await plot.waitFor(PATIENCE);
+    const next = page.getByTestId('cause-next-step');
+    await next.getByText('Check the disk of host-1, host-2 and host-3,').waitFor(PATIENCE);
+    expect(await page.getByText('Check the disk').count()).toBe(1);
+    const listings = (await page.getByRole('region', { name: 'Events, logs and actions' }).boundingBox())!;
+    for (const element of [page.getByTestId('cause-sentence'), page.getByTestId('client-experience'), next, plot])
+      await expectInWindow(element, listings.y);
+    await expectTidy(page);
+  });
+
+  it("begins a drill's report with its verdict and the chart, which names its lines and the fault", async () => {
+    const page = await open('recovered', 'drills');
+    await page.getByTestId('drill-reports').getByRole('button').click();
+    const report = page.getByRole('region', { name: 'Report', exact: true });
+    const chart = report.getByTestId('drill-throughput');
+    await chart.getByTestId('plot').waitFor(PATIENCE);
+    expect(await report.innerText()).toMatch(/^Passed[^]*Fault: [^]*acknowledged writes[^]*failed requests/);
+    expect(await report.innerText()).not.toContain('write gap');
+    const footer = (await page.getByRole('dialog').locator('footer').boundingBox())!;
+    for (const element of [report.getByTestId('drill-verdict'), chart]) await expectInWindow(element, footer.y);
+    expect(await report.evaluate((element) => element.scrollWidth - element.clientWidth)).toBe(0);
+    await expectTidy(page);
+  });
+
   it('shows a running drill with its current step, and offers to stop it instead of healing its fault', async () => {
     const page = await open('drill', 'drills');
     const chart = page.getByTestId('drill-throughput');
