@@ -23,6 +23,7 @@ import { BusyIndicator } from '../ui/busy.tsx';
 import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
 import { IconActionButton } from '../ui/icon-action.tsx';
+import { Link } from '../ui/link.tsx';
 import { SegmentedControl } from '../ui/segmented.tsx';
 import { formatAge, formatClock, formatDate, formatDay } from '../words/format.ts';
 import { hoveredTime, IncidentOverlayContext } from './chart-context.ts';
@@ -73,19 +74,19 @@ export const PeriodToolbar = memo(function TimeBar(props: {
         />
       )}
       <span className="-mx-1 flex">
-        <IconActionButton label="Zoom in" onClick={zoom(0.5)}>
-          <ZoomIn aria-hidden className="size-4" />
-        </IconActionButton>
-        <IconActionButton label="Zoom out" onClick={zoom(2)}>
-          <ZoomOut aria-hidden className="size-4" />
-        </IconActionButton>
-        <IconActionButton label="Earlier" onClick={move((shown) => shiftPeriod(shown, -0.5, now()))}>
-          <ChevronLeft aria-hidden className="size-4" />
-        </IconActionButton>
+        <IconActionButton icon={ZoomIn} label="Zoom in" onClick={zoom(0.5)} />
+        <IconActionButton icon={ZoomOut} label="Zoom out" onClick={zoom(2)} />
+        <IconActionButton
+          icon={ChevronLeft}
+          label="Earlier"
+          onClick={move((shown) => shiftPeriod(shown, -0.5, now()))}
+        />
         {choice.kind === 'fixed' && (
-          <IconActionButton label="Later" onClick={move((shown) => shiftPeriod(shown, 0.5, now()))}>
-            <ChevronRight aria-hidden className="size-4" />
-          </IconActionButton>
+          <IconActionButton
+            icon={ChevronRight}
+            label="Later"
+            onClick={move((shown) => shiftPeriod(shown, 0.5, now()))}
+          />
         )}
       </span>
       <GoToTimeField
@@ -101,9 +102,9 @@ export const PeriodToolbar = memo(function TimeBar(props: {
         <PausedPeriod choice={choice} onResume={overlay === null ? () => go(lastLatest.get()) : null} />
       )}
       {choice.kind === 'fixed' && clusterId !== null && overlay === null && (
-        <a className="text-xs text-accent underline" href={linkTo({ screen: 'incidents', clusterId })}>
+        <Link className="text-xs" href={linkTo({ screen: 'incidents', clusterId })}>
           Explain this period
-        </a>
+        </Link>
       )}
       {isLoading && <BusyIndicator className="text-xs">Loading…</BusyIndicator>}
     </>

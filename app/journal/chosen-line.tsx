@@ -32,9 +32,7 @@ export function SelectedLogLine(props: {
         >
           <Copy aria-hidden className="size-3.5" /> Copy raw line
         </Button>
-        <IconActionButton label="Close the line" onClick={props.onClose}>
-          <X aria-hidden className="size-4" />
-        </IconActionButton>
+        <IconActionButton icon={X} label="Close the line" onClick={props.onClose} />
       </header>
       <ScrollRegion label="Text of the line" className="mt-1 max-h-44 overflow-auto">
         <p className="text-sm break-words whitespace-pre-wrap">{read?.message ?? line.line}</p>

@@ -60,12 +60,8 @@ export function JournalToolbar(props: {
             {newLines === 0 ? 'Follow' : `Follow · ${pluralizeWithCommas(newLines, 'new line')}`}
           </Button>
         )}
-        <IconActionButton label="Copy the lines shown" onClick={props.onCopy}>
-          <Copy aria-hidden className="size-4" />
-        </IconActionButton>
-        <IconActionButton label="Save the lines shown" onClick={props.onSave}>
-          <Download aria-hidden className="size-4" />
-        </IconActionButton>
+        <IconActionButton icon={Copy} label="Copy the lines shown" onClick={props.onCopy} />
+        <IconActionButton icon={Download} label="Save the lines shown" onClick={props.onSave} />
       </div>
     </div>
   );

@@ -22,6 +22,7 @@ import { useDerivedFromNow, useNow } from '../state/clock.ts';
 import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { FailureNote } from '../ui/failure-note.tsx';
+import { IconActionButton } from '../ui/icon-action.tsx';
 import { TextWithInlineCode } from '../ui/prose.tsx';
 
 const RESULT_SHOWN_MS = 15_000;
@@ -101,14 +102,7 @@ function Result({ operation }: { operation: Operation }) {
       <p className="name min-w-0 flex-1 [overflow-wrap:anywhere]">
         <b className="font-semibold">{title}</b> · <TextWithInlineCode text={outcome ?? failure?.message ?? state} />
       </p>
-      <Button
-        variant="ghost"
-        size="icon"
-        aria-label={`Dismiss ${title}`}
-        onClick={() => setReported(operationId, false)}
-      >
-        <X aria-hidden className="size-3.5" />
-      </Button>
+      <IconActionButton icon={X} label={`Dismiss ${title}`} onClick={() => setReported(operationId, false)} />
     </article>
   );
 }
@@ -129,9 +123,7 @@ function LateResult({ id, title, clusterName, error }: BackgroundFailure) {
       <p className="name line-clamp-2 [overflow-wrap:anywhere]">
         <Title title={title} clusterName={clusterName} />
       </p>
-      <Button variant="ghost" size="icon" aria-label={`Dismiss ${title}`} onClick={() => dismissBackgroundFailure(id)}>
-        <X aria-hidden className="size-3.5" />
-      </Button>
+      <IconActionButton icon={X} label={`Dismiss ${title}`} onClick={() => dismissBackgroundFailure(id)} />
       <FailureNote failure={error} className="col-span-full" />
     </article>
   );

@@ -105,9 +105,7 @@ export function Sidebar({ route, onSearch }: { route: Route; onSearch: () => voi
           Times: {zone === 'UTC' ? zone : `UTC${zone}`}
         </p>
         <ThemeSwitch />
-        <IconActionButton label="Keyboard shortcuts (?)" onClick={() => shortcutHelpOpen.set(true)}>
-          <Keyboard aria-hidden className="size-4" />
-        </IconActionButton>
+        <IconActionButton icon={Keyboard} label="Keyboard shortcuts (?)" onClick={() => shortcutHelpOpen.set(true)} />
       </div>
     </nav>
   );
@@ -154,13 +152,15 @@ const icons = { system: Monitor, light: Sun, dark: Moon };
 
 function ThemeSwitch() {
   const chosen = useStore(themePreference.store);
-  const Icon = icons[chosen];
+
   const next =
     themePreference.choices[(themePreference.choices.indexOf(chosen) + 1) % themePreference.choices.length] ?? 'system';
   return (
-    <IconActionButton label={`Theme: ${chosen}. Change to ${next}.`} onClick={() => themePreference.choose(next)}>
-      <Icon aria-hidden className="size-4" />
-    </IconActionButton>
+    <IconActionButton
+      icon={icons[chosen]}
+      label={`Theme: ${chosen}. Change to ${next}.`}
+      onClick={() => themePreference.choose(next)}
+    />
   );
 }
 
@@ -170,12 +170,13 @@ function BackButtons() {
   const canGoForward = useSyncExternalStore(subscribeToNavigation, () => canNavigate('forward'));
   return (
     <span className="flex">
-      <IconActionButton label="Back (Alt ←)" disabled={!canGoBack} onClick={() => history.back()}>
-        <ArrowLeft aria-hidden className="size-4" />
-      </IconActionButton>
-      <IconActionButton label="Forward (Alt →)" disabled={!canGoForward} onClick={() => history.forward()}>
-        <ArrowRight aria-hidden className="size-4" />
-      </IconActionButton>
+      <IconActionButton icon={ArrowLeft} label="Back (Alt ←)" disabled={!canGoBack} onClick={() => history.back()} />
+      <IconActionButton
+        icon={ArrowRight}
+        label="Forward (Alt →)"
+        disabled={!canGoForward}
+        onClick={() => history.forward()}
+      />
     </span>
   );
 }

@@ -25,18 +25,15 @@ export function TerminalDock() {
             <Button variant="ghost" size="sm" aria-pressed={key === shown} onClick={() => showTerminal(key)}>
               <SquareTerminal aria-hidden className="size-3.5" /> {host}
             </Button>
-            <IconActionButton label={`Close the terminal on ${host}`} onClick={() => closeTerminal(key)}>
-              <X aria-hidden className="size-3.5" />
-            </IconActionButton>
+            <IconActionButton icon={X} label={`Close the terminal on ${host}`} onClick={() => closeTerminal(key)} />
           </span>
         ))}
         <span className="mr-1 ml-auto text-xs text-faint">Shift+F6 leaves the terminal</span>
         <IconActionButton
+          icon={isTall ? Minimize2 : Maximize2}
           label={isTall ? 'Make the terminals smaller' : 'Make the terminals larger'}
           onClick={() => setTall(!isTall)}
-        >
-          {isTall ? <Minimize2 aria-hidden className="size-3.5" /> : <Maximize2 aria-hidden className="size-3.5" />}
-        </IconActionButton>
+        />
       </header>
       {tabs.map(({ key, hostId }) => (
         <div key={key} hidden={key !== shown} className="min-h-0 flex-1">

@@ -18,21 +18,13 @@ export function CopyButton(props: { label: string; text: string; disabled?: bool
   const result = copied?.text === text ? copied : null;
   const said =
     result === null ? label : result.worked ? `${label}: copied` : `${label}: the browser did not allow copying`;
-  const icon = result?.worked ? (
-    <Check aria-hidden className="size-4 text-ok" />
-  ) : (
-    <Copy aria-hidden className="size-4" />
-  );
-  const action = { disabled, onClick: () => void copy() };
+  const Icon = result?.worked ? Check : Copy;
+  const action = { disabled, className: result?.worked ? '*:text-ok' : undefined, onClick: () => void copy() };
   if (props.showsLabel)
     return (
-      <Button size="sm" className="shrink-0" {...action}>
-        {icon} {said}
+      <Button size="sm" {...action}>
+        <Icon aria-hidden className="size-4" /> {said}
       </Button>
     );
-  return (
-    <IconActionButton label={said} {...action}>
-      {icon}
-    </IconActionButton>
-  );
+  return <IconActionButton icon={Icon} label={said} {...action} />;
 }

@@ -3,6 +3,7 @@ import type { ReactNode } from 'react';
 import type { Remedy } from '../../electron/contract/model/remedies.ts';
 import { type NavDestination, navDestinationOf, linkToNavDestination } from '../route/destinations.ts';
 import { type HostTab, formatRoute, parseRoute, clusterTabNames } from '../route/route.ts';
+import { Link } from './link.tsx';
 import { TextWithInlineCode } from './prose.tsx';
 
 interface Hint {
@@ -24,9 +25,9 @@ export function remedyHints(remedies: readonly Remedy[] = []): ReactNode[] {
         <span key={key} className="mt-1 block [overflow-wrap:anywhere]">
           <TextWithInlineCode text={place ? `To ${text}, go to ` : text} />
           {href ? (
-            <a className="relative z-10 text-accent underline" href={href}>
+            <Link className="relative z-10" href={href}>
               {place}
-            </a>
+            </Link>
           ) : (
             place
           )}

@@ -1,4 +1,5 @@
 import { formatRoute } from '../route/route.ts';
+import { Link } from './link.tsx';
 
 const endings = { Cluster: 'destroyed', Host: 'removed' };
 
@@ -11,9 +12,9 @@ export function NotFound({ kind, id }: { kind: keyof typeof endings; id: string 
         <span className="font-mono text-xs">{id}</span> is not in this fleet. It was {endings[kind]}, or it belongs to
         another console.
       </p>
-      <a className="mt-3 inline-block text-accent underline" href={formatRoute({ screen: 'fleet' })}>
+      <Link className="mt-3 inline-block" href={formatRoute({ screen: 'fleet' })}>
         Go to the fleet
-      </a>
+      </Link>
     </div>
   );
 }

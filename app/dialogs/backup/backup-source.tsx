@@ -41,17 +41,15 @@ export function BackupSourcePicker({ source }: { source: BackupSource }) {
   const { folder, picked, pick } = source;
   return (
     <>
-      <div>
-        <SegmentedControl
-          label="Backup location"
-          value={where}
-          onChange={setWhere}
-          options={[
-            { value: 'here', label: 'On this computer' },
-            { value: 'store', label: 'In S3 or on a host' },
-          ]}
-        />
-      </div>
+      <SegmentedControl
+        label="Backup location"
+        value={where}
+        onChange={setWhere}
+        options={[
+          { value: 'here', label: 'On this computer' },
+          { value: 'store', label: 'In S3 or on a host' },
+        ]}
+      />
       {where === 'here' ? <Local {...{ folder, picked, pick }} /> : <Stored {...{ picked, pick }} />}
     </>
   );

@@ -23,11 +23,7 @@ export function RestoreKindSwitch({ value, onChange }: { value: RestoreKind; onC
     { value: 'backup', label: 'A backup' },
     { value: 'pointInTime', label: 'A point in time' },
   ] as const;
-  return (
-    <div>
-      <SegmentedControl label="What to restore" {...{ value, onChange, options }} />
-    </div>
-  );
+  return <SegmentedControl label="What to restore" {...{ value, onChange, options }} />;
 }
 
 export function RestorePointPicker({ source }: { source: RestorePointSource }) {
@@ -139,18 +135,16 @@ function TargetForm({ source }: { source: RestorePointSource }) {
         if (target !== null) source.begin(target, kind === 'revision' ? undefined : kind === 'time' ? text : kind);
       }}
     >
-      <div>
-        <SegmentedControl
-          label="How to specify the point in time"
-          value={kind}
-          onChange={(next) => form.set({ kind: next, text: '' })}
-          options={[
-            { value: 'time', label: 'By time' },
-            { value: 'revision', label: 'By revision' },
-            { value: 'latest', label: 'Latest' },
-          ]}
-        />
-      </div>
+      <SegmentedControl
+        label="How to specify the point in time"
+        value={kind}
+        onChange={(next) => form.set({ kind: next, text: '' })}
+        options={[
+          { value: 'time', label: 'By time' },
+          { value: 'revision', label: 'By revision' },
+          { value: 'latest', label: 'Latest' },
+        ]}
+      />
       {kind !== 'latest' && (
         <TextField
           label={kind === 'time' ? 'Time' : 'Revision'}

@@ -23,6 +23,7 @@ import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { Collapsible } from '../../ui/collapsible.tsx';
+import { IconActionButton } from '../../ui/icon-action.tsx';
 import { Table } from '../../ui/table.tsx';
 
 const tones = { yes: 'text-bad', sometimes: 'text-warn', no: 'text-ok', unknown: 'text-unknown' };
@@ -56,14 +57,7 @@ export function DrillWhatIfPanel({ given, stoppedMs = null }: { given: WhatIfReq
           keyOf={(one) => one.title}
           renderActions={({ title }) =>
             title !== answers[0]?.title && (
-              <Button
-                variant="ghost"
-                size="sm"
-                aria-label={`Remove ${title}`}
-                onClick={() => setChosen(without(title))}
-              >
-                <X aria-hidden className="size-3.5" />
-              </Button>
+              <IconActionButton icon={X} label={`Remove ${title}`} onClick={() => setChosen(without(title))} />
             )
           }
         />

@@ -2,9 +2,8 @@
 import type { ClusterPlan, NewClusterRequest } from '../../../electron/contract/changes/clusters.ts';
 import type { Consent } from '../../../electron/contract/changes/consent.ts';
 import { engineCalls } from '../../state/calls.ts';
-import { Button } from '../../ui/button.tsx';
 import { ACCEPT_OUTAGE_LABEL, type ChangePreviewConfig } from '../change-dialog.tsx';
-import { openClusterDialog } from '../requests.ts';
+import { ClusterDialogButton } from '../cluster-dialog-button.tsx';
 import { PlanView } from './plan-view.tsx';
 
 export const planPreviewConfig: ChangePreviewConfig<NewClusterRequest | { clusterId: string }, ClusterPlan> = {
@@ -36,9 +35,9 @@ export function PendingSettingsNotice({ clusterId, what }: { clusterId: string; 
       <p className="min-w-0 flex-1 [overflow-wrap:anywhere]">
         <b className="font-semibold">Not applied:</b> {what}.
       </p>
-      <Button needsEngine variant="primary" size="sm" onClick={() => openClusterDialog('apply', clusterId)}>
+      <ClusterDialogButton dialog="apply" clusterId={clusterId} variant="primary">
         Apply…
-      </Button>
+      </ClusterDialogButton>
     </div>
   );
 }

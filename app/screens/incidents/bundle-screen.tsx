@@ -9,6 +9,7 @@ import { timeZonePreference } from '../../state/preferences.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { Collapsible } from '../../ui/collapsible.tsx';
+import { Link } from '../../ui/link.tsx';
 import { saveFile } from '../../ui/save-file.ts';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { formatDateTime } from '../../words/format.ts';
@@ -88,9 +89,9 @@ function About({ bundle }: { bundle: IncidentBundle }) {
     <section aria-label="About the bundle" className="surface grid grid-cols-[minmax(0,1fr)] gap-1 px-3.5 py-2.5">
       <p className="text-dim">
         <b className="font-semibold text-text">Read-only.</b> This bundle covers{' '}
-        <a className="text-accent underline" href={incidentPeriodUrl(bundle)}>
+        <Link href={incidentPeriodUrl(bundle)}>
           {formatDateTime(bundle.fromUnixMs)} to {formatDateTime(bundle.toUnixMs)}
-        </a>{' '}
+        </Link>{' '}
         and was created at {formatDateTime(bundle.madeAtUnixMs)}, {bundle.keyNames ? 'with' : 'without'} key names.
         {bundle.replaceAddresses && ' Addresses were replaced with placeholders.'}
       </p>

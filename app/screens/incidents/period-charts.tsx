@@ -21,6 +21,7 @@ import { periodDistanceMs } from '../../live/bundle.ts';
 import { columnsToSampleRows, sampleRowAt, type SampleRow, seriesValueAt } from '../../live/rows.ts';
 import { goToQuery, useLinkKeepingPeriod } from '../../route/router.ts';
 import { useStore } from '../../state/store.ts';
+import { Link } from '../../ui/link.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
 import { periodComparisonOptions, incidentPeriodUrl, selectTime, useIncidentSelection } from './address.ts';
 
@@ -115,11 +116,7 @@ function LogLink({ clusterId, members }: Omit<ClusterOutline, 'name'>) {
   const linkTo = useLinkKeepingPeriod();
   const slot = Math.max(0, ...members.map(({ nodeId }) => seriesValueAt(row, `${nodeId}/decidedUpTo`) ?? 0));
   if (slot === 0) return null;
-  return (
-    <a className="text-accent underline" href={linkTo({ screen: 'cluster', clusterId, tab: 'log', slot })}>
-      Paxos log at this time
-    </a>
-  );
+  return <Link href={linkTo({ screen: 'cluster', clusterId, tab: 'log', slot })}>Paxos log at this time</Link>;
 }
 
 /** Whose charts are shown, and the period that they are compared with. */
@@ -149,14 +146,10 @@ function Choices({
       />
       {bundle === null && (
         <>
-          <a className="text-accent underline" href={linkTo({ ...own, tab: 'overview' })}>
-            Go to {host?.hostName ?? name}
-          </a>
+          <Link href={linkTo({ ...own, tab: 'overview' })}>Go to {host?.hostName ?? name}</Link>
           <LogLink clusterId={clusterId} members={members} />
           {choice.kind === 'fixed' && explained !== null && periodDistanceMs(choice, explained) > 0 && (
-            <a className="text-accent underline" href={incidentPeriodUrl(choice)}>
-              Explain the shown period
-            </a>
+            <Link href={incidentPeriodUrl(choice)}>Explain the shown period</Link>
           )}
           <div
             className="ml-auto flex items-center gap-2 whitespace-nowrap"

@@ -25,6 +25,7 @@ import { Card } from '../../ui/card.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { UnknownValue } from '../../ui/figures.tsx';
+import { Link } from '../../ui/link.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
 import { formatDateTime } from '../../words/format.ts';
 
@@ -97,9 +98,7 @@ function ThisConsole() {
         {said(last?.startedAs)}
       </Setting>
       <Setting name="Licences">
-        <a className="text-accent underline" href={formatRoute({ screen: 'about' })}>
-          About Synod
-        </a>
+        <Link href={formatRoute({ screen: 'about' })}>About Synod</Link>
       </Setting>
     </Card>
   );

@@ -7,9 +7,8 @@ import { certificateStateLabels } from '../../../../electron/contract/changes/ac
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
 import { certificateColumns } from '../../../../electron/shared/tables.ts';
-import { openClusterDialog } from '../../../dialogs/requests.ts';
+import { ClusterDialogButton } from '../../../dialogs/cluster-dialog-button.tsx';
 import { engineCalls, refetchOnChange } from '../../../state/calls.ts';
-import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { UnknownValue } from '../../../ui/figures.tsx';
@@ -38,22 +37,12 @@ export function CertificatesCard({ cluster }: { cluster: ClusterView }) {
   const { clusterId, keys } = cluster;
   const buttons = (
     <span className="flex gap-1.5">
-      <Button
-        needsEngine
-        size="sm"
-        data-testid="maintain-rotate"
-        onClick={() => openClusterDialog('rotate', clusterId)}
-      >
+      <ClusterDialogButton dialog="rotate" clusterId={clusterId} data-testid="maintain-rotate">
         Replace…
-      </Button>
-      <Button
-        needsEngine
-        size="sm"
-        data-testid="maintain-exportKeys"
-        onClick={() => openClusterDialog('exportKeys', clusterId)}
-      >
+      </ClusterDialogButton>
+      <ClusterDialogButton dialog="exportKeys" clusterId={clusterId} data-testid="maintain-exportKeys">
         Export the CA key…
-      </Button>
+      </ClusterDialogButton>
     </span>
   );
   return (

@@ -9,6 +9,7 @@ import { formatRoute } from '../../../route/route.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { CheckboxField } from '../../../ui/check-field.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
+import { Link } from '../../../ui/link.tsx';
 import { MessageList } from '../../../ui/message-list.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 import { RollingRestartNotice } from '../rolling-restart-notice.tsx';
@@ -74,13 +75,12 @@ function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) 
       <p>
         The nodes trust the old and the new CA, so clients can use either their old or their new certificate files. The
         paths of the new files are listed under{' '}
-        <a
-          className="text-accent underline"
+        <Link
           href={formatRoute({ screen: 'cluster', clusterId: props.cluster.clusterId, tab: 'access' })}
           onClick={props.onClose}
         >
           Access
-        </a>
+        </Link>
         .
       </p>
       <CheckboxField

@@ -3,9 +3,8 @@ import { type ReactNode, useState } from 'react';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
-import { openClusterDialog } from '../../../dialogs/requests.ts';
+import { ClusterDialogButton } from '../../../dialogs/cluster-dialog-button.tsx';
 import { BusyIndicator } from '../../../ui/busy.tsx';
-import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { IconActionButton } from '../../../ui/icon-action.tsx';
@@ -32,14 +31,9 @@ function BackupList({ cluster }: { cluster: ClusterView }) {
   const [open, setOpen] = useState<{ dialog: 'details' | 'restore'; file: string } | null>(null);
   const onClose = () => setOpen(null);
   const take = (
-    <Button
-      needsEngine
-      size="sm"
-      data-testid="backup-take"
-      onClick={() => openClusterDialog('backup', cluster.clusterId)}
-    >
+    <ClusterDialogButton dialog="backup" clusterId={cluster.clusterId} data-testid="backup-take">
       Take a backup…
-    </Button>
+    </ClusterDialogButton>
   );
   return (
     <Card title="Backups" aside={take} testId="backup-list">
@@ -57,12 +51,11 @@ function BackupList({ cluster }: { cluster: ClusterView }) {
             renderActions={({ file, defect }) =>
               defect ?? (
                 <IconActionButton
+                  icon={History}
                   needsEngine
                   label="Restore this backup…"
                   onClick={() => setOpen({ dialog: 'restore', file })}
-                >
-                  <History aria-hidden className="size-4" />
-                </IconActionButton>
+                />
               )
             }
           />

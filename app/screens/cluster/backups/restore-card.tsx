@@ -14,11 +14,10 @@ import {
   type DataAtRisk,
   ENABLE_ARCHIVING_ADVICE,
 } from '../../../../electron/contract/model/scheduled-backups.ts';
-import { openClusterDialog } from '../../../dialogs/requests.ts';
+import { ClusterDialogButton } from '../../../dialogs/cluster-dialog-button.tsx';
 import { engineCalls, refetchOnChange } from '../../../state/calls.ts';
 import { useDerivedFromNow } from '../../../state/clock.ts';
 import { useEngineConnected } from '../../../state/connection.ts';
-import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { UnknownValue } from '../../../ui/figures.tsx';
@@ -40,36 +39,24 @@ export function RestoreCard({ cluster }: { cluster: ClusterView }) {
   const buttons = (
     <span className="flex gap-1.5">
       <RunbookLink runbook="keys-deleted" isShort className="mr-2" />
-      <Button
-        needsEngine
-        size="sm"
-        data-testid="backup-check"
-        onClick={() => openClusterDialog('verifyBackup', clusterId)}
-      >
+      <ClusterDialogButton dialog="verifyBackup" clusterId={clusterId} data-testid="backup-check">
         Test…
-      </Button>
-      <Button
-        needsEngine
-        size="sm"
-        variant="danger"
-        data-testid="backup-restore"
-        onClick={() => openClusterDialog('restoreInPlace', clusterId)}
-      >
+      </ClusterDialogButton>
+      <ClusterDialogButton dialog="restoreInPlace" clusterId={clusterId} variant="danger" data-testid="backup-restore">
         Restore…
-      </Button>
-      <Button needsEngine size="sm" variant="danger" onClick={() => openClusterDialog('restoreToTime', clusterId)}>
+      </ClusterDialogButton>
+      <ClusterDialogButton dialog="restoreToTime" clusterId={clusterId} variant="danger">
         Point in time…
-      </Button>
-      <Button
-        needsEngine
-        size="sm"
+      </ClusterDialogButton>
+      <ClusterDialogButton
+        dialog="recover"
+        clusterId={clusterId}
         variant="danger"
         title="Restarts the cluster after a majority of its nodes is lost"
         data-testid="members-recover"
-        onClick={() => openClusterDialog('recover', clusterId)}
       >
         Recover…
-      </Button>
+      </ClusterDialogButton>
     </span>
   );
   return (
@@ -89,14 +76,9 @@ export function RestoreCard({ cluster }: { cluster: ClusterView }) {
         {couldArchiveLog(cluster) && (
           <p className="flex items-center gap-3 text-dim">
             Point-in-time restore is off.
-            <Button
-              needsEngine
-              size="sm"
-              title={ENABLE_ARCHIVING_ADVICE}
-              onClick={() => openClusterDialog('recordChanges', clusterId)}
-            >
+            <ClusterDialogButton dialog="recordChanges" clusterId={clusterId} title={ENABLE_ARCHIVING_ADVICE}>
               Record changes…
-            </Button>
+            </ClusterDialogButton>
           </p>
         )}
       </div>

@@ -23,11 +23,11 @@ import {
   s3LoginFromForm,
 } from '../../../dialogs/backup/s3-fields.tsx';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import { ClusterDialogButton } from '../../../dialogs/cluster-dialog-button.tsx';
 import { type ClusterDialogProps, openClusterDialog } from '../../../dialogs/requests.ts';
 import { PendingSettingsNotice } from '../../../dialogs/rollout/apply.tsx';
 import { stepsPreviewConfig } from '../../../dialogs/steps-preview.tsx';
 import { engineCalls } from '../../../state/calls.ts';
-import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { useForm } from '../../../ui/use-form.ts';
@@ -37,23 +37,22 @@ export function BackupScheduleCard({ cluster }: { cluster: ClusterView }) {
   const isOn = takesBackups(backups);
   const buttons = (
     <span className="flex gap-1.5">
-      <Button
-        needsEngine
-        size="sm"
+      <ClusterDialogButton
+        dialog="backupSchedule"
+        clusterId={clusterId}
         variant={isOn ? 'plain' : 'primary'}
         data-testid="backup-schedule"
-        onClick={() => openClusterDialog('backupSchedule', clusterId)}
       >
         {isOn ? 'Change…' : 'Turn on…'}
-      </Button>
+      </ClusterDialogButton>
       {!isOn && (
-        <Button needsEngine size="sm" onClick={() => openClusterDialog('backupRetention', clusterId)}>
+        <ClusterDialogButton dialog="backupRetention" clusterId={clusterId}>
           Retention…
-        </Button>
+        </ClusterDialogButton>
       )}
-      <Button needsEngine size="sm" onClick={() => openClusterDialog('backupDestination', clusterId)}>
+      <ClusterDialogButton dialog="backupDestination" clusterId={clusterId}>
         Destination…
-      </Button>
+      </ClusterDialogButton>
     </span>
   );
   return (

@@ -12,6 +12,7 @@ import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { CopyButton } from '../../../ui/copy-button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
+import { Link } from '../../../ui/link.tsx';
 import { formatCount } from '../../../words/format.ts';
 import { MissingHistoryNotice, useArchiveAccess } from './archive.tsx';
 import { PropertyList } from './panes.tsx';
@@ -197,9 +198,9 @@ function NotTheLatest(props: { newest: KeyVersion; mayRestore: boolean; onRestor
 
 function KeyFacts({ found, clusterId }: { found: KeyValue; clusterId: string }) {
   const lease = found.lease !== null && (
-    <a className="font-mono text-xs text-accent underline" href={linkToLease(clusterId, found.lease)}>
+    <Link className="font-mono text-xs" href={linkToLease(clusterId, found.lease)}>
       {found.lease}
-    </a>
+    </Link>
   );
   return (
     <PropertyList

@@ -10,6 +10,7 @@ import { replaceRoute, useRouteQuery } from '../../../route/router.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { TimeAgo } from '../../../ui/figures.tsx';
 import { IconActionButton } from '../../../ui/icon-action.tsx';
+import { Link } from '../../../ui/link.tsx';
 import { formatCount } from '../../../words/format.ts';
 import { useArchiveAccess } from './archive.tsx';
 import { DeleteKeyDialog, type KeyDeleteTarget } from './delete-dialog.tsx';
@@ -107,9 +108,9 @@ export function KeysView({ onShown, ...source }: KeyReadSource & { onShown: (sho
     ) : (
       <NothingSelected icon={KeyRound}>
         Select a key to see its value and its earlier versions.
-        <a className="mt-2 block text-accent underline" href={linkToKeyChanges(clusterId, asked)}>
+        <Link className="mt-2 block" href={linkToKeyChanges(clusterId, asked)}>
           Keys missing or wrong? See who changed them, and undo the changes.
-        </a>
+        </Link>
       </NothingSelected>
     );
   return (
@@ -168,9 +169,7 @@ function KeysFoot({ keys }: { keys: KeyListState }) {
       <span className="ml-auto truncate">
         revision {formatCount(read.revision)}, <TimeAgo at={read.atUnixMs} />
       </span>
-      <IconActionButton label="Refresh" needsEngine disabled={isAsking} onClick={refetchKeyData}>
-        <RotateCw aria-hidden className="size-3.5" />
-      </IconActionButton>
+      <IconActionButton icon={RotateCw} label="Refresh" needsEngine disabled={isAsking} onClick={refetchKeyData} />
     </PaneFooter>
   );
 }

@@ -11,6 +11,7 @@ import { engineCalls } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { IconActionButton } from '../../../ui/icon-action.tsx';
+import { Link } from '../../../ui/link.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { SegmentedControl } from '../../../ui/segmented.tsx';
 import { Table } from '../../../ui/table.tsx';
@@ -72,9 +73,13 @@ export function KeySizesView(source: KeyReadSource) {
           <span className="ml-auto truncate">
             Sizes at revision {formatCount(sizes.revision)}. They exclude history, which also counts towards the quota.
           </span>
-          <IconActionButton label="Recalculate" needsEngine disabled={isFetching} onClick={() => void refetch()}>
-            <RotateCw aria-hidden className="size-3.5" />
-          </IconActionButton>
+          <IconActionButton
+            icon={RotateCw}
+            label="Recalculate"
+            needsEngine
+            disabled={isFetching}
+            onClick={() => void refetch()}
+          />
         </PaneFooter>
       )}
     </div>
@@ -119,9 +124,7 @@ function columnsOf({
     share: (one) => <ShareBar share={one.bytes / sizes.total.bytes} />,
     'per key': (one) => formatBytes(Math.round(one.bytes / one.keys)),
     keys: (one) => (
-      <a className="text-accent underline" href={linkToKey(clusterId, one.prefix ?? prefix)}>
-        {pluralizeWithCommas(one.keys, 'key')}
-      </a>
+      <Link href={linkToKey(clusterId, one.prefix ?? prefix)}>{pluralizeWithCommas(one.keys, 'key')}</Link>
     ),
   };
 }

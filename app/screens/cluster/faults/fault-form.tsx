@@ -193,13 +193,12 @@ function NodeShortcuts({ cluster: { clusterId }, form, node: { nodeId, name } }:
   const target = { clusterId, nodeId, nodeIds: [nodeId], clients: [], ttlMs: form.ttlMs };
   return shortcuts.map(([kind, Icon]) => (
     <IconActionButton
+      icon={Icon}
       key={kind}
       needsEngine
       label={`${faultTitle(kind)} ${name}…`}
       onClick={() => openActionDialog(actionSchema.parse({ ...faultFields(kind, {}), ...target }))}
-    >
-      <Icon aria-hidden className="size-4" />
-    </IconActionButton>
+    />
   ));
 }
 

@@ -5,6 +5,7 @@ import { trialClusterStore } from '../../../live/trial.ts';
 import { formatRoute } from '../../../route/route.ts';
 import { useStore } from '../../../state/store.ts';
 import { CheckboxField } from '../../../ui/check-field.tsx';
+import { Link } from '../../../ui/link.tsx';
 
 export function TrialClusterSteps({ cluster: { clusterId } }: { cluster: ClusterView }) {
   const started = useStore(trialClusterStore);
@@ -19,13 +20,8 @@ export function TrialClusterSteps({ cluster: { clusterId } }: { cluster: Cluster
     >
       <h2 className="font-semibold">Try next</h2>
       <p>
-        <a className="text-accent underline" href={formatRoute({ screen: 'cluster', clusterId, tab: 'access' })}>
-          Connect a client
-        </a>
-        , fail over under “Actions”, or{' '}
-        <a className="text-accent underline" href={formatRoute({ screen: 'cluster', clusterId, tab: 'drills' })}>
-          run a drill
-        </a>
+        <Link href={formatRoute({ screen: 'cluster', clusterId, tab: 'access' })}>Connect a client</Link>, fail over
+        under “Actions”, or <Link href={formatRoute({ screen: 'cluster', clusterId, tab: 'drills' })}>run a drill</Link>
         .
       </p>
       <CheckboxField

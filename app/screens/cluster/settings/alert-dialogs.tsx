@@ -138,13 +138,11 @@ export function AddAlertReceiverDialog(props: ClusterDialogProps) {
       verb="Add"
       change={receiver && { kind: 'add', receiver }}
     >
-      <div>
-        <SegmentedControl
-          label="Kind"
-          options={alertReceiverKinds.map((value) => ({ value, label: alertReceiverKindLabels[value] }))}
-          {...form.choice('kind')}
-        />
-      </div>
+      <SegmentedControl
+        label="Kind"
+        options={alertReceiverKinds.map((value) => ({ value, label: alertReceiverKindLabels[value] }))}
+        {...form.choice('kind')}
+      />
       <p>{meanings[kind]}</p>
       {kind === 'mail' ? (
         <div className="grid grid-cols-2 gap-3">

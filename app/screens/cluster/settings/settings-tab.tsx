@@ -3,11 +3,11 @@ import { formatDuration, pluralizeWithCommas } from '../../../../cluster-node/sh
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { describeProxy } from '../../../../electron/contract/basics/proxy.ts';
 import { type ClusterSettings, pendingSettingsOf, settingTexts } from '../../../../electron/contract/model/settings.ts';
+import { ClusterDialogButton } from '../../../dialogs/cluster-dialog-button.tsx';
 import { openActionDialog, openClusterDialog } from '../../../dialogs/requests.ts';
 import { PendingSettingsNotice } from '../../../dialogs/rollout/apply.tsx';
 import { fleetStore } from '../../../live/fleet.ts';
 import { useStore } from '../../../state/store.ts';
-import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { ValueActionRow } from '../../../ui/value-action-row.tsx';
 import { ClusterRecordView } from './shared-record.tsx';
@@ -38,26 +38,20 @@ export function SettingsTab({ cluster }: { cluster: ClusterView }) {
   const release = useStore(fleetStore, (value) => value?.engineVersion);
   const buttons = (
     <span className="flex gap-1.5">
-      <Button
-        needsEngine
-        size="sm"
+      <ClusterDialogButton
+        dialog="apply"
+        clusterId={clusterId}
         data-testid="apply-open"
         title={`Compares the hosts with the saved configuration. The plan also upgrades the nodes to ${release}.`}
-        onClick={() => openClusterDialog('apply', clusterId)}
       >
         Plan and upgrade…
-      </Button>
-      <Button needsEngine size="sm" data-testid="maintain-file" onClick={() => openClusterDialog('file', clusterId)}>
+      </ClusterDialogButton>
+      <ClusterDialogButton dialog="file" clusterId={clusterId} data-testid="maintain-file">
         Cluster file…
-      </Button>
-      <Button
-        needsEngine
-        size="sm"
-        data-testid="maintain-restart"
-        onClick={() => openClusterDialog('restart', clusterId)}
-      >
+      </ClusterDialogButton>
+      <ClusterDialogButton dialog="restart" clusterId={clusterId} data-testid="maintain-restart">
         Restart nodes…
-      </Button>
+      </ClusterDialogButton>
     </span>
   );
   return (

@@ -9,6 +9,7 @@ import { engineCalls } from '../../../state/calls.ts';
 import { useDerivedFromNow } from '../../../state/clock.ts';
 import { useStore } from '../../../state/store.ts';
 import { TimeAgo } from '../../../ui/figures.tsx';
+import { Link } from '../../../ui/link.tsx';
 
 const REFRESH_MS = 5000;
 
@@ -48,8 +49,8 @@ function IncidentLink({ to, children }: { to: Incident | string; children: React
   // The period of an open incident ends now.
   const href = useDerivedFromNow((now) => (typeof to === 'string' ? to : incidentUrl(to, now)));
   return (
-    <a href={href} data-testid="status-incident" className="shrink-0 text-accent underline">
+    <Link href={href} data-testid="status-incident" className="shrink-0">
       {children}
-    </a>
+    </Link>
   );
 }

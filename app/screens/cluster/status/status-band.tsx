@@ -20,6 +20,7 @@ import { useEngineConnected } from '../../../state/connection.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { HealthIcon } from '../../../ui/condition.tsx';
 import { Countdown } from '../../../ui/figures.tsx';
+import { Link } from '../../../ui/link.tsx';
 import { TextWithInlineCode } from '../../../ui/prose.tsx';
 import { RunbookLink } from '../../../ui/runbook-link.tsx';
 import { hasNoFaultTolerance } from '../../../words/margin.ts';
@@ -122,12 +123,12 @@ export function ClusterStatusHeader({ cluster, children }: { cluster: ClusterVie
           {drillId === undefined ? (
             <FaultCountdown cluster={cluster} />
           ) : (
-            <a
-              className="ml-auto text-accent underline"
+            <Link
+              className="ml-auto"
               href={formatRoute({ screen: 'cluster', clusterId: cluster.clusterId, tab: 'drills' })}
             >
               Watch the drill
-            </a>
+            </Link>
           )}
         </div>
       )}
@@ -161,9 +162,7 @@ function publishHeight(header: HTMLElement): () => void {
 function Unfinished({ cluster: { clusterId, unfinished } }: { cluster: ClusterView }) {
   return (
     <p className="text-dim">
-      <a className="text-accent underline" href={formatRoute({ screen: 'cluster', clusterId, tab: 'settings' })}>
-        A cluster change is unfinished.
-      </a>{' '}
+      <Link href={formatRoute({ screen: 'cluster', clusterId, tab: 'settings' })}>A cluster change is unfinished.</Link>{' '}
       {unfinished.join(' ')}
     </p>
   );

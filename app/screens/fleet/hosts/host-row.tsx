@@ -15,6 +15,7 @@ import { formatRoute } from '../../../route/route.ts';
 import { useDerivedFromNow } from '../../../state/clock.ts';
 import { HostHealthIcon, HostHealthMark, HostReachability } from '../../../ui/condition.tsx';
 import { TimeAgo, MetricValue, type ObservationTime, PercentBar } from '../../../ui/figures.tsx';
+import { Link } from '../../../ui/link.tsx';
 import { NodeColourSwatch } from '../../../ui/swatch.tsx';
 import { useIsNearViewport } from '../../../ui/use-is-near.ts';
 import { formatAge, formatMs, formatSignedDuration } from '../../../words/format.ts';
@@ -183,12 +184,12 @@ function reasonOf({ host, shownReasons, isHeard }: Pick<HostRowProps, 'host' | '
   const answer = state === 'authFailed' ? `${sentence} ${takesSecret ? 'Log in.' : 'See why.'}` : answers[state];
   if (answer !== undefined)
     return (
-      <a
-        className="font-medium text-accent underline underline-offset-2"
+      <Link
+        className="font-medium underline-offset-2"
         href={formatRoute({ screen: 'host', hostId: host.hostId, tab: 'overview' })}
       >
         {answer}
-      </a>
+      </Link>
     );
   if (isUnsampledHost(host)) return failure?.message ?? null;
   const hasNoSample = lastKnownHostState(host).atUnixMs === null;

@@ -72,20 +72,18 @@ export function ImportHostsDialog(props: {
         },
       ]}
     >
-      <div>
-        <SegmentedControl
-          label="Import from"
-          value={source}
-          onChange={(next) => {
-            if (next !== source) setChosen([]);
-            setSource(next);
-          }}
-          options={[
-            { value: 'configuration', label: '~/.ssh/config' },
-            { value: 'inventory', label: 'Ansible inventory' },
-          ]}
-        />
-      </div>
+      <SegmentedControl
+        label="Import from"
+        value={source}
+        onChange={(next) => {
+          if (next !== source) setChosen([]);
+          setSource(next);
+        }}
+        options={[
+          { value: 'configuration', label: '~/.ssh/config' },
+          { value: 'inventory', label: 'Ansible inventory' },
+        ]}
+      />
       <From chosen={chosen} onChange={setChosen} />
     </ChangeDialog>
   );

@@ -10,7 +10,7 @@ import {
 } from '../../../../../electron/contract/changes/kv/change-list.ts';
 import type { ClusterView } from '../../../../../electron/contract/model/model.ts';
 import type { Period } from '../../../../../electron/contract/basics/period.ts';
-import { openClusterDialog } from '../../../../dialogs/requests.ts';
+import { ClusterDialogButton } from '../../../../dialogs/cluster-dialog-button.tsx';
 import { goToQuery, useRouteQuery } from '../../../../route/router.ts';
 import { engineCalls } from '../../../../state/calls.ts';
 import { toEngineTime } from '../../../../state/clock.ts';
@@ -132,9 +132,13 @@ export function KeyChangesView(source: KeyReadSource) {
             <span className="ml-auto truncate">
               revision {formatCount(first.revision)}, {readAt && <TimeAgo at={readAt.unixMs} />}
             </span>
-            <IconActionButton label="Refresh" needsEngine disabled={list.isFetching} onClick={refetchKeyData}>
-              <RotateCw aria-hidden className="size-3.5" />
-            </IconActionButton>
+            <IconActionButton
+              icon={RotateCw}
+              label="Refresh"
+              needsEngine
+              disabled={list.isFetching}
+              onClick={refetchKeyData}
+            />
           </PaneFooter>
         )}
       </div>
@@ -194,9 +198,9 @@ function NotRecording({ cluster }: { cluster: ClusterView }) {
           ? '“Record changes” is turned on, but the nodes do not have this setting yet. Review the plan to apply it.'
           : 'To record the time and author, turn on “Record changes”.'}
       </p>
-      <Button needsEngine size="sm" onClick={() => openClusterDialog(isPending ? 'apply' : 'recordChanges', clusterId)}>
+      <ClusterDialogButton dialog={isPending ? 'apply' : 'recordChanges'} clusterId={clusterId}>
         {isPending ? 'Review the plan…' : 'Change the setting…'}
-      </Button>
+      </ClusterDialogButton>
     </div>
   );
 }

@@ -11,6 +11,7 @@ import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { Button } from '../../../../ui/button.tsx';
 import { CopyButton } from '../../../../ui/copy-button.tsx';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
+import { Link } from '../../../../ui/link.tsx';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
 import { formatCount } from '../../../../words/format.ts';
 import type { KeyReadSource } from '../no-majority.tsx';
@@ -154,9 +155,9 @@ function LeaseDetail({
                   ? 'This lease holds'
                   : 'This lease leads'}{' '}
               the {kind}{' '}
-              <a className="font-mono text-xs text-accent underline" href={linkToLock(clusterId, name)}>
+              <Link className="font-mono text-xs" href={linkToLock(clusterId, name)}>
                 {name}
-              </a>
+              </Link>
             </p>
           ))}
           {found.keyCount > 0 && (

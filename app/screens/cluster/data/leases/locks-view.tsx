@@ -13,6 +13,7 @@ import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { Button } from '../../../../ui/button.tsx';
 import { cn } from '../../../../ui/class-names.ts';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
+import { Link } from '../../../../ui/link.tsx';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
 import { formatCount } from '../../../../words/format.ts';
 import type { KeyReadSource } from '../no-majority.tsx';
@@ -107,9 +108,9 @@ function LockDetail({ cluster, asKnownBy, name }: KeyReadSource & { name: string
       <span className="flex min-w-0 flex-wrap items-baseline gap-x-2">
         {one.client && <b className="truncate font-medium">{clientName(one.client)}</b>}
         {one.value !== '' && <b className="truncate font-mono text-xs">{one.value}</b>}
-        <a className="shrink-0 font-mono text-xs text-accent underline" href={linkToLease(clusterId, one.lease)}>
+        <Link className="shrink-0 font-mono text-xs" href={linkToLease(clusterId, one.lease)}>
           lease {one.lease}
-        </a>
+        </Link>
       </span>
       <Button
         needsEngine

@@ -1,0 +1,13 @@
+import type { ComponentProps } from 'react';
+import { Button } from '../ui/button.tsx';
+import { openClusterDialog } from './requests.ts';
+
+interface Props extends ComponentProps<typeof Button> {
+  readonly dialog: Parameters<typeof openClusterDialog>[0];
+  readonly clusterId: string;
+}
+
+/** A small button that opens one of a cluster's dialogs. */
+export function ClusterDialogButton({ dialog, clusterId, ...button }: Props) {
+  return <Button needsEngine size="sm" onClick={() => openClusterDialog(dialog, clusterId)} {...button} />;
+}
