@@ -2,6 +2,7 @@ import { Copy, X } from 'lucide-react';
 import { Button } from '../ui/button.tsx';
 import { IconActionButton } from '../ui/icon-action.tsx';
 import { ScrollRegion } from '../ui/scroll-region.tsx';
+import { TermList } from '../ui/term-list.tsx';
 import { formatClock, formatDate } from '../words/format.ts';
 import { logLevelOf } from './journal-row.tsx';
 import type { JournalLineSource } from './lane.ts';
@@ -36,16 +37,7 @@ export function SelectedLogLine(props: {
       </header>
       <ScrollRegion label="Text of the line" className="mt-1 max-h-44 overflow-auto">
         <p className="text-sm break-words whitespace-pre-wrap">{read?.message ?? line.line}</p>
-        {read !== null && read.fields.length > 0 && (
-          <dl className="mt-1.5 grid grid-cols-[auto_1fr] gap-x-3 gap-y-0.5 text-xs">
-            {read.fields.map(([name, value]) => (
-              <div key={name} className="contents">
-                <dt className="text-faint">{name}</dt>
-                <dd className="font-mono break-words">{value}</dd>
-              </div>
-            ))}
-          </dl>
-        )}
+        {read && <TermList rows={read.fields} className="mt-1.5 gap-y-0.5 text-xs [&>dd]:font-mono" />}
       </ScrollRegion>
     </section>
   );

@@ -58,29 +58,18 @@ const findingStyles: Record<HostHealthSummary['level'], Appearance> = {
   unknown: healthStyles.unknown,
 };
 
-function Mark({
-  appearance,
-  className,
-  testId,
-}: {
-  appearance: Appearance;
-  className?: string | undefined;
-  testId?: string | undefined;
-}) {
+function Mark({ appearance, className }: { appearance: Appearance; className?: string | undefined }) {
   const Icon = appearance.icon;
   return (
-    <span
-      className={cn('inline-flex items-center gap-1.5 align-middle whitespace-nowrap', appearance.tone, className)}
-      data-testid={testId}
-    >
+    <span className={cn('inline-flex items-center gap-1.5 align-middle whitespace-nowrap', appearance.tone, className)}>
       <Icon aria-hidden className="size-3.5 shrink-0" strokeWidth={2.2} />
       {appearance.word}
     </span>
   );
 }
 
-export function NodeCondition(props: { condition: NodeView['condition']; className?: string; testId?: string }) {
-  return <Mark appearance={nodeStyles[props.condition]} className={props.className} testId={props.testId} />;
+export function NodeCondition(props: { condition: NodeView['condition']; className?: string }) {
+  return <Mark appearance={nodeStyles[props.condition]} className={props.className} />;
 }
 
 /** Shows "unknown" while the engine does not answer. */
@@ -94,8 +83,8 @@ export function HostReachability(props: {
   return <Mark appearance={{ ...hostStyles[state], word }} className={props.className} />;
 }
 
-export function HostHealthMark(props: { level: HostHealthSummary['level']; className?: string }) {
-  return <Mark appearance={findingStyles[props.level]} className={props.className} />;
+export function HostHealthMark({ level }: Pick<HostHealthSummary, 'level'>) {
+  return <Mark appearance={findingStyles[level]} />;
 }
 
 /** Only the icon is visible. Screen readers get the word. */

@@ -19,6 +19,17 @@ export function AgeLabel({ at }: { at: number | null }) {
   return age === null ? null : <span className="ml-1.5 text-xs whitespace-nowrap text-faint">{age} ago</span>;
 }
 
+/** "read 5 s ago". `at` null: nothing was read. */
+export function ReadAgo({ at }: { at: number | null }) {
+  return (
+    at !== null && (
+      <>
+        read <AgeLabel at={at} />
+      </>
+    )
+  );
+}
+
 export function AgeLabelIfStale({ seen }: { seen: ObservationTime }) {
   return useIsCurrent(seen) ? null : <AgeLabel at={seen.atUnixMs} />;
 }

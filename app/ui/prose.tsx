@@ -14,3 +14,12 @@ export function TextWithInlineCode({ text, className }: { text: string; classNam
     </span>
   );
 }
+
+/** A paragraph for each distinct text. */
+export function Paragraphs({ texts, className }: { texts: readonly string[] | undefined; className?: string }) {
+  return Array.from(new Set(texts), (text) => (
+    <p key={text} className={className}>
+      {text}
+    </p>
+  ));
+}

@@ -12,6 +12,7 @@ import { HostReachability } from '../../ui/condition.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { MessageList } from '../../ui/message-list.tsx';
 import { Table } from '../../ui/table.tsx';
+import { TermList } from '../../ui/term-list.tsx';
 import { type FormFields, useForm } from '../../ui/use-form.ts';
 import { formatDateTime } from '../../words/format.ts';
 import { ChangeDialog } from '../change-dialog.tsx';
@@ -153,6 +154,30 @@ const memberColumns: TableColumns<ClusterAdoption['members'][number], ReactNode>
 /** The record that would be taken over, and who wrote it. */
 function AdoptionView({ found }: { found: ClusterAdoption }) {
   const { lastOperation: last } = found;
+  const facts = {
+    cluster: (
+      <>
+        <b className="font-semibold">{found.name}</b>{' '}
+        <span className="font-mono text-xs text-dim">{found.clusterId}</span>, installed in {found.place} mode
+      </>
+    ),
+    status: standings[found.standing],
+    'last operation': `"${last.title}" by ${last.who}, ${formatDateTime(last.startedAtUnixMs)}: ${results[last.result]}`,
+    CA: (
+      <>
+        <span className="font-mono text-xs break-all">{found.authority}</span>{' '}
+        <span className="text-dim">{found.isAuthorityKnown ? 'known' : 'not yet known'} to this console</span>
+      </>
+    ),
+    'CA key': found.hasKey
+      ? 'available: all actions are possible'
+      : 'missing: until you import the key, you cannot reconfigure, upgrade, restore or recover the cluster, or issue certificates',
+    record: (
+      <>
+        {found.sequence}, digest <span className="font-mono text-xs break-all">{found.digest}</span>
+      </>
+    ),
+  };
   return (
     <section aria-label="Cluster to adopt" className="grid gap-3" data-testid="adoption">
       {!found.isAuthorityKnown && found.standing !== 'same' && (
@@ -164,44 +189,12 @@ function AdoptionView({ found }: { found: ClusterAdoption }) {
         />
       )}
       <MessageList tone="warning" items={found.differences} />
-      <dl className="grid grid-cols-[110px_1fr] gap-y-1 rounded-lg border border-line bg-bg px-3 py-2.5">
-        <Fact term="cluster">
-          <b className="font-semibold">{found.name}</b>{' '}
-          <span className="font-mono text-xs text-dim">{found.clusterId}</span>, installed in {found.place} mode
-        </Fact>
-        <Fact term="status">{standings[found.standing]}</Fact>
-        <Fact term="last operation">
-          "{last.title}" by {last.who}, {formatDateTime(last.startedAtUnixMs)}: {results[last.result]}
-        </Fact>
-        <Fact term="CA">
-          <span className="font-mono text-xs break-all">{found.authority}</span>{' '}
-          <span className="text-dim">
-            {found.isAuthorityKnown ? 'known to this console' : 'not yet known to this console'}
-          </span>
-        </Fact>
-        <Fact term="CA key">
-          {found.hasKey
-            ? 'available: all actions are possible'
-            : 'missing: until you import the key, you cannot reconfigure, upgrade, restore or recover the cluster, or issue certificates'}
-        </Fact>
-        <Fact term="record">
-          {found.sequence}, digest <span className="font-mono text-xs break-all">{found.digest}</span>
-        </Fact>
-      </dl>
+      <TermList rows={Object.entries(facts)} className="rounded-lg border border-line bg-bg px-3 py-2.5" />
       <Table
         rows={found.members}
         columns={memberColumns}
         classes={{ node: 'font-medium', address: 'font-mono text-xs text-dim' }}
       />
     </section>
-  );
-}
-
-function Fact({ term, children }: { term: string; children: ReactNode }) {
-  return (
-    <>
-      <dt className="text-faint">{term}</dt>
-      <dd className="min-w-0">{children}</dd>
-    </>
   );
 }

@@ -6,6 +6,7 @@ import type { BackupContent } from '../../../electron/contract/changes/backup.ts
 import { engineCalls } from '../../state/calls.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
+import { TermList, type TermRow } from '../../ui/term-list.tsx';
 import { formatCount, formatDateTime, formatTimestamp } from '../../words/format.ts';
 
 /** `path` null: no file is selected. */
@@ -13,12 +14,10 @@ export function useVerifiedBackup(path: string | null): UseQueryResult<BackupCon
   return useQuery(engineCalls.backups.verify.queryOptions({ input: path === null ? skipToken : { path } }));
 }
 
-type Line = readonly [term: string, value: string];
-
-function originOf(content: BackupContent): Line[] {
+function originOf(content: BackupContent): TermRow[] {
   if ('format' in content) {
     const { format, revision, auth } = content;
-    const lines: Line[] = [
+    const lines: TermRow[] = [
       ['format', `${format === 'etcd' ? 'etcd' : 'Synod'} snapshot, without a cluster name or a timestamp`],
       ['up to', `revision ${formatCount(revision)}`],
     ];
@@ -36,7 +35,7 @@ function originOf(content: BackupContent): Line[] {
       ['cluster', `${clusterName} (${clusterId})`],
       ['up to', `revision ${formatCount(revision)}, ${made}`],
       ['from', `${replayed.backup} and ${pluralizeWithCommas(replayed.pieces, 'archived segment')}`],
-      ...(replayed.doubts.length === 0 ? [] : [['note', replayed.doubts.join(' ')] as const]),
+      ['note', replayed.doubts.join(' ')],
     ];
   }
   return [
@@ -51,7 +50,7 @@ export function VerifiedBackupView({ verified }: { verified: UseQueryResult<Back
   if (failure !== null) return <FailureNote failure={failure} />;
   if (isFetching) return <BusyIndicator>Verifying the backup…</BusyIndicator>;
   if (manifest === undefined) return null;
-  const lines: Line[] = [
+  const lines: TermRow[] = [
     ...originOf(manifest),
     ['size', formatBytes(manifest.snapshotBytes)],
     ['SHA-256', manifest.snapshotSha256],
@@ -68,14 +67,7 @@ export function VerifiedBackupView({ verified }: { verified: UseQueryResult<Back
           ? 'The data for the requested point in time is ready to restore. All checksums match.'
           : 'The backup is complete. Its SHA-256 checksum is correct.'}
       </p>
-      <dl className="mt-1.5 ml-6 grid grid-cols-[auto_1fr] gap-x-3 gap-y-0.5 text-xs">
-        {lines.map(([term, value]) => (
-          <div key={term} className="contents">
-            <dt className="text-faint">{term}</dt>
-            <dd className="[overflow-wrap:anywhere]">{value}</dd>
-          </div>
-        ))}
-      </dl>
+      <TermList rows={lines} className="mt-1.5 ml-6 gap-y-0.5 text-xs" />
     </section>
   );
 }

@@ -18,6 +18,7 @@ import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextAreaField, TextField } from '../../ui/field.tsx';
 import { Collapsible } from '../../ui/collapsible.tsx';
 import { RefusalsAndWarnings } from '../../ui/objections.tsx';
+import { Paragraphs } from '../../ui/prose.tsx';
 import { saveFile } from '../../ui/save-file.ts';
 import { ACCEPT_OUTAGE_LABEL, ChangeDialog, type ChangePreviewConfig } from '../change-dialog.tsx';
 import { AddedHostStatus } from '../hosts/host-answer.tsx';
@@ -136,11 +137,7 @@ function FilePlanView({ plan }: { plan: ClusterFilePlan }) {
       {refusals.length === 0 && isClusterFilePlanEmpty(plan) && (
         <p className="font-semibold">Nothing to do: {name} already matches the file.</p>
       )}
-      {describeToleratedLosses(plan).map((text) => (
-        <p key={text} className="text-dim">
-          {text}
-        </p>
-      ))}
+      <Paragraphs texts={describeToleratedLosses(plan)} className="text-dim" />
       {newHosts.length > 0 && (
         <section aria-label="New hosts">
           <h3 className="mb-1 text-xs font-semibold text-dim">Hosts to add to the fleet (not checked yet)</h3>
@@ -173,11 +170,7 @@ function FilePlanView({ plan }: { plan: ClusterFilePlan }) {
           ))}
         </ol>
       )}
-      {[...new Set(describeSecretFiles(plan))].map((text) => (
-        <p key={text} className="[overflow-wrap:anywhere]">
-          {text}
-        </p>
-      ))}
+      <Paragraphs texts={describeSecretFiles(plan)} className="[overflow-wrap:anywhere]" />
       {onHosts !== null && refusals.length === 0 && (
         <PlanView plan={{ ...onHosts, runs: [], warnings: [], remedies: [], survival: [] }} />
       )}

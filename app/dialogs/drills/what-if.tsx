@@ -24,6 +24,7 @@ import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { Collapsible } from '../../ui/collapsible.tsx';
 import { IconActionButton } from '../../ui/icon-action.tsx';
+import { Paragraphs } from '../../ui/prose.tsx';
 import { Table } from '../../ui/table.tsx';
 
 const tones = { yes: 'text-bad', sometimes: 'text-warn', no: 'text-ok', unknown: 'text-unknown' };
@@ -63,11 +64,7 @@ export function DrillWhatIfPanel({ given, stoppedMs = null }: { given: WhatIfReq
         />
       )}
       {isFetching && <BusyIndicator>Simulating…</BusyIndicator>}
-      {[...simulationWarnings({ stoppedMs }, answers), ...problems].map((text) => (
-        <p key={text} className="text-xs text-warn">
-          {text}
-        </p>
-      ))}
+      <Paragraphs texts={[...simulationWarnings({ stoppedMs }, answers), ...problems]} className="text-xs text-warn" />
       {(data || chosen) && (
         <VariantForm
           isFull={variants.length >= MAX_WHAT_IF_VARIANTS}

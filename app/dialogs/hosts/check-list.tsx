@@ -1,11 +1,12 @@
 import { useMutation } from '@tanstack/react-query';
-import { Check, ChevronRight, CircleHelp, TriangleAlert, X } from 'lucide-react';
-import { useEffect, useState } from 'react';
+import { Check, CircleHelp, TriangleAlert, X } from 'lucide-react';
+import { useEffect } from 'react';
 import { type HostCheckFix, type HostCheckResult, hostCheckTitle } from '../../../electron/contract/changes/checks.ts';
 import { useOperation } from '../../live/operations.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
+import { Collapsible } from '../../ui/collapsible.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextWithInlineCode } from '../../ui/prose.tsx';
 import { OperationProgress } from '../operation-progress.tsx';
@@ -17,29 +18,33 @@ export const hostCheckVerdictStyles = {
   unknown: { icon: CircleHelp, tone: 'text-unknown' },
 } as const;
 
+export function HostCheckVerdictMark({ verdict }: Pick<HostCheckResult, 'verdict'>) {
+  const { icon: Icon, tone } = hostCheckVerdictStyles[verdict];
+  return (
+    <span>
+      <Icon aria-hidden className={cn('mt-0.5 size-4', tone)} />
+      <span className="sr-only">{verdict}: </span>
+    </span>
+  );
+}
+
 /** Results of a host check, with next steps for problems. `onFixed` is called after a fix, to check again. */
 export function HostCheckResults(props: { hostId: string; items: readonly HostCheckResult[]; onFixed: () => void }) {
   return (
     <ul className="overflow-hidden rounded-lg border border-line" aria-label="Check">
-      {props.items.map((item) => {
-        const { icon: Icon, tone } = hostCheckVerdictStyles[item.verdict];
-        return (
-          <li key={item.check} className="grid grid-cols-[18px_130px_1fr] gap-2 px-3 py-1.5 not-first:border-t">
-            <span>
-              <Icon aria-hidden className={cn('mt-0.5 size-4', tone)} />
-              <span className="sr-only">{item.verdict}: </span>
-            </span>
-            <span className="font-medium">{hostCheckTitle(item.check)}</span>
-            <span className="min-w-0 text-dim">
-              <span className="break-words">{item.found}</span>
-              {item.nextStep !== null && <TextWithInlineCode className="block text-text" text={item.nextStep} />}
-              {item.fix !== null && (
-                <CheckFixView hostId={props.hostId} check={item.check} fix={item.fix} onFixed={props.onFixed} />
-              )}
-            </span>
-          </li>
-        );
-      })}
+      {props.items.map((item) => (
+        <li key={item.check} className="grid grid-cols-[18px_130px_1fr] gap-2 px-3 py-1.5 not-first:border-t">
+          <HostCheckVerdictMark verdict={item.verdict} />
+          <span className="font-medium">{hostCheckTitle(item.check)}</span>
+          <div className="min-w-0 text-dim">
+            <span className="break-words">{item.found}</span>
+            {item.nextStep !== null && <TextWithInlineCode className="block text-text" text={item.nextStep} />}
+            {item.fix !== null && (
+              <CheckFixView hostId={props.hostId} check={item.check} fix={item.fix} onFixed={props.onFixed} />
+            )}
+          </div>
+        </li>
+      ))}
     </ul>
   );
 }
@@ -47,7 +52,7 @@ export function HostCheckResults(props: { hostId: string; items: readonly HostCh
 /** Offers to fix a problem on a host. Shows the exact commands and how to undo them, then runs them. */
 function CheckFixView(props: { hostId: string; check: string; fix: HostCheckFix; onFixed: () => void }) {
   const { hostId, check, fix, onFixed } = props;
-  const [open, setOpen] = useState(false);
+
   const fixing = useMutation(engineCalls.hosts.fix.mutationOptions());
   const operation = useOperation(fixing.data?.operationId ?? null);
   const state = operation?.state;
@@ -56,26 +61,20 @@ function CheckFixView(props: { hostId: string; check: string; fix: HostCheckFix;
   }, [state, onFixed]);
   const run = () => fixing.mutate({ hostId, check, fixId: fix.fixId, commands: fix.commands });
   return (
-    <span className="mt-1 block">
-      <Button variant="ghost" size="sm" className="-ml-2" aria-expanded={open} onClick={() => setOpen(!open)}>
-        <ChevronRight aria-hidden className={cn('size-3.5 transition-transform', open && 'rotate-90')} />
-        {fix.title}
-      </Button>
-      {open && (
-        <span className="mt-1 grid gap-2 rounded-md border border-line bg-bg p-2.5">
-          <Lines label="Commands, run as root" lines={fix.commands} />
-          <Lines label="To undo" lines={fix.undo} />
-          <FailureNote failure={fixing.error} />
-          {operation === null ? (
-            <Button needsEngine size="sm" className="justify-self-start" disabled={fixing.isPending} onClick={run}>
-              Run these commands
-            </Button>
-          ) : (
-            <OperationProgress operation={operation} />
-          )}
-        </span>
-      )}
-    </span>
+    <Collapsible title={fix.title}>
+      <div className="grid gap-2 rounded-md border border-line bg-bg p-2.5">
+        <Lines label="Commands, run as root" lines={fix.commands} />
+        <Lines label="To undo" lines={fix.undo} />
+        <FailureNote failure={fixing.error} />
+        {operation === null ? (
+          <Button needsEngine size="sm" className="justify-self-start" disabled={fixing.isPending} onClick={run}>
+            Run these commands
+          </Button>
+        ) : (
+          <OperationProgress operation={operation} />
+        )}
+      </div>
+    </Collapsible>
   );
 }
 

@@ -5,6 +5,7 @@ import { describeToleratedLosses } from '../../../electron/contract/model/surviv
 import type { TableColumns } from '../../../electron/contract/basics/table-columns.ts';
 import { cn } from '../../ui/class-names.ts';
 import { RefusalsAndWarnings } from '../../ui/objections.tsx';
+import { Paragraphs } from '../../ui/prose.tsx';
 import { Table } from '../../ui/table.tsx';
 import { ChangeStepList } from '../ordered-steps.tsx';
 
@@ -13,11 +14,7 @@ export function MembersPreviewView({ preview }: { preview: MembershipPreview }) 
     <div className="grid gap-3" data-testid="members-preview">
       <RefusalsAndWarnings refusals={preview.refusals} warnings={preview.warnings} remedies={preview.remedies} />
       <QuorumTable quorums={preview.quorums} />
-      {describeToleratedLosses(preview).map((text) => (
-        <p key={text} className="text-dim">
-          {text}
-        </p>
-      ))}
+      <Paragraphs texts={describeToleratedLosses(preview)} className="text-dim" />
       <ChangeStepList runs={preview.runs} />
     </div>
   );

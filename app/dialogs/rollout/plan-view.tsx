@@ -9,6 +9,7 @@ import { withLineBreakHints } from '../../ui/breakable.tsx';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { RefusalsAndWarnings } from '../../ui/objections.tsx';
+import { Paragraphs } from '../../ui/prose.tsx';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { NodeColourSwatch } from '../../ui/swatch.tsx';
 import { ChangeStepList } from '../ordered-steps.tsx';
@@ -22,16 +23,8 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
   return (
     <div className="grid gap-3" data-testid="plan">
       <RefusalsAndWarnings refusals={plan.refusals} warnings={plan.warnings} remedies={elsewhere} />
-      {describeToleratedLosses(plan).map((text) => (
-        <p key={text} className="text-dim">
-          {text}
-        </p>
-      ))}
-      {plan.settingChanges?.map((change) => (
-        <p key={change} className="font-mono font-semibold [overflow-wrap:anywhere]">
-          {change}
-        </p>
-      ))}
+      <Paragraphs texts={describeToleratedLosses(plan)} className="text-dim" />
+      <Paragraphs texts={plan.settingChanges} className="font-mono font-semibold [overflow-wrap:anywhere]" />
       {plan.hash !== null && (
         <p>
           <b className="font-semibold" data-testid="plan-summary">

@@ -12,7 +12,7 @@ import {
   type LinkCheckResult,
 } from '../../../electron/contract/changes/checks.ts';
 import type { HostView } from '../../../electron/contract/model/model.ts';
-import { HostCheckResults, hostCheckVerdictStyles } from '../../dialogs/hosts/check-list.tsx';
+import { HostCheckResults, HostCheckVerdictMark, hostCheckVerdictStyles } from '../../dialogs/hosts/check-list.tsx';
 import { useHosts } from '../../live/fleet.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
@@ -140,7 +140,7 @@ function ReportView({ report, onFixed }: { report: Report; onFixed: () => void }
         <HostCheckResults
           key={shown.host.hostId}
           hostId={shown.host.hostId}
-          items={worstFirst(shown.items)}
+          items={verdicts.flatMap((one) => shown.items.filter(({ verdict }) => verdict === one))}
           onFixed={onFixed}
         />
       </div>
@@ -148,13 +148,8 @@ function ReportView({ report, onFixed }: { report: Report; onFixed: () => void }
   );
 }
 
-const severity = { fail: 0, warn: 1, unknown: 2, pass: 3 } as const;
-
-function worstFirst(items: readonly HostCheckResult[]): HostCheckResult[] {
-  return [...items].sort((a, b) => severity[a.verdict] - severity[b.verdict]);
-}
-
-const counted = ['fail', 'warn', 'unknown', 'pass'] as const;
+/** The worst first. */
+const verdicts = ['fail', 'warn', 'unknown', 'pass'] as const;
 const countLabels = { fail: 'failed', warn: 'with a warning', unknown: 'unknown', pass: 'passed' };
 
 function HostPick({ checked, chosen, onChoose }: { checked: CheckedHost; chosen: boolean; onChoose: () => void }) {
@@ -170,7 +165,7 @@ function HostPick({ checked, chosen, onChoose }: { checked: CheckedHost; chosen:
       )}
     >
       <span className="min-w-0 flex-1 truncate font-medium">{host.name}</span>
-      {counted.map((verdict) => {
+      {verdicts.map((verdict) => {
         const count = items.filter((item) => item.verdict === verdict).length;
         const { icon: Icon, tone } = hostCheckVerdictStyles[verdict];
         if (count === 0) return null;
@@ -233,7 +228,7 @@ function LinkTable({ hosts, links }: { hosts: readonly HostView[]; links: readon
         <ul className="grid gap-1 text-sm" aria-label="Problems">
           {wrong.map((link) => (
             <li key={`${link.fromHostId} ${link.toHostId} ${link.port}`} className="flex items-start gap-2">
-              <VerdictMark verdict={link.verdict} />
+              <HostCheckVerdictMark verdict={link.verdict} />
               <span className="text-dim">
                 <span className="text-text">
                   {nameOf.get(link.fromHostId)} → {nameOf.get(link.toHostId)}, port {link.port}
@@ -254,7 +249,7 @@ function LinkCell({ links }: { links: readonly LinkCheckResult[] }) {
   return (
     <td className="px-3 py-1.5 text-right tabular-nums">
       <span className="inline-flex items-center gap-1.5">
-        {worst !== 'pass' && <VerdictMark verdict={worst} />}
+        {worst !== 'pass' && <HostCheckVerdictMark verdict={worst} />}
         {describeLinks(links)}
       </span>
     </td>
@@ -269,17 +264,7 @@ function describeLinks(links: readonly LinkCheckResult[]): string {
   return trips.length === 0 ? 'unknown' : formatDuration(Math.max(...trips));
 }
 
-function VerdictMark({ verdict }: { verdict: LinkCheckResult['verdict'] }) {
-  const { icon: Icon, tone } = hostCheckVerdictStyles[verdict];
-  return (
-    <span>
-      <Icon aria-hidden className={cn('size-4', tone)} />
-      <span className="sr-only">{verdict}: </span>
-    </span>
-  );
-}
-
-type Verdict = 'pass' | 'warn' | 'fail' | 'unknown';
+type Verdict = HostCheckResult['verdict'];
 
 interface Checked {
   readonly hosts: readonly { host: { name: string }; items: readonly { check: string; verdict: Verdict }[] }[];

@@ -19,6 +19,7 @@ import { cn } from '../../ui/class-names.ts';
 import { HealthIcon } from '../../ui/condition.tsx';
 import { UnknownValue } from '../../ui/figures.tsx';
 import { remedyHints } from '../../ui/hints.tsx';
+import { Paragraphs } from '../../ui/prose.tsx';
 import { NodeColourSwatch } from '../../ui/swatch.tsx';
 import { formatCount } from '../../words/format.ts';
 import { describeFaultTolerance } from '../../words/margin.ts';
@@ -150,11 +151,7 @@ function useRates(clusterId: string): readonly (number | null)[] {
 export function UnfinishedChangesNotice({ cluster }: { cluster: Pick<ClusterView, 'unfinished' | 'remedies'> }) {
   return (
     <>
-      {cluster.unfinished.map((sentence) => (
-        <p key={sentence} className="mt-1 text-warn">
-          {sentence}
-        </p>
-      ))}
+      <Paragraphs texts={cluster.unfinished} className="mt-1 text-warn" />
       <p className="text-dim empty:hidden">{remedyHints(cluster.remedies)}</p>
     </>
   );

@@ -43,39 +43,33 @@ export function HostChoice(props: {
         </span>
       </legend>
       <div className="max-h-64 overflow-y-auto rounded-lg border border-line">
-        {props.hosts.map((host) => {
-          return (
-            <label
-              key={host.hostId}
-              className="grid grid-cols-[20px_120px_1fr_auto_150px] items-center gap-2 px-3 py-1.5 not-first:border-t hover:bg-raise has-disabled:opacity-60"
-            >
-              <input
-                type="checkbox"
-                className="size-4 accent-accent"
-                disabled={!isUsableHost(host)}
-                checked={chosen.includes(host.hostId)}
-                onChange={(event) =>
-                  props.onChange(
-                    event.target.checked ? [...chosen, host.hostId] : chosen.filter((id) => id !== host.hostId),
-                  )
-                }
-              />
-              <span className="font-medium">{host.name}</span>
-              <span className="truncate font-mono text-xs text-dim">
-                {[...formatLabels(host), host.address].join(' ')}
-                {host.nodeIds.length > 0 && ` · ${pluralizeWithCommas(host.nodeIds.length, 'node')} already`}
-              </span>
-              <span className="text-xs text-faint">
-                {host.facts?.homeFreeBytes == null ? '' : `${formatBytes(host.facts.homeFreeBytes)} free`}
-              </span>
-              <HostReachability
-                state={host.reachability.state}
-                failure={host.reachability.failure}
-                className="text-xs"
-              />
-            </label>
-          );
-        })}
+        {props.hosts.map((host) => (
+          <label
+            key={host.hostId}
+            className="grid grid-cols-[20px_120px_1fr_auto_150px] items-center gap-2 px-3 py-1.5 not-first:border-t hover:bg-raise has-disabled:opacity-60"
+          >
+            <input
+              type="checkbox"
+              className="size-4 accent-accent"
+              disabled={!isUsableHost(host)}
+              checked={chosen.includes(host.hostId)}
+              onChange={(event) =>
+                props.onChange(
+                  event.target.checked ? [...chosen, host.hostId] : chosen.filter((id) => id !== host.hostId),
+                )
+              }
+            />
+            <span className="font-medium">{host.name}</span>
+            <span className="truncate font-mono text-xs text-dim">
+              {[...formatLabels(host), host.address].join(' ')}
+              {host.nodeIds.length > 0 && ` · ${pluralizeWithCommas(host.nodeIds.length, 'node')} already`}
+            </span>
+            <span className="text-xs text-faint">
+              {host.facts?.homeFreeBytes == null ? '' : `${formatBytes(host.facts.homeFreeBytes)} free`}
+            </span>
+            <HostReachability state={host.reachability.state} failure={host.reachability.failure} className="text-xs" />
+          </label>
+        ))}
       </div>
     </fieldset>
   );

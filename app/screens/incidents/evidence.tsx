@@ -7,6 +7,7 @@ import { incidentFindingsByRole, mainAdviceIn } from '../../../electron/shared/p
 import { periodQueryParams, fixedPeriodChoice, type PeriodChoice } from '../../live/period-choice.ts';
 import { urlWithQuery } from '../../route/router.ts';
 import { Collapsible } from '../../ui/collapsible.tsx';
+import { TermList } from '../../ui/term-list.tsx';
 import { useIncidentSelection } from './address.ts';
 import { Advice } from './advice.tsx';
 
@@ -45,14 +46,7 @@ export function IncidentEvidence(props: {
           </div>
         ))}
         {ruledOut.length > 0 && <h3 className="mt-2 font-semibold">Ruled out</h3>}
-        <dl className="grid grid-cols-[max-content_1fr] gap-x-3 gap-y-0.5 text-xs">
-          {ruledOut.map(({ cause, title, text }) => (
-            <div key={cause} className="contents">
-              <dt>{title}</dt>
-              <dd className="text-dim">{text}</dd>
-            </div>
-          ))}
-        </dl>
+        <TermList rows={ruledOut.map(({ title, text }) => [title, text])} className="gap-y-0.5 text-xs" />
       </Collapsible>
       {notKnown.length > 0 && (
         <Collapsible title={`Missing evidence (${notKnown.length})`}>

@@ -19,6 +19,7 @@ import { BusyIndicator } from '../../../ui/busy.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
+import { Paragraphs } from '../../../ui/prose.tsx';
 import { formatTimestamp } from '../../../words/format.ts';
 import { ListedBackups } from './restore-dialog.tsx';
 
@@ -158,11 +159,7 @@ function Result({ rehearsal }: { rehearsal: RestoreRehearsal }) {
           <span className="text-warn">{message}</span> {nextStep}
         </p>
       ))}
-      {[...facts, ...notes].map((text) => (
-        <p key={text} className="text-dim">
-          {text}
-        </p>
-      ))}
+      <Paragraphs texts={[...facts, ...notes]} className="text-dim" />
     </div>
   );
 }

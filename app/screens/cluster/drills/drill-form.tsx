@@ -16,6 +16,8 @@ import { TextField } from '../../../ui/field.tsx';
 import { remedyHints } from '../../../ui/hints.tsx';
 import { RefusalsAndWarnings } from '../../../ui/objections.tsx';
 import { MessageList } from '../../../ui/message-list.tsx';
+import { Paragraphs } from '../../../ui/prose.tsx';
+import { TermList } from '../../../ui/term-list.tsx';
 import type { FormFields } from '../../../ui/use-form.ts';
 import type { DrillValidation } from './use-check.ts';
 
@@ -133,6 +135,12 @@ function DrillDialog({
 function Consequences({ preview }: { preview: DrillPreview }) {
   const { steps, effects, expects, aborts, stopsWrites, deletesData, layers = [], load, probes = [] } = preview;
   const setup = [...layers, ...(load ? [`Load: ${load}`] : []), ...probes.map((probe) => `Probe ${probe}`)];
+  const terms = {
+    Setup: setup.length > 0 && <Paragraphs texts={setup} />,
+    'Pass criteria': expects.join(' · '),
+    'Aborted if': aborts.join(', or '),
+    'To undo': 'Stop the drill. A drill removes the faults that it injected, no matter how it ends.',
+  };
   return (
     <>
       <RefusalsAndWarnings {...preview} />
@@ -154,24 +162,7 @@ function Consequences({ preview }: { preview: DrillPreview }) {
           </li>
         ))}
       </ol>
-      <dl className="grid grid-cols-[max-content_1fr] gap-x-4 gap-y-1 [&>dd]:text-dim [&>dt]:font-medium">
-        {setup.length > 0 && (
-          <>
-            <dt>Setup</dt>
-            <dd className="[overflow-wrap:anywhere]">
-              {setup.map((text) => (
-                <p key={text}>{text}</p>
-              ))}
-            </dd>
-          </>
-        )}
-        <dt>Pass criteria</dt>
-        <dd>{expects.join(' · ')}</dd>
-        <dt>Aborted if</dt>
-        <dd>{aborts.join(', or ')}</dd>
-        <dt>To undo</dt>
-        <dd>Stop the drill. A drill removes the faults that it injected, no matter how it ends.</dd>
-      </dl>
+      <TermList rows={Object.entries(terms)} />
     </>
   );
 }

@@ -5,6 +5,7 @@ import { DrillChart } from '../../../charts/drill-picture.tsx';
 import { engineCalls } from '../../../state/calls.ts';
 import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
+import { Paragraphs } from '../../../ui/prose.tsx';
 import { saveFile } from '../../../ui/save-file.ts';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { formatDateTime } from '../../../words/format.ts';
@@ -68,9 +69,7 @@ function Report({ report, page }: { report: DrillReport; page: RenderedDrillRepo
         <TextTable {...page.comparison} />
       </div>
       {page.disks && <TextTable {...page.disks} />}
-      {page.disks?.notes.map((note) => (
-        <p key={note}>{note}</p>
-      ))}
+      <Paragraphs texts={page.disks?.notes} />
       {page.outages && <TextTable {...page.outages} />}
       {page.pictures
         .filter(({ isOfThroughput }) => !isOfThroughput)

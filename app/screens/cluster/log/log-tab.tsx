@@ -10,7 +10,7 @@ import { replaceRoute } from '../../../route/router.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { AgeLabel, UnknownValue } from '../../../ui/figures.tsx';
+import { ReadAgo, UnknownValue } from '../../../ui/figures.tsx';
 import { NodeColourSwatch } from '../../../ui/swatch.tsx';
 import { formatCount } from '../../../words/format.ts';
 import { PaxosLogToolbar } from './log-toolbar.tsx';
@@ -36,7 +36,7 @@ export function PaxosLogTab({ cluster, chosen }: { cluster: ClusterView; chosen:
   };
   return (
     <>
-      <Card title="Log on each node's disk" aside={<ReadAt at={rows?.atUnixMs ?? null} />}>
+      <Card title="Log on each node's disk" aside={<ReadAgo at={rows?.atUnixMs ?? null} />}>
         <PaxosLogToolbar
           places={paxosLogLandmarksOf(acceptors)}
           newest={newest}
@@ -68,14 +68,6 @@ export function PaxosLogTab({ cluster, chosen }: { cluster: ClusterView; chosen:
         </p>
       )}
       {shown > 0 && <SlotDetailCard clusterId={clusterId} slot={shown} />}
-    </>
-  );
-}
-
-function ReadAt({ at }: { at: number | null }) {
-  return (
-    <>
-      read from the nodes <AgeLabel at={at} />
     </>
   );
 }

@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react';
 import { Card } from '../../../ui/card.tsx';
-import { AgeLabel, UnknownValue } from '../../../ui/figures.tsx';
+import { ReadAgo, UnknownValue } from '../../../ui/figures.tsx';
 
 /** `section` null: not read yet, or too long ago. `children` is shown if something was found. */
 export function HardwareSectionCard(props: {
@@ -13,14 +13,9 @@ export function HardwareSectionCard(props: {
   children: ReactNode;
 }) {
   const { title, section, at, none, aside, children } = props;
-  const age = at !== null && (
-    <>
-      read
-      <AgeLabel at={at} />
-    </>
-  );
+
   return (
-    <Card title={title} aside={aside ?? age}>
+    <Card title={title} aside={aside ?? <ReadAgo at={at} />}>
       {section === null && (
         <p className="text-dim">
           <UnknownValue /> Synod has no recent readings from the host.

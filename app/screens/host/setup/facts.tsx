@@ -1,39 +1,23 @@
 import { formatBytes, pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostView } from '../../../../electron/contract/model/model.ts';
 import { Card } from '../../../ui/card.tsx';
-import { AgeLabel } from '../../../ui/figures.tsx';
+import { ReadAgo } from '../../../ui/figures.tsx';
+import { TermList, type TermRow } from '../../../ui/term-list.tsx';
 
 export function HostFactsCard({ host }: { host: HostView }) {
   const { facts } = host;
   return (
-    <Card
-      title="System"
-      aside={
-        facts !== null && (
-          <>
-            read
-            <AgeLabel at={facts.gatheredAtUnixMs} />
-          </>
-        )
-      }
-    >
+    <Card title="System" aside={<ReadAgo at={facts?.gatheredAtUnixMs ?? null} />}>
       {facts === null ? (
         <p className="text-dim">Unknown: Synod has not logged in to this host yet.</p>
       ) : (
-        <dl className="grid grid-cols-[100px_1fr] gap-y-1">
-          {linesOf(host.hostId, facts).map(([term, value]) => (
-            <div key={term} className="contents">
-              <dt className="text-faint">{term}</dt>
-              <dd className="[overflow-wrap:anywhere]">{value ?? 'unknown'}</dd>
-            </div>
-          ))}
-        </dl>
+        <TermList rows={linesOf(host.hostId, facts).map(([term, value]) => [term, value ?? 'unknown'])} />
       )}
     </Card>
   );
 }
 
-function linesOf(hostId: string, facts: NonNullable<HostView['facts']>): readonly (readonly [string, string | null])[] {
+function linesOf(hostId: string, facts: NonNullable<HostView['facts']>): TermRow[] {
   const { cpuCount, memoryBytes, homeFreeBytes } = facts;
   return [
     ['system', `${facts.os}, kernel ${facts.kernel}`],

@@ -10,6 +10,7 @@ import { engineCalls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
+import { TermList, type TermRow } from '../../../ui/term-list.tsx';
 import { EditHostDialog } from './change-dialog.tsx';
 import { HostCheckCard } from './check-card.tsx';
 import { HostFactsCard } from './facts.tsx';
@@ -64,14 +65,7 @@ function LoginCard({ host }: { host: HostView }) {
   return (
     <Card title="Connection" testId="host-way">
       <div className="grid gap-3">
-        <dl className="grid grid-cols-[minmax(100px,auto)_1fr] gap-y-1">
-          {linesOf(host).map(([term, value]) => (
-            <div key={term} className="contents">
-              <dt className="pr-3 text-faint">{term}</dt>
-              <dd className="[overflow-wrap:anywhere]">{value}</dd>
-            </div>
-          ))}
-        </dl>
+        <TermList rows={linesOf(host)} />
         <Button needsEngine className="justify-self-start" data-testid="host-change" onClick={() => setOpen(true)}>
           Change…
         </Button>
@@ -81,7 +75,7 @@ function LoginCard({ host }: { host: HostView }) {
   );
 }
 
-function linesOf(host: HostView): readonly (readonly [string, string])[] {
+function linesOf(host: HostView): TermRow[] {
   const { name, address, port, user, auth, via, transport } = host;
   const logins = {
     default: "SSH agent, then the user's default keys",
@@ -96,8 +90,6 @@ function linesOf(host: HostView): readonly (readonly [string, string])[] {
     ['login with', auth.kind === 'key' ? auth.path : logins[auth.kind]],
     ['jump hosts', via === null ? 'from the SSH configuration' : via],
     ['SSH client', sshTransports.find(({ value }) => value === transport)?.label ?? transport],
-    ...hostNetworkFields.flatMap((field) =>
-      host[field] ? [[hostNetworkFieldTexts[field].label.toLowerCase(), host[field]] as const] : [],
-    ),
+    ...hostNetworkFields.map((field): TermRow => [hostNetworkFieldTexts[field].label.toLowerCase(), host[field]]),
   ];
 }

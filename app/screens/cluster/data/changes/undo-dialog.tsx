@@ -19,6 +19,7 @@ import { engineCalls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { MessageList } from '../../../../ui/message-list.tsx';
+import { Paragraphs } from '../../../../ui/prose.tsx';
 import { ArchiveQueryStatus, useArchiveAccess } from '../archive.tsx';
 import { PreviewKeyGroups } from '../key-groups.tsx';
 import { useBatchedWrites } from '../use-batches.ts';
@@ -129,11 +130,7 @@ function Preview({ preview, clusterId }: { preview: KeyUndoPreview; clusterId: s
           <KeyChangeSummary change={change} />
         </p>
       )}
-      {preview.notes?.map((note) => (
-        <p key={note} className="[overflow-wrap:anywhere]">
-          {note}
-        </p>
-      ))}
+      <Paragraphs texts={preview.notes} className="[overflow-wrap:anywhere]" />
       <PreviewKeyGroups
         testId="undo-preview"
         groups={writtenUndoOutcomes.map((fate) => ({ ...groups[fate], ...tallies[fate] }))}
