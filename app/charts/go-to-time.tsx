@@ -1,7 +1,6 @@
 import { type SubmitEvent, useState } from 'react';
-import { parseTimeInput } from '../../electron/shared/times.ts';
-import { timeZonePreference } from '../state/preferences.ts';
 import { cn } from '../ui/class-names.ts';
+import { parseTypedTime } from '../words/format.ts';
 
 /** A field for a time. A time without a date is the last such time before `now()`. */
 export function GoToTimeField(props: {
@@ -14,10 +13,7 @@ export function GoToTimeField(props: {
   const [problem, setProblem] = useState<string | null>(null);
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
-    const time = parseTimeInput(text, {
-      nowUnixMs: props.now(),
-      timeZone: timeZonePreference.store.get() === 'utc' ? 'UTC' : undefined,
-    });
+    const time = parseTypedTime(text, props.now());
     if (typeof time !== 'number') setProblem(time.message);
     else if (time === 0) setProblem('the history does not go back that far');
     else if (time > props.now()) setProblem('the history ends before that time');

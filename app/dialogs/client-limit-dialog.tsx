@@ -13,8 +13,7 @@ import { parseDurationInput } from '../../electron/contract/basics/quantities.ts
 import { useCluster } from '../live/fleet.ts';
 import { engineCalls } from '../state/calls.ts';
 import { TextField } from '../ui/field.tsx';
-import { remedyHints } from '../ui/hints.tsx';
-import { MessageList } from '../ui/message-list.tsx';
+import { RefusalsAndWarnings } from '../ui/objections.tsx';
 import { useForm } from '../ui/use-form.ts';
 import { formatCount } from '../words/format.ts';
 import { ChangeDialog } from './change-dialog.tsx';
@@ -77,12 +76,7 @@ export function ClientLimitDialog({
       preview={{
         ask: engineCalls.actions.preview.call,
         follows: 'typing',
-        render: ({ refusals, remedies, warnings }) => (
-          <>
-            <MessageList items={refusals} hints={remedyHints(remedies)} tone="refusal" />
-            <MessageList items={warnings} tone="warning" />
-          </>
-        ),
+        render: (preview) => <RefusalsAndWarnings {...preview} />,
         terms: ({ words }) => ({ verb: words.run }),
       }}
       run={(order, { shown, why }) => engineCalls.actions.run.call({ ...order, why, consent: shown.consent })}

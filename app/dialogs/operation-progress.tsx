@@ -27,7 +27,7 @@ const shown = new Map<string, { done: number; ratio: number }>();
 export function OperationProgress({ operation }: { operation: Operation }) {
   const now = useNow();
   useWatchedOperation(operation.operationId);
-  const groups = groupByHost(operation.steps);
+  const groups = Map.groupBy(operation.steps, ({ host }) => host);
   const done = operation.steps.filter(({ state }) => state === 'succeeded' || state === 'unchanged').length;
   const failures = operation.steps.flatMap((step) => (step.failure === null ? [] : [step.failure]));
   const shown =
@@ -56,15 +56,15 @@ export function OperationProgress({ operation }: { operation: Operation }) {
         <FailureNote key={`${failure.host} ${failure.step} ${failure.message}`} failure={failure} />
       ))}
       <div className="grid grid-cols-[repeat(auto-fit,minmax(236px,1fr))] gap-2">
-        {groups.map((group) => (
+        {Array.from(groups, ([host, steps]) => (
           <section
-            key={group.host ?? ''}
-            aria-label={group.host ?? 'cluster'}
+            key={host ?? ''}
+            aria-label={host ?? 'cluster'}
             className="min-w-0 rounded-lg border border-line bg-bg px-3 py-2"
           >
-            <h3 className="mb-1 text-xs font-semibold text-dim">{group.host ?? 'the whole cluster'}</h3>
+            <h3 className="mb-1 text-xs font-semibold text-dim">{host ?? 'the whole cluster'}</h3>
             <ol className="grid gap-1">
-              {group.steps.map((step) => (
+              {steps.map((step) => (
                 <StepLine key={step.step} step={step} now={operation.endedAtUnixMs ?? now} />
               ))}
             </ol>
@@ -92,15 +92,14 @@ function StopButton({ operationId }: { operationId: string }) {
   );
 }
 
+const barTones: Partial<Record<Operation['state'], string>> = {
+  failed: 'bg-bad',
+  unknown: 'bg-unknown',
+  succeeded: 'bg-ok',
+};
+
 export function OperationProgressBar({ operation }: { operation: Operation }) {
-  const tone =
-    operation.state === 'failed'
-      ? 'bg-bad'
-      : operation.state === 'unknown'
-        ? 'bg-unknown'
-        : operation.state === 'succeeded'
-          ? 'bg-ok'
-          : 'bg-accent';
+  const tone = barTones[operation.state] ?? 'bg-accent';
   return (
     <Progress.Root value={Math.round(operationProgressRatio(operation) * 100)} aria-label={operation.title}>
       <Progress.Track className="h-1.5 overflow-hidden rounded-full bg-raise">
@@ -135,12 +134,6 @@ export function StepLine({ step, now }: { step: OperationStep; now: number }) {
       </span>
     </li>
   );
-}
-
-function groupByHost(steps: readonly OperationStep[]): { host: string | null; steps: OperationStep[] }[] {
-  const groups = new Map<string | null, OperationStep[]>();
-  for (const step of steps) groups.set(step.host, [...(groups.get(step.host) ?? []), step]);
-  return [...groups].map(([host, ofHost]) => ({ host, steps: ofHost }));
 }
 
 /** `operation` null: the engine has not reported it yet. */

@@ -1,49 +1,17 @@
-/** A field for a TCP port. The placeholder says what an empty field means. */
 import { TextField } from '../ui/field.tsx';
-import { portFieldProblem } from './field-problems.ts';
+import type { FormFields } from '../ui/use-form.ts';
 
-interface PortFieldProps {
-  readonly label: string;
-  readonly placeholder?: string;
-  readonly className?: string;
-  readonly value: string;
-  readonly onChange: (value: string) => void;
-}
+type NodePorts = Record<'peerPort' | 'clientPort', string>;
 
-export function PortField({ value, onChange, ...styles }: PortFieldProps) {
-  return (
-    <TextField
-      {...styles}
-      inputMode="numeric"
-      problem={portFieldProblem(value)}
-      value={value}
-      onChange={(event) => onChange(event.target.value)}
-    />
-  );
-}
-
-type NodePorts = Readonly<Record<'peerPort' | 'clientPort', string>>;
-
-export function NodePortFields(props: {
-  placeholder: string;
-  ports: NodePorts;
-  onChange: (changed: Partial<NodePorts>) => void;
-}) {
-  const { placeholder, ports, onChange } = props;
+/** The fields for a node's ports. The placeholder says what an empty field means. */
+export function NodePortFields({ placeholder, field }: Pick<FormFields<NodePorts>, 'field'> & { placeholder: string }) {
   return (
     <div className="grid max-w-xs grid-cols-2 gap-3">
-      <PortField
-        label="Peer port"
-        placeholder={placeholder}
-        value={ports.peerPort}
-        onChange={(peerPort) => onChange({ peerPort })}
-      />
-      <PortField
-        label="Client port"
-        placeholder={placeholder}
-        value={ports.clientPort}
-        onChange={(clientPort) => onChange({ clientPort })}
-      />
+      <TextField label="Peer port" inputMode="numeric" placeholder={placeholder} {...field('peerPort')} />
+      <TextField label="Client port" inputMode="numeric" placeholder={placeholder} {...field('clientPort')} />
     </div>
   );
 }
+
+/** null: the field is empty. */
+export const portOf = (text: string): number | null => (text === '' ? null : Number(text));

@@ -16,7 +16,7 @@ export function SelectedLogLine(props: {
   onClose: () => void;
 }) {
   const { line, lane } = props;
-  const { read } = parseNodeLogLine(line.line);
+  const read = parseNodeLogLine(line.line);
   return (
     <section aria-label="Selected line" className="border-t border-line px-3 py-2" data-testid="journal-chosen">
       <header className="flex items-center gap-3 text-xs text-faint">

@@ -9,18 +9,21 @@ import { type JournalLine, journalLineKey } from './lines.ts';
 
 const steps: Partial<Record<string, number>> = { ArrowDown: 1, ArrowUp: -1, PageDown: 20, PageUp: -20 };
 
+interface JournalListProps {
+  readonly label: string;
+  readonly lines: readonly JournalLine[];
+  readonly lanes: ReadonlyMap<string, JournalLineSource>;
+  readonly isFollowing: boolean;
+  /** Scrolls this time into the upper third when it changes. null: none. */
+  readonly selectedUnixMs: number | null;
+  readonly selected: string | null;
+  readonly onSelect: (key: string | null) => void;
+  readonly onScrollUp?: () => void;
+  readonly onScrollToEnd?: () => void;
+}
+
 /** The lines. Arrow keys select one; `SelectedLogLine` shows it in full. */
-export function JournalList(props: {
-  label: string;
-  lines: readonly JournalLine[];
-  lanes: ReadonlyMap<string, JournalLineSource>;
-  isFollowing: boolean;
-  selectedUnixMs: number | null;
-  selected: string | null;
-  onSelect: (key: string | null) => void;
-  onScrollUp?: () => void;
-  onScrollToEnd?: () => void;
-}) {
+export function JournalList(props: JournalListProps) {
   const { lines, selected, onSelect } = props;
   const today = formatDate(useNowInSeconds());
   const { scroller, onScroll, rows } = useWindow(props);
@@ -75,16 +78,7 @@ export function JournalList(props: {
 const ROW_HEIGHT_PX = 22;
 const ROWS_BESIDE = 12;
 
-interface WindowOptions {
-  readonly lines: readonly JournalLine[];
-  readonly isFollowing: boolean;
-  /** Scrolls this time into the upper third when it changes. null: none. */
-  readonly selectedUnixMs: number | null;
-  readonly onScrollUp?: () => void;
-  readonly onScrollToEnd?: () => void;
-}
-
-function useWindow(options: WindowOptions) {
+function useWindow(options: JournalListProps) {
   const { lines, isFollowing, selectedUnixMs } = options;
   const scroller = useRef<HTMLElement>(null);
   const top = useRef({ line: undefined as JournalLine | undefined, offsetPx: 0, scrollTop: 0 });

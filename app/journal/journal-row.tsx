@@ -7,6 +7,9 @@ import type { JournalLineSource } from './lane.ts';
 import { type JournalLine, journalLineKey } from './lines.ts';
 import { type LogLevel, parseNodeLogLine } from './log-line.ts';
 
+const levels = ['trace', 'debug', 'info', 'warn', 'error', 'fatal'] as const;
+type LogLevel = (typeof levels)[number];
+
 const washes: Partial<Record<LogLevel, string>> = { warn: 'bg-warnwash', error: 'bg-badwash', fatal: 'bg-badwash' };
 const tones: Record<LogLevel, string> = {
   trace: 'text-faint',
@@ -17,10 +20,9 @@ const tones: Record<LogLevel, string> = {
   fatal: 'font-semibold text-bad',
 };
 
+/** The logger numbers its levels 10, 20, … 60. */
 export function logLevelOf(level: number | null): LogLevel | null {
-  if (level === null) return null;
-  const names = { 60: 'fatal', 50: 'error', 40: 'warn', 30: 'info', 20: 'debug' } as const;
-  return ([60, 50, 40, 30, 20] as const).map((from) => (level >= from ? names[from] : null)).find(Boolean) ?? 'trace';
+  return level === null ? null : (levels.findLast((_, at) => level >= 10 * (at + 1)) ?? 'trace');
 }
 
 interface RowProps {
@@ -72,7 +74,7 @@ export const JournalRow = memo(function JournalRow(props: RowProps) {
 });
 
 function Said({ line }: { line: string }) {
-  const { read } = parseNodeLogLine(line);
+  const read = parseNodeLogLine(line);
   if (read === null) return <span className="truncate font-mono text-xs">{line}</span>;
   return (
     <span className="truncate">

@@ -1,5 +1,5 @@
 import { ArrowDownToLine, Copy, Download, Pause } from 'lucide-react';
-import { type ReactNode, useEffect, useRef } from 'react';
+import { type ReactNode } from 'react';
 import { pluralizeWithCommas } from '../../cluster-node/shared/contract/common/wording.ts';
 import { GoToTimeField } from '../charts/go-to-time.tsx';
 import { engineNow } from '../state/clock.ts';
@@ -28,11 +28,10 @@ export function JournalToolbar(props: {
   children: ReactNode;
 }) {
   const { filter, onFilter, newLines } = props;
-  const search = useSlashKey();
+
   return (
     <div className="flex flex-wrap items-end gap-x-3 gap-y-2">
       <FilterField
-        ref={search}
         label="Filter: words, -excluded"
         value={filter.text}
         onChange={(event) => onFilter({ ...filter, text: event.target.value })}
@@ -65,20 +64,4 @@ export function JournalToolbar(props: {
       </div>
     </div>
   );
-}
-
-/** The key `/` moves the focus to the filter, except in text fields and dialogs. */
-function useSlashKey() {
-  const field = useRef<HTMLInputElement>(null);
-  useEffect(() => {
-    const onKey = (event: KeyboardEvent) => {
-      const target = event.target instanceof Element ? event.target : null;
-      if (event.key !== '/' || target?.closest('input, select, textarea, [role=dialog]')) return;
-      event.preventDefault();
-      field.current?.select();
-    };
-    document.addEventListener('keydown', onKey);
-    return () => document.removeEventListener('keydown', onKey);
-  }, []);
-  return field;
 }

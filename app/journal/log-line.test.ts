@@ -1,12 +1,10 @@
 import { expect, it } from 'vitest';
 import { parseNodeLogLine } from './log-line.ts';
 
-it('reads a record: time, level, message and other fields', () => {
+it('reads the message and the other fields of a record', () => {
   const raw =
     '{"level":30,"time":"2026-11-23T13:23:38.672Z","nodeId":"n-j206o2nq","node":"node-3","event":"electionStarted","sequence":3,"ballot":1027,"memberSlot":null,"msg":"started an election"}';
-  expect(parseNodeLogLine(raw).read).toEqual({
-    atUnixMs: Date.parse('2026-11-23T13:23:38.672Z'),
-    level: 'info',
+  expect(parseNodeLogLine(raw)).toEqual({
     message: 'started an election',
     fields: [
       ['event', 'electionStarted'],
@@ -17,9 +15,9 @@ it('reads a record: time, level, message and other fields', () => {
 
 it('shows the message of an error without its stack', () => {
   const raw = '{"level":50,"time":1,"err":{"type":"Error","message":"disk full","stack":"…"},"msg":"stalled"}';
-  expect(parseNodeLogLine(raw).read?.fields).toEqual([['err', 'disk full']]);
+  expect(parseNodeLogLine(raw)?.fields).toEqual([['err', 'disk full']]);
 });
 
 it.each(['Killed', '{"level":30', '{"a":1}', ''])('leaves %j as it is', (raw) => {
-  expect(parseNodeLogLine(raw)).toEqual({ raw, read: null });
+  expect(parseNodeLogLine(raw)).toBeNull();
 });

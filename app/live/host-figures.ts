@@ -40,10 +40,6 @@ export function hostMemoryUsedRatio(host: HostView): number | null {
 
 /** The highest fsync latency of the host's nodes. null: there were no writes, or no node answers. */
 export function fsyncP99Ms(nodes: readonly NodeView[]): number | null {
-  return highest(nodes.map((node) => lastKnownNodeState(node).sample?.fsyncLatency.p99Ms ?? null));
-}
-
-function highest(values: readonly (number | null)[]): number | null {
-  const known = values.filter((value) => value !== null);
+  const known = nodes.flatMap((node) => lastKnownNodeState(node).sample?.fsyncLatency.p99Ms ?? []);
   return known.length === 0 ? null : Math.max(...known);
 }

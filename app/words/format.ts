@@ -1,6 +1,7 @@
 /** Formats numbers and times for the screen. */
 import { formatDuration, roundDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import { formatZonedTime } from '../../electron/shared/times.ts';
+import { formatZonedTime, parseTimeInput } from '../../electron/shared/times.ts';
+import { engineNow } from '../state/clock.ts';
 import { timeZonePreference } from '../state/preferences.ts';
 
 const counts = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
@@ -60,7 +61,15 @@ export function formatDateTime(unixMs: number): string {
 
 /** With seconds, "2026-11-26 14:21:53 +01:00". */
 export function formatTimestamp(unixMs: number): string {
-  return formatZonedTime(unixMs, timeZonePreference.store.get() === 'utc' ? 'UTC' : undefined);
+  return formatZonedTime(unixMs, chosenTimeZone());
+}
+
+/** undefined: the local one. */
+const chosenTimeZone = () => (timeZonePreference.store.get() === 'utc' ? 'UTC' : undefined);
+
+/** Parses a time that the operator has typed, in the selected time zone. */
+export function parseTypedTime(text: string, nowUnixMs = engineNow()) {
+  return parseTimeInput(text, { nowUnixMs, timeZone: chosenTimeZone() });
 }
 
 /** The selected zone at the given time: "UTC" or "+01:00". */

@@ -1,4 +1,5 @@
 import { seriesValueAt } from '../../live/rows.ts';
+import { formatCsv } from '../../words/csv.ts';
 import { type ChartLine, chartLineName } from '../chart-line.ts';
 import type { Chart } from '../use-chart.ts';
 
@@ -9,11 +10,7 @@ export function chartToCsv(chart: Pick<Chart, 'unit' | 'lines' | 'recording'>): 
     new Date(row.t).toISOString(),
     ...chart.lines.map((line) => String(seriesValueAt(row, line.series) ?? '')),
   ]);
-  return [header, ...rows].map((cells) => `${cells.map(quoted).join(',')}\r\n`).join('');
-}
-
-function quoted(cell: string): string {
-  return /[",\r\n]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
+  return formatCsv([header, ...rows]);
 }
 
 /** "node-1 p99 (ms)". */

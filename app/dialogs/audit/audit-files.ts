@@ -1,6 +1,7 @@
 /** Audit entries as CSV and JSON files, with times in UTC. */
 import type { AuditEntry } from '../../../electron/contract/state/audit.ts';
 import { describeAuthor } from '../../../electron/contract/model/authors.ts';
+import { formatCsv } from '../../words/csv.ts';
 
 const iso = (unixMs: number | null) => (unixMs === null ? '' : new Date(unixMs).toISOString());
 
@@ -22,16 +23,15 @@ const columns: readonly (readonly [string, (entry: AuditEntry) => string])[] = [
 /** CSV after RFC 4180, one line per entry. Without the byte order mark, Excel does not read it as UTF-8. */
 export function auditCsv(entries: readonly AuditEntry[]): string {
   const lines = [columns.map(([name]) => name), ...entries.map((entry) => columns.map(([, of]) => of(entry)))];
-  return `\ufeff${lines.map((line) => `${line.map(quoted).join(',')}\r\n`).join('')}`;
+  return `\ufeff${formatCsv(lines.map((line) => line.map(withoutFormulas)))}`;
 }
 
 /**
  * An apostrophe keeps spreadsheets from running text as a formula. One that separates cells by semicolons or tabs
  * ignores our quotes, so it may also begin a cell after such a character or a line break.
  */
-function quoted(text: string): string {
-  const safe = text.replace(/(?<=^|[;\t\r\n])(?=[ "]*[=+\-@])/g, "'");
-  return /[",\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
+function withoutFormulas(text: string): string {
+  return text.replace(/(?<=^|[;\t\r\n])(?=[ "]*[=+\-@])/g, "'");
 }
 
 export function auditJson(entries: readonly AuditEntry[]): string {

@@ -11,7 +11,7 @@ import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
 import { formatCount, formatDateTime } from '../../words/format.ts';
-import { type FolderBrowserState, FolderBrowser, FolderBrowserRow, useFolderBrowser } from './folder-view.tsx';
+import { FolderBrowser, FolderBrowserRow, useFolderBrowser } from './folder-view.tsx';
 import { AgeIdentityField, isCompleteAgeIdentity, BackupLocationFields, useBackupLocation } from './place-fields.tsx';
 
 type Picked = Omit<BackupFetchRequest, 'identity'>;
@@ -50,13 +50,13 @@ export function BackupSourcePicker({ source }: { source: BackupSource }) {
           { value: 'store', label: 'In S3 or on a host' },
         ]}
       />
-      {where === 'here' ? <Local {...{ folder, picked, pick }} /> : <Stored {...{ picked, pick }} />}
+      {where === 'here' ? (
+        <FolderBrowser folder={folder} picked={picked?.from ?? null} onPick={(from) => pick({ from })} />
+      ) : (
+        <Stored {...{ picked, pick }} />
+      )}
     </>
   );
-}
-
-function Local({ folder, picked, pick }: Pick<BackupSource, 'picked' | 'pick'> & { folder: FolderBrowserState }) {
-  return <FolderBrowser folder={folder} picked={picked?.from ?? null} onPick={(from) => pick({ from })} />;
 }
 
 function Stored({ picked, pick }: Pick<BackupSource, 'picked' | 'pick'>) {

@@ -32,6 +32,7 @@ export function RestorePointPicker({ source }: { source: RestorePointSource }) {
   const stores = owners.flatMap(({ clusterId: value, name, backups }) =>
     backups?.settings.store ? { value, label: `${name}: ${formatBackupDestination(backups.settings.store)}` } : [],
   );
+  if (source.replayed) return <SelectedRestorePoint source={source} />;
   if (replay.isFetching)
     return (
       <div className="grid gap-2 py-4">
@@ -201,7 +202,7 @@ function Refusal({ source }: { source: RestorePointSource }) {
 }
 
 /** Replaces the picker once the log has been replayed to the restore point. */
-export function SelectedRestorePoint({ source: { replayed, reset } }: { source: RestorePointSource }) {
+function SelectedRestorePoint({ source: { replayed, reset } }: { source: RestorePointSource }) {
   if (replayed === null) return null;
   const { clusterName, revision, createdAtUnixMs } = replayed.manifest;
   return (

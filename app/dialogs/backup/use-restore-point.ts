@@ -8,12 +8,11 @@ import {
   type ArchiveReplayRequest,
   awaitReplayResult,
 } from '../../../electron/contract/changes/restore.ts';
-import { parseTimeInput } from '../../../electron/shared/times.ts';
 import { fleetStore } from '../../live/fleet.ts';
 import { engineCalls } from '../../state/calls.ts';
-import { timeZonePreference } from '../../state/preferences.ts';
 import { useStore } from '../../state/store.ts';
 import { useForm } from '../../ui/use-form.ts';
+import { parseTypedTime } from '../../words/format.ts';
 import { useBackupLocation } from './place-fields.tsx';
 
 export const OTHER_BACKUP_LOCATION_ID = '';
@@ -35,10 +34,7 @@ export function parseRestoreTarget(
     const digits = text.replaceAll(/[\s,]/g, '');
     return /^[1-9]\d{0,15}$/.test(digits) ? { kind, revision: Number(digits) } : 'enter a whole number';
   }
-  const atUnixMs = parseTimeInput(text, {
-    nowUnixMs,
-    timeZone: timeZonePreference.store.get() === 'utc' ? 'UTC' : undefined,
-  });
+  const atUnixMs = parseTypedTime(text, nowUnixMs);
   if (typeof atUnixMs !== 'number') return atUnixMs.message;
   return atUnixMs > nowUnixMs ? 'this time is in the future' : { kind, atUnixMs: Math.floor(atUnixMs) };
 }

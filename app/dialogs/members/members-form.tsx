@@ -7,7 +7,7 @@ import { SelectField, TextField } from '../../ui/field.tsx';
 import { Collapsible } from '../../ui/collapsible.tsx';
 import { useForm } from '../../ui/use-form.ts';
 import { folderFieldProblem, portFieldProblem } from '../field-problems.ts';
-import { NodePortFields } from '../port-field.tsx';
+import { NodePortFields, portOf } from '../port-field.tsx';
 
 const nodeLabels = { add: '', remove: 'Node to remove', replace: 'Node to replace', move: 'Node to move' };
 
@@ -70,7 +70,7 @@ export function MembersFormView({ form, cluster }: { form: MembersForm; cluster:
                 {...form.check('isStandardFolder')}
               />
             )}
-            <NodePortFields placeholder="same as other nodes" ports={fields} onChange={form.set} />
+            <NodePortFields placeholder="same as other nodes" field={form.field} />
           </div>
         </Collapsible>
       )}
@@ -142,8 +142,4 @@ function changeOf(kind: MembersChangeKind, clusterId: string, fields: MembersFie
     case 'move':
       return { kind, clusterId, nodeId, dataFolder };
   }
-}
-
-function portOf(port: string): number | null {
-  return port === '' ? null : Number(port);
 }

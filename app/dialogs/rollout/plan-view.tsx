@@ -109,6 +109,7 @@ const openFirst = new Set<Step['change']>(['update', 'remove']);
 function HostSteps({ host }: { host: HostPlan }) {
   const [toggled, setToggled] = useState<ReadonlySet<string>>(new Set());
   const [all, setAll] = useState(false);
+  const phases = Map.groupBy(host.steps, ({ phase }) => phase);
   const isOpen = (step: Step) => isFolded(step) && (all || openFirst.has(step.change) !== toggled.has(keyOf(step)));
   const toggle = (step: Step) => {
     const next = new Set(toggled);
@@ -125,7 +126,7 @@ function HostSteps({ host }: { host: HostPlan }) {
           className="max-h-[46vh] overflow-y-auto rounded-lg border border-line bg-bg"
         >
           <ol>
-            {phasesOf(host.steps).map(({ phase, steps }, at) => (
+            {Array.from(phases, ([phase, steps], at) => (
               <li key={phase} className="not-first:border-t">
                 <div className="flex items-center bg-raise/60 pr-1 pl-3">
                   <h3 className="py-1 text-xs font-semibold text-dim">{phase}</h3>
@@ -209,12 +210,6 @@ function whyOf({ change, why, diff }: Step): string {
 
 function keyOf(step: Step): string {
   return `${step.phase} ${step.kind} ${step.change} ${step.target}`;
-}
-
-function phasesOf(steps: readonly Step[]): { phase: string; steps: Step[] }[] {
-  const phases = new Map<string, Step[]>();
-  for (const step of steps) phases.set(step.phase, [...(phases.get(step.phase) ?? []), step]);
-  return [...phases].map(([phase, ofPhase]) => ({ phase, steps: ofPhase }));
 }
 
 /** A diff with coloured lines. The lines also start with "+ " or "- ", for people who cannot see the colours. */

@@ -7,7 +7,6 @@ import {
   isExplainableIncident,
   type Incident,
   periodAroundIncident,
-  type Symptom,
 } from '../../../electron/contract/incidents/incidents.ts';
 import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { formatRoute } from '../../route/route.ts';
@@ -62,13 +61,6 @@ export function incidentUrl(incident: Incident, nowUnixMs = engineNow()): string
   return `${formatRoute({ screen: 'incidents', clusterId })}${choice}&incident=${incident.incidentId}`;
 }
 
-/** "for 3 min", "ended after 12 s". */
-export function describeSymptomDuration(symptom: Symptom, nowUnixMs: number): string {
-  const { beganAtUnixMs, endedAtUnixMs } = symptom;
-  const period = formatDuration(Math.max(1000, roundDuration((endedAtUnixMs ?? nowUnixMs) - beganAtUnixMs)));
-  return endedAtUnixMs === null ? `for ${period}` : `ended after ${durationQualifier(symptom)}${period}`;
-}
-
 /** Keeps `incidentsStore` current. Called once. */
 export function watchIncidents(): void {
   let all: readonly Incident[] = [];
@@ -104,12 +96,11 @@ function notifyIncidents(news: readonly Incident[]): void {
     // With the same tag, this silently replaces the notification that announced the start.
     const about = { tag: `incident ${incidentId} ${level}`, hash: incidentUrl(incident) };
     if (endedAtUnixMs === null) notifyDesktop({ ...about, title, text });
-    else
-      notifyDesktop({
-        ...about,
-        title: `Ended: ${title}`,
-        text: `The incident ${describeSymptomDuration(incident, endedAtUnixMs)}.`,
-      });
+    else {
+      const lasted = formatDuration(Math.max(1000, roundDuration(endedAtUnixMs - incident.beganAtUnixMs)));
+      const ended = `The incident ended after ${durationQualifier(incident)}${lasted}.`;
+      notifyDesktop({ ...about, title: `Ended: ${title}`, text: ended });
+    }
   }
 }
 

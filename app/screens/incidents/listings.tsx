@@ -185,15 +185,7 @@ export function mergePeriodActivity(
     ({ atUnixMs, subject, level }) => level !== 'action' || !begun.has(`${atUnixMs} ${subject}`),
   );
   return [
-    ...others.map(
-      ({ eventId, atUnixMs, level, subject, text }): Happening => ({
-        key: String(eventId),
-        atUnixMs,
-        level,
-        subject,
-        text,
-      }),
-    ),
+    ...others.map((event): Happening => ({ ...event, key: String(event.eventId) })),
     ...actions.map(({ operationId: key, startedAtUnixMs: atUnixMs, title, why, ...author }): Happening => {
       const who = describeAuthor(author);
       return { key, atUnixMs, level: 'action', subject: title, text: `by ${who}${why === null ? '' : `: ${why}`}` };

@@ -33,13 +33,14 @@ export type AccessChangeDraft =
 type FormProps = Frame & { readonly state: AccessState };
 
 export function AccessChangeDialog({ request, state, ...frame }: FormProps & { request: AccessChangeDraft }) {
+  const removal = (title: string, verb: string, change: AccessChange) => (
+    <PreviewedChange {...frame} {...{ title, verb, change }} isDangerous />
+  );
   switch (request.kind) {
     case 'authEnable':
       return <Enable {...frame} state={state} />;
     case 'authDisable':
-      return (
-        <PreviewedChange {...frame} title="Turn authentication off" verb="Turn off" isDangerous change={request} />
-      );
+      return removal('Turn authentication off', 'Turn off', request);
     case 'userAdd':
       return <AddUser {...frame} state={state} />;
     case 'userRoles':
@@ -47,39 +48,15 @@ export function AccessChangeDialog({ request, state, ...frame }: FormProps & { r
     case 'userPassword':
       return <NewPassword {...frame} user={request.user} />;
     case 'userDelete':
-      return (
-        <PreviewedChange
-          {...frame}
-          title={`Delete the user ${request.user}`}
-          verb="Delete"
-          isDangerous
-          change={request}
-        />
-      );
+      return removal(`Delete the user ${request.user}`, 'Delete', request);
     case 'roleAdd':
       return <AddRole {...frame} />;
     case 'roleGrant':
       return <Grant {...frame} role={request.role} />;
     case 'roleRevoke':
-      return (
-        <PreviewedChange
-          {...frame}
-          title={`Revoke a permission from ${request.role}`}
-          verb="Revoke"
-          isDangerous
-          change={request}
-        />
-      );
+      return removal(`Revoke a permission from ${request.role}`, 'Revoke', request);
     case 'roleDelete':
-      return (
-        <PreviewedChange
-          {...frame}
-          title={`Delete the role ${request.role}`}
-          verb="Delete"
-          isDangerous
-          change={request}
-        />
-      );
+      return removal(`Delete the role ${request.role}`, 'Delete', request);
   }
 }
 

@@ -12,7 +12,7 @@ import { refetchEvery } from '../data/read-again.ts';
 import { CertificatesCard } from './certificates-card.tsx';
 import { ClientConnectionCard, UserCertificateDialog } from './connect-card.tsx';
 import { type AccessChangeDraft, AccessChangeDialog } from './access-change-dialog.tsx';
-import { RolesCard, UsersCard } from './user-cards.tsx';
+import { type AccessCardProps, RolesCard, UsersCard } from './user-cards.tsx';
 
 /** The polling interval. Polling is needed because clients can also change users and roles. */
 const AGAIN_MS = 10_000;
@@ -40,7 +40,7 @@ export function AccessTab({ cluster }: { cluster: ClusterView }) {
           {state === undefined && error === null && (
             <BusyIndicator className="h-16 px-4">Reading users and roles…</BusyIndicator>
           )}
-          {state !== undefined && <Authentication isEnabled={state.isEnabled} onRequest={onRequest} />}
+          {state !== undefined && <Authentication {...{ state, onRequest }} />}
         </section>
         {state !== undefined && <UsersCard {...{ state, onRequest }} onCertificate={setCertificateOf} />}
         {state !== undefined && <RolesCard {...{ state, onRequest }} />}
@@ -60,13 +60,7 @@ export function AccessTab({ cluster }: { cluster: ClusterView }) {
   );
 }
 
-function Authentication({
-  isEnabled,
-  onRequest,
-}: {
-  isEnabled: boolean;
-  onRequest: ((request: AccessChangeDraft) => void) | null;
-}) {
+function Authentication({ state: { isEnabled }, onRequest }: AccessCardProps) {
   const Icon = isEnabled ? ShieldCheck : ShieldOff;
   return (
     <div className="flex min-h-16 items-center gap-3 px-4 py-2">

@@ -16,7 +16,7 @@ import { Menu, MenuItem } from '../../../ui/menu.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import type { AccessChangeDraft } from './access-change-dialog.tsx';
 
-interface CardProps {
+export interface AccessCardProps {
   readonly state: AccessState;
   /** null: nothing can be changed now. */
   readonly onRequest: ((request: AccessChangeDraft) => void) | null;
@@ -25,19 +25,21 @@ interface CardProps {
 const FILTER_FROM = 8;
 const MAX_ROWS = 50;
 
-export function UsersCard({ state, onRequest, onCertificate }: CardProps & { onCertificate: (user: string) => void }) {
-  const item = (request: AccessChangeDraft) => ({
-    needsEngine: true,
-    disabled: onRequest === null,
-    onClick: () => onRequest?.(request),
-  });
+/** Returns the properties of a button or menu item that asks for a change. */
+const requestControls = (onRequest: AccessCardProps['onRequest']) => (request: AccessChangeDraft) => ({
+  needsEngine: true,
+  disabled: onRequest === null,
+  onClick: () => onRequest?.(request),
+});
+
+export function UsersCard({
+  state,
+  onRequest,
+  onCertificate,
+}: AccessCardProps & { onCertificate: (user: string) => void }) {
+  const item = requestControls(onRequest);
   return (
-    <NamedList
-      noun="user"
-      all={state.users}
-      nothing="None."
-      onAdd={onRequest && (() => onRequest({ kind: 'userAdd' }))}
-    >
+    <NamedList noun="user" all={state.users} nothing="None." adding={item({ kind: 'userAdd' })}>
       {({ name: user, hasPassword, roles }) => (
         <div className="flex items-center gap-3">
           <div className="min-w-0 flex-1">
@@ -70,19 +72,10 @@ export function UsersCard({ state, onRequest, onCertificate }: CardProps & { onC
   );
 }
 
-export function RolesCard({ state, onRequest }: CardProps) {
-  const item = (request: AccessChangeDraft) => ({
-    needsEngine: true,
-    disabled: onRequest === null,
-    onClick: () => onRequest?.(request),
-  });
+export function RolesCard({ state, onRequest }: AccessCardProps) {
+  const item = requestControls(onRequest);
   return (
-    <NamedList
-      noun="role"
-      all={state.roles}
-      nothing="Only the built-in root."
-      onAdd={onRequest && (() => onRequest({ kind: 'roleAdd' }))}
-    >
+    <NamedList noun="role" all={state.roles} nothing="Only the built-in root." adding={item({ kind: 'roleAdd' })}>
       {({ name: role, permissions }) => (
         <>
           <div className="flex items-center gap-3">
@@ -110,14 +103,12 @@ export function RolesCard({ state, onRequest }: CardProps) {
                   {describeKeyScope(permission.scope)}
                 </span>
                 <Button
-                  needsEngine
                   variant="ghost"
                   size="icon"
                   className="h-6"
-                  disabled={onRequest === null}
                   aria-label={`Revoke from ${role}: ${describePermission(permission)}`}
                   title="Revoke this permission"
-                  onClick={() => onRequest?.({ kind: 'roleRevoke', role, scope: permission.scope })}
+                  {...item({ kind: 'roleRevoke', role, scope: permission.scope })}
                 >
                   <X aria-hidden className="size-3.5" />
                 </Button>
@@ -134,15 +125,15 @@ function NamedList<Row extends { name: string }>(props: {
   noun: 'user' | 'role';
   all: readonly Row[];
   nothing: string;
-  onAdd: (() => void) | null;
+  adding: ReturnType<ReturnType<typeof requestControls>>;
   children: (row: Row) => ReactNode;
 }) {
-  const { noun, all, onAdd } = props;
+  const { noun, all, adding } = props;
   const [typed, setTyped] = useState('');
   const hasFilter = all.length >= FILTER_FROM;
   const rows = hasFilter ? all.filter(({ name }) => name.toLowerCase().includes(typed.toLowerCase())) : all;
   const add = (
-    <Button needsEngine size="sm" disabled={onAdd === null} data-testid={`${noun}-add`} onClick={() => onAdd?.()}>
+    <Button size="sm" data-testid={`${noun}-add`} {...adding}>
       Add a {noun}…
     </Button>
   );

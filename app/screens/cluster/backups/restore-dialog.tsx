@@ -10,7 +10,6 @@ import {
 } from '../../../dialogs/backup/backup-source.tsx';
 import { FolderBrowserRow } from '../../../dialogs/backup/folder-view.tsx';
 import {
-  SelectedRestorePoint,
   RestoreKindSwitch,
   RestorePointPicker,
   type RestoreKind,
@@ -51,8 +50,7 @@ export function RestoreBackupDialog(props: ClusterDialogProps & { file?: string;
       renderRemedy={() => kind === 'backup' && <DecryptionKeyPrompt source={chosen} />}
     >
       {!isChosen && <RestoreKindSwitch value={kind} onChange={setKind} />}
-      {kind === 'pointInTime' &&
-        (isChosen ? <SelectedRestorePoint source={restorePoint} /> : <RestorePointPicker source={restorePoint} />)}
+      {kind === 'pointInTime' && <RestorePointPicker source={restorePoint} />}
       {kind === 'backup' && picked === null && (
         <>
           <ListedBackups cluster={cluster} onPick={(from) => chosen.pick({ from })} />

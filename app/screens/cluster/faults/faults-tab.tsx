@@ -1,9 +1,9 @@
 /** Injects faults. While links are selected, the graph and the consequences show what the fault would do. */
 import { useQuery } from '@tanstack/react-query';
+import { skipToken } from '../../../../@tanstack/react-query';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { ActionConsequenceView } from '../../../dialogs/consequence-view.tsx';
-import { useActionPreview } from '../../../dialogs/use-preview.ts';
-import { engineCalls } from '../../../state/calls.ts';
+import { debouncedQuery, engineCalls } from '../../../state/calls.ts';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
@@ -14,12 +14,18 @@ import { FaultList } from './fault-list.tsx';
 
 /** Waits while the operator draws several cells. */
 const PREVIEW_DELAY_MS = 200;
+const REFRESH_MS = 2000;
 
 export function FaultsTab({ cluster }: { cluster: ClusterView }) {
   const form = useFaultForm(cluster);
   // This call makes the engine include the commands of other consoles' drills in the cluster's faults.
   useQuery(engineCalls.drills.findCommands.queryOptions());
-  const { consequence, failure } = useActionPreview(form.linkAction, PREVIEW_DELAY_MS);
+  const preview = engineCalls.actions.preview.queryOptions({
+    input: form.linkAction ?? skipToken,
+    refetchInterval: REFRESH_MS,
+  });
+  const { data = null, error: failure } = useQuery(debouncedQuery(PREVIEW_DELAY_MS, preview));
+  const consequence = failure === null ? data : null;
   const shown = useLastNonNull(consequence);
   return (
     <>

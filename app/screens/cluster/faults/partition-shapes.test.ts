@@ -1,15 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import {
-  linksBetweenGroups,
   bridgePartition,
   chainPartition,
+  connectedGroups,
   cutIncomingLinks,
-  isolateMember,
-  majoritiesRingPartition,
   cutOutgoingLinks,
+  isolateMember,
+  linksBetweenGroups,
+  majoritiesRingPartition,
   namedPartition,
 } from '../../../../electron/shared/partitions.ts';
-import { connectedGroups } from '../topology/groups-in-words.ts';
+
 import { linkKey } from '../topology/links.ts';
 
 const five = [1, 2, 3, 4, 5];

@@ -1,8 +1,9 @@
 /** The visible part of a cluster's log, its rows, and the newest slot. */
 import { skipToken, useQuery } from '@tanstack/react-query';
-import { useCallback, useEffect, useRef, useState } from 'react';
+import { useEffect, useRef, useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import type { SlotRows } from '../../../../electron/contract/monitoring/slots.ts';
+import { useElementWidth } from '../../../charts/use-width.ts';
 import { engineCalls, debouncedQuery } from '../../../state/calls.ts';
 import { useLastNonNull } from '../../../ui/use-last.ts';
 import { slotRangeToFetch, clampSlotViewport, scrollToSlot, SLOT_WIDTH_PX, type SlotViewport } from './slot-view.ts';
@@ -12,11 +13,11 @@ interface ShownLog extends ShownSlots {
   /** The highest known slot with a value. 1 if the log is empty. */
   readonly newest: number;
   /** Ref callback for the element that has the log's width. */
-  readonly measure: (element: HTMLElement | null) => (() => void) | undefined;
+  readonly measure: (element: HTMLDivElement) => () => void;
 }
 
 export function usePaxosLog(cluster: ClusterView, chosen: number | null): ShownLog {
-  const [widthPx, measure] = useWidth();
+  const [widthPx, measure] = useElementWidth(0);
   const [newest, setNewest] = useState(() => newestSeen(cluster));
   const view = useView(widthPx / SLOT_WIDTH_PX, newest, chosen);
   // While following, only the visible slots are requested, because they all change each time.
@@ -37,18 +38,6 @@ function newestSeen({ nodes }: ClusterView): number {
 function newestRead({ acceptors }: SlotRows): number | null {
   const heads = acceptors.flatMap(({ frontiers }) => frontiers?.acceptedUpTo ?? []);
   return heads.length === 0 ? null : Math.max(1, ...heads);
-}
-
-/** The current width of an element in pixels. 0 before it is mounted. */
-function useWidth(): readonly [number, ShownLog['measure']] {
-  const [widthPx, setWidthPx] = useState(0);
-  const measure = useCallback((element: HTMLElement | null) => {
-    if (element === null) return;
-    const observer = new ResizeObserver(([entry]) => setWidthPx(entry?.contentRect.width ?? 0));
-    observer.observe(element);
-    return () => observer.disconnect();
-  }, []);
-  return [widthPx, measure];
 }
 
 /** Waits before a request, so that quick scrolling requests only its final position. */

@@ -1,7 +1,6 @@
 /** Describes which nodes hear each other. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Link } from '../../../../electron/contract/model/model.ts';
-import { partitionGroupsTitle } from '../../../../electron/shared/partitions.ts';
+import { connectedGroups, partitionGroupsTitle } from '../../../../electron/shared/partitions.ts';
 import type { LinkView } from './links.ts';
 
 /** `slots`: nodes that run or may run. `others`: there are also nodes that do not run. null: fewer than two nodes. */
@@ -28,23 +27,4 @@ export function describeConnectedGroups(at: {
   return known.length === 0
     ? 'It is unknown which nodes can reach each other.'
     : `${known.join('; ')}; the state of the other links is unknown.`;
-}
-
-/** Groups of nodes that hear each other in both directions, directly or through others. Sorted by member slot. */
-export function connectedGroups(slots: readonly number[], cut: readonly Link[]): number[][] {
-  const gone = new Set(cut.flatMap(({ from, to }) => [`${from}>${to}`, `${to}>${from}`]));
-  const left = new Set(slots);
-  const groups: number[][] = [];
-  for (const start of slots) {
-    if (!left.delete(start)) continue;
-    const group = [start];
-    for (let at = 0; at < group.length; at += 1)
-      for (const slot of left)
-        if (!gone.has(`${group[at]}>${slot}`)) {
-          left.delete(slot);
-          group.push(slot);
-        }
-    groups.push(group.sort((a, b) => a - b));
-  }
-  return groups;
 }

@@ -21,6 +21,8 @@ import { linkStrokes } from './strokes.ts';
 
 /** Room for the names of the groups. */
 const MARGIN = { x: 44, y: 24 };
+/** A small text that stays readable over a line. */
+const haloed = { textAnchor: 'middle', fontSize: 12, stroke: 'var(--color-panel)', paintOrder: 'stroke' } as const;
 
 export function TopologyGraph(props: { cluster: ClusterView; links: readonly LinkView[]; isCurrent: boolean }) {
   const { nodes } = props.cluster;
@@ -104,16 +106,7 @@ function Pair(props: { pair: LinkPair; places: ReadonlyMap<number, TopologyRingP
     <g>
       <Line link={there} from={from} to={to} radius={props.radius} aside={0} />
       {props.few && there.state === 'up' && roundTrip !== null && (
-        <text
-          x={middle.x}
-          y={middle.y + 4}
-          textAnchor="middle"
-          fontSize="12"
-          fill="var(--color-faint)"
-          stroke="var(--color-panel)"
-          strokeWidth="5"
-          paintOrder="stroke"
-        >
+        <text {...haloed} x={middle.x} y={middle.y + 4} fill="var(--color-faint)" strokeWidth="5">
           {formatMs(roundTrip)}
         </text>
       )}
@@ -152,16 +145,6 @@ function Line(props: {
 
 const pale = new Set<NodeView['condition']>(['minority', 'paused', 'unknown', 'stopped', 'failed']);
 
-const captions: Partial<Record<NodeView['condition'], string>> = {
-  minority: 'minority',
-  paused: 'paused',
-  unknown: 'unknown',
-  stopped: 'stopped',
-  failed: 'failed',
-  candidate: 'candidate',
-  starting: 'starting',
-};
-
 function rimOf(condition: NodeView['condition'], memberSlot: number): string {
   if (condition === 'unknown') return 'var(--color-unknown)';
   return condition === 'stopped' || condition === 'failed' ? 'var(--color-faint)' : nodeColour(memberSlot);
@@ -173,7 +156,7 @@ function NodeDot(props: { node: NodeView; state: NodeDisplayState; at: TopologyR
   const alarming = trouble && `var(--color-${trouble.level})`;
   const leads = condition === 'leader';
   const ballot = leads && node.sample ? `, ballot ${formatBallot(node.sample.leaderBallot)}` : '';
-  const role = leads ? 'leader' : captions[condition];
+  const role = condition === 'follower' ? undefined : condition;
   const caption = trouble?.word ?? (isWaiting ? 'waits' : role);
   const dashed = pale.has(condition) && trouble === null && !isWaiting;
   const above = at.y < 90;
@@ -206,13 +189,10 @@ function NodeDot(props: { node: NodeView; state: NodeDisplayState; at: TopologyR
         <text
           x={at.x}
           y={above ? at.y - radius - (leads ? 12 : 8) : at.y + radius + (leads ? 20 : 16)}
-          textAnchor="middle"
-          fontSize="12"
+          {...haloed}
           fontWeight={leads || alarming ? 600 : 450}
           fill={alarming ?? (leads ? 'var(--color-accent)' : 'var(--color-dim)')}
-          stroke="var(--color-panel)"
           strokeWidth="4"
-          paintOrder="stroke"
         >
           {caption}
         </text>

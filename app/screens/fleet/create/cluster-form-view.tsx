@@ -6,7 +6,7 @@ import { newClusterSettings } from '../../../../electron/contract/model/settings
 import { CaChoice } from '../../../dialogs/cas/ca-choice.tsx';
 import { CertificateFilesField } from '../../../dialogs/cas/certificate-files-field.tsx';
 import { folderFieldProblem, nameFieldProblem, portFieldProblem } from '../../../dialogs/field-problems.ts';
-import { NodePortFields } from '../../../dialogs/port-field.tsx';
+import { NodePortFields, portOf } from '../../../dialogs/port-field.tsx';
 import { settingsChangeFromForm, SettingsFields, type SettingsForm } from '../../../dialogs/settings-fields.tsx';
 import { CheckboxField } from '../../../ui/check-field.tsx';
 import { TextField } from '../../../ui/field.tsx';
@@ -44,7 +44,7 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
       <Collapsible title="Data directory and ports" testId="more-of-cluster">
         <div className="grid gap-3">
           <DataFolders form={form} hosts={hosts} />
-          <NodePortFields placeholder="automatic" ports={fields} onChange={form.set} />
+          <NodePortFields placeholder="automatic" field={form.field} />
         </div>
       </Collapsible>
       <Collapsible title="Compaction, quota, metrics and additional names" testId="settings-of-cluster">
@@ -159,8 +159,8 @@ function requestOf(fields: ClusterFields, reject: RejectField<ClusterFields>): N
     hostIds: [...hostIds],
     place,
     dataFolders: Object.fromEntries(chosen.map((hostId) => [hostId, ofHost(hostId)])),
-    peerPort: peerPort === '' ? null : Number(peerPort),
-    clientPort: clientPort === '' ? null : Number(clientPort),
+    peerPort: portOf(peerPort),
+    clientPort: portOf(clientPort),
     settings,
     ...(fields.ca !== null && { ca: fields.ca }),
     ...(fields.clientCas.length > 0 && { clientCas: [...fields.clientCas] }),

@@ -3,7 +3,6 @@ import { useState } from 'react';
 import { DEFAULT_REVISION_BUMP } from '../../../../electron/contract/changes/backup.ts';
 import { BackupSourcePicker, BackupSourceProgress, useBackupSource } from '../../../dialogs/backup/backup-source.tsx';
 import {
-  SelectedRestorePoint,
   RestoreKindSwitch,
   RestorePointPicker,
   type RestoreKind,
@@ -53,12 +52,7 @@ export function RestoreNewClusterDialog({ onClose }: { onClose: () => void }) {
           <RestoreKindSwitch value={kind} onChange={setKind} />
           {kind === 'backup' && <BackupSourcePicker source={source} />}
           {kind === 'backup' && <BackupSourceProgress source={source} failure={verified.error} />}
-          {kind === 'pointInTime' &&
-            (restorePoint.replayed ? (
-              <SelectedRestorePoint source={restorePoint} />
-            ) : (
-              <RestorePointPicker source={restorePoint} />
-            ))}
+          {kind === 'pointInTime' && <RestorePointPicker source={restorePoint} />}
           <VerifiedBackupView verified={verified} />
           <CheckboxField
             label="Raise the revision and compact the history"

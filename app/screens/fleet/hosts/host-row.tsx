@@ -5,7 +5,7 @@ import {
   formatList,
   pluralizeWithCommas,
 } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { HealthReason, HostHealthSummary } from '../../../../electron/contract/monitoring/host-health.ts';
+import type { HealthReason } from '../../../../electron/contract/monitoring/host-health.ts';
 import { formatLabels } from '../../../../electron/contract/model/labels.ts';
 import type { HostView, NodeView } from '../../../../electron/contract/model/model.ts';
 import { hostDiskUsedRatio, fsyncP99Ms, type HostRowData, hostMemoryUsedRatio } from '../../../live/host-figures.ts';
@@ -127,7 +127,7 @@ function Cells({ host, health, nodes }: Omit<HostRowData, 'shownReasons'>) {
         />
       </td>
       <td className="pr-3">
-        <ClockOffset offsetMs={host.clockOffsetMs} seen={seen} isOff={isClockOff(health)} />
+        <ClockOffset offsetMs={host.clockOffsetMs} seen={seen} isOff={isFound('clockOffset')} />
       </td>
     </>
   );
@@ -264,8 +264,4 @@ function ClockOffset({ offsetMs, seen, isOff }: { offsetMs: number | null; seen:
       />
     </span>
   );
-}
-
-function isClockOff(health: HostHealthSummary | null): boolean {
-  return health?.reasons.some(({ figure }) => figure === 'clockOffset') ?? false;
 }

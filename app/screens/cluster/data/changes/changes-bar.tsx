@@ -6,9 +6,9 @@ import { urlWithQuery, goToQuery } from '../../../../route/router.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { CheckboxField } from '../../../../ui/check-field.tsx';
 import { TextField } from '../../../../ui/field.tsx';
-import { formatTimestamp } from '../../../../words/format.ts';
+import { formatTimestamp, parseTypedTime } from '../../../../words/format.ts';
 import { keyInputProblem } from '../key-problem.ts';
-import { splitKeyPatterns, keyPatternsProblem, parseTypedTime } from './filter.ts';
+import { splitKeyPatterns, keyPatternsProblem } from './filter.ts';
 
 export function KeyChangesToolbar({
   filter,

@@ -5,9 +5,6 @@ import {
   MAX_KEY_PATTERNS,
   TOO_MANY_PATTERNS_MESSAGE,
 } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
-import { parseTimeInput } from '../../../../../electron/shared/times.ts';
-import { engineNow } from '../../../../state/clock.ts';
-import { timeZonePreference } from '../../../../state/preferences.ts';
 import { keyInputProblem } from '../key-problem.ts';
 
 export const emptyChangeFilter = { prefix: null, match: null, by: null, from: null, to: null, deletions: null };
@@ -44,11 +41,4 @@ export function isChangeFilterActive({
   onlyDeletions,
 }: KeyChangeFilter): boolean {
   return prefix !== '' || match.length > 0 || by !== '' || fromUnixMs !== null || toUnixMs !== null || onlyDeletions;
-}
-
-export function parseTypedTime(text: string): ReturnType<typeof parseTimeInput> {
-  return parseTimeInput(text, {
-    nowUnixMs: engineNow(),
-    timeZone: timeZonePreference.store.get() === 'utc' ? 'UTC' : undefined,
-  });
 }

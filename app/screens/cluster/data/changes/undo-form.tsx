@@ -6,9 +6,9 @@ import type { KeyUndoPreviewRequest } from '../../../../../electron/contract/cha
 import { CheckboxField } from '../../../../ui/check-field.tsx';
 import { TextField } from '../../../../ui/field.tsx';
 import { useForm } from '../../../../ui/use-form.ts';
-import { formatTimestamp } from '../../../../words/format.ts';
+import { formatTimestamp, parseTypedTime } from '../../../../words/format.ts';
 import { keyInputProblem } from '../key-problem.ts';
-import { parseChangeFilter, splitKeyPatterns, keyPatternsProblem, parseTypedTime } from './filter.ts';
+import { parseChangeFilter, splitKeyPatterns, keyPatternsProblem } from './filter.ts';
 
 /** A filter provides the form's initial values. */
 export type UndoSelection =

@@ -1,6 +1,6 @@
 /** Describes a partition by its groups, or link by link if there are none. */
 import type { Link } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
-import { linksBetweenGroups, partitionGroupsTitle } from '../../../../shared/partitions.ts';
+import { connectedGroups, linksBetweenGroups, partitionGroupsTitle } from '../../../../shared/partitions.ts';
 
 const MAX_LISTED_LINKS = 6;
 
@@ -13,7 +13,7 @@ export function partitionTitle(
   const nameOf = (slot: number) => members.find((member) => member.memberSlot === slot)?.name ?? `member ${slot}`;
   const slots = members.map((member) => member.memberSlot);
   const cut = new Set(links.map(({ from, to }) => `${from}>${to}`));
-  const groups = connectedGroups(slots, cut);
+  const groups = connectedGroups(slots, links).sort((a, b) => b.length - a.length);
   if (groups.length > 1 && linksBetweenGroups(groups).length === cut.size)
     return partitionGroupsTitle(
       groups.map((group) => group.map(nameOf)),
@@ -22,22 +22,4 @@ export function partitionTitle(
   const named = links.slice(0, MAX_LISTED_LINKS).map(({ from, to }) => `${nameOf(from)} → ${nameOf(to)}`);
   const more = links.length - named.length;
   return more > 0 ? `${named.join(', ')} and ${more} more` : named.join(', ');
-}
-
-/** Groups of members whose links to each other are not cut in either direction, largest first. */
-function connectedGroups(slots: readonly number[], cut: ReadonlySet<string>): number[][] {
-  const left = new Set(slots);
-  const groups: number[][] = [];
-  for (const start of slots) {
-    if (!left.delete(start)) continue;
-    const group = [start];
-    for (const from of group)
-      for (const to of left)
-        if (!cut.has(`${from}>${to}`) && !cut.has(`${to}>${from}`)) {
-          left.delete(to);
-          group.push(to);
-        }
-    groups.push(group.sort((a, b) => a - b));
-  }
-  return groups.sort((a, b) => b.length - a.length);
 }
