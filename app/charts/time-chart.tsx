@@ -4,6 +4,7 @@ import { memo, type ReactNode, useCallback, useContext, useMemo, useState } from
 import { createStore, useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
 import { Dialog } from '../ui/dialog.tsx';
+import { observeNearness } from '../ui/use-is-near.ts';
 import { ChartControlsContext, timeAxisMargins, ChartRecordingContext } from './chart-context.ts';
 import { formatNearestValue, chartLineName } from './chart-line.ts';
 import { Crosshair } from './crosshair.tsx';
@@ -126,17 +127,7 @@ function summary({ title, unit, lines, format, recording: { rows } }: Chart): st
  */
 function InSight({ className, children }: { className: string; children: ReactNode }) {
   const [inSight] = useState(() => createStore(false));
-  const watch = useCallback(
-    (element: Element | null) => {
-      if (element === null) return;
-      const observer = new IntersectionObserver((entries) => inSight.set(entries.at(-1)?.isIntersecting === true), {
-        scrollMargin: '200px',
-      });
-      observer.observe(element);
-      return () => observer.disconnect();
-    },
-    [inSight],
-  );
+  const watch = useCallback((element: HTMLDivElement) => observeNearness(element, inSight.set), [inSight]);
   return (
     <div ref={watch} aria-hidden className={className}>
       {useStore(inSight) && children}

@@ -5,7 +5,7 @@ import { nodeColour } from '../ui/node-colour.ts';
 import { formatClock, formatDate } from '../words/format.ts';
 import type { JournalLineSource } from './lane.ts';
 import { type JournalLine, journalLineKey } from './lines.ts';
-import { type LogLevel, parseNodeLogLine } from './log-line.ts';
+import { parseNodeLogLine } from './log-line.ts';
 
 const levels = ['trace', 'debug', 'info', 'warn', 'error', 'fatal'] as const;
 type LogLevel = (typeof levels)[number];

@@ -7,8 +7,7 @@ import { engineCalls } from '../state/calls.ts';
 import { createStore, useStore } from '../state/store.ts';
 import { followStream } from './follow.ts';
 
-/** null until the first answer arrives. */
-export const hostHealths = createStore<readonly HostHealthSummary[] | null>(null);
+const hostHealths = createStore<readonly HostHealthSummary[]>([]);
 
 /** Keeps `hostHealths` current. Called once. */
 export function watchHostHealths(): void {
@@ -22,10 +21,8 @@ export function watchHostHealths(): void {
   );
 }
 
-const none: readonly HostHealthSummary[] = [];
-
 export function useHostHealths(): readonly HostHealthSummary[] {
-  return useStore(hostHealths) ?? none;
+  return useStore(hostHealths);
 }
 
 const ASK_INTERVAL_MS = 10_000;

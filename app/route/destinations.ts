@@ -1,7 +1,7 @@
 /** Where each job is done. Hints, the buttons of remedies, the fleet's menu and the palette all read this table. */
 import type { MembershipChange } from '../../electron/contract/changes/members.ts';
 import type { Remedy } from '../../electron/contract/model/remedies.ts';
-import { type ClusterTab, formatRoute } from './route.ts';
+import { type ClusterTab, clusterUrl, formatRoute } from './route.ts';
 
 /** The dialogs that every tab of a cluster can show. */
 export type ClusterDialogKind =
@@ -254,5 +254,5 @@ export const opensDialog = (destination: NavDestination) => 'dialog' in destinat
 export function linkToNavDestination(destination: NavDestination, clusterId: string): string {
   if (destination.tab === undefined) return formatRoute({ screen: 'fleet' });
   const { tab, query } = destination;
-  return formatRoute({ screen: 'cluster', clusterId, tab }) + (query ? `?${query}` : '');
+  return clusterUrl(clusterId, tab) + (query ? `?${query}` : '');
 }

@@ -78,6 +78,9 @@ export function formatRoute(route: Route): string {
   return `#/cluster/${route.clusterId}/${route.tab}${detail === '' ? '' : `/${detail}`}`;
 }
 
+export const clusterUrl = (clusterId: string, tab: ClusterTab) => formatRoute({ screen: 'cluster', clusterId, tab });
+export const hostUrl = (hostId: string) => formatRoute({ screen: 'host', hostId, tab: 'overview' });
+
 /** The address of `route` with the period and the selected time of `query`, if the screen has a time. */
 export function formatRouteAtTime(route: Route, query: string): string {
   // Only the route of a cluster or host keeps the period. Without a cluster, the Incidents page just lists incidents.

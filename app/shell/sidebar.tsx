@@ -4,7 +4,7 @@ import { concernsCluster } from '../../electron/contract/incidents/incidents.ts'
 import { fleetStore } from '../live/fleet.ts';
 import { incidentsStore } from '../live/incidents/incidents.ts';
 import { useOperations } from '../live/operations.ts';
-import { formatRoute, type Route } from '../route/route.ts';
+import { clusterUrl, formatRoute, type Route } from '../route/route.ts';
 import { engineNow } from '../state/clock.ts';
 import { useEngineConnected } from '../state/connection.ts';
 import { themePreference } from '../state/preferences.ts';
@@ -75,11 +75,7 @@ export function Sidebar({ route, onSearch }: { route: Route; onSearch: () => voi
       {snapshot?.clusters.map((cluster) => (
         <Entry
           key={cluster.clusterId}
-          href={formatRoute({
-            screen: 'cluster',
-            clusterId: cluster.clusterId,
-            tab: route.screen === 'cluster' ? route.tab : 'overview',
-          })}
+          href={clusterUrl(cluster.clusterId, route.screen === 'cluster' ? route.tab : 'overview')}
           current={route.screen === 'cluster' && route.clusterId === cluster.clusterId}
         >
           <span className="flex min-w-0 items-center gap-2">

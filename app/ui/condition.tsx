@@ -13,6 +13,7 @@ import {
   Square,
   TriangleAlert,
 } from 'lucide-react';
+import type { ReactNode } from 'react';
 import type { HostHealthSummary } from '../../electron/contract/monitoring/host-health.ts';
 import type { ClusterView, HostView, NodeView } from '../../electron/contract/model/model.ts';
 import { useEngineConnected } from '../state/connection.ts';
@@ -94,6 +95,16 @@ export function HealthIcon(props: { level: ClusterView['health']['level']; class
 
 export function HostHealthIcon(props: { level: HostHealthSummary['level']; className?: string }) {
   return <IconOf appearance={findingStyles[props.level]} className={props.className} />;
+}
+
+/** A list item that begins with the icon of its level. */
+export function Finding({ level, children }: Pick<HostHealthSummary, 'level'> & { children: ReactNode }) {
+  return (
+    <li className="flex gap-2">
+      <HostHealthIcon level={level} className="mt-0.5" />
+      <span className="min-w-0 [overflow-wrap:anywhere]">{children}</span>
+    </li>
+  );
 }
 
 function IconOf({ appearance, className }: { appearance: Appearance; className: string | undefined }) {

@@ -49,7 +49,7 @@ export function UnknownValue({ at = null, className }: { at?: number | null; cla
 }
 
 /** `value` null: unknown. An old value is grey. Its age is shown once per row, not here. */
-export function MetricValue(props: { value: ReactNode; seen: ObservationTime; unit?: string }) {
+export function MetricValue(props: { value: ReactNode; seen: ObservationTime; unit?: string | undefined }) {
   const { value, seen, unit } = props;
   const isFresh = useIsCurrent(seen);
   if (value === null || seen.atUnixMs === null) return <UnknownValue />;
@@ -64,6 +64,18 @@ export function MetricValue(props: { value: ReactNode; seen: ObservationTime; un
 export function Countdown({ to, className }: { to: number; className?: string }) {
   const now = useNow();
   return <span className={cn('font-mono', className)}>{formatCountdown(to - now)}</span>;
+}
+
+/** A track that is filled to `ratio`. `className` sets its size. */
+export function Bar({ ratio, className, fill = 'bg-accent' }: { ratio: number; className: string; fill?: string }) {
+  return (
+    <span aria-hidden className={cn('h-1.5 shrink-0 overflow-hidden rounded-full bg-line', className)}>
+      <span
+        className={cn('block h-full rounded-full', fill)}
+        style={{ width: `${Math.round(Math.min(1, ratio) * 100)}%` }}
+      />
+    </span>
+  );
 }
 
 /** A percentage with a bar. `isHigh`: it is highlighted. */
@@ -81,12 +93,7 @@ export function PercentBar({
   const high = isFresh && isHigh;
   return (
     <span className={cn('inline-flex items-center gap-2 whitespace-nowrap', !isFresh && 'text-faint')}>
-      <span aria-hidden className="h-1.5 w-10 overflow-hidden rounded-full bg-raise max-[1199px]:hidden">
-        <span
-          className={cn('block h-full rounded-full', high ? 'bg-warn' : 'bg-edge')}
-          style={{ width: `${Math.round(Math.min(1, ratio) * 100)}%` }}
-        />
-      </span>
+      <Bar ratio={ratio} className="w-10 bg-raise max-[1199px]:hidden" fill={high ? 'bg-warn' : 'bg-edge'} />
       <span className={cn(high && 'font-medium text-warn')}>
         {Math.round(ratio * 100)} %{high ? ' ↑' : ''}
       </span>

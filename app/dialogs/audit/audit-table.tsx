@@ -1,8 +1,7 @@
 /** Audit entries as a table. One row at a time can be expanded to show its commands. */
 
 import { ChevronRight } from 'lucide-react';
-import type { ReactNode } from 'react';
-import { useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { type AuditEntry, auditResultOf } from '../../../electron/contract/state/audit.ts';
 import { type Operation } from '../../../electron/contract/model/model.ts';

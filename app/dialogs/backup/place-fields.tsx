@@ -1,9 +1,11 @@
 /** A backup location that the operator enters, with its credentials and its contents. */
 import { useMutation } from '@tanstack/react-query';
+import type { ScheduledBackups } from '../../../electron/contract/model/scheduled-backups.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
+import { Paragraphs } from '../../ui/prose.tsx';
 import { useForm } from '../../ui/use-form.ts';
 import { isS3Location, s3LoginFromForm, EMPTY_S3_LOGIN, S3Fields } from './s3-fields.tsx';
 
@@ -39,6 +41,11 @@ export function BackupLocationFields({ place, verb }: { place: ReturnType<typeof
       <FailureNote failure={listing.error} />
     </>
   );
+}
+
+export function UncheckedPlaces({ unknown }: Pick<ScheduledBackups, 'unknown'>) {
+  const texts = unknown.map(({ place, reason }) => `Could not check ${place}: ${reason}.`);
+  return <Paragraphs texts={texts} className="mt-1 text-unknown [overflow-wrap:anywhere]" />;
 }
 
 export function AgeIdentityField({ value, onChange }: { value: string; onChange: (identity: string) => void }) {

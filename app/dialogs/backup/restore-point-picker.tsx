@@ -13,7 +13,7 @@ import { SelectField, TextField } from '../../ui/field.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
 import { formatClock, formatCount, formatDate, formatTimestamp } from '../../words/format.ts';
 import { FolderBrowserRow } from './folder-view.tsx';
-import { AgeIdentityField, BackupLocationFields } from './place-fields.tsx';
+import { AgeIdentityField, BackupLocationFields, UncheckedPlaces } from './place-fields.tsx';
 import { type RestorePointSource, OTHER_BACKUP_LOCATION_ID, parseRestoreTarget } from './use-restore-point.ts';
 
 export type RestoreKind = 'backup' | 'pointInTime';
@@ -107,11 +107,7 @@ function Periods({ found, source }: { found: ScheduledBackups; source: RestorePo
           </li>
         )}
       </ul>
-      {unknown.map(({ place, reason }) => (
-        <p key={place} className="mt-1 text-xs text-unknown [overflow-wrap:anywhere]">
-          Could not check {place}: {reason}.
-        </p>
-      ))}
+      <UncheckedPlaces unknown={unknown} />
     </div>
   );
 }

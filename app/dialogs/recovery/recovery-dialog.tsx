@@ -7,7 +7,9 @@ import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { CheckboxField } from '../../ui/check-field.tsx';
 import { RefusalsAndWarnings } from '../../ui/objections.tsx';
+import { Paragraphs } from '../../ui/prose.tsx';
 import { Table } from '../../ui/table.tsx';
+import { TermList, type TermRow } from '../../ui/term-list.tsx';
 import { ChangeDialog } from '../change-dialog.tsx';
 import { ChangeStepList } from '../ordered-steps.tsx';
 import { type ClusterDialogProps } from '../requests.ts';
@@ -114,24 +116,22 @@ function NodesLeft(props: {
 }
 
 function AccountView({ account }: { account: DataLossReport }) {
+  const rows = account.entries.map(
+    ({ label, text, details }): TermRow => [
+      label,
+      <>
+        {text}
+        <Paragraphs texts={details} className="font-mono text-xs text-dim" />
+      </>,
+    ],
+  );
   return (
     <section aria-label="Data loss report">
       <h3 className="mb-1 text-xs font-semibold text-dim">Data loss report</h3>
-      <dl className="grid grid-cols-[max-content_1fr] gap-x-4 gap-y-1.5 rounded-lg border border-line bg-bg px-3 py-2">
-        {account.entries.map(({ label, text, details }) => (
-          <div key={label} className="contents">
-            <dt className="font-medium">{label}</dt>
-            <dd className="min-w-0 [overflow-wrap:anywhere]">
-              {text}
-              {details.map((line) => (
-                <div key={line} className="font-mono text-xs text-dim">
-                  {line}
-                </div>
-              ))}
-            </dd>
-          </div>
-        ))}
-      </dl>
+      <TermList
+        rows={rows}
+        className="rounded-lg border border-line bg-bg px-3 py-2 [&>dt]:font-medium [&>dt]:text-text"
+      />
     </section>
   );
 }

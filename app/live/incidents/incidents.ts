@@ -9,7 +9,7 @@ import {
   periodAroundIncident,
 } from '../../../electron/contract/incidents/incidents.ts';
 import type { ClusterView } from '../../../electron/contract/model/model.ts';
-import { formatRoute } from '../../route/route.ts';
+import { clusterUrl, formatRoute, hostUrl } from '../../route/route.ts';
 import { engineNow } from '../../state/clock.ts';
 import { engineConnectionStore, engineClient } from '../../state/connection.ts';
 import { createStore } from '../../state/store.ts';
@@ -51,13 +51,9 @@ export function incidentUrl(incident: Incident, nowUnixMs = engineNow()): string
   const { clusterId, hostId, endedAtUnixMs } = incident;
   const whole = periodAroundIncident(incident, Math.floor(nowUnixMs / 1000) * 1000, incidentsStore.get());
   const choice = `?${formatPeriodChoice(fixedPeriodChoice(whole))}`;
-  if (clusterId === null)
-    return (
-      formatRoute({ screen: 'host', hostId: hostId ?? '', tab: 'overview' }) + (endedAtUnixMs === null ? '' : choice)
-    );
-  if (incident.kind === 'growth') return `${formatRoute({ screen: 'cluster', clusterId, tab: 'charts' })}?last=30d`;
-  if (!isExplainableIncident(incident))
-    return formatRoute({ screen: 'cluster', clusterId, tab: incident.kind === 'backup' ? 'backups' : 'access' });
+  if (clusterId === null) return hostUrl(hostId ?? '') + (endedAtUnixMs === null ? '' : choice);
+  if (incident.kind === 'growth') return `${clusterUrl(clusterId, 'charts')}?last=30d`;
+  if (!isExplainableIncident(incident)) return clusterUrl(clusterId, incident.kind === 'backup' ? 'backups' : 'access');
   return `${formatRoute({ screen: 'incidents', clusterId })}${choice}&incident=${incident.incidentId}`;
 }
 

@@ -1,13 +1,13 @@
 /** All operations of all consoles: who, when, why, on what, and with which result. */
-import { useMutation } from '@tanstack/react-query';
+import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { Download } from 'lucide-react';
 import { useState } from 'react';
 import type { AuditEntry } from '../../../electron/contract/state/audit.ts';
 import { auditCsv, auditJson } from '../../dialogs/audit/audit-files.ts';
 import { AuditTable } from '../../dialogs/audit/audit-table.tsx';
-import { useAudit } from '../../dialogs/audit/use-audit.ts';
 import { fleetStore } from '../../live/fleet.ts';
-import { engineCalls } from '../../state/calls.ts';
+import { useOperations } from '../../live/operations.ts';
+import { engineCalls, refetchOnChange } from '../../state/calls.ts';
 import { useStore } from '../../state/store.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
@@ -18,6 +18,8 @@ import { saveFile } from '../../ui/save-file.ts';
 import { SegmentedControl } from '../../ui/segmented.tsx';
 
 const PAGE = 100;
+/** The engine sends no notification for the operations of other consoles. */
+const REFRESH_MS = 5000;
 const emptyAuditFilter: AuditFilterValues = { search: '', cluster: null, result: null };
 
 const results = [
@@ -30,7 +32,13 @@ const results = [
 export function AuditScreen() {
   const [wanted, setWanted] = useState<AuditFilterValues>(emptyAuditFilter);
   const [limit, setLimit] = useState(PAGE);
-  const { data: last = null, error: failure } = useAudit({ ...wanted, limit });
+  const occasion = useOperations().map(({ operationId, endedAtUnixMs }) => `${operationId} ${endedAtUnixMs}`);
+  const entries = engineCalls.audit.list.queryOptions({
+    input: { ...wanted, limit, isFromCopy: true },
+    placeholderData: keepPreviousData,
+    refetchInterval: REFRESH_MS,
+  });
+  const { data: last = null, error: failure } = useQuery(refetchOnChange(occasion.join(), entries));
   const isNarrowed = wanted.search !== '' || wanted.cluster !== null || wanted.result !== null;
   return (
     <div className="grid content-start gap-4 px-5 pt-4 pb-8">
@@ -64,8 +72,7 @@ export function AuditScreen() {
           {isNarrowed ? 'No entry matches the filter.' : 'There are no entries yet.'}
           {isNarrowed && (
             <Button size="sm" className="ml-3" onClick={() => setWanted(emptyAuditFilter)}>
-              {' '}
-              Clear the filter{' '}
+              Clear the filter
             </Button>
           )}
         </div>

@@ -47,7 +47,8 @@ export function ClusterScreen({ route }: { route: ClusterRoute }) {
 function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute }) {
   const { clusterId, tab, slot = null, nodeId = null } = route;
   const holding = cluster.faults.filter(mayBeActiveFault);
-  const linkTo = useLinkKeepingPeriod();
+  const linkAtTime = useLinkKeepingPeriod();
+  const linkTo = (to: ClusterTab) => linkAtTime({ screen: 'cluster', clusterId, tab: to });
   const sections = sectionsOf(tab);
   return (
     <>
@@ -57,11 +58,7 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
           className="flex items-end gap-x-5 whitespace-nowrap max-[1099px]:gap-x-3"
         >
           {firstSections.map((each) => (
-            <TabLink
-              key={each}
-              href={linkTo({ screen: 'cluster', clusterId, tab: each })}
-              isCurrent={sections.includes(each)}
-            >
+            <TabLink key={each} href={linkTo(each)} isCurrent={sections.includes(each)}>
               {clusterTabNames[each][0]}
               {each === 'faults' && holding.length > 0 && <span className="text-fault"> · {holding.length}</span>}
             </TabLink>
@@ -73,7 +70,7 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
           <SubTabs
             label={`Sections of ${clusterTabNames[tab][0]}`}
             tabs={sections.map((each) => ({
-              href: linkTo({ screen: 'cluster', clusterId, tab: each }),
+              href: linkTo(each),
               label: clusterTabNames[each][1] ?? '',
               isCurrent: each === tab,
             }))}

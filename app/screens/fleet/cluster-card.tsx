@@ -13,7 +13,7 @@ import { defaultPeriodChoice } from '../../live/period-choice.ts';
 import { useChartRecording } from '../../live/recording.ts';
 import { seriesValueAt } from '../../live/rows.ts';
 import { useClusterHealth } from '../../live/shown-health.ts';
-import { formatRoute } from '../../route/route.ts';
+import { clusterUrl } from '../../route/route.ts';
 import { useEngineConnected } from '../../state/connection.ts';
 import { cn } from '../../ui/class-names.ts';
 import { HealthIcon } from '../../ui/condition.tsx';
@@ -47,7 +47,7 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
         <HealthIcon level={health.level} />
         <h2 className="text-base font-semibold">
           <a
-            href={formatRoute({ screen: 'cluster', clusterId: cluster.clusterId, tab: 'overview' })}
+            href={clusterUrl(cluster.clusterId, 'overview')}
             className="after:absolute after:inset-0 after:rounded-lg focus-visible:outline-none focus-visible:after:outline-2 focus-visible:after:outline-accent"
           >
             {cluster.name}

@@ -126,8 +126,7 @@ function NotificationSetting() {
     >
       {isOn && (
         <Button size="sm" onClick={sendTestNotification}>
-          {' '}
-          Test{' '}
+          Test
         </Button>
       )}
       <SegmentedControl

@@ -1,8 +1,8 @@
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { passphraseSchema } from '../../../../electron/contract/changes/adoption.ts';
-import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
@@ -10,7 +10,7 @@ import { saveFile } from '../../../ui/save-file.ts';
 import { useForm } from '../../../ui/use-form.ts';
 
 /** Exports the CA key. The passphrase is deleted from the form when it is sent. */
-export function ExportCaKeyDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
+export function ExportCaKeyDialog({ cluster, onClose }: ClusterDialogProps) {
   const [isDownloaded, setDownloaded] = useState(false);
   const { clusterId } = cluster;
   // The operator confirms that the file was saved, because a page cannot detect a cancelled or failed download.

@@ -5,7 +5,7 @@ import { CaChoice } from '../../../dialogs/cas/ca-choice.tsx';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
 import { stepsPreviewConfig } from '../../../dialogs/steps-preview.tsx';
-import { formatRoute } from '../../../route/route.ts';
+import { clusterUrl } from '../../../route/route.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { CheckboxField } from '../../../ui/check-field.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
@@ -75,10 +75,7 @@ function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) 
       <p>
         The nodes trust the old and the new CA, so clients can use either their old or their new certificate files. The
         paths of the new files are listed under{' '}
-        <Link
-          href={formatRoute({ screen: 'cluster', clusterId: props.cluster.clusterId, tab: 'access' })}
-          onClick={props.onClose}
-        >
+        <Link href={clusterUrl(props.cluster.clusterId, 'access')} onClick={props.onClose}>
           Access
         </Link>
         .

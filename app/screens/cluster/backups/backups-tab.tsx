@@ -3,6 +3,7 @@ import { type ReactNode, useState } from 'react';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
+import { UncheckedPlaces } from '../../../dialogs/backup/place-fields.tsx';
 import { ClusterDialogButton } from '../../../dialogs/cluster-dialog-button.tsx';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';
@@ -61,11 +62,7 @@ function BackupList({ cluster }: { cluster: ClusterView }) {
           />
         </div>
       )}
-      {unknown.map(({ place, reason }) => (
-        <p key={place} className="mt-1 text-unknown [overflow-wrap:anywhere]">
-          Could not check {place}: {reason}.
-        </p>
-      ))}
+      <UncheckedPlaces unknown={unknown} />
       {open?.dialog === 'details' && <BackupDetailsDialog file={open.file} onClose={onClose} />}
       {open?.dialog === 'restore' && <RestoreBackupDialog cluster={cluster} file={open.file} onClose={onClose} />}
     </Card>

@@ -2,6 +2,7 @@
 import type { LucideIcon } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { cn } from '../../../ui/class-names.ts';
+import type { TermRow } from '../../../ui/term-list.tsx';
 
 const widths = {
   narrow: 'grid-cols-[minmax(320px,2fr)_minmax(0,3fr)]',
@@ -49,7 +50,7 @@ export function KeyRowName({ text }: { text: string }) {
   );
 }
 
-export function PropertyList({ facts }: { facts: readonly (readonly [term: string, value: ReactNode])[] }) {
+export function PropertyList({ facts }: { facts: readonly TermRow[] }) {
   return (
     <dl className="flex flex-wrap gap-x-6 gap-y-1.5">
       {facts.map(([term, value]) => (

@@ -10,6 +10,7 @@ import { linkToKey } from '../../../route/data-places.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
+import { Bar } from '../../../ui/figures.tsx';
 import { IconActionButton } from '../../../ui/icon-action.tsx';
 import { Link } from '../../../ui/link.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
@@ -132,9 +133,7 @@ function columnsOf({
 function ShareBar({ share }: { share: number }) {
   return (
     <span className="flex items-center gap-2">
-      <span aria-hidden className="h-2 flex-1 overflow-hidden rounded-full bg-raise">
-        <span className="block h-full min-w-0.5 rounded-full bg-accent" style={{ width: `${share * 100}%` }} />
-      </span>
+      <Bar ratio={share} className="h-2 flex-1 bg-raise" fill="min-w-0.5 bg-accent" />
       <span className="w-12 text-right text-xs text-dim">{share < 0.01 ? '< 1' : Math.round(share * 100)} %</span>
     </span>
   );

@@ -1,6 +1,5 @@
 /** Injects faults. While links are selected, the graph and the consequences show what the fault would do. */
-import { useQuery } from '@tanstack/react-query';
-import { skipToken } from '../../../../@tanstack/react-query';
+import { skipToken, useQuery } from '@tanstack/react-query';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { ActionConsequenceView } from '../../../dialogs/consequence-view.tsx';
 import { debouncedQuery, engineCalls } from '../../../state/calls.ts';

@@ -2,7 +2,7 @@
  * Shows the log as it is on the acceptors' disks, one lane per node, and which values are chosen. It works without a
  * quorum too: nodes that do not answer are shown as unknown.
  */
-import { memo, useState } from 'react';
+import { memo, type ReactNode, useState } from 'react';
 import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import type { AcceptorView, SlotVerdict } from '../../../../electron/contract/monitoring/slots.ts';
@@ -115,39 +115,21 @@ const LaneNames = memo(function LaneNames({ acceptors }: { acceptors: readonly A
   );
 });
 
-const marks = [
-  'applied',
-  'decided',
-  'accepted',
-  'noOp',
-  'stopEntry',
-  'hole',
-  'faulty',
-  'trimmed',
-  'unknown',
-] as const satisfies SlotMarkKind[];
+const marks = (Object.keys(slotMarkLabels) as SlotMarkKind[]).filter((kind) => kind !== 'unwritten' && kind !== 'none');
 const states = ['chosen', 'open', 'notChosen'] as const satisfies SlotVerdict['state'][];
 
 /** Explains the marks. Shapes distinguish states; colours only identify nodes. */
 const Legend = memo(function Legend() {
+  const item = (label: string, mark: ReactNode) => (
+    <li key={label} className="flex items-center gap-1.5">
+      <span className="flex w-3.5 justify-center">{mark}</span>
+      {label}
+    </li>
+  );
   return (
     <ul className="flex flex-wrap gap-x-4 gap-y-1 text-xs text-dim" aria-label="Legend">
-      {states.map((state) => (
-        <li key={state} className="flex items-center gap-1.5">
-          <span className="flex w-3.5 justify-center">
-            <SlotVerdictMark state={state} />
-          </span>
-          {slotVerdictLabels[state]}
-        </li>
-      ))}
-      {marks.map((kind) => (
-        <li key={kind} className="flex items-center gap-1.5">
-          <span className="flex w-3.5 justify-center">
-            <SlotMark kind={kind} colour="var(--color-dim)" />
-          </span>
-          {slotMarkLabels[kind]}
-        </li>
-      ))}
+      {states.map((state) => item(slotVerdictLabels[state], <SlotVerdictMark state={state} />))}
+      {marks.map((kind) => item(slotMarkLabels[kind], <SlotMark kind={kind} colour="var(--color-dim)" />))}
     </ul>
   );
 });

@@ -1,18 +1,7 @@
 /** The state of one slot on one node, as shown by a mark in the lanes, the legend and the details. */
 import type { AcceptorView, SlotCell } from '../../../../electron/contract/monitoring/slots.ts';
 
-export type SlotMarkKind =
-  | 'applied'
-  | 'decided'
-  | 'accepted'
-  | 'noOp'
-  | 'stopEntry'
-  | 'hole'
-  | 'unwritten'
-  | 'faulty'
-  | 'trimmed'
-  | 'unknown'
-  | 'none';
+export type SlotMarkKind = keyof typeof slotMarkLabels;
 
 /** A command's mark shows whether the node has accepted, decided or applied it. No-ops and stop entries have their own marks. */
 export function slotMarkOf(cell: SlotCell, { frontiers }: AcceptorView): SlotMarkKind {
@@ -23,7 +12,7 @@ export function slotMarkOf(cell: SlotCell, { frontiers }: AcceptorView): SlotMar
   return cell.slot <= frontiers.decidedUpTo ? 'decided' : 'accepted';
 }
 
-export const slotMarkLabels: Record<SlotMarkKind, string> = {
+export const slotMarkLabels = {
   applied: 'applied',
   decided: 'chosen, not applied yet',
   accepted: 'accepted',

@@ -1,7 +1,6 @@
 /** Details of the selected slot: whether its value is chosen, when it was decided, the value, and each node's copy. */
 import { useQuery } from '@tanstack/react-query';
-import type { ReactNode } from 'react';
-import { memo } from 'react';
+import { type ReactNode, memo } from 'react';
 import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type {
   DisplayBytes,

@@ -2,7 +2,7 @@
  * Part of the log: slots from left to right, one lane per node. Only the visible slots are rendered. A log of millions
  * of slots is wider than browsers can scroll, so wheel, drag and keys move the view instead.
  */
-import { type KeyboardEvent, memo, type PointerEvent, useEffect, useRef } from 'react';
+import { type KeyboardEvent, memo, type PointerEvent, useEffect, useEffectEvent, useRef } from 'react';
 import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { AcceptorView, SlotRow, SlotRows } from '../../../../electron/contract/monitoring/slots.ts';
@@ -163,10 +163,7 @@ function BallotLabels(props: {
 
 /** Moves the log by wheel: horizontally, and vertically too, because most mice have only that wheel. */
 function useWheel(surface: React.RefObject<HTMLElement | null>, onMove: (bySlots: number) => void): void {
-  const move = useRef(onMove);
-  useEffect(() => {
-    move.current = onMove;
-  }, [onMove]);
+  const move = useEffectEvent(onMove);
   useEffect(() => {
     const element = surface.current;
     const onWheel = (event: WheelEvent) => {
@@ -174,7 +171,7 @@ function useWheel(surface: React.RefObject<HTMLElement | null>, onMove: (bySlots
       event.preventDefault();
       const delta = Math.abs(event.deltaX) > Math.abs(event.deltaY) ? event.deltaX : event.deltaY;
       const pixels = event.deltaMode === WheelEvent.DOM_DELTA_PIXEL ? delta : delta * SLOT_WIDTH_PX * 3;
-      move.current(pixels / SLOT_WIDTH_PX);
+      move(pixels / SLOT_WIDTH_PX);
     };
     // React's wheel listeners are passive, so they cannot prevent the page from scrolling.
     element?.addEventListener('wheel', onWheel, { passive: false });

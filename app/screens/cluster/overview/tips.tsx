@@ -3,7 +3,7 @@ import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { RemedyButtons } from '../../../dialogs/outage/remedy-buttons.tsx';
 import { type RemedyAction, remedyActionsOf } from '../../../dialogs/remedy-actions.ts';
 import { openClusterDialog } from '../../../dialogs/requests.ts';
-import { formatRoute } from '../../../route/route.ts';
+import { clusterUrl } from '../../../route/route.ts';
 import { Collapsible } from '../../../ui/collapsible.tsx';
 import { HostHealthIcon } from '../../../ui/condition.tsx';
 import { TextWithInlineCode } from '../../../ui/prose.tsx';
@@ -16,7 +16,7 @@ export function ClusterTips({ cluster }: { cluster: ClusterView }) {
       {cautions.map(({ kind, cause, nextStep, remedies }) => (
         <Warning key={cause} actions={remedyActionsOf(remedies, cluster)}>
           {kind === 'backupFolder' && remedies === undefined ? (
-            <a className="underline" href={formatRoute({ screen: 'cluster', clusterId, tab: 'backups' })}>
+            <a className="underline" href={clusterUrl(clusterId, 'backups')}>
               Backups are not off-host.
             </a>
           ) : (

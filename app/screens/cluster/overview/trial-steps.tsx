@@ -2,7 +2,7 @@
 import { useReducer } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { trialClusterStore } from '../../../live/trial.ts';
-import { formatRoute } from '../../../route/route.ts';
+import { clusterUrl } from '../../../route/route.ts';
 import { useStore } from '../../../state/store.ts';
 import { CheckboxField } from '../../../ui/check-field.tsx';
 import { Link } from '../../../ui/link.tsx';
@@ -20,9 +20,8 @@ export function TrialClusterSteps({ cluster: { clusterId } }: { cluster: Cluster
     >
       <h2 className="font-semibold">Try next</h2>
       <p>
-        <Link href={formatRoute({ screen: 'cluster', clusterId, tab: 'access' })}>Connect a client</Link>, fail over
-        under “Actions”, or <Link href={formatRoute({ screen: 'cluster', clusterId, tab: 'drills' })}>run a drill</Link>
-        .
+        <Link href={clusterUrl(clusterId, 'access')}>Connect a client</Link>, fail over under “Actions”, or{' '}
+        <Link href={clusterUrl(clusterId, 'drills')}>run a drill</Link>.
       </p>
       <CheckboxField
         className="ml-auto"

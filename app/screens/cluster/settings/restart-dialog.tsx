@@ -1,11 +1,11 @@
 import { consentToRestarts } from '../../../../electron/contract/changes/consent.ts';
-import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
 import { stepsPreviewConfig } from '../../../dialogs/steps-preview.tsx';
 import { engineCalls } from '../../../state/calls.ts';
 import { RollingRestartNotice } from '../rolling-restart-notice.tsx';
 
-export function RollingRestartDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
+export function RollingRestartDialog({ cluster, onClose }: ClusterDialogProps) {
   const { clusterId, name } = cluster;
   return (
     <ChangeDialog

@@ -3,7 +3,6 @@ import { type ReactNode, useState } from 'react';
 import { paxosTimingBounds } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import type { ConfigureClusterRequest } from '../../../../electron/contract/changes/clusters.ts';
 import { consentToRestarts } from '../../../../electron/contract/changes/consent.ts';
-import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { parseDurationInput } from '../../../../electron/contract/basics/quantities.ts';
 import { pendingSettingsOf } from '../../../../electron/contract/model/settings.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
@@ -87,7 +86,7 @@ export function ApplySettingsDialog({ cluster, onClose }: ClusterDialogProps) {
   );
 }
 
-export function ElectionTimingDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
+export function ElectionTimingDialog({ cluster, onClose }: ClusterDialogProps) {
   const initial = { heartbeat: String(cluster.heartbeatMs), election: String(cluster.electionTimeoutMs) };
   const form = useForm(initial, ({ heartbeat, election }, reject) => {
     const heartbeatMs = parseDurationInput(heartbeat, { bare: 'ms', ...paxosTimingBounds.heartbeatMs, step: 1 });

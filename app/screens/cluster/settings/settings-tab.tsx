@@ -1,8 +1,7 @@
 /** The settings of a cluster, and its restart. Each opens a dialog first. */
-import { formatDuration, pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { describeProxy } from '../../../../electron/contract/basics/proxy.ts';
-import { type ClusterSettings, pendingSettingsOf, settingTexts } from '../../../../electron/contract/model/settings.ts';
+import { pendingSettingsOf, settingTexts } from '../../../../electron/contract/model/settings.ts';
 import { ClusterDialogButton } from '../../../dialogs/cluster-dialog-button.tsx';
 import { openActionDialog, openClusterDialog } from '../../../dialogs/requests.ts';
 import { PendingSettingsNotice } from '../../../dialogs/rollout/apply.tsx';
@@ -14,16 +13,6 @@ import { ClusterRecordView } from './shared-record.tsx';
 
 const IRREVERSIBLE =
   'You cannot downgrade this cluster to Synod 0.1.1 or earlier: it has accepted a write that is too large for those releases (for example, over 1.5 MiB).';
-
-const shownSettings = {
-  ...settingTexts,
-  autoCompaction: { ...settingTexts.autoCompaction, show: describeCompaction },
-};
-
-function describeCompaction({ autoCompaction: rule }: ClusterSettings): string {
-  if (rule === undefined) return 'off';
-  return `keeps ${rule.mode === 'periodic' ? formatDuration(rule.retentionMs) : pluralizeWithCommas(rule.revisions, 'revision')}`;
-}
 
 export function SettingsTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId, lastApplied: applied = cluster } = cluster;
@@ -74,10 +63,10 @@ export function SettingsTab({ cluster }: { cluster: ClusterView }) {
             said={
               <>
                 <dl className="max-w-4xl columns-2xs gap-10">
-                  {Object.values(shownSettings).map(({ label, meaning, show }) => (
+                  {Object.values(settingTexts).map(({ label, meaning, show, showPlain = show }) => (
                     <div key={label} title={meaning} className="flex justify-between gap-3 pb-1">
                       <dt>{label}</dt>
-                      <dd className="text-text">{show(applied.settings ?? {})}</dd>
+                      <dd className="text-text">{showPlain(applied.settings ?? {})}</dd>
                     </div>
                   ))}
                 </dl>

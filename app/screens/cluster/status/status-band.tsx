@@ -15,7 +15,7 @@ import { isTrialClusterDown, RestartTrialPrompt } from '../../../dialogs/outage/
 import { useRecommendedAction } from '../../../dialogs/outage/use-recommended-action.ts';
 import { useOutage } from '../../../live/outages.ts';
 import { useClusterHealth } from '../../../live/shown-health.ts';
-import { formatRoute } from '../../../route/route.ts';
+import { clusterUrl } from '../../../route/route.ts';
 import { useEngineConnected } from '../../../state/connection.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { HealthIcon } from '../../../ui/condition.tsx';
@@ -123,10 +123,7 @@ export function ClusterStatusHeader({ cluster, children }: { cluster: ClusterVie
           {drillId === undefined ? (
             <FaultCountdown cluster={cluster} />
           ) : (
-            <Link
-              className="ml-auto"
-              href={formatRoute({ screen: 'cluster', clusterId: cluster.clusterId, tab: 'drills' })}
-            >
+            <Link className="ml-auto" href={clusterUrl(cluster.clusterId, 'drills')}>
               Watch the drill
             </Link>
           )}
@@ -162,8 +159,7 @@ function publishHeight(header: HTMLElement): () => void {
 function Unfinished({ cluster: { clusterId, unfinished } }: { cluster: ClusterView }) {
   return (
     <p className="text-dim">
-      <Link href={formatRoute({ screen: 'cluster', clusterId, tab: 'settings' })}>A cluster change is unfinished.</Link>{' '}
-      {unfinished.join(' ')}
+      <Link href={clusterUrl(clusterId, 'settings')}>A cluster change is unfinished.</Link> {unfinished.join(' ')}
     </p>
   );
 }

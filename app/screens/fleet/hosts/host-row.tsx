@@ -11,7 +11,7 @@ import type { HostView, NodeView } from '../../../../electron/contract/model/mod
 import { hostDiskUsedRatio, fsyncP99Ms, type HostRowData, hostMemoryUsedRatio } from '../../../live/host-figures.ts';
 import { isUnsampledHost, lastKnownHostState, lastKnownNodeState } from '../../../live/last-known.ts';
 import { MaintenanceMark } from '../../../live/maintenance.tsx';
-import { formatRoute } from '../../../route/route.ts';
+import { hostUrl } from '../../../route/route.ts';
 import { useDerivedFromNow } from '../../../state/clock.ts';
 import { HostHealthIcon, HostHealthMark, HostReachability } from '../../../ui/condition.tsx';
 import { TimeAgo, MetricValue, type ObservationTime, PercentBar } from '../../../ui/figures.tsx';
@@ -53,7 +53,7 @@ export const HostRow = memo(
           </td>
           <th scope="row" className="py-1.5 pr-3 font-medium">
             <a
-              href={formatRoute({ screen: 'host', hostId: host.hostId, tab: 'overview' })}
+              href={hostUrl(host.hostId)}
               title={`${host.address}:${host.port}`}
               className="underline decoration-edge underline-offset-2 hover:decoration-accent"
             >
@@ -184,10 +184,7 @@ function reasonOf({ host, shownReasons, isHeard }: Pick<HostRowProps, 'host' | '
   const answer = state === 'authFailed' ? `${sentence} ${takesSecret ? 'Log in.' : 'See why.'}` : answers[state];
   if (answer !== undefined)
     return (
-      <Link
-        className="font-medium underline-offset-2"
-        href={formatRoute({ screen: 'host', hostId: host.hostId, tab: 'overview' })}
-      >
+      <Link className="font-medium underline-offset-2" href={hostUrl(host.hostId)}>
         {answer}
       </Link>
     );

@@ -14,6 +14,7 @@ import {
 } from '../../../../electron/contract/monitoring/host-health.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { HostHealthIcon } from '../../../ui/condition.tsx';
+import { Bar } from '../../../ui/figures.tsx';
 import { TextWithInlineCode } from '../../../ui/prose.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { HardwareSectionCard } from './section-card.tsx';
@@ -77,11 +78,7 @@ function LayerLine({ layer, smart }: { layer: StorageLayer; smart: DriveHealth['
           {describeStorageLayerState(layer)}
           {isAiling && ', but SMART shows a problem'}
         </span>
-        {progressRatio !== undefined && (
-          <span aria-hidden className="h-1.5 w-24 self-center overflow-hidden rounded-full bg-line">
-            <span className="block h-full bg-accent" style={{ width: `${100 * progressRatio}%` }} />
-          </span>
-        )}
+        {progressRatio !== undefined && <Bar ratio={progressRatio} className="w-24 self-center" />}
         <span className="text-dim">{storageLayerDetails(layer)}</span>
         {state === 'unknown' && why && <TextWithInlineCode className="basis-full text-xs text-dim" text={why} />}
       </p>

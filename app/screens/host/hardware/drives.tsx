@@ -1,6 +1,5 @@
 /** The drives with their SMART data, compared with the first values that were seen. */
-import type { ReactNode } from 'react';
-import { useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import { formatBytes, pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DriveHealth, HostHealth } from '../../../../electron/contract/monitoring/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model/model.ts';
@@ -8,7 +7,7 @@ import type { TableColumns } from '../../../../electron/contract/basics/table-co
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { engineCalls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
-import { HostHealthIcon } from '../../../ui/condition.tsx';
+import { Finding, HostHealthIcon } from '../../../ui/condition.tsx';
 import { AgeLabel, UnknownValue } from '../../../ui/figures.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
@@ -113,14 +112,11 @@ function DriveView({ drive }: { drive: DriveHealth }) {
           {changes.length > 0 && (
             <ul className="mt-1.5 grid gap-1.5" aria-label={`Changes of ${device}`}>
               {changes.map((change) => (
-                <li key={change.key} className="flex gap-2">
-                  <HostHealthIcon level={change.level} className="mt-0.5 size-3.5" />
-                  <span>
-                    <b className="font-medium">{change.name}</b> {formatCount(change.was)} → {formatCount(change.now)}{' '}
-                    <span className="text-faint">since {formatDate(change.sinceUnixMs)}</span>
-                    <span className="block text-dim">{change.meaning}</span>
-                  </span>
-                </li>
+                <Finding key={change.key} level={change.level}>
+                  <b className="font-medium">{change.name}</b> {formatCount(change.was)} → {formatCount(change.now)}{' '}
+                  <span className="text-faint">since {formatDate(change.sinceUnixMs)}</span>
+                  <span className="block text-dim">{change.meaning}</span>
+                </Finding>
               ))}
             </ul>
           )}

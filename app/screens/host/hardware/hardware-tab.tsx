@@ -11,7 +11,7 @@ import { describeHardwareMonitoring, type HostHealth } from '../../../../electro
 import type { HostView } from '../../../../electron/contract/model/model.ts';
 import { isUnsampledHost } from '../../../live/last-known.ts';
 import { Card } from '../../../ui/card.tsx';
-import { HostHealthIcon } from '../../../ui/condition.tsx';
+import { Finding, HostHealthIcon } from '../../../ui/condition.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
 import { formatCount } from '../../../words/format.ts';
 import { NetworkInterfacesCard, StorageDevices } from './devices.tsx';
@@ -55,18 +55,15 @@ function MemoryErrors({ section, at }: { section: HardwareReadings['memory'] | n
     >
       <ul className="grid gap-2">
         {section?.found.map(({ name, corrected, uncorrected, modules }) => (
-          <li key={name} className="flex gap-2">
-            <HostHealthIcon level={uncorrected > 0 ? 'bad' : corrected > 0 ? 'warn' : 'ok'} className="mt-0.5" />
-            <span className="min-w-0">
-              <b className="font-semibold">{name}</b>{' '}
-              {corrected + uncorrected === 0 ? 'no errors' : inWords({ corrected, uncorrected })}
-              {modules.map((module) => (
-                <span key={module.label} className="block text-dim">
-                  module {module.label}: {inWords(module)}
-                </span>
-              ))}
-            </span>
-          </li>
+          <Finding key={name} level={uncorrected > 0 ? 'bad' : corrected > 0 ? 'warn' : 'ok'}>
+            <b className="font-semibold">{name}</b>{' '}
+            {corrected + uncorrected === 0 ? 'no errors' : inWords({ corrected, uncorrected })}
+            {modules.map((module) => (
+              <span key={module.label} className="block text-dim">
+                module {module.label}: {inWords(module)}
+              </span>
+            ))}
+          </Finding>
         ))}
       </ul>
     </HardwareSectionCard>
@@ -111,12 +108,9 @@ function Raids({ section, at }: { section: HardwareReadings['raids'] | null; at:
     >
       <ul className="grid gap-2">
         {section?.found.map((raid) => (
-          <li key={raid.name} className="flex gap-2">
-            <HostHealthIcon level={raidSeverity(raid)} className="mt-0.5" />
-            <span>
-              <b className="font-semibold">{raid.name}</b> {raid.level ?? ''} {stateOf(raid)}
-            </span>
-          </li>
+          <Finding key={raid.name} level={raidSeverity(raid)}>
+            <b className="font-semibold">{raid.name}</b> {raid.level ?? ''} {stateOf(raid)}
+          </Finding>
         ))}
       </ul>
     </HardwareSectionCard>

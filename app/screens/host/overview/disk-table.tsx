@@ -32,12 +32,9 @@ export function DiskTable({ host, details }: { host: HostView; details: HostHeal
 
 function diskColumns(seen: ObservationTime, details: HostHealth | null): TableColumns<Disk, ReactNode> {
   // null: there was no such request in the last second, or the kernel does not measure it.
-  const figure = (value: number | null, format: (value: number) => string, unit?: string) =>
-    value === null ? (
-      <MetricValue value={notReported} seen={seen} />
-    ) : (
-      <MetricValue value={format(value)} seen={seen} {...(unit && { unit })} />
-    );
+  const figure = (value: number | null, format: (value: number) => string, unit?: string) => (
+    <MetricValue seen={seen} {...(value === null ? { value: notReported } : { value: format(value), unit })} />
+  );
   return {
     disk: (disk) => (
       <>

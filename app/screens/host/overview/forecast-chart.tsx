@@ -9,6 +9,7 @@ import { seriesValueAt, type SampleRow } from '../../../live/rows.ts';
 import { formatClock, formatDay } from '../../../words/format.ts';
 
 const tick = { fill: 'var(--color-faint)', fontSize: 12 };
+const curveStyle = { strokeWidth: 1.5, dot: false, isAnimationActive: false };
 
 interface Disk {
   readonly hostId: string;
@@ -42,15 +43,8 @@ export default function ForecastChart({ hostId, mountPoint, filling }: Disk) {
             fillOpacity={0.15}
             isAnimationActive={false}
           />
-          <Line dataKey="used" stroke="var(--color-accent)" strokeWidth={1.5} dot={false} isAnimationActive={false} />
-          <Line
-            dataKey="expected"
-            stroke="var(--color-warn)"
-            strokeWidth={1.5}
-            strokeDasharray="5 4"
-            dot={false}
-            isAnimationActive={false}
-          />
+          <Line {...curveStyle} dataKey="used" stroke="var(--color-accent)" />
+          <Line {...curveStyle} dataKey="expected" stroke="var(--color-warn)" strokeDasharray="5 4" />
         </ComposedChart>
       </ResponsiveContainer>
     </figure>

@@ -18,7 +18,7 @@ import { useStore } from '../../../state/store.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
-import { HostHealthIcon } from '../../../ui/condition.tsx';
+import { Finding } from '../../../ui/condition.tsx';
 import { HeadlineMetric, HeadlineMetricRow } from '../../../ui/key-figure.tsx';
 import { TextWithInlineCode } from '../../../ui/prose.tsx';
 import { formatSignedDuration } from '../../../words/format.ts';
@@ -92,13 +92,10 @@ function Findings({ health }: { health: HostHealthSummary | null }) {
   return (
     <ul aria-label="Findings" data-testid="findings" className="surface grid gap-2 px-3.5 py-2.5">
       {health.reasons.map(({ level, subject, text, nextStep }) => (
-        <li key={`${subject} ${text}`} className="flex gap-2">
-          <HostHealthIcon level={level} className="mt-0.5" />
-          <span className="min-w-0 [overflow-wrap:anywhere]">
-            <b className="font-semibold">{upperFirst(subject)}:</b> {text}{' '}
-            <TextWithInlineCode className="text-dim" text={nextStep} />
-          </span>
-        </li>
+        <Finding key={`${subject} ${text}`} level={level}>
+          <b className="font-semibold">{upperFirst(subject)}:</b> {text}{' '}
+          <TextWithInlineCode className="text-dim" text={nextStep} />
+        </Finding>
       ))}
     </ul>
   );

@@ -62,7 +62,7 @@ export function KeyChangesToolbar({
         <Button needsEngine className="mt-[19px]" disabled={!props.mayUndo} onClick={props.onUndo}>
           <Undo2 aria-hidden className="size-4" /> Undo to a time…
         </Button>
-      </div>{' '}
+      </div>
     </div>
   );
 }

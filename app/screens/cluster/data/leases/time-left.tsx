@@ -1,6 +1,6 @@
 import type { ListedLease } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { UnknownValue } from '../../../../ui/figures.tsx';
+import { Bar, UnknownValue } from '../../../../ui/figures.tsx';
 
 /** Leases and locks on the screen are read again this often. */
 export const LEASE_REFETCH_INTERVAL_MS = 2000;
@@ -15,12 +15,7 @@ export function LeaseTimeLeft({ secondsLeft, grantedSeconds }: Pick<ListedLease,
         <UnknownValue />
       ) : (
         <>
-          <span aria-hidden className="h-1.5 w-8 shrink-0 overflow-hidden rounded-full bg-line">
-            <span
-              className="block h-full rounded-full bg-accent"
-              style={{ width: `${(100 * secondsLeft) / grantedSeconds}%` }}
-            />
-          </span>
+          <Bar ratio={secondsLeft / grantedSeconds} className="w-8" />
           {formatSeconds(secondsLeft)}
         </>
       )}
