@@ -41,8 +41,8 @@ test.for([
 });
 
 test.for([
-  ['periodic:90m', '90m'],
-  ['revision:1000', '1000 revisions'],
+  ['periodic:90m', 'keep 90m'],
+  ['revision:1000', 'keep 1000 revisions'],
   ['off', 'off'],
 ] as const)('shows the compaction rule %s as %j in a form, and parses that', ([rule, plain]) => {
   const change = parseSetting('autoCompaction', rule);

@@ -82,9 +82,9 @@ const rows = {
     forms: 'a period from 1s to 365d (such as 1h), a number of revisions (such as "10000 revisions"), or off',
     read: (text) => {
       if (text === 'off') return null;
-      const revisions = (/^revision:(\d+)$/.exec(text) ?? /^(\d+)revisions?$/.exec(text))?.[1];
+      const revisions = (/^revision:(\d+)$/.exec(text) ?? /^(?:keep)?(\d+)revisions?$/.exec(text))?.[1];
       if (revisions !== undefined) return { mode: 'revision', revisions: Number(revisions) };
-      const ms = parseDurationInput(text.replace(/^periodic:/, ''));
+      const ms = parseDurationInput(text.replace(/^(periodic:|keep)/, ''));
       return typeof ms === 'number' ? { mode: 'periodic', retentionMs: Math.round(ms) } : ms;
     },
     show: ({ autoCompaction: rule }) => {
@@ -93,7 +93,7 @@ const rows = {
     },
     showPlain: ({ autoCompaction: rule }) => {
       if (rule === undefined) return 'off';
-      return rule.mode === 'periodic' ? formatAmount(rule.retentionMs, times) : `${rule.revisions} revisions`;
+      return `keep ${rule.mode === 'periodic' ? formatAmount(rule.retentionMs, times) : `${rule.revisions} revisions`}`;
     },
     lossOf: (now, before) =>
       keepsLess(now.autoCompaction, before.autoCompaction) && 'older history is permanently deleted',
@@ -260,7 +260,7 @@ export function parseSetting(name: SettingName, text: string): SettingsChange | 
   );
 }
 
-/** Such as "automatic compaction 1h, quota auto, …". */
+/** Such as "automatic compaction keep 1h, quota auto, …". */
 export function describeSettings(settings: ClusterSettings = {}): string {
   return Object.values(settingTexts)
     .map(({ label, show, showPlain = show }) => `${label.toLowerCase()} ${showPlain(settings)}`)
