@@ -189,6 +189,8 @@ export class AlertTable {
     // An ongoing episode may still become sustained, and then gets its own alert.
     const hasJustEnded = seenMsAgo > 0 && seenMsAgo <= MAX_OBSERVATION_SPAN_MS;
     if (isOpen ? known.recurredAtUnixMs === undefined || key !== ownKeyOf(trouble) : !hasJustEnded) return false;
+    // Episodes of another cause neither reword nor prolong an alert. They get their own when it has ended.
+    if (isOpen && known.advice && known.advice.cause !== trouble.causeName) return false;
     const alert = isOpen ? known : this.#open(trouble, input.unixMs - beganMsAgo, input);
     this.#sight({ ...alert, ...wordsOf(trouble), recurredAtUnixMs: input.unixMs - seenMsAgo }, input);
     return true;

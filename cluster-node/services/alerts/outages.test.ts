@@ -125,6 +125,23 @@ test.each([[[1, 2]], [[2, 3]]])('short outages of %j add up to one alert, which 
   expect(delivered(site)).toEqual([recurring, ...OF_LONE_NODE]);
 });
 
+test('short outages of another cause get an alert of their own', async () => {
+  const site = await calm();
+  for (const problem of [{ writePendingMs: 9000 }, { alarms: [{ kind: 'diskFull' as const, text: 'full' }] }])
+    for (let time = 0; time < 8; time++) {
+      for (const slot of [2, 3]) site.extras.set(slot, problem);
+      await site.run(4);
+      site.extras.clear();
+      await site.run(12);
+    }
+  const outages = site.messages.flatMap(({ notices }) => notices).filter(({ alert }) => alert.condition === 'noQuorum');
+  expect(outages.map(({ of, alert }) => `${of} ${alert.advice?.cause}`)).toEqual([
+    'beginning slowDisk',
+    'end slowDisk',
+    'beginning diskFull',
+  ]);
+});
+
 test.each([3, 1])('a node of %i that keeps flapping is one warning', async (size) => {
   const site = await calm(size);
   await freeze(site, [size], [6, 14, 15]);

@@ -31,7 +31,7 @@ export interface ProblemRecurrence<T extends HealthProblem> {
 interface Spell<T extends HealthProblem = HealthProblem> {
   readonly fromMs: number;
   readonly toMs: number;
-  /** As it was last seen, with the first cause that was known for this episode. */
+  /** As it was last seen with the first cause that was known for this episode. */
   readonly trouble: T;
 }
 
@@ -52,12 +52,10 @@ export class RecurrenceTracker<T extends HealthProblem> {
       const before = spells.at(-1)?.toMs === this.#checkedAtMs ? spells.pop() : undefined;
       const { fromMs = Math.max(this.#checkedAtMs, nowMs - MAX_OBSERVATION_SPAN_MS), trouble: earlier = trouble } =
         before ?? {};
-      const { causeName = trouble.causeName } = earlier;
-      const spell = {
-        fromMs,
-        toMs: nowMs,
-        trouble: { ...(isRecoveryFrom(earlier, trouble) ? earlier : trouble), ...(causeName && { causeName }) },
-      };
+      const keepsWords = earlier.causeName
+        ? earlier.causeName !== trouble.causeName
+        : !trouble.causeName && isRecoveryFrom(earlier, trouble);
+      const spell = { fromMs, toMs: nowMs, trouble: keepsWords ? earlier : trouble };
       // An episode that is long enough to be reported by itself restarts the count.
       const isLong = (one: Spell) =>
         one.toMs - one.fromMs > problemReportDelayMs(trouble, unitMs) + MAX_OBSERVATION_SPAN_MS;
