@@ -60,6 +60,8 @@ export interface CallMetricsSink {
 export class MeteredCall {
   readonly method: GrpcMethodMeter;
   readonly who: KeyedClient;
+  /** The number of calls on its connection so far, including this one. */
+  readonly ordinal: number;
   /** When the call arrived, or when a limit admitted it. */
   startedAtMs: number;
   /** The prefix of the keys that the call is about now. */
@@ -85,10 +87,11 @@ export class MeteredCall {
   /** null: the call has ended, or is a probe. */
   #sink: CallMetricsSink | null;
 
-  constructor(sink: CallMetricsSink | null, method: GrpcMethodMeter, who: KeyedClient) {
+  constructor(sink: CallMetricsSink | null, method: GrpcMethodMeter, who: KeyedClient, ordinal = Infinity) {
     this.#sink = sink;
     this.method = method;
     this.who = who;
+    this.ordinal = ordinal;
     this.isWrite = WRITE_METHODS.has(method.name);
     this.startedAtMs = sink?.nowMs() ?? 0;
     if (sink !== null) method.started += 1;

@@ -89,6 +89,18 @@ it.each(['tooLarge', 'denied'] as const)('finds lasting errors (%s) among succes
   expect(failingAt([0, 1, 2, 3, 4, 5], kind)).not.toContain('#');
 });
 
+it.each([true, false])('takes six denied commands for typos, but not seven (served in between: %s)', (isServed) => {
+  const lockouts = new ClientLockoutTracker();
+  const command = { ...who('admin'), ordinal: 1 };
+  lockouts.served(command, 0);
+  const found = [1, 2, 3, 4, 5, 6, 7].map((count) => {
+    if (isServed) lockouts.served(command, count * 3000);
+    lockouts.failed(command, 'denied', count * 3000);
+    return Object.keys(lockouts.report(count * 3000)).length;
+  });
+  expect([found.join(''), lockouts.deniesOnlyTypos]).toEqual(['0000001', isServed]);
+});
+
 it('finds a client that gets no responses, unless it is served in between', () => {
   expect(failingAt([0, 2, 4], 'timedOut', false)).toBe('....###########.....');
   expect(failingAt([0, 2, 4, 6, 8, 10], 'timedOut')).not.toContain('#');

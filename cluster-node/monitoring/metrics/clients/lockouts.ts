@@ -21,6 +21,9 @@ const REGULAR_CALLS = 3;
 /** Rejected writes are regular answers: it takes `count` of them, each within `writes` writes of the one before. */
 const PERSISTENT_REJECTIONS = { count: 8, writes: 20 };
 
+/** A command such as etcdctl makes at most `calls` calls on its connection. Up to `count` denied commands are typos. */
+const TYPOS = { calls: 2, count: 6 };
+
 interface Known {
   readonly client: Client;
   servedAtMs: number;
@@ -38,10 +41,12 @@ interface Failing {
   failure: ClientLockout['failure'];
   /** Only writes were refused, so successful reads do not end the lockout. */
   isOfWrites: boolean;
+  /** Each failure was a denied command, and none came from an application's lasting connection. */
+  isOfCommands: boolean;
 }
 
 /** A client that is otherwise served, or that gets no responses. */
-interface Troubled extends Pick<Failing, 'client' | 'streak' | 'failure'> {
+interface Troubled extends Pick<Failing, 'client' | 'streak' | 'failure' | 'isOfCommands'> {
   /** The client's number of successes at its first failure. Until that changes, it may be locked out instead. */
   readonly calls: number | undefined;
   readonly isPartial: boolean;
@@ -52,7 +57,14 @@ interface Troubled extends Pick<Failing, 'client' | 'streak' | 'failure'> {
 /** The errors that can concern only some of a client's requests. */
 const OF_REQUESTS: ReadonlySet<ClientFailureKind> = new Set(['tooLarge', 'denied', 'rejected']);
 
-type Call = Pick<MeteredCall, 'who' | 'isWrite'>;
+type Call = Pick<MeteredCall, 'who' | 'isWrite'> & Partial<Pick<MeteredCall, 'ordinal'>>;
+
+const isDeniedCommand = ({ ordinal = Infinity }: Call, failure: Failing['failure']) =>
+  failure === 'denied' && ordinal <= TYPOS.calls;
+
+const mayBeTypos = (...all: readonly Pick<Failing, 'streak' | 'isOfCommands'>[]) =>
+  all.every(({ isOfCommands }) => isOfCommands) &&
+  all.reduce((sum, { streak }) => sum + streak.failures, 0) <= TYPOS.count;
 
 export class ClientLockoutTracker {
   readonly #known = new Map<string, Known>();
@@ -74,15 +86,17 @@ export class ClientLockoutTracker {
     if (isUnanswered(troubled?.failure) && (isWrite || !troubled?.hasWrite)) this.#troubled.delete(who.key);
   }
 
-  failed({ who, isWrite }: Call, kind: ClientFailureKind, nowMs: number): void {
+  failed(call: Call, kind: ClientFailureKind, nowMs: number): void {
+    const { who, isWrite } = call;
     const failure = clientLockoutFailures.find((one) => one === kind);
     if (failure === undefined) return;
-    if (isUnanswered(failure) || OF_REQUESTS.has(failure)) this.#trouble({ who, isWrite }, failure, nowMs);
+    if (isUnanswered(failure) || OF_REQUESTS.has(failure)) this.#trouble(call, failure, nowMs);
     if (isUnanswered(failure) || failure === 'rejected') return;
     const failing = this.#failing.get(who.key) ?? this.#begin(who, failure, nowMs);
     if (failing === null) return;
     failing.failure = failure;
     failing.isOfWrites &&= isWrite;
+    failing.isOfCommands &&= isDeniedCommand(call, failure);
     failing.streak.add(nowMs);
   }
 
@@ -90,8 +104,9 @@ export class ClientLockoutTracker {
   report(nowMs: number): Pick<ClientServiceReport, 'lockedOut' | 'failing'> {
     const lockedOut = this.read(nowMs);
     const failing: ClientLockout[] = [];
-    for (const [key, { client, streak, failure, isPartial }] of this.#troubled) {
-      const areEnough = failure !== 'rejected' || streak.read(nowMs).failures >= PERSISTENT_REJECTIONS.count;
+    for (const [key, one] of this.#troubled) {
+      const { client, streak, failure, isPartial } = one;
+      const areEnough = failure === 'rejected' ? streak.failures >= PERSISTENT_REJECTIONS.count : !mayBeTypos(one);
       if (streak.isStale(nowMs)) this.#troubled.delete(key);
       else if (isUnanswered(failure) ? streak.goesOn(nowMs) : isPartial && areEnough && streak.keepsRecurring(nowMs))
         failing.push({ client: clientName(client), failure });
@@ -106,12 +121,13 @@ export class ClientLockoutTracker {
   /** The clients that were served before and are now refused. */
   read(nowMs: number): ClientLockout[] {
     const found: ClientLockout[] = [];
-    for (const [key, { client, streak, candidates, failure, isOfWrites }] of this.#failing) {
+    for (const [key, one] of this.#failing) {
+      const { client, streak, candidates, failure, isOfWrites } = one;
       if (nowMs - streak.failedAtMs > MAX_CLIENT_BACKOFF_MS) this.#failing.delete(key);
       const isSilent = ({ servedAtMs, wroteAtMs }: Known) =>
         (isOfWrites ? (wroteAtMs ?? servedAtMs) : servedAtMs) <= streak.beganAtMs + OVERLAP_MS;
       const victim = failure === 'revoked' ? { client } : candidates.find(isSilent);
-      if (victim !== undefined && streak.goesOn(nowMs))
+      if (victim !== undefined && streak.goesOn(nowMs) && !mayBeTypos(one))
         found.push({ client: clientName({ ...victim.client, address: client.address }), failure });
     }
     return found
@@ -126,7 +142,13 @@ export class ClientLockoutTracker {
     return this.#calls > 0 && this.#failing.size > 0 && [...this.#failing.values()].every(isStranger);
   }
 
-  #trouble({ who: { key, client }, isWrite }: Call, failure: Failing['failure'], nowMs: number): void {
+  get deniesOnlyTypos(): boolean {
+    const denied = [...this.#failing.values()].filter(({ failure }) => failure === 'denied');
+    return denied.length > 0 && mayBeTypos(...denied);
+  }
+
+  #trouble(call: Call, failure: Failing['failure'], nowMs: number): void {
+    const { key, client } = call.who;
     const [last, known] = [this.#troubled.get(key), this.#known.get(key)];
     if (last === undefined && this.#troubled.size >= MAX_FAILING) return;
     if (known === undefined && !isUnanswered(failure)) return;
@@ -137,10 +159,17 @@ export class ClientLockoutTracker {
       goesOn &&= known.writesSinceRejection <= PERSISTENT_REJECTIONS.writes;
       known.writesSinceRejection = 0;
     } else goesOn &&= last?.failure !== 'rejected';
-    const troubled = (goesOn && last) || { client, calls, hasWrite: false, streak: new FailureStreak(nowMs) };
-    const hasWrite = isWrite || troubled.hasWrite;
+    const troubled = (goesOn && last) || {
+      client,
+      calls,
+      hasWrite: false,
+      isOfCommands: true,
+      streak: new FailureStreak(nowMs),
+    };
+    const hasWrite = call.isWrite || troubled.hasWrite;
+    const isOfCommands = troubled.isOfCommands && isDeniedCommand(call, failure);
     troubled.streak.add(nowMs);
-    this.#troubled.set(key, { ...troubled, failure, hasWrite, isPartial: calls !== troubled.calls });
+    this.#troubled.set(key, { ...troubled, failure, hasWrite, isOfCommands, isPartial: calls !== troubled.calls });
   }
 
   #learn({ key, client }: KeyedClient): Known {
@@ -161,7 +190,14 @@ export class ClientLockoutTracker {
     const same = this.#known.get(key);
     const candidates = same ? [same] : this.#candidatesFor(client, nowMs);
     if (candidates.length === 0 && this.#failing.size >= MAX_FAILING / 2) return null;
-    const failing = { client, failure, isOfWrites: true, candidates, streak: new FailureStreak(nowMs) };
+    const failing = {
+      client,
+      failure,
+      isOfWrites: true,
+      isOfCommands: true,
+      candidates,
+      streak: new FailureStreak(nowMs),
+    };
     this.#failing.set(key, failing);
     return failing;
   }

@@ -47,6 +47,7 @@ export function createCallMetering(
   const unknown = add(UNKNOWN_GRPC_METHOD, 'unary', false);
   return (connection, socket) => {
     let isUsed = false;
+    let calls = 0;
     return (path, headers, caller) => {
       const who = connection.identify(caller.loggedInUser());
       const method = meter.methods.get(path) ?? unknown;
@@ -59,7 +60,7 @@ export function createCallMetering(
         socket.once('error', () => meter.onEvent('brokenConnections', { who, prefix: null }));
       }
       if (method.name === LEASE_RENEWAL_METHOD) connection.renewsLeases = true;
-      return new MeteredCall(isProbe ? null : meter, method, who);
+      return new MeteredCall(isProbe ? null : meter, method, who, ++calls);
     };
   };
 }

@@ -44,7 +44,7 @@ export const arePersistent = (failures: number, lastedMs: number) =>
 export class FailureStreak {
   readonly beganAtMs: number;
   failedAtMs: number;
-  #failures = 0;
+  failures = 0;
   #longestPauseMs = 0;
 
   constructor(nowMs: number) {
@@ -53,14 +53,14 @@ export class FailureStreak {
   }
 
   add(nowMs: number): void {
-    this.#failures += 1;
+    this.failures += 1;
     this.#longestPauseMs = Math.max(this.#longestPauseMs, nowMs - this.failedAtMs);
     this.failedAtMs = nowMs;
   }
 
   read(nowMs: number): RepeatedFailures {
     const [failedMsAgo, lastedMs] = [nowMs - this.failedAtMs, this.failedAtMs - this.beganAtMs];
-    return { failures: this.#failures, longestPauseMs: this.#longestPauseMs, failedMsAgo, lastedMs };
+    return { failures: this.failures, longestPauseMs: this.#longestPauseMs, failedMsAgo, lastedMs };
   }
 
   /** Whether the failures last, if no success came between them. */
