@@ -94,9 +94,10 @@ export function causeSignOfRefusal(
   if (holder) return signOf('clientHoarding', holder, now);
   const error = failure ?? ERRORS[kind];
   const refusal = error && requestRefusalDescriptions[error];
-  if (!refusal || refusal.isCommon) return undefined;
-  const { cause, demand, step } = refusal;
-  return demand ? signOf(cause, demand, now) : { name: cause, details: { step } };
+  if (!refusal) return undefined;
+  // A node reports a common error only if one client keeps getting it.
+  const { cause, demand, step, isCommon, symptomOf } = refusal;
+  return demand ? signOf(cause, demand, now) : { name: cause, details: { step }, ...(isCommon && { symptomOf }) };
 }
 
 export function causeSignOfQuota(now: Known) {
