@@ -5,7 +5,6 @@
  */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { cgroupShortageOf } from '../monitoring/metrics/cgroup-pressure.ts';
 import type { RecorderSampler } from '../monitoring/recorder/sampler.ts';
 import type { PaxosCoreEvent, PaxosCoreInput } from '../paxos/interface.ts';
 import { adminHandlers } from '../server/admin/admin-handlers.ts';
@@ -397,7 +396,6 @@ export class SynodNode {
 
   #glance(): BriefNodeSample {
     return briefNodeSample({
-      readShortage: () => cgroupShortageOf(process.pid),
       ...this.#parts,
       self: this.#parts.loaded.self,
       version: VERSION,

@@ -32,7 +32,7 @@ export function startFlightRecording(
     .load(loaded.dataDir, performance.now())
     .catch((err: unknown) => parts.logger.warn({ err }, 'cannot read earlier growth from the flight record'));
   const onSample: RecorderSamplerDeps['onSample'] = (measured, nowMs) => {
-    meters.disk.take(measured);
+    meters.detectors.take(measured, loaded.config);
     const diskBytes = recorder.host.space?.totalBytes ?? null;
     meters.growth = growth.take({ ...measured, diskBytes }, nowMs);
   };

@@ -13,7 +13,7 @@ import { isProbeFailure } from '../../shared/contract/clients/probes.ts';
 import { probePathStateOf } from '../../shared/contract/clients/serving.ts';
 import { SLOW_SYNC_MS } from '../../shared/contract/common/conditions.ts';
 import { ClusterTrend } from '../../shared/judgement/cluster-trend.ts';
-import { waitsForCpu } from '../../shared/judgement/stalls.ts';
+import { waitsForCpu } from '../../shared/judgement/detectors/shortage.ts';
 import type { AnomalyDetailTrack } from './format.ts';
 
 /** `lasting`: an anomaly continues unchanged. */

@@ -5,7 +5,7 @@ import {
   describeNeighbourProcess,
 } from '../../shared/contract/calls/recording.ts';
 import type { Alarm } from '../../shared/contract/common/alarms.ts';
-import { waitsForCpu } from '../../shared/judgement/stalls.ts';
+import { waitsForCpu } from '../../shared/judgement/detectors/shortage.ts';
 import { programsCausingShortage } from './neighbours.ts';
 import type { FlightRecorder } from './recorder.ts';
 

@@ -5,7 +5,7 @@
 import { getHeapStatistics } from 'node:v8';
 import { realpath, statfs } from 'node:fs/promises';
 import type { DiskSpace } from '../../shared/judgement/host-problems.ts';
-import { waitsForCpu } from '../../shared/judgement/stalls.ts';
+import { waitsForCpu } from '../../shared/judgement/detectors/shortage.ts';
 import { memoryWaitTotalMs } from '../metrics/cgroup-pressure.ts';
 import { countersOfMount, devicesOfMount, mountAt } from '../metrics/mount-devices.ts';
 import { cpuBusyRatio, diskRates } from '../metrics/rates.ts';

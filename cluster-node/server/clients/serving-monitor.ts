@@ -6,7 +6,7 @@ import type { Client } from '../../shared/contract/clients/client-calls.ts';
 import type { Prober, ProbeTarget } from '../../shared/contract/clients/prober.ts';
 import { isProbeFailure, type ProbePathState, PROBE_INTERVAL_MS } from '../../shared/contract/clients/probes.ts';
 import type { ClientServiceReport } from '../../shared/contract/clients/serving.ts';
-import { peerSilenceLimitMs } from '../../shared/judgement/evidence.ts';
+import { peerSilenceLimitMs } from '../../shared/judgement/detectors/links.ts';
 import { mayBeClientMisconfiguration } from '../../shared/judgement/client-service.ts';
 import type { PaxosCoreStatus } from '../../paxos/interface.ts';
 import type { FlightRecorder } from '../../monitoring/recorder/recorder.ts';
@@ -85,10 +85,11 @@ export class ServingMonitor {
     const isUnused = counted.servedMsAgo === null && this.#revision <= 1;
     const isOfStrangers =
       refusal !== null && mayBeClientMisconfiguration(refusal) && (isUnused || clients.lockouts.refusesOnlyStrangers);
+    const isOfTypos = refusal?.reason === 'denied' && clients.lockouts.deniesOnlyTypos;
     return {
       probes: this.#prober.paths,
       servedMsAgo: counted.servedMsAgo,
-      refusal: isOfStrangers ? null : refusal,
+      refusal: isOfStrangers || isOfTypos ? null : refusal,
       refusesPuts: isStoppedByAlarm(this.#deps.alarms.list(), 'puts'),
       stalledMs: this.#stall.stalledMs,
       ...failures,

@@ -5,12 +5,7 @@ import type { MemberRole } from '../../shared/contract/cluster/configuration.ts'
 import type { ActiveNodeFault } from '../../shared/contract/faults/fault.ts';
 import type { LeaderSiteReport } from '../../shared/contract/cluster/leader-site.ts';
 import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
-import type {
-  LoadedCertificates,
-  BriefNodeSample,
-  NodeSamplePercentiles,
-  ResourceShortage,
-} from '../../shared/contract/calls/sample.ts';
+import type { LoadedCertificates, BriefNodeSample, NodeSamplePercentiles } from '../../shared/contract/calls/sample.ts';
 import type { ClientServiceReport } from '../../shared/contract/clients/serving.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import { Histogram } from '../../monitoring/metrics/histogram.ts';
@@ -20,7 +15,7 @@ import { RecorderSampleCounters } from '../../monitoring/recorder/tally.ts';
 import { logDamageAlarms } from '../../storage/log/damage.ts';
 import type { NodeStorage } from '../../storage/storage.ts';
 import { generationHasServed } from '../../shared/contract/cluster/generation.ts';
-import { SlowDiskDetector } from '../../shared/judgement/detectors/slow-disk.ts';
+import { NodeDetectors } from '../../shared/judgement/detectors/node-detectors.ts';
 import { WorkProgressMeter } from './work-meter.ts';
 
 export class NodeMeters {
@@ -32,8 +27,7 @@ export class NodeMeters {
   readonly fsyncSinceStart = new Histogram();
   /** How late the event loop ran the node's ticks. A node that stalls misses heartbeats. */
   readonly #lag = new LatencyWindow();
-  /** Takes the recorder's samples. */
-  readonly disk = new SlowDiskDetector();
+  readonly detectors = new NodeDetectors();
   readonly work = new WorkProgressMeter();
   readonly snapshotSyncs = new Histogram();
   /** For the flight recorder, whose intervals are not those of a console. */
@@ -81,8 +75,6 @@ export class NodeMeters {
 }
 
 export interface NodeSampleSources {
-  /** Reads kernel files, so it is called only while syncs are slow. */
-  readonly readShortage?: () => ResourceShortage | undefined;
   readonly loaded: {
     readonly config: Pick<NodeConfig, 'generation' | 'seed'>;
     readonly certificates: { readonly loaded: LoadedCertificates };
@@ -121,7 +113,6 @@ export function briefNodeSample(sources: NodeSampleSources): BriefNodeSample {
   const { self, core, machine, storage, meters, process } = sources;
   const slotsWith = (role: MemberRole) =>
     core.configuration.members.filter((member) => member.role === role).map(({ memberSlot }) => memberSlot);
-  const slowSyncs = meters.disk.report;
   const activeAlarms = [...(core.faultySlots > 0 ? logDamageAlarms(storage.damages) : []), ...sources.alarms];
   return {
     nodeId: self.nodeId,
@@ -155,8 +146,7 @@ export function briefNodeSample(sources: NodeSampleSources): BriefNodeSample {
     keys: machine.keyCount,
     leases: machine.leases.size,
     writePendingMs: Math.round(storage.writingForMs(performance.now())),
-    ...slowSyncs,
-    slowSyncShortage: slowSyncs.slowSyncMs === undefined ? undefined : sources.readShortage?.(),
+    ...meters.detectors.verdicts,
     log: {
       syncedUpTo: storage.syncedUpTo,
       foundUpTo: storage.foundUpTo,

@@ -8,10 +8,10 @@ import type { Member } from '../../shared/contract/cluster/configuration.ts';
 import {
   type BriefNodeSample,
   repeatedCrashesSchema,
-  resourceShortageSchema,
+  detectorVerdictsSchema,
 } from '../../shared/contract/calls/sample.ts';
 import { clientServiceReportSchema } from '../../shared/contract/clients/serving.ts';
-import { longSilentPeers, peerSilenceLimitMs } from '../../shared/judgement/evidence.ts';
+import { longSilentPeersOf, peerSilenceLimitMs } from '../../shared/judgement/detectors/links.ts';
 
 const vitalsSchema = z.object({
   believedLeader: z.number().int(),
@@ -22,14 +22,11 @@ const vitalsSchema = z.object({
   alarms: z.array(alarmSchema),
   refusals: z.array(peerRefusalSchema).optional(),
   pathFlaws: networkPathProblemsSchema,
-  longSilent: z.array(z.number().int()).optional(),
   crashes: repeatedCrashesSchema.optional(),
   /** The period in which the node was down. Reported for a few minutes after a crash. */
   lastCrash: z.object({ fromUnixMs: z.number(), toUnixMs: z.number() }).optional(),
   writePendingMs: z.number(),
-  slowSyncMs: z.number().optional(),
-  slowSyncPauseMs: z.number().optional(),
-  slowSyncShortage: resourceShortageSchema.optional().catch(undefined),
+  ...detectorVerdictsSchema.shape,
   isHostBusy: z.boolean().optional(),
   holdsFault: z.boolean().optional(),
   serving: clientServiceReportSchema.optional(),
@@ -72,11 +69,13 @@ export function nodeVitalsOf(glance: BriefNodeSample, electionTimeoutMs: number)
     alarms: glance.activeAlarms.slice(0, MAX_FINDINGS).map(shortened),
     refusals: glance.refusals,
     pathFlaws: glance.pathFlaws,
-    longSilent: longSilentPeers(glance.peers),
+    longSilent: longSilentPeersOf(glance),
+    lossyLinks: glance.lossyLinks,
     crashes: glance.crashes,
     writePendingMs: glance.writePendingMs ?? 0,
     slowSyncMs: glance.slowSyncMs,
     slowSyncPauseMs: glance.slowSyncPauseMs,
+    shortage: glance.shortage,
     slowSyncShortage: glance.slowSyncShortage,
     isHostBusy: glance.host?.isBusy,
     holdsFault: glance.faults.length > 0 || undefined,

@@ -2,7 +2,7 @@
  * The only input of judge.ts: what an observer knows of a cluster at one point in time. Three adapters make it, from a
  * console's samples, from flight records, and from the reports that nodes pass to each other.
  */
-import type { BriefNodeSample, RepeatedCrashes, ResourceShortage } from '../contract/calls/sample.ts';
+import type { DetectorVerdicts, RepeatedCrashes, ResourceShortage } from '../contract/calls/sample.ts';
 import type { ConsoleProbePath } from '../contract/clients/client-service.ts';
 import type { ClientServiceReport } from '../contract/clients/serving.ts';
 import type { CapacitySettings } from '../contract/cluster/cluster-settings.ts';
@@ -16,7 +16,7 @@ import type { NodeLocation } from './causes/diagnosis.ts';
 import { isWriteHanging } from './detectors/slow-disk.ts';
 
 /** What a node says of itself. Lists hold member slots. */
-export interface NodeHealthReport {
+export interface NodeHealthReport extends Pick<DetectorVerdicts, 'longSilent' | 'lossyLinks'> {
   /** 0: none. */
   readonly believedLeader: number;
   readonly leaderBallot: number;
@@ -32,8 +32,6 @@ export interface NodeHealthReport {
   readonly serving: ClientServiceReport | null;
   readonly refusals?: readonly PeerRefusal[] | undefined;
   readonly pathFlaws?: readonly NetworkPathProblem[] | undefined;
-  /** See `longSilentPeers`. */
-  readonly longSilent?: readonly number[] | undefined;
   readonly crashes?: RepeatedCrashes | undefined;
   readonly store?: { readonly bytes: number; readonly quotaBytes: number | null } | undefined;
   readonly growth?: StorageGrowth | undefined;
@@ -131,36 +129,16 @@ export interface HealthEvidence {
   readonly phase?: 'installing' | 'halfInstalled' | 'starting' | 'removing' | undefined;
 }
 
-type StrainFigures = Pick<BriefNodeSample, 'writePendingMs' | 'slowSyncMs' | 'slowSyncPauseMs' | 'slowSyncShortage'>;
-
-/** What holds a node up, by its own figures. Writes also wait for a full disk, but then the node no longer `votes`. */
-export function nodeStrainOf(figures: StrainFigures & { readonly isHostBusy?: boolean | undefined }, votes: boolean) {
-  const {
-    writePendingMs: syncWaitMs = 0,
-    slowSyncMs,
-    slowSyncPauseMs: pauseMs,
-    slowSyncShortage,
-    isHostBusy,
-  } = figures;
-  const shortage = slowSyncShortage ?? (isHostBusy ? ('cpu' as const) : undefined);
-  return {
-    isDiskHanging: votes && isWriteHanging(syncWaitMs, slowSyncMs),
-    syncWaitMs,
-    slowSyncMs,
-    pauseMs,
-    shortage,
-    isHostBusy,
-  };
+interface StrainFigures extends DetectorVerdicts {
+  readonly writePendingMs?: number | undefined;
+  readonly isHostBusy?: boolean | undefined;
 }
 
-/** A lossy or saturated link can deliver nothing for this long. */
-export const MAX_PEER_SILENCE_MS = 10_000;
-
-/** The members that have been silent for longer than moderate packet loss would explain. */
-export const longSilentPeers = (peers: BriefNodeSample['peers']) =>
-  peers.flatMap(({ memberSlot, heardMsAgo }) => ((heardMsAgo ?? 0) > MAX_PEER_SILENCE_MS ? memberSlot : []));
-
-/** Shorter pauses between a peer's messages are normal. */
-export function peerSilenceLimitMs(electionTimeoutMs: number): number {
-  return Math.max(1000, 2 * electionTimeoutMs);
+/** What holds a node up, by its own figures. Writes also wait for a full disk, but then the node no longer `votes`. */
+export function nodeStrainOf(figures: StrainFigures, votes: boolean) {
+  const { writePendingMs: syncWaitMs = 0, slowSyncMs, slowSyncPauseMs: pauseMs, isHostBusy } = figures;
+  // Nodes of earlier releases do not run the detectors of a shortage.
+  const { shortage = figures.slowSyncShortage ?? (isHostBusy ? 'cpu' : null) } = figures;
+  const isDiskHanging = votes && isWriteHanging(syncWaitMs, slowSyncMs);
+  return { isDiskHanging, syncWaitMs, slowSyncMs, pauseMs, shortage: shortage ?? undefined, isHostBusy };
 }

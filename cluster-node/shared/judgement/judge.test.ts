@@ -134,6 +134,10 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
   peerRefused: [third(refusing('refusedByPeer', 1, 2)), 'warn Fine, but node-3 is refused by other nodes.'],
   packetsCorrupted: [third(flawed('corrupted')), 'warn Fine, but node-3 has links that corrupt packets.'],
   largePacketsLost: [third(flawed('largePackets')), 'warn Fine, but node-3 has links that lose large packets.'],
+  packetsLost: [
+    [{ lossyLinks: [{ memberSlot: 3, isProven: true }] }, { lossyLinks: [{ memberSlot: 3, isProven: false }] }, alone],
+    'warn Fine, but node-3 has links that lose packets.',
+  ],
   nodeCrashing: [
     third({ crashes: { count: 3, withinMs: 80_000, last: 'was killed' } }),
     'warn Fine, but node-3 keeps crashing.',
@@ -375,4 +379,21 @@ it.each([
 ] as const)('timeouts during slow syncs have exactly one explanation: %s', (condition, pauses) => {
   const node = { ...serving({ writesTimeOutForMs: 6000, wroteMsAgo: 9000 }), slowSyncMs: 2500, ...pauses };
   expect(conditionsOf([node]).filter((one) => one !== 'clientsNotServed')).toEqual([condition]);
+});
+
+it.each([
+  ['rejected', 'requestRefused'],
+  ['tooLarge', 'requestRefused'],
+  ['aborted', 'clientsUnauthorized'],
+] as const)("names the cause of a client's lasting error: %s", (failure, cause) => {
+  const { findings } = verdictOn([serving({ failing: [{ client: 'shop at 10.0.0.9', failure }] })]);
+  expect(findings.flatMap(({ diagnosis }) => diagnosis?.name ?? [])).toEqual([cause]);
+});
+
+it.each([
+  ['is starved', { shortage: 'cpu' }],
+  ['is frozen', 'frozen'],
+] as const)('does not blame the network for late heartbeats of a node that %s', (_, node) => {
+  const late = { lossyLinks: [{ memberSlot: 3, isProven: true }] };
+  expect(verdictOn([late, late, node]).findings.map(({ condition }) => condition)).not.toContain('packetsLost');
 });

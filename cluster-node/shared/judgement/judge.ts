@@ -20,12 +20,12 @@ import {
 } from './client-service.ts';
 import { outageConditions, overridingConditions, warningConditions } from './cluster-conditions.ts';
 import type { HealthCondition, ConditionOccurrence, ClusterSituation } from './condition.ts';
+import { isSyncStalled } from './detectors/slow-disk.ts';
 import type { AbsenceReason, HealthEvidence, NodeEvidence } from './evidence.ts';
 import { networkPathConditions } from './link-conditions.ts';
 import { nodeConditions } from './node-conditions.ts';
 import { refusedLinksIn } from './peer-refusals.ts';
 import { type QuorumStatus, quorumStatusOf } from './quorum.ts';
-import { causeSignsOfSlowDisks } from './signs.ts';
 
 const table = { ...outageConditions, ...overridingConditions, ...nodeConditions, ...warningConditions };
 /** Incidents and alerts store these names. */
@@ -84,8 +84,11 @@ function diagnosed(findings: readonly HealthFinding[], situation: ClusterSituati
     return { name: cause, nodes: finding.node ? [finding.node] : [], symptomOf, ...finding.sign, finding };
   });
   const signsOf = (name: CauseName) => signs.filter((sign) => sign.name === name);
-  const withWeakSigns = (name: CauseName) =>
-    [...signs, ...causeSignsOfSlowDisks(situation)].filter((sign) => sign.name === name);
+  // A stalled write is too little for a finding, but shows that another slow disk is not the only one.
+  const stalledDisks = situation.nodes
+    .filter(({ report, syncWaitMs = 0, pauseMs = 0 }) => report?.votes && isSyncStalled(syncWaitMs, pauseMs))
+    .map((node) => ({ name: 'slowDisk' as const, nodes: [node] }));
+  const withWeakSigns = (name: CauseName) => [...signs, ...stalledDisks].filter((sign) => sign.name === name);
   return signs.flatMap((sign) => {
     const { name, nodes, details, finding } = underlyingSignOf(sign, signsOf) ?? sign;
     // Drop findings that bad paths explain: such paths cut off one node after another, and none of those nodes is at fault.

@@ -1,11 +1,20 @@
 /** The rows of the table of conditions for connections that fail although both ends are running. */
 import { CONSOLE_MEMBER_SLOT } from '../contract/clients/client-service.ts';
 import { LINK_PROBLEM_REPEAT_MS, type LinkProblem, type PeerRefusalReason } from '../contract/cluster/link-problems.ts';
+import { LONG_EVENT_LOOP_PAUSE_MS } from '../contract/common/conditions.ts';
 import type { AdviceTargets } from './causes/description.ts';
 import { nodesCommonToBadLinks, LINK_CORRUPTION_THRESHOLDS } from './causes/diagnosis.ts';
 import { networkPathCauses } from './causes/network-causes.ts';
-import { type HealthCondition, clusterHealthRule, nodeHealthRule, tenselessOccurrence } from './condition.ts';
-import { mayWorkByAbsenceReason } from './evidence.ts';
+import {
+  type ClusterSituation,
+  type ConditionOccurrence,
+  type HealthCondition,
+  clusterHealthRule,
+  nodeHealthRule,
+  tenselessOccurrence,
+} from './condition.ts';
+import { causeOfShortage } from './detectors/shortage.ts';
+import { mayWorkByAbsenceReason, type NodeEvidence } from './evidence.ts';
 import { nodesCausingRefusals } from './peer-refusals.ts';
 
 const ofLink = {
@@ -60,6 +69,12 @@ export const networkPathConditions = {
     cause: 'largePacketsLost',
     says: ['has links that lose large packets', 'had links that lost large packets'],
   },
+  packetsLost: {
+    ...ofPath,
+    rule: clusterHealthRule(onLossyLinks),
+    cause: 'linkLossy',
+    says: ['has links that lose packets', 'had links that lost packets'],
+  },
 } as const satisfies Record<string, HealthCondition>;
 
 /** For symptoms that any fault of the network can have. */
@@ -112,12 +127,64 @@ export const clientPortConditions = {
   },
 } as const satisfies Record<string, HealthCondition>;
 
+const mayWork = ({ absence }: NodeEvidence) => absence === null || mayWorkByAbsenceReason[absence];
+const isPausing = ({ pauseMs = 0 }: NodeEvidence) => pauseMs >= LONG_EVENT_LOOP_PAUSE_MS;
+
+/** A link is cut only if both ends are running, both have long heard nothing, and neither has found another reason. */
+export function causeSignOfCutLink(node: NodeEvidence, { nodes }: ClusterSituation): ConditionOccurrence['sign'] {
+  const starved = node.shortage && { name: causeOfShortage[node.shortage] };
+  if (isPausing(node)) return starved;
+  const running = nodes.filter(({ report }) => report?.pathFlaws?.length === 0);
+  const links = running.flatMap((receiver) =>
+    running
+      .filter(({ memberSlot }) => receiver.report?.longSilent?.includes(memberSlot))
+      .map((sender) => ({ ends: [sender, receiver], weight: 1 })),
+  );
+  const own = links.filter(({ ends }) => ends.includes(node));
+  // Heavy loss can silence one direction while a few messages pass in the other. Only a flight record shows that.
+  const isMutual = own.every(({ ends: [from, to] }) => own.some(({ ends }) => ends[0] === to && ends[1] === from));
+  if (own.length > 0 && isMutual) return { name: 'linkCut', nodes: nodesCommonToBadLinks(links).nodes };
+  // A host that is merely busy does not cut a node off.
+  return node.isHostBusy && node.shortage === 'cpu' ? undefined : starved;
+}
+
+function onLossyLinks(now: ClusterSituation): ConditionOccurrence | null {
+  const links = now.nodes.flatMap((receiver) =>
+    (receiver.report?.lossyLinks ?? []).flatMap(({ memberSlot, isProven }) => {
+      const sender = now.nodes.find((one) => one.memberSlot === memberSlot);
+      return sender ? { ends: [sender, receiver], weight: 1, isProven } : [];
+    }),
+  );
+  const telling = links.filter(({ ends }) => ends.every((end) => mayWork(end) && !end.shortage && !isPausing(end)));
+  // Corrupted packets and a wrong MTU also delay heartbeats, and say more about the fault.
+  const isExplained = () =>
+    [networkPathConditions.packetsCorrupted, networkPathConditions.largePacketsLost].some(
+      ({ rule }) => rule(now).length > 0,
+    );
+  if (!telling.some(({ isProven }) => isProven) || isExplained()) return null;
+  return onLinks(telling, 'Packets keep getting lost', now);
+}
+
+function onLinks(
+  links: readonly { ends: readonly NodeEvidence[]; weight: number }[],
+  text: string,
+  { nodes, faults = [] }: ClusterSituation,
+): ConditionOccurrence | null {
+  // A node cannot tell an injected fault from a real one.
+  if (faults.length > 0) return null;
+  // A node that knows only its own links would always blame itself.
+  if (nodes.filter(({ report }) => report).length < 2) return tenselessOccurrence(`${text}.`);
+  const place = nodesCommonToBadLinks(links);
+  return { ...tenselessOccurrence(`${text} on ${place.words}.`), sign: { nodes: place.nodes } };
+}
+
 function onPathsWith(wanted: LinkProblem, text: string): HealthCondition['rule'] {
-  return clusterHealthRule(({ nodes, faults = [] }) => {
+  return clusterHealthRule((now) => {
+    const { nodes } = now;
     const links = nodes.flatMap((node) =>
       (node.report?.pathFlaws ?? []).flatMap(({ memberSlot, flaw, agoMs }) => {
         const peer = nodes.find((one) => one.memberSlot === memberSlot);
-        if (flaw !== wanted || !peer || (peer.absence !== null && !mayWorkByAbsenceReason[peer.absence])) return [];
+        if (flaw !== wanted || !peer || !mayWork(peer)) return [];
         const isSilent =
           !node.report?.hears.includes(memberSlot) || peer.report?.hears.includes(node.memberSlot) === false;
         return { ends: [node, peer], weight: 1, agoMs, isSilent };
@@ -130,12 +197,7 @@ function onPathsWith(wanted: LinkProblem, text: string): HealthCondition['rule']
     // Require several findings, because random loss also stalls a handshake now and then. Such a link recovers.
     const isChance =
       (wanted === 'corrupted' ? links : links.filter(isCurrent)).length < LINK_CORRUPTION_THRESHOLDS.minFindings;
-    // A node cannot tell an injected fault from a real one.
-    if (isChance || !links.some(isCurrent) || faults.length > 0) return null;
-    // A node that knows only its own links would always blame itself.
-    if (nodes.filter(({ report }) => report).length < 2) return tenselessOccurrence(`${text}.`);
-    const place = nodesCommonToBadLinks(links);
-    return { ...tenselessOccurrence(`${text} on ${place.words}.`), sign: { nodes: place.nodes } };
+    return isChance || !links.some(isCurrent) ? null : onLinks(links, text, now);
   });
 }
 

@@ -1,5 +1,5 @@
 /** The rows of the table of conditions that are about one node. */
-import { type AlarmKind, stoppedByAlarm } from '../contract/common/alarms.ts';
+import { type Alarm, type AlarmKind, stoppedByAlarm } from '../contract/common/alarms.ts';
 import {
   DISK_HANGS_AFTER_MS,
   FULL_QUOTA_RATIO,
@@ -8,8 +8,10 @@ import {
 } from '../contract/common/conditions.ts';
 import { describeGrowthForecast, describeGrowthRate } from '../contract/common/growth.ts';
 import { formatBytes, formatDuration, roundDuration } from '../contract/common/wording.ts';
+import { causeOfAlarm, causeOfExit } from './causes/catalog.ts';
 import type { AdviceTargets } from './causes/description.ts';
 import { networkPathCauses } from './causes/network-causes.ts';
+import { causeSignOfQuota } from './client-conditions.ts';
 import {
   type HealthCondition,
   type ConditionOccurrence,
@@ -18,8 +20,10 @@ import {
   conditionOccurrence,
   type ClusterSituation,
 } from './condition.ts';
+import { causeOfShortage } from './detectors/shortage.ts';
 import type { AbsenceReason, NodeEvidence, NodeHealthReport } from './evidence.ts';
 import {
+  causeSignOfCutLink,
   networkSymptomDefaults,
   networkPathConditions,
   clientPortConditions,
@@ -27,14 +31,7 @@ import {
 } from './link-conditions.ts';
 import { linkInvolves } from './peer-refusals.ts';
 import { isVotingNode } from './quorum.ts';
-import {
-  causeOfShortage,
-  isClusterCommitting,
-  causeSignOfAbsence,
-  causeSignOfAlarm,
-  causeSignOfCutLink,
-} from './signs.ts';
-import { slowSyncCauseOf } from './stalls.ts';
+import { isClusterCommitting, slowSyncCauseOf } from './stalls.ts';
 
 const down = { health: 'warn', incident: ['nodeDown', 'warn'], ifPlanned: 'expected' } as const;
 const alarmed = { health: 'warn', incident: ['alarm', 'bad'] } as const;
@@ -309,6 +306,7 @@ export const nodeConditions = {
     ),
     health: 'warn',
     says: ['does not respond to this console', 'did not respond to this console'],
+    symptomOf: ['linkLossy'],
     advice: ({ hosts }) => `Check SSH, the load, and any CPU or memory limits on ${hosts}.`,
     remedies: ['showHost'],
     diagnosis: ['notReporting', 'bad'],
@@ -383,6 +381,13 @@ function underAlarm(isMeant: (kind: AlarmKind) => boolean): HealthCondition['rul
   };
 }
 
+function causeSignOfAlarm(alarm: Alarm, now: ClusterSituation): ConditionOccurrence['sign'] {
+  const name = causeOfAlarm(alarm);
+  if (name === 'quotaReached') return causeSignOfQuota(now);
+  if (name !== 'peerRefused') return { name, details: { isAlarm: true } };
+  return { name, nodes: now.nodes.filter(({ memberSlot }) => memberSlot === alarm.memberSlot) };
+}
+
 /** An absent node is no problem if its peers vouch for it. An absent learner does not affect the health. */
 function whileAbsent(wanted: AbsenceReason, usual: ConditionOccurrence): HealthCondition['rule'] {
   return nodeHealthRule((node, { quorum, voters }) => {
@@ -391,6 +396,12 @@ function whileAbsent(wanted: AbsenceReason, usual: ConditionOccurrence): HealthC
     const words = absenceText ? conditionOccurrence(absenceText, absenceText) : usual;
     return { ...words, isSlight: !voters.includes(memberSlot), sign: causeSignOfAbsence(node) };
   });
+}
+
+function causeSignOfAbsence({ absence, exit, shortage }: NodeEvidence): ConditionOccurrence['sign'] {
+  if (absence === 'frozen' && shortage) return { name: causeOfShortage[shortage] };
+  const details = { isDown: !exit?.isRestarting };
+  return absence === 'exited' && exit?.exitReason ? { name: causeOfExit(exit), details } : { details };
 }
 
 /** Whether the node could vote, no refusal keeps it out, and a quorum works without it. */

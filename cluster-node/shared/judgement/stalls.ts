@@ -1,18 +1,10 @@
 /** Decides what a node waits for: its disk, a CPU, memory or a quorum. Live and recorded evidence both use these tests. */
-import type { RecordedSample } from '../contract/calls/recording.ts';
 import type { ClientFinding } from '../contract/clients/client-service.ts';
-import {
-  FULL_CGROUP_RATIO,
-  FULL_MEMORY_RATIO,
-  LONG_SYNC_MS,
-  MAX_CPU_WAITS_PER_SYNC,
-  SLOW_SYNC_MS,
-} from '../contract/common/conditions.ts';
+import { LONG_SYNC_MS, MAX_CPU_WAITS_PER_SYNC, SLOW_SYNC_MS } from '../contract/common/conditions.ts';
 import { isDiskToBlame } from './detectors/slow-disk.ts';
+import type { ClusterSituation } from './condition.ts';
 import type { HealthEvidence, NodeEvidence } from './evidence.ts';
 
-/** A process is starved if it cannot run for this share of the time. */
-export const CPU_STARVED_RATIO = 0.4;
 /** After a stall of this length, even a well-behaved client may have many pending requests. */
 export const BACKLOG_AFTER_STALL_MS = 1000;
 
@@ -27,6 +19,10 @@ export function isDueToDisks({ kind, memberSlots }: ClientFinding, { nodes }: He
   return memberSlots.every((slot) => nodes.some((node) => node.memberSlot === slot && waits(node)));
 }
 
+/** Whether the cluster is committing. Otherwise the disks are idle, and an idle disk is not known to be healthy. */
+export const isClusterCommitting = ({ quorum, clients }: ClusterSituation) =>
+  quorum.hasQuorum === true && clients.state !== 'stopped';
+
 /** A node times its own syncs, so they appear slow while its process cannot run. */
 export const pausesExplainSyncs = (medianMs: number, pauseMs: number) => medianMs <= pauseMs * MAX_CPU_WAITS_PER_SYNC;
 
@@ -36,14 +32,6 @@ export function slowSyncCauseOf({ shortage, slowSyncMs, pauseMs = 0 }: NodeEvide
   if (shortage !== undefined && pausesExplainSyncs(slowSyncMs, pauseMs)) return 'shortage';
   return isDiskToBlame(slowSyncMs, pauseMs) ? 'disk' : null;
 }
-
-/** A node detects a busy host by the time that its own thread waits. */
-export const waitsForCpu = ({ cpuWaitMs, spanMs }: Pick<RecordedSample, 'cpuWaitMs' | 'spanMs'>) =>
-  (cpuWaitMs ?? 0) >= CPU_STARVED_RATIO * spanMs;
-
-export const isCgroupFull = ({ cgroupMemoryRatio }: RecordedSample) => (cgroupMemoryRatio ?? 0) >= FULL_CGROUP_RATIO;
-export const isMemoryFull = (sample: RecordedSample) =>
-  isCgroupFull(sample) || (sample.memoryUsedRatio ?? 0) >= FULL_MEMORY_RATIO;
 
 /** A pause of the node does not count, because a client's costly request may have caused it. */
 export function requestBacklogMs(waitMs: number, pauseMs: number): number {

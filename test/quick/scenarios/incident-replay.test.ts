@@ -1,12 +1,7 @@
 /** Replays the flight records of real incidents through the post-mortem, the status and the alerts. */
 import { expect, it } from 'vitest';
 import type { CauseName } from '../../../cluster-node/shared/judgement/causes/catalog.ts';
-import {
-  explainIncident,
-  findAllCauses,
-  withSymptomsFolded,
-} from '../../../electron/engine/incidents/causes/explain.ts';
-import { indexIncidentFacts } from '../../../electron/engine/incidents/causes/facts.ts';
+import { explainIncident } from '../../../electron/engine/incidents/causes/explain.ts';
 import { healthVerdictOf } from '../../../electron/engine/monitoring/status/verdict.ts';
 import { periodEndingAt, periodsOverlap, widenPeriod } from '../../../electron/shared/periods.ts';
 import { liveSecondsOf } from '../../fixtures/incidents/live.ts';
@@ -20,6 +15,7 @@ const PLAIN: ReadonlySet<string | null> = new Set<CauseName>([
   'clientsUnauthorized',
   'diskFull',
   'largePacketsLost',
+  'linkLossy',
   'packetsCorrupted',
   'peerRefused',
   'quotaReached',
@@ -50,31 +46,29 @@ it.each(recordNames())('%s', (name) => {
   const isMainRight = (all: IncidentRecord['found']) => all.slice(0, 1).some(isTrue);
   expect(isMainRight(causes) || !isMainRight(before), 'the main cause stays right').toBe(true);
 
-  const recorded = withSymptomsFolded(findAllCauses(indexIncidentFacts(facts, 'UTC')));
-  const seconds = [...liveSecondsOf(facts)];
-  const diagnoses = seconds.flatMap(({ status }) =>
-    healthVerdictOf(status).findings.flatMap((one) => one.diagnosis ?? []),
-  );
-  const ofStatus = new Set(diagnoses.map((one) => one.name));
-  const ofAlerts = new Set(seconds.flatMap(({ alerts }) => alerts.flatMap(({ advice }) => advice?.cause ?? [])));
   // With two simultaneous troubles, only one may explain the effect. The other counts if it really happened.
-  const ofPostMortem = causes
-    .filter((one) => one.explains || isTrue(one) || one.cause === SIDE_EVENTS[name])
-    .map(({ cause }) => cause);
-  expect(ofPostMortem, 'the status agrees').toEqual(expect.arrayContaining([...ofStatus]));
-  expect(ofPostMortem, 'the alerts agree').toEqual(expect.arrayContaining([...ofAlerts]));
-
-  for (const { atUnixMs, status } of seconds)
-    for (const { name: cause, nodes } of healthVerdictOf(status).findings.flatMap((one) => one.diagnosis ?? [])) {
-      const when = `${cause} at second ${Math.round((atUnixMs - facts.fromUnixMs) / 1000)}`;
-      const occurrences = recorded.filter(
-        (one) => one.name === cause && periodsOverlap(one, widenPeriod(periodEndingAt(atUnixMs, 0), MAX_LAG_MS)),
-      );
-      expect(occurrences, `the post-mortem has ${when}`).not.toEqual([]);
-      const blamed = occurrences.flatMap((one) => one.nodes.map(({ memberSlot }) => memberSlot));
-      if (nodes.length !== 1 || blamed.length === 0) continue;
-      expect(blamed, `the node with ${when}`).toContain(nodes[0]?.memberSlot);
+  const conclusion = findings.filter(
+    ({ cause, explains }) => explains || truths.some((one) => one.cause === cause) || cause === SIDE_EVENTS[name],
+  );
+  const [ofStatus, ofAlerts] = [new Set<string>(), new Set<string>()];
+  for (const { atUnixMs, status, alerts } of liveSecondsOf(facts)) {
+    const now = widenPeriod(periodEndingAt(atUnixMs, 0), MAX_LAG_MS);
+    // A finding lists the other occurrences of its cause as evidence.
+    const current = conclusion.filter((one) => [one, ...one.evidence].some((period) => periodsOverlap(period, now)));
+    const concluded = current.map(({ cause }) => cause);
+    const second = `at second ${Math.round((atUnixMs - facts.fromUnixMs) / 1000)}`;
+    for (const cause of alerts.flatMap(({ advice }) => advice?.cause ?? [])) {
+      ofAlerts.add(cause);
+      expect(concluded, `the alert ${second}`).toContain(cause);
     }
+    for (const { name: cause, nodes } of healthVerdictOf(status).findings.flatMap((one) => one.diagnosis ?? [])) {
+      ofStatus.add(cause);
+      expect(concluded, `the status ${second}`).toContain(cause);
+      const blamed = current.flatMap((one) => (one.cause === cause ? one.nodeIds : []));
+      const node = facts.nodes.find(({ memberSlot }) => memberSlot === nodes[0]?.memberSlot);
+      if (nodes.length === 1 && blamed.length > 0) expect(blamed, `${cause} ${second}`).toContain(node?.nodeId);
+    }
+  }
   for (const { cause } of truths.filter((one) => PLAIN.has(one.cause))) {
     expect(ofStatus).toContain(cause);
     expect(ofAlerts).toContain(cause);

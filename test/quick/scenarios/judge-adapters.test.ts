@@ -8,7 +8,7 @@ import { nodeVitalsOf } from '../../../cluster-node/services/alerts/report.ts';
 import type { LinkProblem } from '../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import { type AlarmKind, isStoppedByAlarm } from '../../../cluster-node/shared/contract/common/alarms.ts';
 import { recordedSampleSchema } from '../../../cluster-node/shared/contract/calls/recording.ts';
-import type { NodeSample } from '../../../cluster-node/shared/contract/calls/sample.ts';
+import { detectorVerdictsSchema, type NodeSample } from '../../../cluster-node/shared/contract/calls/sample.ts';
 import {
   probeMetricValue,
   type ClientServiceReport,
@@ -142,6 +142,7 @@ const examples: Record<HealthConditionName, Example> = {
   peerRefused: refusing('refusedByPeer'),
   packetsCorrupted: flawed('corrupted'),
   largePacketsLost: flawed('largePackets'),
+  packetsLost: { nodes: [says({ lossyLinks: [{ memberSlot: 3, isProven: true }] })] },
   nodeCrashing: {
     nodes: third(says({ crashes: { count: 3, withinMs: 80_000, last: 'was killed' } })),
     gaps: { record: 'crashes.ts makes a symptom of every recorded crash.' },
@@ -292,7 +293,7 @@ function momentOf(observation: NodeObservation, at: number): ReplayedNodeState {
     isStill: false,
     absence: way && { way, text: '' },
     alarms: sample?.activeAlarms ?? [],
-    slowSyncs: { slowSyncMs: sample?.slowSyncMs, slowSyncPauseMs: sample?.slowSyncPauseMs },
+    verdicts: detectorVerdictsSchema.parse(sample ?? {}),
     refusals: sample?.refusals,
     pathFlaws: sample?.pathFlaws,
   };

@@ -63,6 +63,23 @@ export type LoadedCertificates = z.infer<typeof loadedCertificatesSchema>;
 export const repeatedCrashesSchema = z.object({ count: z.number(), withinMs: z.number(), last: z.string() });
 export type RepeatedCrashes = z.infer<typeof repeatedCrashesSchema>;
 
+/** What a node's detectors have found; see judgement/detectors/. Nodes of earlier releases report only some of this. */
+export const detectorVerdictsSchema = z.object({
+  /** The duration of a sync. Present only while the node's syncs have been slow for some seconds. */
+  slowSyncMs: z.number().min(0).optional(),
+  /** The latest long pause of the event loop during slow syncs. */
+  slowSyncPauseMs: z.number().min(0).optional(),
+  /** The resource for which the node stalls. null: none. */
+  shortage: resourceShortageSchema.nullable().optional().catch(undefined),
+  /** The shortage during slow syncs, which is all that earlier releases report and read. */
+  slowSyncShortage: resourceShortageSchema.optional().catch(undefined),
+  /** The members from which nothing has arrived for longer than packet loss would explain. */
+  longSilent: z.array(z.number().int()).optional(),
+  /** The members whose heartbeats keep being late. `isProven`: a stall of that member cannot be the reason. */
+  lossyLinks: z.array(z.object({ memberSlot: z.number().int(), isProven: z.boolean() })).optional(),
+});
+export type DetectorVerdicts = z.infer<typeof detectorVerdictsSchema>;
+
 const nodeClaimsSchema = z.object({
   nodeId: z.string(),
   memberSlot: z.number().int(),
@@ -112,12 +129,7 @@ const nodeClaimsSchema = z.object({
   fsyncLatency: latencyPercentilesSchema,
   /** How long the log's current write has taken so far; 0: there is none. Nodes of earlier releases do not report this. */
   writePendingMs: z.number().min(0).optional(),
-  /** The duration of a sync. Present only while the node's syncs have been slow for some seconds. */
-  slowSyncMs: z.number().min(0).optional(),
-  /** The latest long pause of the event loop during slow syncs. Missing for nodes of earlier releases. */
-  slowSyncPauseMs: z.number().min(0).optional(),
-  /** The resource that the node's control group waits for during slow syncs. Missing: none, or unknown. */
-  slowSyncShortage: resourceShortageSchema.optional().catch(undefined),
+  ...detectorVerdictsSchema.shape,
   /**
    * The number of the last synced log record, the number of the last record found at startup, and the damaged places
    * before that record. Nodes of earlier releases do not report this.

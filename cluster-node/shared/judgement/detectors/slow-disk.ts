@@ -1,8 +1,6 @@
-/**
- * Decides whether a disk is slow, from the recorder's samples of its node. The node runs this once a second, and reports
- * the result to the status and the alerts. The search for incidents and post-mortems run it over the flight record.
- */
+/** Decides whether a disk is slow, from the recorder's samples of its node. */
 import type { UntimedSample } from '../../contract/calls/recording.ts';
+import type { DetectorVerdicts } from '../../contract/calls/sample.ts';
 import { DISK_HANGS_AFTER_MS, SLOW_SYNC_MS, STALLED_SYNC_MS } from '../../contract/common/conditions.ts';
 
 /** Syncs must be slow for this long to affect the health. A single slow second does not predict the next. */
@@ -13,12 +11,6 @@ const MAX_FAST_MS = 1500;
 export const MAX_IDLE_MS = 15_000;
 
 type Sample = Pick<UntimedSample, 'spanMs' | 'fsyncP50Ms' | 'longestSyncMs' | 'longestPauseMs' | 'isDiskFull'>;
-
-/** Named as in a node's sample. Empty: the syncs are not known to be slow. */
-export interface SlowSyncReport {
-  readonly slowSyncMs?: number | undefined;
-  readonly slowSyncPauseMs?: number | undefined;
-}
 
 /** The measured time of a sync includes any pause of the process. */
 export const isSyncStalled = (syncMs: number, pauseMs: number) => syncMs - pauseMs >= STALLED_SYNC_MS;
@@ -44,7 +36,7 @@ export class SlowDiskDetector {
   }
 
   /** Slow syncs are reported even if pauses explain them, because they then show that the node is starved. */
-  get report(): SlowSyncReport {
+  get report(): Pick<DetectorVerdicts, 'slowSyncMs' | 'slowSyncPauseMs'> {
     const isLasting = this.isInEpisode && this.#slowForMs >= REPORTED_AFTER_MS;
     return isLasting ? { slowSyncMs: this.#syncMs, slowSyncPauseMs: this.#pauseMs } : {};
   }

@@ -1,6 +1,6 @@
 /** Gathers the facts of a period from the hosts and from this console. */
 import { capacitySettingsSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { isClusterCommitting } from '../../../../cluster-node/shared/judgement/signs.ts';
+import { isClusterCommitting } from '../../../../cluster-node/shared/judgement/stalls.ts';
 import { describeAuthor } from '../../../contract/model/authors.ts';
 import type { ExplainIncidentRequest, IncidentFacts, NodeRecording } from '../../../contract/incidents/causes.ts';
 import { clusterKeysViewSchema } from '../../../contract/model/certificates.ts';

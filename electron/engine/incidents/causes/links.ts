@@ -12,6 +12,12 @@ import {
   NODE_AT_FAULT_LINK_RATIO,
   nodesCommonToBadLinks,
 } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
+import {
+  areHeartbeatsLate,
+  LinkInterruption,
+  RESEND_MS,
+  SLOW_ROUND_TRIP_MS,
+} from '../../../../cluster-node/shared/judgement/detectors/links.ts';
 import type { Period } from '../../../contract/basics/period.ts';
 import {
   periodContains,
@@ -39,14 +45,10 @@ import { durationText } from './words.ts';
 
 /** A silence that outlasts a pause or a restart by this much has a separate cause. */
 const LOOKBACK_MS = 10_000;
-/** TCP retransmits a lost segment after 200 ms at the earliest. */
-const RESEND_MS = 150;
 /** A lossy link can stall for a second or two, so consecutive silences count as separate cuts only from this length on. */
 const OWN_CUT_MS = 3000;
 /** A link is stuck if one silence takes this share of its episode. */
 const STUCK_RATIO = 2 / 3;
-/** A round trip of this length is slow on any link. */
-export const SLOW_ROUND_TRIP_MS = 250;
 /** A queue fills if the round trip grows by this factor in two samples in a row. */
 const FILLING_RATIO = 1.2;
 
@@ -177,18 +179,16 @@ export function linkInterruptions(facts: IndexedIncidentFacts) {
 
 const knownInterruptions = new WeakMap<IndexedIncidentFacts, ReturnType<typeof findInterruptions>>();
 
-/** After a silence of this length, a heartbeat is late. */
-export const heartbeatLateAfterMs = ({ heartbeatMs }: IndexedIncidentFacts) =>
-  heartbeatMs + Math.max(heartbeatMs, RESEND_MS);
+/** Runs the detector over an episode. */
+export function interruptionOf({ parts }: LinkEpisode): LinkInterruption {
+  const link = new LinkInterruption();
+  for (const part of parts) link.add(part, [part.fromUnixMs, part.toUnixMs]);
+  return link;
+}
 
 function findInterruptions(facts: IndexedIncidentFacts) {
-  const limitMs = heartbeatLateAfterMs(facts);
-  const isBad = (report: PeerReport, pauseMs: number) =>
-    (report.silentMs ?? 0) - pauseMs >= limitMs || (report.lostHeartbeats ?? 0) > 0;
-  // A cut is a single silence that spans the episode, apart from its first and last sample.
-  const isCut = (episode: LinkEpisode) =>
-    longestSilenceMs(episode) >=
-    Math.max(2 * facts.electionTimeoutMs, periodMs(episode) - 2 * (highest(episode.parts, periodMs) ?? 0));
+  const isBad = (report: PeerReport, pauseMs: number) => areHeartbeatsLate(report, pauseMs, facts);
+  const isCut = (episode: LinkEpisode) => interruptionOf(episode).isCut(facts);
   // Cuts that are only a second apart merge into one episode and would look like packet loss, so split them again.
   const apart = (episode: LinkEpisode) => {
     const periods = episodesOf(episode.parts, RESEND_MS).map((period) => ({ ...episode, ...period }));

@@ -1,6 +1,7 @@
 /** What the console knows of one member now. */
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { nodeStrainOf, peerSilenceLimitMs } from '../../../../cluster-node/shared/judgement/evidence.ts';
+import { peerSilenceLimitMs } from '../../../../cluster-node/shared/judgement/detectors/links.ts';
+import { nodeStrainOf } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import type { FaultView, NodeView } from '../../../contract/model/model.ts';
 import {
   MAX_OBSERVATION_AGE_MS,

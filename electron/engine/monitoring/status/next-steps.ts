@@ -5,7 +5,7 @@ import type { Runbook } from '../../../../cluster-node/shared/contract/common/ru
 import { type CauseName, causeOfAlarm, causeOfExit } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import { adviceOnDiagnosis } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import { causeSignOfQuota } from '../../../../cluster-node/shared/judgement/client-conditions.ts';
-import { causeOfShortage } from '../../../../cluster-node/shared/judgement/signs.ts';
+import { causeOfShortage } from '../../../../cluster-node/shared/judgement/detectors/shortage.ts';
 import { certificateRenewalRemedy } from '../../../contract/model/certificates.ts';
 import type { FailureKind } from '../../../contract/model/failure-kinds.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';

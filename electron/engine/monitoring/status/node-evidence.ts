@@ -3,9 +3,9 @@ import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/
 import { isStoppedByAlarm } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { legacyClientServiceReport } from '../../../../cluster-node/shared/judgement/client-service.ts';
+import { longSilentPeersOf } from '../../../../cluster-node/shared/judgement/detectors/links.ts';
 import {
   type AbsenceReason,
-  longSilentPeers,
   type NodeEvidence,
   type NodeHealthReport,
   nodeStrainOf,
@@ -35,7 +35,8 @@ export function nodeEvidenceOf(member: MemberStatus, observed: ObservedCluster):
     ...strain,
     isDiskHanging,
     isHostBusy: member.fresh ? member.observation?.isHostBusy : undefined,
-    shortage: member.service?.shortage ?? strain?.shortage,
+    // The kernel's figures stand in only for a node that gives no verdict.
+    shortage: (sample?.shortage === undefined ? member.service?.shortage : undefined) ?? strain?.shortage,
     pauseMs: strain?.pauseMs ?? sample?.eventLoopLagMs ?? undefined,
     isUnsupervised: member.service?.isUnsupervised,
     isDisabled: member.pausedBy !== null || member.disabledBy.length > 0,
@@ -51,7 +52,7 @@ function reportOf(sample: NodeSample, member: MemberStatus, { cluster }: Observe
     doubts: slotsOf(sample.peers.filter(({ connected, isDiskFull }) => !connected || isDiskFull)),
     votes: isVotingMember(member),
     alarms: sample.activeAlarms,
-    longSilent: longSilentPeers(sample.peers),
+    longSilent: longSilentPeersOf(sample),
     serving:
       sample.serving ??
       legacyClientServiceReport(

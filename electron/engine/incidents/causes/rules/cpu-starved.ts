@@ -1,6 +1,10 @@
 /** The event loop was repeatedly late although the process did little work: it was not getting CPU time. */
 import { BUSY_CPU_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import { CPU_STARVED_RATIO, waitsForCpu } from '../../../../../cluster-node/shared/judgement/stalls.ts';
+import {
+  CpuShortageDetector,
+  deniedCpuMs,
+  waitsForCpu,
+} from '../../../../../cluster-node/shared/judgement/detectors/shortage.ts';
 import { type Episode, episodesOf, periodMs, toPeriod } from '../../../../shared/periods.ts';
 import { type ValueGetter, median, total } from '../../../../shared/statistics.ts';
 import { type CauseRule, type DetectedCause, hostSeriesKeys, chartEvidence, nodeSeriesKeys } from '../cause.ts';
@@ -19,28 +23,12 @@ import { signAboveThreshold } from '../signs.ts';
 import { durationText, percentText } from '../words.ts';
 
 const STOLEN_RATIO = 0.2;
-/** Caps the span by which a sample is judged, so a ten-second sample counts if the node was starved for half of it. */
-const JUDGED_MS = 5000;
-const MIN_DENIED_MS = 1200;
-
-/**
- * The kernel does not count every wait, such as for a hypervisor. So any delay that is not explained by work or by a
- * single pause counts too.
- */
-function deniedMs({ lateMs, cpuWaitMs, cpuRunMs, longestPauseMs: pauseMs }: TimedSample): number | null {
-  if (lateMs === null || cpuRunMs === null) return null;
-  return Math.max(Math.min(cpuWaitMs ?? 0, lateMs), lateMs - cpuRunMs - (pauseMs ?? 0));
-}
-
-const isStarved = (sample: TimedSample) =>
-  (deniedMs(sample) ?? 0) >= Math.min(sample.spanMs, JUDGED_MS) * CPU_STARVED_RATIO;
 
 export const cpuStarvedRule: CauseRule = {
   needsFineSamples: true,
   find: (facts) =>
     facts.nodes.flatMap((node) =>
-      episodesOf(node.samples.filter((sample) => isStarved(sample) && !wasNodeDown(node, sample)))
-        .filter(({ parts }) => total(parts, deniedMs) >= MIN_DENIED_MS)
+      starvedEpisodes(node)
         .map((episode) => starvation(facts, node, episode))
         .concat(lastingStarvation(facts, node)),
     ),
@@ -60,10 +48,21 @@ export const cpuStarvedRule: CauseRule = {
   against: (facts) =>
     describeWorstValue(
       facts,
-      deniedMs,
+      deniedCpuMs,
       (ms) => `No node lacked CPU for several seconds. The longest wait within a sample was ${durationText(ms)}.`,
     ),
 };
+
+function starvedEpisodes(node: NodeIncidentFacts): Episode<TimedSample>[] {
+  const detector = new CpuShortageDetector();
+  const short = new Set<TimedSample>();
+  const starved = node.samples.filter((sample) => {
+    const isStarved = detector.take(sample);
+    if (detector.isShort) short.add(sample);
+    return isStarved && !wasNodeDown(node, sample);
+  });
+  return episodesOf(starved).filter(({ parts }) => parts.some((sample) => short.has(sample)));
+}
 
 /** The node gets too little CPU time to record anything, but its host reports why. */
 function lastingStarvation(facts: IndexedIncidentFacts, node: NodeIncidentFacts): DetectedCause[] {
@@ -102,7 +101,7 @@ function starvation(
       stalledMs: longestPauseMs(node, episode),
     },
     remark: joinRemarks(
-      `it waited for a CPU ${share(deniedMs)} of the time`,
+      `it waited for a CPU ${share(deniedCpuMs)} of the time`,
       isStolen ? `the hypervisor took ${percentText(stolen)} of the CPUs` : describeBusyNeighbour(node, episode, 'cpu'),
     ),
     evidence: [
@@ -121,7 +120,7 @@ function starvation(
     hasJointAdvice: !isStolen,
     symptomOf: [
       ...(isStolen ? [] : (['connectionStorm'] as const)),
-      ...(isNodeOutlier(facts, episode, deniedMs) ? ownLoad : (['snapshot', 'clientsLoad'] as const)),
+      ...(isNodeOutlier(facts, episode, deniedCpuMs) ? ownLoad : (['snapshot', 'clientsLoad'] as const)),
     ],
   };
 }

@@ -1,6 +1,7 @@
 /** Both nodes were running, and one of them heard nothing from the other. */
 import { LONG_EVENT_LOOP_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { SLOW_ROUND_TRIP_MS } from '../../../../../cluster-node/shared/judgement/detectors/links.ts';
 import { itemsDuring, periodEndingAt, periodMs, toPeriod } from '../../../../shared/periods.ts';
 import { median } from '../../../../shared/statistics.ts';
 import { type CauseRule, journalEvidence, type LinkSilence } from '../cause.ts';
@@ -11,7 +12,6 @@ import {
   longestSilenceMs,
   commonNodesOfLinkEpisodes,
   peerReportsIn,
-  SLOW_ROUND_TRIP_MS,
   signOfLinkInterruption,
 } from '../links.ts';
 import { durationText } from '../words.ts';

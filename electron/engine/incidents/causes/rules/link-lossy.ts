@@ -1,6 +1,12 @@
 /** Heartbeats were lost, or repeatedly delayed as by TCP retransmissions. */
-import { MAX_PEER_SILENCE_MS } from '../../../../../cluster-node/shared/judgement/evidence.ts';
-import { itemsDuring, episodesOf, periodMs, toPeriod } from '../../../../shared/periods.ts';
+import {
+  areHeartbeatsLate,
+  LASTING_LOSS_MS,
+  LinkInterruption,
+  MAX_PEER_SILENCE_MS,
+  MIN_LOST_HEARTBEATS,
+} from '../../../../../cluster-node/shared/judgement/detectors/links.ts';
+import { itemsDuring, episodesOf, toPeriod } from '../../../../shared/periods.ts';
 import { median, total, lowerQuartile } from '../../../../shared/statistics.ts';
 import { type CauseRule, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import {
@@ -15,40 +21,30 @@ import {
   hasLinkProblems,
   linkInterruptions,
   type LinkEpisode,
-  heartbeatLateAfterMs,
+  interruptionOf,
   directedLinksOf,
   longestSilenceMs,
   commonNodesOfLinkEpisodes,
   peerReportsIn,
-  SLOW_ROUND_TRIP_MS,
   signOfLinkInterruption,
 } from '../links.ts';
 import { signOfHostProblem } from '../signs.ts';
 import { durationText, nodeNamesOf } from '../words.ts';
 
-const LASTING_MS = 2500;
-const MIN_LOST = 3;
-/** With random loss, at least this share of the round trips stays short. A full queue delays all of them. */
-const FAST_TRIPS_RATIO = 0.25;
-
 const lostOn = ({ parts }: LinkEpisode) => total(parts, ({ lostHeartbeats }) => lostHeartbeats);
 const retransmits = ({ tcpRetransmits }: TimedSample) => tcpRetransmits;
 const recordedEnd = ({ sender, receiver }: LinkEpisode) => (isFlightRecordUnread(sender) ? receiver : sender);
 const resentOn = (link: LinkEpisode) => total(itemsDuring(recordedEnd(link).samples, link), retransmits);
-const isLossy = (link: LinkEpisode) =>
-  lostOn(link) >= MIN_LOST || (periodMs(link) >= LASTING_MS && resentOn(link) >= MIN_LOST);
+const isLossy = (link: LinkEpisode) => interruptionOf(link).isLossy(resentOn(link));
 
 /** TCP sends lost packets again, so their share is unknown unless heartbeats were lost for good. */
 function lossOn(links: readonly LinkEpisode[]): { lossRatio?: number } {
   const lost = total(links, lostOn);
   const arrived = total(links, ({ parts }) => total(parts, ({ heartbeats }) => heartbeats));
-  return lost < MIN_LOST ? {} : { lossRatio: lost / (lost + arrived) };
+  return lost < MIN_LOST_HEARTBEATS ? {} : { lossRatio: lost / (lost + arrived) };
 }
 
-/**
- * Packet loss also keeps the console from reading the sender's record. The receiver then keeps retransmitting while
- * heartbeats arrive. A stalled process does not cause that, because its kernel still acknowledges segments.
- */
+/** Packet loss also keeps the console from reading the sender's record. */
 function seenFromOneEnd(facts: IndexedIncidentFacts): LinkEpisode[] {
   return directedLinksOf(facts).flatMap(({ sender, receiver, reports }) => {
     if (!isFlightRecordUnread(sender) || sender.present?.shortage) return [];
@@ -56,18 +52,12 @@ function seenFromOneEnd(facts: IndexedIncidentFacts): LinkEpisode[] {
     const late = reports
       .filter((report) => (report.silentMs ?? 0) <= MAX_PEER_SILENCE_MS && !wasNodeDown(receiver, report))
       .map((report) => ({ ...report, pauseMs: longestPauseMs(receiver, report) }))
-      .filter(({ silentMs, pauseMs }) => (silentMs ?? 0) - pauseMs >= heartbeatLateAfterMs(facts));
-    return episodesOf(late, LASTING_MS).flatMap((episode) => {
-      const heard = episode.parts.filter(({ heartbeats }) => heartbeats);
-      const fast = heard.filter(({ roundTripMs }) => roundTripMs !== null && roundTripMs < SLOW_ROUND_TRIP_MS);
-      const resent =
-        median(
-          heard.flatMap((report) => itemsDuring(receiver.samples, report)),
-          retransmits,
-        ) ?? 0;
-      const isLoss =
-        fast.length >= Math.max(MIN_LOST, heard.length * FAST_TRIPS_RATIO) && resent > 2 * usualRetransmits;
-      return isLoss ? { ...episode, sender, receiver } : [];
+      .filter((report) => areHeartbeatsLate(report, report.pauseMs, facts));
+    return episodesOf(late, LASTING_LOSS_MS).flatMap((episode) => {
+      const link = new LinkInterruption(usualRetransmits);
+      for (const part of episode.parts)
+        link.add(part, [part.fromUnixMs, part.toUnixMs], median(itemsDuring(receiver.samples, part), retransmits) ?? 0);
+      return link.provesLoss ? { ...episode, sender, receiver } : [];
     });
   });
 }

@@ -1,5 +1,8 @@
 /** Round trips took long, and neither process was late enough to account for that. */
-import { MAX_PEER_SILENCE_MS } from '../../../../../cluster-node/shared/judgement/evidence.ts';
+import {
+  MAX_PEER_SILENCE_MS,
+  SLOW_ROUND_TRIP_MS,
+} from '../../../../../cluster-node/shared/judgement/detectors/links.ts';
 import { itemsDuring, episodesOf, periodMs, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { highest, anomalyThreshold, median, total, lowerQuartile } from '../../../../shared/statistics.ts';
 import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from '../cause.ts';
@@ -11,13 +14,7 @@ import {
   type PeerReport,
   wasNodeDown,
 } from '../facts.ts';
-import {
-  badLinkEpisodes,
-  type LinkEpisode,
-  directedLinksOf,
-  commonNodesOfLinkEpisodes,
-  SLOW_ROUND_TRIP_MS,
-} from '../links.ts';
+import { badLinkEpisodes, type LinkEpisode, directedLinksOf, commonNodesOfLinkEpisodes } from '../links.ts';
 import { durationText, nodeNamesOf } from '../words.ts';
 
 const SLOW_MS = { atLeast: 30, atMost: SLOW_ROUND_TRIP_MS };

@@ -1,10 +1,12 @@
 /** A node stalled while its control group or its host had no memory left. The kernel then reclaims or throttles. */
+import { FULL_CGROUP_RATIO, FULL_MEMORY_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import {
-  FULL_CGROUP_RATIO,
-  FULL_MEMORY_RATIO,
-  LONG_EVENT_LOOP_PAUSE_MS,
-} from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import { isCgroupFull, isMemoryFull, CPU_STARVED_RATIO } from '../../../../../cluster-node/shared/judgement/stalls.ts';
+  BETWEEN_MEMORY_STALLS_MS,
+  isCgroupFull,
+  isMemoryFull,
+  MemoryShortageDetector,
+  memoryWaitBetween,
+} from '../../../../../cluster-node/shared/judgement/detectors/shortage.ts';
 import type { Period } from '../../../../contract/basics/period.ts';
 import { episodesOf, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { highest, total } from '../../../../shared/statistics.ts';
@@ -23,12 +25,6 @@ import { durationText, percentText } from '../words.ts';
 
 const FULL_HEAP_RATIO = 0.9;
 const BLIND_MS = 2000;
-/** The kernel counts only part of a stall as waiting for memory, and the rest as waiting for the disk or a CPU. */
-const WAITING_RATIO = 0.2;
-const BETWEEN_STALLS_MS = 5000;
-
-const isStalled = ({ longestPauseMs, lateMs, spanMs }: TimedSample) =>
-  (longestPauseMs ?? 0) >= LONG_EVENT_LOOP_PAUSE_MS || (lateMs ?? 0) >= spanMs * CPU_STARVED_RATIO;
 
 export const memoryPressureRule: CauseRule = {
   find: (facts) => facts.nodes.flatMap(stallsOf),
@@ -82,21 +78,18 @@ export function describeMemoryUse(facts: IndexedIncidentFacts): string | null {
 /** A stall, with the samples around it that show full memory, and how long tasks waited for memory during it. */
 type Stall = Period & { readonly full: readonly TimedSample[]; readonly waitedMs: number };
 
-/** The time spent waiting for memory between two samples. 0: unknown, or too short to explain a stall. */
-function waitedBetween(before: TimedSample | undefined, after: TimedSample | undefined): number {
-  if (!before || !after || before.memoryWaitTotalMs === null || after.memoryWaitTotalMs === null) return 0;
-  const waitedMs = after.memoryWaitTotalMs - before.memoryWaitTotalMs;
-  return waitedMs >= (after.toUnixMs - before.toUnixMs) * WAITING_RATIO ? waitedMs : 0;
-}
+const waitedBetween = (before: TimedSample | undefined, after: TimedSample | undefined) =>
+  before && after ? memoryWaitBetween(before, after, after.toUnixMs - before.toUnixMs) : 0;
 
 const fullOf = (...samples: (TimedSample | undefined)[]) =>
   samples.flatMap((one) => (one && isMemoryFull(one) ? one : []));
 
 function memoryStalls(node: NodeIncidentFacts): Stall[] {
   const { samples, standstill, present } = node;
-  // A sample is taken after its stall, when the memory may be free again.
+  const detector = new MemoryShortageDetector();
   const sampled = samples.flatMap((sample, at) =>
-    isStalled(sample) && !wasNodeDown(node, sample)
+    detector.take(sample, sample.toUnixMs - (samples[at - 1]?.toUnixMs ?? sample.fromUnixMs)) &&
+    !wasNodeDown(node, sample)
       ? { ...toPeriod(sample), full: fullOf(sample, samples[at - 1]), waitedMs: waitedBetween(samples[at - 1], sample) }
       : [],
   );
@@ -105,7 +98,7 @@ function memoryStalls(node: NodeIncidentFacts): Stall[] {
     const after = samples.find(({ toUnixMs }) => toUnixMs > exit.toUnixMs);
     return { ...toPeriod(exit), full: fullOf(before), waitedMs: waitedBetween(before, after) };
   });
-  const past = [...sampled, ...fatal].filter(({ full, waitedMs }) => full.length > 0 || waitedMs > 0);
+  const past = [...sampled, ...fatal.filter(({ full, waitedMs }) => full.length > 0 || waitedMs > 0)];
   const full = fullOf(samples.at(-1));
   return standstill && (full.length > 0 || present?.shortage === 'memory')
     ? [...past, { ...standstill, full, waitedMs: 0 }]
@@ -123,7 +116,7 @@ function describe(full: readonly TimedSample[], waitedMs: number): string {
 
 function stallsOf(node: NodeIncidentFacts): DetectedCause[] {
   const { name, hostName } = node;
-  return episodesOf(memoryStalls(node), BETWEEN_STALLS_MS).map(({ parts, ...period }) => {
+  return episodesOf(memoryStalls(node), BETWEEN_MEMORY_STALLS_MS).map(({ parts, ...period }) => {
     const full = parts.flatMap((stall) => stall.full);
     const waitedMs = total(parts, (stall) => stall.waitedMs);
     const use = describe(full, waitedMs);

@@ -1,6 +1,6 @@
 /** The event loop had one long stall that lack of CPU time does not explain. */
 import { LONG_EVENT_LOOP_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import { causeOfShortage } from '../../../../../cluster-node/shared/judgement/signs.ts';
+import { causeOfShortage } from '../../../../../cluster-node/shared/judgement/detectors/shortage.ts';
 import { periodMs } from '../../../../shared/periods.ts';
 import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import { longestPauseIn } from '../effect.ts';

@@ -4,6 +4,7 @@ import type {
   RecordedSample,
   NodeRunEnd,
 } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import type { DetectorVerdicts } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import {
   isLinkRefusal,
   LINK_PROBLEM_REPEAT_MS,
@@ -16,10 +17,8 @@ import {
   HOST_FINDING_REPEAT_MS,
   type HostFinding,
 } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
-import {
-  SlowDiskDetector,
-  type SlowSyncReport,
-} from '../../../../../cluster-node/shared/judgement/detectors/slow-disk.ts';
+import type { LinkTiming } from '../../../../../cluster-node/shared/judgement/detectors/links.ts';
+import { NodeDetectors } from '../../../../../cluster-node/shared/judgement/detectors/node-detectors.ts';
 import type { NodeRecording } from '../../../../contract/incidents/causes.ts';
 
 export const FLIGHT_REPLAY_STEP_MS = 1000;
@@ -33,19 +32,19 @@ export interface ReplayedNodeState {
   /** Why the node was not running. */
   readonly absence: { readonly way: NodeRunEnd['way'] | 'paused'; readonly text: string } | null;
   readonly alarms: readonly Alarm[];
-  readonly slowSyncs?: SlowSyncReport;
+  readonly verdicts?: DetectorVerdicts;
   readonly pathFlaws?: readonly NetworkPathProblem[] | undefined;
   readonly refusals?: readonly PeerRefusal[] | undefined;
 }
 
 /** The returned function takes times in ascending order. */
-export function createNodeReplayer(node: NodeRecording): (atUnixMs: number) => ReplayedNodeState {
+export function createNodeReplayer(node: NodeRecording, timing: LinkTiming): (atUnixMs: number) => ReplayedNodeState {
   const ends = [...node.events, { atUnixMs: node.readAtUnixMs, lastRun: node.lastRun }].flatMap(
     ({ atUnixMs, lastRun }) => (lastRun ? [{ ...lastRun, upToUnixMs: atUnixMs }] : []),
   );
   const flawsAt = flawPlayerOf(node.events);
   const alarmsAt = alarmPlayerOf(node.events);
-  const disk = new SlowDiskDetector();
+  const detectors = new NodeDetectors();
   let [next, detected] = [0, -1];
   return (atUnixMs) => {
     while ((node.samples[next]?.atUnixMs ?? atUnixMs) < atUnixMs) next += 1;
@@ -57,7 +56,7 @@ export function createNodeReplayer(node: NodeRecording): (atUnixMs: number) => R
     }
     if (sample.atUnixMs - (sample.longestPauseMs ?? 0) + FLIGHT_REPLAY_STEP_MS < atUnixMs)
       return { ...without, absence: { way: 'paused', text: 'was frozen' } };
-    for (const unseen of node.samples.slice(detected + 1, next + 1)) disk.take(unseen);
+    for (const unseen of node.samples.slice(detected + 1, next + 1)) detectors.take(unseen, timing);
     detected = next;
     const isStill = node.samples[next - 1]?.decidedUpTo === sample.decidedUpTo;
     return {
@@ -65,7 +64,7 @@ export function createNodeReplayer(node: NodeRecording): (atUnixMs: number) => R
       sample,
       isStill,
       absence: null,
-      slowSyncs: disk.report,
+      verdicts: detectors.verdicts,
       alarms: withFigures(alarmsAt(atUnixMs), sample),
       ...flawsAt(atUnixMs, sample),
     };

@@ -5,15 +5,15 @@ import {
   recordedServiceOf,
   REQUESTS_STALLED_AFTER_MS,
 } from '../../../../../cluster-node/shared/judgement/client-service.ts';
+import { peerSilenceLimitMs } from '../../../../../cluster-node/shared/judgement/detectors/links.ts';
+import { waitsForCpu } from '../../../../../cluster-node/shared/judgement/detectors/shortage.ts';
 import {
   type AbsenceReason,
   type HealthEvidence,
   type NodeEvidence,
   type NodeHealthReport,
   nodeStrainOf,
-  peerSilenceLimitMs,
 } from '../../../../../cluster-node/shared/judgement/evidence.ts';
-import { isMemoryFull, waitsForCpu } from '../../../../../cluster-node/shared/judgement/stalls.ts';
 import type { ClusterView } from '../../../../contract/model/model.ts';
 import type { ReplayedNodeState } from './node-player.ts';
 
@@ -43,8 +43,7 @@ export function recordedHealthEvidence(
     const figures = {
       writePendingMs,
       slowSyncPauseMs: sample?.longestPauseMs ?? undefined,
-      ...state.slowSyncs,
-      slowSyncShortage: sample && isMemoryFull(sample) ? ('memory' as const) : undefined,
+      ...state.verdicts,
       isHostBusy: sample !== null && waitsForCpu(sample),
     };
     return {
@@ -95,6 +94,7 @@ function reportOf(state: ReplayedNodeState, sample: RecordedSample, electionTime
   // Nodes of earlier releases do not record a stall.
   const isStalled = sample.stalledMs === null && leads(state) && isStill && (sample.undecidedSlots ?? 0) > 0;
   return {
+    ...state.verdicts,
     believedLeader: sample.believedLeader === node.memberSlot && !leads(state) ? 0 : (sample.believedLeader ?? 0),
     // The nodes' samples end at different times, so their ballots cannot be compared.
     leaderBallot: 0,

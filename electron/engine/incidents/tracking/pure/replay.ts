@@ -22,7 +22,10 @@ import { recordedHealthEvidence } from './recorded-evidence.ts';
 import { SymptomLog } from './symptom-log.ts';
 
 export interface SymptomReplayInput {
-  readonly facts: Pick<IncidentFacts, 'nodes' | 'acts' | 'fromUnixMs' | 'toUnixMs' | 'electionTimeoutMs'> &
+  readonly facts: Pick<
+    IncidentFacts,
+    'nodes' | 'acts' | 'fromUnixMs' | 'toUnixMs' | 'heartbeatMs' | 'electionTimeoutMs'
+  > &
     Partial<Pick<IncidentFacts, 'faults'>>;
   readonly cluster: Pick<ClusterView, 'clusterId' | 'name' | 'createdAtUnixMs' | 'nodes'>;
   readonly trend: ClusterTrend;
@@ -36,7 +39,7 @@ const FINE_SPAN_MS = 5000;
 
 export function replaySymptoms(given: SymptomReplayInput): readonly TrackedSymptom[] {
   const { facts, cluster, trend, thresholds, log = new SymptomLog() } = given;
-  const players = facts.nodes.map(createNodeReplayer);
+  const players = facts.nodes.map((node) => createNodeReplayer(node, facts));
   const judgeAt = judgeOf(given);
   const hosts = facts.nodes.map(hostPlayerOf);
   // The nodes of a new cluster start one after the other, which is not an incident.

@@ -1,0 +1,53 @@
+import { expect, it } from 'vitest';
+import { recordedSampleSchema } from '../../contract/calls/recording.ts';
+import { NodeDetectors } from './node-detectors.ts';
+
+/** The verdicts after each second. */
+function verdictsOn(...runs: readonly (readonly [seconds: number, figures: (second: number) => object])[]) {
+  const detectors = new NodeDetectors();
+  return runs.flatMap(([length, figures]) =>
+    Array.from({ length }, (_, second) => {
+      const sample = recordedSampleSchema.parse({ atUnixMs: 0, spanMs: 1000, peers: [], ...figures(second + 1) });
+      detectors.take(sample, { heartbeatMs: 50, electionTimeoutMs: 300 });
+      return detectors.verdicts;
+    }),
+  );
+}
+
+const peer = (silentMs: number, heartbeats: number, roundTripMs: number | null = 1) => ({
+  peers: [{ memberSlot: 2, silentMs, heartbeats, roundTripMs }],
+});
+const calm = () => peer(60, 20);
+const silent = (second: number) => peer(second * 1000 + 50, 0, null);
+const lossy = () => ({ ...peer(1100, 5), tcpRetransmits: 8 });
+
+it('reports a cut after ten seconds of silence, until a heartbeat arrives', () => {
+  const found = verdictsOn([2, calm], [12, silent], [1, () => peer(12_500, 10)]);
+  expect(found.map(({ longSilent }) => longSilent?.length).join('')).toBe('000000000001110');
+  expect(found.filter(({ lossyLinks }) => lossyLinks)).toEqual([]);
+});
+
+it('reports loss while it lasts, and does not take a silence within it for a cut', () => {
+  const found = verdictsOn([4, lossy], [11, silent], [2, lossy], [4, calm]);
+  expect(found.map(({ lossyLinks }) => Number(lossyLinks?.[0]?.isProven ?? 0)).join('')).toBe('000111111111100111100');
+  expect(found.flatMap(({ longSilent }) => longSilent)).toEqual([]);
+});
+
+it.each([
+  ['a sender that stalls', { ...peer(1100, 5), tcpRetransmits: 0 }],
+  ['a full queue', { ...peer(1100, 5, 900), tcpRetransmits: 8 }],
+  ['pauses of the receiver', { ...lossy(), longestPauseMs: 1000 }],
+  ['slight loss', { ...peer(300, 18), tcpRetransmits: 8 }],
+])('does not take %s for proof of loss', (_, figures) => {
+  const links = verdictsOn([10, () => figures]).flatMap(({ lossyLinks = [] }) => lossyLinks);
+  expect(links.filter(({ isProven }) => isProven)).toEqual([]);
+});
+
+it.each([
+  [{ lateMs: 700, cpuWaitMs: 700, cpuRunMs: 100 }, [null, 'cpu', 'cpu', 'cpu', null]],
+  [{ lateMs: 10, cpuWaitMs: 700, cpuRunMs: 100 }, [null, null, null, null, null]],
+  [{ lateMs: 700, cpuWaitMs: 700, cpuRunMs: 100, cgroupMemoryRatio: 0.99 }, Array(5).fill('memory')],
+  [{ cgroupMemoryRatio: 0.99 }, [null, null, null, null, null]],
+])('names a shortage only while it makes the node late: %j', (figures, wanted) => {
+  expect(verdictsOn([3, () => figures], [2, calm]).map(({ shortage }) => shortage)).toEqual(wanted);
+});
