@@ -2,6 +2,7 @@
  * How a node's newest run ended. A killed process cannot record that, so it is inferred from its last lines and the
  * kernel's counters.
  */
+import { FULL_HEAP_RATIO } from '../../shared/contract/common/conditions.ts';
 import { type ExitReason, exitReasonOf, nodeExitCodes } from '../../shared/contract/common/exit-codes.ts';
 import type { NodeRunEnd } from '../../shared/contract/calls/recording.ts';
 import { type RecorderTimestamp, recorderTimestampNow } from './format.ts';
@@ -13,7 +14,6 @@ import { parseEventLine, FlightRecordFiles, parseSampleLine } from './record-fil
  * A host that is short of memory may need minutes for the next start.
  */
 const OOM_WITHIN_MS = 300_000;
-const FULL_HEAP_RATIO = 0.9;
 const LAST_LINES = 20;
 
 /** The answer holds only if the process of that run is gone. null: there is no record. Throws the system's error. */

@@ -20,6 +20,7 @@ import {
   CONSOLE_MEMBER_SLOT,
   type ConsoleProbePath,
 } from '../contract/clients/client-service.ts';
+import { REFUSAL_OVERLAP_MS } from './detectors/lasting-failures.ts';
 
 export interface ServingNode {
   readonly memberSlot: number;
@@ -31,11 +32,6 @@ export interface ServingNode {
 const JUST_SERVED_MS = 5000;
 /** While one client is refused, another client counts as working for this long after its last call. */
 const STILL_WORKING_MS = 60_000;
-/**
- * Calls may still succeed for this long after refusals have begun: they were under way, or their node applies the
- * change later.
- */
-const OVERLAP_MS = 2000;
 /** Refusals that begin within this time after the last success have interrupted working clients. */
 const INTERRUPTED_MS = 10_000;
 export const REQUESTS_STALLED_AFTER_MS = 3000;
@@ -220,7 +216,8 @@ export function mayBeClientMisconfiguration({ reason, wasServed, forMs }: Client
 }
 
 function refusedClients(nodes: readonly ServingNode[], servedMsAgo: number): Judged {
-  const isOtherServed = ({ forMs }: ClientRefusal) => servedMsAgo <= Math.min(forMs - OVERLAP_MS, STILL_WORKING_MS);
+  const isOtherServed = ({ forMs }: ClientRefusal) =>
+    servedMsAgo <= Math.min(forMs - REFUSAL_OVERLAP_MS, STILL_WORKING_MS);
   // A rare success may come from a client or an administrator. If another client has stopped working, service is
   // impaired.
   const isAmongWorking = (refusal: ClientRefusal) =>
@@ -228,7 +225,7 @@ function refusedClients(nodes: readonly ServingNode[], servedMsAgo: number): Jud
   const wouldBeServed = ({ reason, forMs, wasServed }: ClientRefusal) =>
     wasServed ||
     ((reason === 'overloaded' || reason === 'internal') && forMs > JUST_SERVED_MS) ||
-    (servedMsAgo > forMs - OVERLAP_MS && servedMsAgo <= forMs + INTERRUPTED_MS);
+    (servedMsAgo > forMs - REFUSAL_OVERLAP_MS && servedMsAgo <= forMs + INTERRUPTED_MS);
   const hasInterrupted = (refusal: ClientRefusal) =>
     servedMsAgo > JUST_SERVED_MS && !isOtherServed(refusal) && wouldBeServed(refusal);
   // A refusal counts as a new client's only if some client has been served since the nodes started. Before that, the nodes

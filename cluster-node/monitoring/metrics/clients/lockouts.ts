@@ -6,15 +6,17 @@ import {
   isUnanswered,
   type ClientServiceReport,
 } from '../../../shared/contract/clients/serving.ts';
-import { FailureStreak, MAX_CLIENT_BACKOFF_MS } from '../../../shared/judgement/detectors/lasting-failures.ts';
+import {
+  FailureStreak,
+  MAX_CLIENT_BACKOFF_MS,
+  REFUSAL_OVERLAP_MS,
+} from '../../../shared/judgement/detectors/lasting-failures.ts';
 import type { MeteredCall, KeyedClient } from './counted-call.ts';
 import type { ClientFailureKind } from './failure-series.ts';
 
 const MAX_KNOWN = 4096;
 const MAX_FAILING = 128;
 const MAX_REPORTED = 5;
-/** Calls that were under way succeed for this long after refusals have begun. */
-const OVERLAP_MS = 2000;
 /** An anonymous refusal is attributed to a regular client at the same address that went silent at most this long ago. */
 const JUST_BEFORE_MS = 10_000;
 const REGULAR_CALLS = 3;
@@ -125,7 +127,7 @@ export class ClientLockoutTracker {
       const { client, streak, candidates, failure, isOfWrites } = one;
       if (nowMs - streak.failedAtMs > MAX_CLIENT_BACKOFF_MS) this.#failing.delete(key);
       const isSilent = ({ servedAtMs, wroteAtMs }: Known) =>
-        (isOfWrites ? (wroteAtMs ?? servedAtMs) : servedAtMs) <= streak.beganAtMs + OVERLAP_MS;
+        (isOfWrites ? (wroteAtMs ?? servedAtMs) : servedAtMs) <= streak.beganAtMs + REFUSAL_OVERLAP_MS;
       const victim = failure === 'revoked' ? { client } : candidates.find(isSilent);
       if (victim !== undefined && streak.goesOn(nowMs) && !mayBeTypos(one))
         found.push({ client: clientName({ ...victim.client, address: client.address }), failure });

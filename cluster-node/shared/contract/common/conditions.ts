@@ -65,6 +65,7 @@ export const BUSY_CPU_RATIO = 0.95;
 export const FULL_MEMORY_RATIO = 0.95;
 /** Lower than `FULL_MEMORY_RATIO`, because a control group's figure excludes kernel memory and the program's own pages. */
 export const FULL_CGROUP_RATIO = 0.9;
+export const FULL_HEAP_RATIO = 0.9;
 export const FULL_DISK_RATIO = 0.85;
 /** A node gets a warning when its database uses this share of the quota. */
 export const FULL_QUOTA_RATIO = 0.9;

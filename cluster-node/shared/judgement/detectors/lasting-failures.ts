@@ -7,6 +7,8 @@
 export const MAX_CLIENT_BACKOFF_MS = 150_000;
 /** Clients back off between attempts, and so does TCP. A client that is silent for longer has given up. */
 export const CLIENT_RETRY_GAP_MS = 10_000;
+/** Calls may succeed for this long after refusals have begun: they were under way, or their node applies the change later. */
+export const REFUSAL_OVERLAP_MS = 2000;
 /** Fewer failures are a one-off mistake, such as a password that was mistyped twice. */
 export const MIN_REPEATED_FAILURES = 3;
 /** Failures with no success between them last if the first and the last are this far apart. */

@@ -1,5 +1,9 @@
 /** A node stalled while its control group or its host had no memory left. The kernel then reclaims or throttles. */
-import { FULL_CGROUP_RATIO, FULL_MEMORY_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import {
+  FULL_CGROUP_RATIO,
+  FULL_HEAP_RATIO,
+  FULL_MEMORY_RATIO,
+} from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import {
   BETWEEN_MEMORY_STALLS_MS,
   isCgroupFull,
@@ -23,7 +27,6 @@ import {
 import { signAboveThreshold } from '../signs.ts';
 import { durationText, percentText } from '../words.ts';
 
-const FULL_HEAP_RATIO = 0.9;
 const BLIND_MS = 2000;
 
 export const memoryPressureRule: CauseRule = {
