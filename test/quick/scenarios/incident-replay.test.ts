@@ -66,7 +66,8 @@ it.each(recordNames())('%s', (name) => {
       expect(concluded, `the status ${second}`).toContain(cause);
       const blamed = current.flatMap((one) => (one.cause === cause ? one.nodeIds : []));
       const node = facts.nodes.find(({ memberSlot }) => memberSlot === nodes[0]?.memberSlot);
-      if (nodes.length === 1 && blamed.length > 0) expect(blamed, `${cause} ${second}`).toContain(node?.nodeId);
+      if (nodes.length !== 1 || blamed.length === 0) continue;
+      expect(blamed, `${cause} ${second}`).toContain(node?.nodeId);
     }
   }
   for (const { cause } of truths.filter((one) => PLAIN.has(one.cause))) {
