@@ -46,7 +46,7 @@ describe('recordings', () => {
   });
   const found = (...nodes: NodeRecording[]) => foundBeside([], nodes);
   const foundBeside = (acts: IncidentFacts['acts'], nodes: NodeRecording[]) => {
-    const facts = { nodes, acts, fromUnixMs: 1000, toUnixMs: 100_000, electionTimeoutMs: 300 };
+    const facts = { nodes, acts, fromUnixMs: 1000, toUnixMs: 100_000, heartbeatMs: 50, electionTimeoutMs: 300 };
     const symptoms = replaySymptoms({ facts, cluster, trend: new ClusterTrend(4), thresholds });
     return symptoms.map(
       ({ title, beganAtUnixMs, seenAtUnixMs }) => `${title} ${beganAtUnixMs / 1000}-${seenAtUnixMs / 1000}`,
@@ -136,7 +136,7 @@ describe('recordings', () => {
 
   it('show that all voters refuse puts, whatever a learner does', () => {
     const nodes = [...[1, 2, 3].map((slot) => recording(slot, meanwhile({ isMemoryShort: 1 }))), recording(4)];
-    const facts = { nodes, acts: [], fromUnixMs: 1000, toUnixMs: 100_000, electionTimeoutMs: 300 };
+    const facts = { nodes, acts: [], fromUnixMs: 1000, toUnixMs: 100_000, heartbeatMs: 50, electionTimeoutMs: 300 };
     const growing = { ...cluster, nodes: [{ memberSlot: 4, standing: 'learner' } as NodeView] };
     const symptoms = replaySymptoms({ facts, cluster: growing, trend: new ClusterTrend(4), thresholds });
     expect(symptoms.map(({ title }) => title)).toContain('orders refuses puts');
