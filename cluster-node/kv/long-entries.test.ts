@@ -72,11 +72,11 @@ describe.for<[string, KvOperation]>([
     const machine = filled();
     const watches = new WatchRegistry({ history: () => machine.history, nowMs: () => 0, later: () => undefined });
     const reported: string[][] = [];
-    const tell = (changes: readonly { key: string }[]) => reported.push(changes.map(({ key }) => key)) > 0;
+    const deliver = (changes: readonly { key: string }[]) => reported.push(changes.map(({ key }) => key)) > 0;
     let progress = machine.begin(...entryOf(machine, operation));
     while (machine.history.versions.slabs.count < 2 * KEYS + 1000) progress = machine.continueEntry();
     expect(progress).toBe('unfinished');
-    watches.add({ range: all, hasRoom: true, tell, onInStep: () => {}, onLost: () => {} }, machine.revision + 1);
+    watches.add({ range: all, hasRoom: true, deliver, onCaughtUp: () => {}, onLost: () => {} }, machine.revision + 1);
     while (machine.continueEntry() === 'unfinished') watches.onApplied();
     watches.onApplied();
     expect(reported).toEqual([Array.from({ length: KEYS }, (_, at) => `k${at}`).sort()]);
@@ -90,8 +90,8 @@ test('a watcher is not up to date while it lacks the first lease of an unfinishe
   machine.apply(...entryOf(machine, { kind: 'put', request: putOf('k-small', small.id) }));
   const watches = new WatchRegistry({ history: () => machine.history, nowMs: () => 0, later: () => undefined });
   const reported: string[] = [];
-  const tell = (changes: readonly { key: string }[]) => reported.push(...changes.map(({ key }) => key)) > 0;
-  const watcher = { range: all, hasRoom: true, tell, onInStep: () => {}, onLost: () => {} };
+  const deliver = (changes: readonly { key: string }[]) => reported.push(...changes.map(({ key }) => key)) > 0;
+  const watcher = { range: all, hasRoom: true, deliver, onCaughtUp: () => {}, onLost: () => {} };
   watches.add(watcher, machine.revision + 1);
   const expiry: KvOperation = { kind: 'leaseEnd', request: [small, { id: LEASE, renewedAt: 1 }] };
   expect(machine.begin(...entryOf(machine, expiry))).toBe('unfinished');

@@ -32,7 +32,11 @@ describe.for<[string, number, () => Partial<Client>]>([
     if (isReplaced) await node.reload();
     node.watches.onApplied();
     finish();
-    expect([client.heard, client.timesInStep, node.watches.isUpToDate(client)]).toEqual([all, Math.sign(missed), true]);
+    expect([client.heard, client.timesCaughtUp, node.watches.isUpToDate(client)]).toEqual([
+      all,
+      Math.sign(missed),
+      true,
+    ]);
     node.watches.resume(client.stream);
     expect(node.tasks).toEqual([]);
   });
@@ -58,7 +62,7 @@ describe.for<[string, number, () => Partial<Client>]>([
       node.watches.remove(client);
     };
     finish();
-    expect([deliveries, client.timesInStep, other.heard]).toEqual([1, 0, all]);
+    expect([deliveries, client.timesCaughtUp, other.heard]).toEqual([1, 0, all]);
   });
 
   test.for([2, 3])('is cancelled only if a compaction at %i drops its next revision', (revision) => {
@@ -187,9 +191,9 @@ describe('a time slice of catch-up', () => {
     times(revisions, () => node.change(keysOf('b', perRevision)));
     const client = node.watch('a', 3);
     node.work(turns - 1);
-    expect(client.timesInStep).toBe(0);
+    expect(client.timesCaughtUp).toBe(0);
     node.work(1);
-    expect(client.timesInStep).toBe(1);
+    expect(client.timesCaughtUp).toBe(1);
   });
 });
 
@@ -205,7 +209,7 @@ test('other watchers still catch up after a compaction has overtaken one cursor'
 test('watchers of the same range get the same list, so that it is encoded once', () => {
   const node = new Node();
   const lists: unknown[] = [];
-  times(2, () => node.watch('a', 2, { tell: (changes) => lists.push(changes) > 0 }));
+  times(2, () => node.watch('a', 2, { deliver: (changes) => lists.push(changes) > 0 }));
   node.change(['a/1']);
   expect([lists.length, new Set(lists).size]).toEqual([2, 1]);
 });

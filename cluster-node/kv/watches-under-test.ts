@@ -16,7 +16,7 @@ export class Client implements Watcher {
   /** `room`: how many more deliveries the stream accepts. */
   stream = { room: Infinity };
   isRefusing = false;
-  timesInStep = 0;
+  timesCaughtUp = 0;
   /** For each delivery, how many watchers shared it. */
   readonly crowds: number[] = [];
   onTell = () => {};
@@ -30,7 +30,7 @@ export class Client implements Watcher {
     return this.stream.room > 0;
   }
 
-  tell(changes: readonly KeyChange[], versions: VersionStore, crowd: number): boolean {
+  deliver(changes: readonly KeyChange[], versions: VersionStore, crowd: number): boolean {
     this.onTell();
     if (this.isRefusing) return false;
     this.crowds.push(crowd);
@@ -39,8 +39,8 @@ export class Client implements Watcher {
     return true;
   }
 
-  onInStep(): void {
-    this.timesInStep++;
+  onCaughtUp(): void {
+    this.timesCaughtUp++;
   }
 
   onLost(compactedUpTo: number | null): void {

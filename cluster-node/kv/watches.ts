@@ -24,9 +24,9 @@ export interface Watcher {
    * Delivers whole revisions in order; the changes must be read at once. Returns false to refuse them now; they are
    * delivered again later. Watchers of the same keys get the same list, one after the other; `crowd` is their number.
    */
-  tell(changes: readonly KeyChange[], versions: VersionStore, crowd: number): boolean;
+  deliver(changes: readonly KeyChange[], versions: VersionStore, crowd: number): boolean;
   /** Called when the watcher has caught up with the current revision. */
-  onInStep(): void;
+  onCaughtUp(): void;
   /** Ends the watcher because its next revision is compacted. `compactedUpTo` null: a single revision is too large to deliver. */
   onLost(compactedUpTo: number | null): void;
 }
@@ -185,7 +185,7 @@ export class WatchRegistry {
       for (const place of places) {
         const { watcher, next } = place;
         const own = (chunk[0] as KeyChange).revision >= next ? chunk : chunk.filter(({ revision }) => revision >= next);
-        if (own[0] === undefined || (watcher.hasRoom && watcher.tell(own, versions, crowd))) continue;
+        if (own[0] === undefined || (watcher.hasRoom && watcher.deliver(own, versions, crowd))) continue;
         // A cursor lets watchers of the same keys share their encoded events.
         place.needsCursor ||= crowd > 1;
         this.#stopAt(place, own[0].revision);
@@ -316,7 +316,7 @@ export class WatchRegistry {
     this.#cursors.delete(place);
     place.isBehind = place.needsCursor = false;
     this.#inStep.add(place);
-    place.watcher.onInStep();
+    place.watcher.onCaughtUp();
   }
 
   #cancel({ watcher }: Registration, compactedUpTo: number | null): void {

@@ -50,7 +50,7 @@ class IdleCluster {
       append: (records) => records.forEach(({ sequence }) => loop.submit({ kind: 'durable', upTo: sequence })),
       flush: nothing,
       // The loop calls this once for each event-loop turn in which it runs.
-      attend: () => (this.counts.wakeUps += 1),
+      awaitPendingWrite: () => (this.counts.wakeUps += 1),
     };
     const onTick = () => {
       loop.submit({ kind: 'tick' });

@@ -49,10 +49,10 @@ test('a write that is not awaited completes only after the caller asks for its r
   while (thread.writingForMs(performance.now()) > 0) await new Promise((resolve) => setImmediate(resolve));
   expect(readFileSync(path, 'utf8')).toBe('.x..');
   expect(hasEnded).toBe(false);
-  thread.attend();
+  thread.awaitPendingWrite();
   await written;
   const slow = thread.write({ file: 'one', offset: 2, bytes: memory('y') }, false);
-  thread.attend();
+  thread.awaitPendingWrite();
   await slow;
   expect(readFileSync(path, 'utf8')).toBe('.xy.');
 });

@@ -55,7 +55,7 @@ export class DiskThread {
   #death: Error | null = null;
   #askedAtMs = 0;
   #isWriting = false;
-  #attend: (() => void) | null = null;
+  #awaitPendingWrite: (() => void) | null = null;
   readonly #ended: Promise<void>;
 
   /** `flags` are used to open files and must include O_DSYNC. */
@@ -74,7 +74,7 @@ export class DiskThread {
 
   /**
    * Resolves with the milliseconds that the write itself took. One write at a time. Throws the system's error. If
-   * `isAwaited` is false, the promise does not settle until `attend` is called.
+   * `isAwaited` is false, the promise does not settle until `awaitPendingWrite` is called.
    */
   async write({ file, offset, bytes }: SyncedWrite, isAwaited = true): Promise<number> {
     if (this.#isWriting) reportInvariantViolation('the log has one write in flight', { offset });
@@ -93,9 +93,9 @@ export class DiskThread {
   }
 
   /** Starts waiting for the write in progress to complete. */
-  attend(): void {
-    this.#attend?.();
-    this.#attend = null;
+  awaitPendingWrite(): void {
+    this.#awaitPendingWrite?.();
+    this.#awaitPendingWrite = null;
   }
 
   /** How long the write in progress has lasted; 0 when the thread has nothing to do. */
@@ -125,7 +125,7 @@ export class DiskThread {
     this.#isWriting = true;
     if (!isAwaited)
       await new Promise<void>((resolve) => {
-        this.#attend = resolve;
+        this.#awaitPendingWrite = resolve;
       });
     const answer = Atomics.waitAsync(control, cells.answered, before);
     if (answer.async) await answer.value;

@@ -85,7 +85,7 @@ test('closing writes the appended records and the sync mark, and nothing is writ
   expect([events, mark()]).toEqual([['durable 1'], 3]);
 });
 
-test.for(['attend', 'flush'] as const)(
+test.for(['awaitPendingWrite', 'flush'] as const)(
   'a write that nobody awaits is reported after %s, and the next one at once',
   async (call) => {
     const { driver, append, events, seen, at } = start();

@@ -87,19 +87,19 @@ export class LogDriver {
     this.planner.append(records);
   }
 
-  /** If `isAwaited` is false and the disk is idle, `onDurable` is called only after `attend`. */
+  /** If `isAwaited` is false and the disk is idle, `onDurable` is called only after `awaitPendingWrite`. */
   flush(isAwaited = true): void {
     this.planner.flush();
     // `isAwaited` applies only to the write that begins now. After a later write, the event loop might not wake by itself.
     this.#isAwaited = isAwaited;
     this.#pump('log');
     this.#isAwaited = true;
-    if (isAwaited) this.attend();
+    if (isAwaited) this.awaitPendingWrite();
   }
 
   /** See DiskThread. */
-  attend(): void {
-    this.#thread.attend();
+  awaitPendingWrite(): void {
+    this.#thread.awaitPendingWrite();
   }
 
   /** How long the current write, or the wait for the next segment file, has lasted; 0 if there is neither. */

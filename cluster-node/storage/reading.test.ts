@@ -160,7 +160,7 @@ test('the storage statistics track recovered records, unsynced records and durab
   storage.append([{ sequence: 3, record: { kind: 'decided', upTo: 8 } }]);
   storage.flush(false);
   expect([storage.unsyncedRecords, storage.unsyncedBytes]).toEqual([2, 232]);
-  storage.attend();
+  storage.awaitPendingWrite();
   await expect.poll(() => storage.unsyncedRecords).toBe(0);
   expect(storage.votedUpTo).toBe(storage.syncedUpTo);
 });

@@ -211,7 +211,7 @@ export class NodeStorage {
 
   /**
    * Writes everything appended as soon as the disk is free. If `isAwaited` is false, `onDurable` may be delayed until
-   * the next `attend`, which saves an event loop iteration.
+   * the next `awaitPendingWrite`, which saves an event loop iteration.
    */
   flush(isAwaited = true): void {
     this.#driver.flush(isAwaited);
@@ -221,8 +221,8 @@ export class NodeStorage {
    * Call this when the event loop is awake anyway. Completed writes are reported before this iteration ends, and
    * pending writes as soon as they complete.
    */
-  attend(): void {
-    this.#driver.attend();
+  awaitPendingWrite(): void {
+    this.#driver.awaitPendingWrite();
   }
 
   /** See LogDriver. */

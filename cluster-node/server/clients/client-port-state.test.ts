@@ -31,7 +31,7 @@ test('a watcher hears of past changes, and of new ones as they are applied', asy
   await node.write(put('a/past'));
   const watcher = new Client(prefix('a'));
   node.port.watches.add(watcher, 1);
-  await expect.poll(() => watcher.timesInStep).toBe(1);
+  await expect.poll(() => watcher.timesCaughtUp).toBe(1);
   await node.write(put('a/new'));
   expect(watcher.heard).toEqual(['a/past', 'a/new']);
 });

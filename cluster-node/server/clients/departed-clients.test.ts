@@ -26,7 +26,7 @@ function nodeOver(lone = new LoneCore()) {
   });
   const loop = new CoreLoop(lone.core, {
     nowMs,
-    log: { append: nothing, flush: nothing, attend: nothing, readEntries: () => Promise.resolve([]) },
+    log: { append: nothing, flush: nothing, awaitPendingWrite: nothing, readEntries: () => Promise.resolve([]) },
     apply: () => null,
     peers: {
       send: (to, message) => {

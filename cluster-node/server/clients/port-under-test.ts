@@ -78,7 +78,7 @@ export class LoneNode {
         log: {
           append: (records) => (this.#written = records.at(-1)?.sequence ?? this.#written),
           flush: () => this.#isDiskHeld || this.releaseDisk(),
-          attend: nothing,
+          awaitPendingWrite: nothing,
           readEntries: () => Promise.resolve([]),
         },
         apply: (slot, value) => machine.apply(slot, (this.values[slot] = value)),

@@ -24,9 +24,9 @@ export interface CoreLoopDeps {
   readonly nowMs: () => number;
   readonly log: {
     append(records: readonly AppendedLogRecord[]): void;
-    /** See Storage.flush and Storage.attend. */
+    /** See Storage.flush and Storage.awaitPendingWrite. */
     flush(isAwaited: boolean): void;
-    attend(): void;
+    awaitPendingWrite(): void;
     readEntries(fromSlot: Slot, maxBytes: number): Promise<PaxosEntry[]>;
   };
   /** Executes one step of the entry. Called again until the entry is finished. */
@@ -168,7 +168,7 @@ export class CoreLoop {
   #drainSoon(): void {
     if (this.#isDrainDue) return;
     this.#isDrainDue = true;
-    this.#deps.log.attend();
+    this.#deps.log.awaitPendingWrite();
     setImmediate(() => this.#onIteration(ITERATIONS_AFTER_STALL));
   }
 

@@ -8,7 +8,7 @@ import { CoreLoop, type CoreLoopDeps } from './core-loop.ts';
 export const log = {
   append: () => {},
   flush: () => {},
-  attend: () => {},
+  awaitPendingWrite: () => {},
   readEntries: () => Promise.resolve([] as PaxosEntry[]),
 };
 

@@ -110,7 +110,7 @@ class ScratchNode {
       log: {
         append: (records) => (written = records.at(-1)?.sequence ?? written),
         flush: () => this.loop.submit({ kind: 'durable', upTo: written }),
-        attend: ignore,
+        awaitPendingWrite: ignore,
         readEntries: () => Promise.resolve([]),
       },
       apply: (slot, value) => (machine.isSettled ? machine.begin(slot, value) : machine.continueEntry()),

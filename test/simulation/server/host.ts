@@ -86,7 +86,7 @@ export class ServerHost {
       log: {
         append: (records) => records.forEach(({ sequence, record }) => disk.write(sequence, record)),
         flush: () => this.#sync(),
-        attend: () => undefined,
+        awaitPendingWrite: () => undefined,
         readEntries: (fromSlot, maxBytes) => Promise.resolve(disk.read(fromSlot, maxBytes)),
       },
       peers: {

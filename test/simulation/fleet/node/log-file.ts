@@ -106,7 +106,7 @@ export class LogFile implements Log {
     return this.#isSyncing ? this.#deps.scheduler.nowMs - this.#syncBeganAtMs : 0;
   }
 
-  attend(): void {}
+  awaitPendingWrite(): void {}
 
   append(records: Parameters<Log['append']>[0]): void {
     if (this.#isClosed) return;

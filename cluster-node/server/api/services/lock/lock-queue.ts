@@ -231,12 +231,12 @@ export class LockQueue {
     const watcher: Watcher = {
       range,
       hasRoom: true,
-      tell: () => {
+      deliver: () => {
         // Watchers must not be added or removed while they are being notified.
         queueMicrotask(onChange);
         return true;
       },
-      onInStep: () => undefined,
+      onCaughtUp: () => undefined,
       onLost: () =>
         queueMicrotask(() => {
           if (isStopped) return;

@@ -145,7 +145,7 @@ class WatchStream implements BidiHandler {
       progressNotify: request.progressNotify,
       // A filter's enum value equals the value of the event type that it excludes.
       leavesOut: allTypes.filter((type) => request.filters.includes(type)),
-      onInStep: () => this.#sendProgressSoon(),
+      onCaughtUp: () => this.#sendProgressSoon(),
       onLost: () => this.#forget(watchId),
     });
     if (!speaker.lastingRoom.take(watcher.keptBytes)) return this.#refuse(prefix, etcdErrors.tooManyRequests);
@@ -247,7 +247,7 @@ interface WatcherDeps extends WatchEventOptions {
   /** The user who created the watcher; undefined: the cluster had no users then. */
   readonly user: string | undefined;
   readonly progressNotify: boolean;
-  readonly onInStep: () => void;
+  readonly onCaughtUp: () => void;
   readonly onLost: () => void;
 }
 
@@ -296,7 +296,7 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
     return isIdle && this.#deps.progressNotify;
   }
 
-  tell(changes: readonly KeyChange[], versions: VersionStore, crowd: number): boolean {
+  deliver(changes: readonly KeyChange[], versions: VersionStore, crowd: number): boolean {
     if (this.#endIfDenied()) return false;
     const { speaker, batches, held } = this.#stream;
     const batch = batches.of(changes, versions, this.#deps);
@@ -342,8 +342,8 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
     return true;
   }
 
-  onInStep(): void {
-    this.#deps.onInStep();
+  onCaughtUp(): void {
+    this.#deps.onCaughtUp();
   }
 
   onLost(compactedUpTo: number | null): void {
