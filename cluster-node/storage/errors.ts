@@ -32,6 +32,12 @@ export const isOutOfDescriptorsError = hasCode('EMFILE', 'ENFILE');
 export const isReadOnlyError = hasCode('EROFS');
 export const isNotFoundError = hasCode('ENOENT', 'ENOTDIR');
 
+/** For `catch`: returns null if the file does not exist, and throws any other error again. */
+export function nullIfMissing(error: unknown): null {
+  if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+  throw error;
+}
+
 /** A snapshot could not be written or fetched. Earlier snapshots and the log are untouched: try again later. */
 export class SnapshotFailedError extends Error {
   override readonly name = 'SnapshotFailedError';

@@ -4,7 +4,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
-import { DataDamagedError, REPLACE_NODE_NOTE } from './errors.ts';
+import { DataDamagedError, REPLACE_NODE_NOTE, nullIfMissing } from './errors.ts';
 import { writeFileDurably } from './files.ts';
 import type { Superblock } from './superblock.ts';
 
@@ -13,13 +13,8 @@ export type FirstStartRecord = z.infer<typeof firstStartRecordSchema>;
 
 /** null for a node that never ran. Throws DataDamagedError when the note cannot be parsed. */
 export async function readFirstStartRecord(path: string): Promise<FirstStartRecord | null> {
-  let text: string;
-  try {
-    text = await readFile(path, 'utf8');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw error;
-  }
+  const text = await readFile(path, 'utf8').catch(nullIfMissing);
+  if (text === null) return null;
   try {
     return firstStartRecordSchema.parse(JSON.parse(text));
   } catch (cause) {

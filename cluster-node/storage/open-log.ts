@@ -2,7 +2,7 @@
 import { open, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
-import { DataDamagedError, REPLACE_NODE_NOTE } from './errors.ts';
+import { DataDamagedError, REPLACE_NODE_NOTE, nullIfMissing } from './errors.ts';
 import { readFileInto, removeDurably, syncFolder, writeFully } from './files.ts';
 import { LOG_FOLDER, SYNC_MARK_FILE, logSegmentPath, parseLogSegmentNumber } from './log/commands.ts';
 import { decodeSyncMark, type SyncMark } from './log/mark.ts';
@@ -37,10 +37,7 @@ export async function openLog(
 
 async function readMark(dataDir: string, salt: number): Promise<SyncMark> {
   const path = join(dataDir, SYNC_MARK_FILE);
-  const file = await readFile(path).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return null;
-    throw error;
-  });
+  const file = await readFile(path).catch(nullIfMissing);
   const mark = file && decodeSyncMark(file, salt);
   if (mark !== null) return mark;
   throw new DataDamagedError(
@@ -50,10 +47,7 @@ async function readMark(dataDir: string, salt: number): Promise<SyncMark> {
 }
 
 export async function listLogSegmentNumbers(dataDir: string): Promise<number[]> {
-  const names = await readdir(join(dataDir, LOG_FOLDER)).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return [];
-    throw error;
-  });
+  const names = (await readdir(join(dataDir, LOG_FOLDER)).catch(nullIfMissing)) ?? [];
   return names.map(parseLogSegmentNumber).filter((segment) => segment !== null);
 }
 

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
 import { agreedSuperblockCopy, encodeSuperblock } from '../shared/formats/superblock-format.ts';
-import { DataDamagedError, DataMismatchError, REPLACE_NODE_NOTE } from './errors.ts';
+import { DataDamagedError, DataMismatchError, REPLACE_NODE_NOTE, nullIfMissing } from './errors.ts';
 import { writeFileDurably } from './files.ts';
 
 export const STORAGE_FORMAT = 2;
@@ -24,10 +24,7 @@ export function writeSuperblock(path: string, superblock: Superblock): Promise<v
 
 /** null when there is none. Throws DataDamagedError when no two copies agree. */
 export async function readSuperblock(path: string): Promise<Superblock | null> {
-  const file = await readFile(path).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return null;
-    throw error;
-  });
+  const file = await readFile(path).catch(nullIfMissing);
   return file && decodeSuperblock(path, file);
 }
 

@@ -4,6 +4,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import type { AgentSample } from '../../shared/contract/calls/sample.ts';
 import type { HostPaths } from '../../shared/contract/host/host-layout.ts';
+import { nullIfMissing } from '../../storage/errors.ts';
 
 const recordName = /^c-[a-z0-9]{8}\.json$/;
 
@@ -19,8 +20,6 @@ export async function listClusterRecords(place: HostPaths): Promise<NonNullable<
   return records;
 }
 
-function namesBeside(path: string): Promise<string[]> {
-  return readdir(dirname(path)).catch((error: NodeJS.ErrnoException) =>
-    error.code === 'ENOENT' ? [] : Promise.reject(error),
-  );
+async function namesBeside(path: string): Promise<string[]> {
+  return (await readdir(dirname(path)).catch(nullIfMissing)) ?? [];
 }

@@ -8,6 +8,7 @@ import {
   type FaultLease,
 } from '../../shared/contract/faults/fault.ts';
 import type { PacketMatch } from '../../shared/contract/faults/fault-traffic.ts';
+import { nullIfMissing } from '../../storage/errors.ts';
 import { readDowntimeFault, remainingDowntimeMs } from '../supervisor/downtime-note.ts';
 import { identifyProcess } from '../supervisor/process-identity.ts';
 import { findProcessByPidFile } from '../supervisor/run-records.ts';
@@ -85,8 +86,6 @@ export async function endDowntimeFault({ downtimePath }: NodeFolder, faultId?: s
   const note = await readDowntimeFault(downtimePath);
   if (note === null || (faultId !== undefined && note.faultId !== faultId)) return false;
   // Use `unlink`, not `rm`: it stays a single system call, even if the node's user replaces the file with something else.
-  await unlink(downtimePath).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'ENOENT') throw error;
-  });
+  await unlink(downtimePath).catch(nullIfMissing);
   return true;
 }

@@ -1,5 +1,6 @@
 /** The last lines of a node's log, read from its end backwards, so that the cost does not grow with the log. */
 import { type FileHandle, open } from 'node:fs/promises';
+import { nullIfMissing } from '../../storage/errors.ts';
 import { defaultLogRotationLimits, rotatedLogPaths } from '../supervisor/node-log.ts';
 
 const CHUNK_BYTES = 64 * 1024;
@@ -36,10 +37,7 @@ async function tailFile(path: string, lines: number, bytesAtMost: number) {
 
 /** null: there is no such file. */
 export async function openIfExists(path: string): Promise<FileHandle | null> {
-  return open(path, 'r').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return null;
-    throw error;
-  });
+  return open(path, 'r').catch(nullIfMissing);
 }
 
 export interface ByteRange {

@@ -5,6 +5,7 @@ import * as z from 'zod';
 import { type HostPaths, nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { nodeConfigSchema } from '../../shared/contract/cluster/node-config.ts';
 import { diskErrorExitsPathOf } from '../../monitoring/recorder/disk-exits.ts';
+import { nullIfMissing } from '../../storage/errors.ts';
 import { assertSocketPath } from '../supervisor/control.ts';
 import { downtimeFaultPathOf } from '../supervisor/downtime-note.ts';
 import { CallFailedError, callFailedError } from '../supervisor/socket-call.ts';
@@ -46,10 +47,7 @@ const nodeIdPattern = /^n-[a-z0-9]{8}$/;
 
 /** Sorted by node id; empty when Synod has put nothing here. */
 export async function listNodeFolders(place: HostPaths): Promise<FoundNodeFolder[]> {
-  const names = await readdir(place.nodesDir).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return [];
-    throw error;
-  });
+  const names = (await readdir(place.nodesDir).catch(nullIfMissing)) ?? [];
   const found: FoundNodeFolder[] = [];
   // Open the folders one at a time, so that a hung disk blocks only one thread of the pool.
   for (const nodeId of names.filter((name) => nodeIdPattern.test(name)).sort()) {
@@ -65,11 +63,8 @@ export async function listNodeFolders(place: HostPaths): Promise<FoundNodeFolder
 /** Throws CallFailedError: `notFound` without such a folder, `failed` when its configuration cannot be used. */
 export async function openNodeFolder(place: HostPaths, nodeId: string): Promise<NodeFolder> {
   const { configDir, unit } = place.node(nodeId);
-  const stat = await lstat(configDir).catch((cause: NodeJS.ErrnoException) => {
-    if (cause.code === 'ENOENT')
-      throw callFailedError('notFound', `there is no node ${nodeId} on this host (${configDir})`);
-    throw cause;
-  });
+  const stat = await lstat(configDir).catch(nullIfMissing);
+  if (stat === null) throw callFailedError('notFound', `there is no node ${nodeId} on this host (${configDir})`);
   if (!stat.isDirectory()) {
     const message = `${configDir} is a link or a file, not a directory`;
     throw callFailedError('refused', message, 'replace it with the actual directory, then try again');

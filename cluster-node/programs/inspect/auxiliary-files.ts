@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
-import { DataDamagedError } from '../../storage/errors.ts';
+import { DataDamagedError, nullIfMissing } from '../../storage/errors.ts';
 import { PEER_DISKS_FILE } from '../../shared/contract/host/host-layout.ts';
 import {
   type DisksByMember,
@@ -94,8 +94,7 @@ async function snapshotReport(
   } catch (error) {
     if (error instanceof DataDamagedError) return damagedBy(error.message);
     // A newer snapshot has replaced the file meanwhile.
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw error;
+    return nullIfMissing(error);
   }
 }
 
@@ -123,7 +122,6 @@ function existing<T>(poll: () => T): T | null {
   try {
     return poll();
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw error;
+    return nullIfMissing(error);
   }
 }

@@ -6,6 +6,7 @@
 import { closeSync, constants, mkdirSync, openSync, readSync, statSync, writeSync } from 'node:fs';
 import { copyFile, rename, rm, stat, truncate } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { nullIfMissing } from '../../storage/errors.ts';
 
 export interface LogRotationLimits {
   /** The file is rotated when it is found to be larger than this. */
@@ -98,7 +99,7 @@ export async function rotateLog(path: string, bounds: LogRotationLimits): Promis
   try {
     const copies = newestCopy === undefined ? [] : [newestCopy, ...older];
     for (let age = copies.length - 1; age > 0; age--) {
-      await rename(copies[age - 1] as string, copies[age] as string).catch(ignoreAbsent);
+      await rename(copies[age - 1] as string, copies[age] as string).catch(nullIfMissing);
     }
     if (newestCopy !== undefined) await copyFile(path, newestCopy);
   } catch {
@@ -107,8 +108,4 @@ export async function rotateLog(path: string, bounds: LogRotationLimits): Promis
   }
   await truncate(path, 0);
   return true;
-}
-
-function ignoreAbsent(error: NodeJS.ErrnoException): void {
-  if (error.code !== 'ENOENT') throw error;
 }

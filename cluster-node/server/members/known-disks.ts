@@ -8,6 +8,7 @@
 import { constants, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
+import { nullIfMissing } from '../../storage/errors.ts';
 import { writeFileDurably } from '../../storage/files.ts';
 import { PEER_DISKS_FILE } from '../../shared/contract/host/host-layout.ts';
 import {
@@ -43,10 +44,7 @@ export class KnownPeerDisks {
   /** A damaged file is reported and replaced by an empty file; the other members still have their records. */
   static async open(dataDir: string, onTrouble: (error: unknown) => void): Promise<KnownPeerDisks> {
     const path = join(dataDir, PEER_DISKS_FILE);
-    const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return null;
-      throw error;
-    });
+    const text = await readFile(path, 'utf8').catch(nullIfMissing);
     const disks = text === null ? {} : parse(path, text, onTrouble);
     const copy = await readFile(join(dataDir, LATEST_PEER_DISKS_FILE), 'utf8').catch(() => '');
     const known = Object.entries(withLatestPeerDisks(disks, copy)).map(([slot, disk]) => [Number(slot), disk] as const);

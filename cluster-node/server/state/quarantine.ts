@@ -6,6 +6,7 @@
  */
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { nullIfMissing } from '../../storage/errors.ts';
 import { syncFolder, writeFileDurably } from '../../storage/files.ts';
 import { encodeQuarantine, parseQuarantine, QUARANTINE_FILE, type Quarantine } from '../../storage/notes.ts';
 
@@ -15,10 +16,7 @@ const AGAIN_WITHIN_MS = 60 * 60 * 1000;
 /** null when the state is not in doubt. With a damaged quarantine file, nothing is trusted. */
 export async function readQuarantine(dataDir: string): Promise<Quarantine | null> {
   const path = join(dataDir, QUARANTINE_FILE);
-  const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return null;
-    throw error;
-  });
+  const text = await readFile(path, 'utf8').catch(nullIfMissing);
   if (text === null) return null;
   try {
     return parseQuarantine(text);

@@ -2,6 +2,7 @@
 import { stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { BACKUP_FOLDER, type BackupMetadata } from '../../shared/contract/services/backups.ts';
+import { nullIfMissing } from '../../storage/errors.ts';
 import { FolderBackupStorage, staleBackupFiles } from './folder-store.ts';
 import { listValidBackups, removeBackup } from './store.ts';
 
@@ -33,10 +34,7 @@ export class LocalBackups {
   /** Also deletes what interrupted jobs have left. No job runs meanwhile. */
   async held(): Promise<BackupMetadata[]> {
     const own = this.store;
-    const names = await own.names().catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return [];
-      throw error;
-    });
+    const names = (await own.names().catch(nullIfMissing)) ?? [];
     if (names.length === 0) return [];
     const noted = await listValidBackups(own, this.#clusterId, { known: this.#notes });
     this.#notes = [];
