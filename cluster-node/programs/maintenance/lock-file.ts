@@ -1,5 +1,6 @@
 /** The maintenance lock that this node has granted, and the locks known to have ended. Both survive a restart. */
 import * as z from 'zod';
+import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import { describeSystemError, systemErrorOf } from '../../shared/contract/common/system-error.ts';
 import { type MaintenanceLock, maintenanceLockSchema } from '../../shared/contract/services/maintenance.ts';
 
@@ -29,7 +30,8 @@ export class MaintenanceLockFile {
 
   constructor(deps: MaintenanceLockFileDeps) {
     this.#deps = deps;
-    const note = noteIn(deps.kept);
+    // A node whose lock file is damaged learns of the lock from its peers.
+    const note = tryParseJson(noteSchema, deps.kept);
     this.#ended = note?.ended ?? [];
     // The clock may have been set back since the file was written.
     if (note?.turn) this.#hold(note.turn, note.turn.remainingMs - Math.max(0, deps.unixMs() - note.atUnixMs));
@@ -80,13 +82,4 @@ export function describeWriteFailure(error: unknown): string {
   const cause = systemErrorOf(error);
   const why = ['ENOSPC', 'EDQUOT'].includes(cause?.code ?? '') ? ', because the disk with its own files is full' : '';
   return `cannot store the maintenance lock${why} (${cause ? describeSystemError(cause) : String(error)})`;
-}
-
-/** A node whose lock file is damaged learns of the lock from its peers. */
-function noteIn(text: string | null) {
-  try {
-    return noteSchema.parse(JSON.parse(text ?? ''));
-  } catch {
-    return null;
-  }
 }

@@ -4,6 +4,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { replaceFileSync } from '../../storage/files.ts';
 import { nodeProcessArguments } from './launch.ts';
@@ -36,11 +37,7 @@ export function removePidFile(nodeDir: string, name: PidFileName): void {
 
 /** null if there is no record or it cannot be parsed. */
 export async function readPidFile(nodeDir: string, name: PidFileName): Promise<ProcessIdentity | null> {
-  try {
-    return processIdentitySchema.parse(JSON.parse(await readFile(recordPath(nodeDir, name), 'utf8')));
-  } catch {
-    return null;
-  }
+  return tryParseJson(processIdentitySchema, await readFile(recordPath(nodeDir, name), 'utf8').catch(() => null));
 }
 
 /** The recorded process if it lives: cheap enough for every sample. */

@@ -8,6 +8,7 @@ import { stat } from 'node:fs/promises';
 import { setPriority } from 'node:os';
 import { join } from 'node:path';
 import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
+import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import {
   type ArchiveExtent,
@@ -54,7 +55,9 @@ export async function runBackupJob(): Promise<number> {
   const onProgress = watchOver();
   try {
     const { line, rest } = await splitOffFirstLine(process.stdin);
-    const job = jobIn(line);
+    // The parser's error is not shown, because it may quote a secret.
+    const job = tryParseJson(backupJobSchema, line);
+    if (job === null) throw new Error('this release does not support the job');
     // Archiving jobs keep their priority: they are short, and must keep up even on a busy host.
     if (!['sendPiece', 'findEnds', 'checkChain'].includes(job.kind)) lowerPriority();
     await carryOutBackupJob(job, { input: rest, output: process.stdout, onProgress });
@@ -86,15 +89,6 @@ function watchOver(): () => void {
     if (idleMs >= STALLED_MS || process.ppid !== parent) process.kill(process.pid, 'SIGKILL');
   }, 250);
   return () => void (idleMs = 0);
-}
-
-/** Replaces the parser's error message, which may quote a secret. */
-function jobIn(line: string): BackupJob {
-  try {
-    return backupJobSchema.parse(JSON.parse(line));
-  } catch {
-    throw new Error('this release does not support the job');
-  }
 }
 
 export async function carryOutBackupJob(

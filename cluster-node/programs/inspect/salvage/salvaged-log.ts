@@ -5,6 +5,7 @@ import * as z from 'zod';
 import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
 import type { PaxosEntry } from '../../../shared/contract/cluster/peer.ts';
 import { FORMER_SUPERBLOCK_FILE, type SalvageSource } from '../../../shared/contract/cluster/salvage.ts';
+import { tryParseJson } from '../../../shared/contract/common/parse-json.ts';
 import { LOG_FOLDER, SYNC_MARK_FILE, logSegmentPath, parseLogSegmentNumber } from '../../../storage/log/commands.ts';
 import { decodeSyncMark } from '../../../storage/log/mark.ts';
 import { logChecksumSaltOf } from '../../../storage/log/record.ts';
@@ -65,21 +66,13 @@ function superblockIn(dataDir: string): Identity | null {
   const copies = ['superblock', FORMER_SUPERBLOCK_FILE].flatMap((name) =>
     superblockCopies(bytesOf(join(dataDir, name))),
   );
-  return copies.flatMap(identityIn)[0] ?? null;
+  return copies.flatMap((copy) => tryParseJson(identitySchema, copy) ?? [])[0] ?? null;
 }
 
 function firstStartsIn(stateDir: string | null): Identity[] {
   if (stateDir === null) return [];
   const notes = listFileNames(stateDir).filter((name) => /^born.*\.json$/.test(name));
-  return notes.flatMap((name) => identityIn(bytesOf(join(stateDir, name)).toString('utf8')));
-}
-
-function identityIn(text: string | null): Identity[] {
-  try {
-    return [identitySchema.parse(JSON.parse(text ?? ''))];
-  } catch {
-    return [];
-  }
+  return notes.flatMap((name) => tryParseJson(identitySchema, bytesOf(join(stateDir, name)).toString('utf8')) ?? []);
 }
 
 const SECTOR_BYTES = 4096;

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { generationIdSchema } from '../cluster/generation.ts';
+import { tryParseJson } from '../common/parse-json.ts';
 import {
   type BackupDestination,
   backupMetadataSchema,
@@ -74,13 +75,7 @@ const unreadableBackupSchema = z.object({ unread: backupMetadataSchema.shape.nam
 export type UnreadableBackup = z.infer<typeof unreadableBackupSchema>;
 
 export function parseUnreadableBackups(printed: string): UnreadableBackup[] {
-  return printed.split('\n').flatMap((line) => {
-    try {
-      return unreadableBackupSchema.parse(JSON.parse(line));
-    } catch {
-      return [];
-    }
-  });
+  return printed.split('\n').flatMap((line) => tryParseJson(unreadableBackupSchema, line) ?? []);
 }
 
 /** The ends of a generation's current history at the destination. */
