@@ -1,8 +1,9 @@
 /** Connects the maintenance lock to a running node. */
 import { randomUUID } from 'node:crypto';
-import { constants, readFileSync, statSync } from 'node:fs';
+import { constants, statSync } from 'node:fs';
 import { access, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { readFileOrEmpty } from '../monitoring/metrics/read-proc.ts';
 import type { ClientApiBackend } from '../server/api/backend/backend.ts';
 import { DISK_HANGS_AFTER_MS } from '../shared/contract/common/conditions.ts';
 import { nodeLayout } from '../shared/contract/host/host-layout.ts';
@@ -67,7 +68,7 @@ export function openMaintenanceLockFile(
   const path = join(nodeDir, nodeLayout.maintenance);
   const kind = 'lockUnstorable';
   return new MaintenanceLockFile({
-    kept: readTextOrNull(path),
+    kept: readFileOrEmpty(path),
     write: (text) =>
       writeFileDurably(path, Buffer.from(text)).then(
         () => alarms.clear({ kind, text: 'it can store the maintenance lock again' }),
@@ -103,12 +104,4 @@ async function obstacleOf({ port, glance }: Running, isStop: boolean): Promise<s
   if (!isStop && faults.length > 0) return 'is under an injected fault';
   if (!hasCaughtUp) return 'has no leader or has not caught up';
   return votes ? null : 'cannot vote';
-}
-
-export function readTextOrNull(path: string): string | null {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return null;
-  }
 }

@@ -1,6 +1,7 @@
 /** Connects fair sharing between clients to the peers and the disk of a running node. */
 import { dirname, join } from 'node:path';
 import { performance } from 'node:perf_hooks';
+import { readFileOrEmpty } from '../monitoring/metrics/read-proc.ts';
 import type { FairSharing } from '../server/api/limits/fair-sharing.ts';
 import { FairSharingExchange } from '../server/clients/sharing-exchange.ts';
 import type { CoreLoop } from '../server/loop/core-loop.ts';
@@ -8,7 +9,6 @@ import type { PeerLinks } from '../server/loop/peer-links.ts';
 import { nodeLayout } from '../shared/contract/host/host-layout.ts';
 import { writeFileDurably } from '../storage/files.ts';
 import type { NodeComponents } from './node-parts.ts';
-import { readTextOrNull } from './start-maintenance-lock.ts';
 
 interface Running {
   readonly sharing: FairSharing;
@@ -23,7 +23,7 @@ export function startFairSharing({ loaded, logger, diskEvents }: NodeComponents,
     sharing,
     peers: () => loop.status().peers.filter(({ member }) => links.isConnected(member)),
     send: (member, report) => links.sendCall(member, { sharing: report }),
-    stored: readTextOrNull(path),
+    stored: readFileOrEmpty(path),
     write: (text) => {
       logger.info({ count: sharing.limits.active().length }, 'the limits on clients have changed');
       return writeFileDurably(path, Buffer.from(text)).catch((err: unknown) => {

@@ -2,8 +2,9 @@
  * RAID controllers, which show their volume as a disk and hide the drives: smartctl finds those only under the controller's own type, and
  * with some controllers under another device (smartctl(8), --device).
  */
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readKernelFile } from '../metrics/kernel-files.ts';
 
 /** A device that may have drives behind a RAID controller. Each list of smartctl types is tried until drives stop answering. */
 export interface RaidControllerTarget {
@@ -49,7 +50,9 @@ const PROCESSOR = '3';
  */
 export async function findRaidControllers(sys: string): Promise<RaidControllerTarget[]> {
   const hosts = await inOrder(join(sys, 'class/scsi_host'));
-  const drivers = await Promise.all(hosts.map((host) => text(join(sys, 'class/scsi_host', host, 'proc_name'))));
+  const drivers = await Promise.all(
+    hosts.map((host) => readKernelFile(join(sys, 'class/scsi_host', host, 'proc_name'))),
+  );
   const ofThreeWare = drivers.flatMap((driver, at) => {
     const device = threeWare[driver];
     const before = drivers.slice(0, at).filter((one) => one === driver).length;
@@ -59,7 +62,10 @@ export async function findRaidControllers(sys: string): Promise<RaidControllerTa
   const ofAreca = await Promise.all(
     generics.map(async (name): Promise<RaidControllerTarget[]> => {
       const device = join(sys, 'class/scsi_generic', name, 'device');
-      const [type, vendor] = await Promise.all([text(join(device, 'type')), text(join(device, 'vendor'))]);
+      const [type, vendor] = await Promise.all([
+        readKernelFile(join(device, 'type')),
+        readKernelFile(join(device, 'vendor')),
+      ]);
       if (type !== PROCESSOR || !/areca/i.test(vendor)) return [];
       const inEnclosure = (enclosure: number) => upTo(23, (n) => `areca,${n + 1}/${enclosure}`);
       return [{ device: `/dev/${name}`, types: [upTo(23, (n) => `areca,${n + 1}`), ...[1, 2, 3, 4].map(inEnclosure)] }];
@@ -72,11 +78,4 @@ export async function findRaidControllers(sys: string): Promise<RaidControllerTa
 async function inOrder(folder: string): Promise<string[]> {
   const names = await readdir(folder).catch(() => []);
   return names.toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }));
-}
-
-function text(path: string): Promise<string> {
-  return readFile(path, 'utf8').then(
-    (found) => found.trim(),
-    () => '',
-  );
 }

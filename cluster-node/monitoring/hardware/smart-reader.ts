@@ -3,7 +3,7 @@
  * types. Sleeping drives are not woken. Each query has a timeout, and so does the whole run.
  */
 import { execFile } from 'node:child_process';
-import { access, readdir, readFile, realpath } from 'node:fs/promises';
+import { access, readdir, realpath } from 'node:fs/promises';
 import type { Drive, Drives } from '../../shared/contract/host/hardware.ts';
 import {
   type DriveAddress,
@@ -12,6 +12,7 @@ import {
   parseSmartctlScan,
   smartctlArguments,
 } from '../../shared/formats/smartctl.ts';
+import { readKernelFile } from '../metrics/kernel-files.ts';
 import {
   type RaidControllerTarget,
   findRaidControllers,
@@ -180,17 +181,12 @@ function runSmartctl(args: readonly string[]): Promise<string | null> {
  */
 export async function listDisks(sys: string): Promise<Disk[]> {
   const names = await readdir(`${sys}/block`).catch(() => []);
-  const read = (path: string) =>
-    readFile(path, 'utf8').then(
-      (text) => text.trim(),
-      () => '',
-    );
   const disks = names.filter((name) => /^(sd|hd|vd|xvd|nvme\d+n)/.test(name));
   return Promise.all(
     disks.map(async (name) => ({
       name,
-      vendor: await read(`${sys}/block/${name}/device/vendor`),
-      model: await read(`${sys}/block/${name}/device/model`),
+      vendor: await readKernelFile(`${sys}/block/${name}/device/vendor`),
+      model: await readKernelFile(`${sys}/block/${name}/device/model`),
       ...((await isExternalDevice(`${sys}/block/${name}/device`)) && { isExternal: true }),
     })),
   );

@@ -20,7 +20,7 @@ export function readProcFile(name: string): string {
   }
 }
 
-/** For kernel files that many hosts lack. Empty: it cannot be read. */
+/** For small files that are often missing. Empty: it cannot be read. */
 export function readFileOrEmpty(path: string): string {
   try {
     return existsSync(path) ? readFileSync(path, 'utf8') : '';

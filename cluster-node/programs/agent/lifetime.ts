@@ -1,12 +1,13 @@
 /** Checks whether a logout or a reboot would stop a node and leave it down. */
 import { execFile } from 'node:child_process';
-import { access, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { type HostPaths, lingerFileOf, unitWantsLinkOf } from '../../shared/contract/host/host-layout.ts';
 import type { ServiceState } from '../../shared/contract/calls/sample.ts';
 import { isInLogindSession, logindKillsAtLogout, logindQueryArguments } from '../../shared/formats/logind.ts';
 import { withTimeout } from '../../server/process/bounded.ts';
 import { agentTimeoutsMs } from './limits.ts';
+import { exists } from './node-folders.ts';
 
 const ASK_AGAIN_AFTER_MS = 60_000;
 /** The longest time that a sample waits for logind. A slower answer appears in a later sample. */
@@ -65,11 +66,4 @@ function loginName(): string {
     // A container may have no entry for the user.
     return process.env['USER'] ?? String(process.getuid?.());
   }
-}
-
-function exists(path: string): Promise<boolean> {
-  return access(path).then(
-    () => true,
-    () => false,
-  );
 }

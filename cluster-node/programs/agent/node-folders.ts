@@ -88,16 +88,12 @@ export async function openNodeFolder(place: HostPaths, nodeId: string): Promise<
   if (place.name === 'system') return { ...folder, keeper: 'systemd', unit: unit.name };
   const supervisorSocket = join(nodeDir, nodeLayout.supervisorSocket);
   assertSocketPath(supervisorSocket);
-  const isKept = await access(unit.path).then(
-    () => true,
-    () => false,
-  );
   return {
     ...folder,
     keeper: 'supervisor',
     supervisorSocket,
     logPath: join(nodeDir, nodeLayout.logFile),
-    userUnit: isKept ? unit.name : null,
+    userUnit: (await exists(unit.path)) ? unit.name : null,
   };
 }
 
@@ -118,4 +114,11 @@ export async function readNodeConfigFile(path: string) {
       { cause },
     );
   }
+}
+
+export function exists(path: string): Promise<boolean> {
+  return access(path).then(
+    () => true,
+    () => false,
+  );
 }

@@ -9,7 +9,6 @@ import type {
   FlightRecordSummary,
   NodeRunEnd,
 } from '../../shared/contract/calls/recording.ts';
-import { readProcFile } from '../../monitoring/metrics/read-proc.ts';
 import { readDiskErrorExits } from '../../monitoring/recorder/disk-exits.ts';
 import { RecorderFileCache } from '../../monitoring/recorder/file-cache.ts';
 import { recorderFolder } from '../../monitoring/recorder/format.ts';
@@ -18,6 +17,7 @@ import { readFlightRecord } from '../../monitoring/recorder/read.ts';
 import { FlightRecordFiles } from '../../monitoring/recorder/record-files.ts';
 import { summarizeFlightRecord } from '../../monitoring/recorder/survey.ts';
 import { KeyedQueue, withTimeout } from '../../server/process/bounded.ts';
+import { readProcessStat } from '../supervisor/process-identity.ts';
 import { type ExitLogEntry, errorExitsInLog, withExitReasons } from './logged-exits.ts';
 import type { NodeFolder } from './node-folders.ts';
 import { nodeServiceOf } from './service.ts';
@@ -123,6 +123,5 @@ async function withLog(
 
 /** Field 22 of proc_pid_stat(5) is the start, in hundredths of a second since boot. NaN: unknown. */
 function ageMs(pid: number): number {
-  const stat = readProcFile(`${pid}/stat`);
-  return uptime() * 1000 - Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19]) * 10;
+  return uptime() * 1000 - Number(readProcessStat(pid)?.startTime) * 10;
 }

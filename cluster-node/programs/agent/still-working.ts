@@ -1,8 +1,7 @@
 /** Distinguishes a busy process from a stalled process by its state and its CPU time (proc(5), `stat`). */
 import { setTimeout as pause } from 'node:timers/promises';
 import { ProgressTimeout } from '../../shared/basics/progress-timeout.ts';
-import { readProcFile } from '../../monitoring/metrics/read-proc.ts';
-import { parseProcessStat } from '../supervisor/process-identity.ts';
+import { readProcessStat } from '../supervisor/process-identity.ts';
 
 /** A tick is 10 ms on every Linux (sysconf(3), _SC_CLK_TCK); an idle process uses none. */
 const BUSY_TICKS = 2;
@@ -31,7 +30,7 @@ export function timeoutExtendedWhileBusy(
 ): ProgressTimeout {
   const states = orDisk ? ['R', 'D'] : ['R'];
   const isSlow = () => {
-    const isOneSlow = pids.some((pid) => states.includes(parseProcessStat(readProcFile(`${pid}/stat`))?.state ?? ''));
+    const isOneSlow = pids.some((pid) => pid !== undefined && states.includes(readProcessStat(pid)?.state ?? ''));
     hasStretched ||= isOneSlow;
     return isOneSlow;
   };
@@ -69,8 +68,5 @@ export function cpuSecondsOf(pid: number): number | null {
 
 /** NaN: unknown. */
 function cpuTicksOf(pid: number): number {
-  const stat = readProcFile(`${pid}/stat`);
-  // The second field, the name in parentheses, may contain spaces; utime and stime are the 14th and 15th.
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return Number(fields[11]) + Number(fields[12]);
+  return readProcessStat(pid)?.cpuTicks ?? Number.NaN;
 }

@@ -5,10 +5,11 @@
  * Only the node compares the boot id. In a container, a hardened unit has a /proc of its own, with another boot id than
  * the agent sees.
  */
-import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
+import { readFileOrEmpty } from '../../monitoring/metrics/read-proc.ts';
+import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import { nodeFaultSchema } from '../../shared/contract/faults/fault.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { processIdentitySchema } from './process-identity.ts';
@@ -35,17 +36,11 @@ export function downtimeFaultPathOf(firstStartPath: string): string {
 
 /** null: there is no valid downtime file. An unreadable file never keeps a node down. */
 export function readDowntimeFault(path: string): Promise<DowntimeFaultLease | null> {
-  return readFile(path, 'utf8')
-    .then(inForce)
-    .catch(() => null);
+  return readFile(path, 'utf8').then(inForce, () => null);
 }
 
 export function readDowntimeFaultSync(path: string): DowntimeFaultLease | null {
-  try {
-    return inForce(readFileSync(path, 'utf8'));
-  } catch {
-    return null;
-  }
+  return inForce(readFileOrEmpty(path));
 }
 
 export function remainingDowntimeMs({ untilMs }: DowntimeFaultLease): number {
@@ -53,6 +48,6 @@ export function remainingDowntimeMs({ untilMs }: DowntimeFaultLease): number {
 }
 
 function inForce(text: string): DowntimeFaultLease | null {
-  const note = noteSchema.parse(JSON.parse(text));
-  return note.fromMs <= hostMonotonicMs() && remainingDowntimeMs(note) > 0 ? note : null;
+  const note = tryParseJson(noteSchema, text);
+  return note !== null && note.fromMs <= hostMonotonicMs() && remainingDowntimeMs(note) > 0 ? note : null;
 }

@@ -9,15 +9,20 @@ const captured =
   '94035898855424 94035898875305 140733837258656 0 0 0 0 0 0 0 0 0 17 1 0 0 0 0 0 0';
 
 it('reads state and start time of a captured stat line', () => {
-  expect(parseProcessStat(captured)).toEqual({ state: 'R', flags: 4194304, startTime: '181549' });
+  expect(parseProcessStat(captured)).toEqual({ state: 'R', flags: 4194304, cpuTicks: 0, startTime: '181549' });
 });
 
 it('is not misled by brackets and spaces in the command', () => {
   expect(parseProcessStat(captured.replace('(cat)', '(a) S 1 (b)'))).toEqual({
     state: 'R',
     flags: 4194304,
+    cpuTicks: 0,
     startTime: '181549',
   });
+});
+
+it('adds user and system time', () => {
+  expect(parseProcessStat(captured.replace('103 0 0 0 0 0', '103 0 0 0 7 2'))?.cpuTicks).toBe(9);
 });
 
 it('refuses what is no stat line', () => {

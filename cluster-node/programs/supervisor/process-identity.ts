@@ -3,8 +3,8 @@
  * time and boot id, and no signal is ever sent to an identity that no longer matches.
  */
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import * as z from 'zod';
+import { readProcFile } from '../../monitoring/metrics/read-proc.ts';
 
 export const processIdentitySchema = z.object({
   pid: z.number().int().min(2),
@@ -18,31 +18,32 @@ export type ProcessIdentity = z.infer<typeof processIdentitySchema>;
 /** PF_EXITING in the kernel's include/linux/sched.h. */
 const EXITING_FLAG = 0x4;
 
-/** State letter, flags and start time out of /proc/<pid>/stat; null when it is not such a line. */
-export function parseProcessStat(text: string): { state: string; flags: number; startTime: string } | null {
+type ProcessStat = { state: string; flags: number; cpuTicks: number; startTime: string };
+
+/** Parses /proc/<pid>/stat; null when the text is not such a line. `cpuTicks` is utime plus stime. */
+export function parseProcessStat(text: string): ProcessStat | null {
   // The second field, the command in brackets, may itself hold spaces and brackets: fields are counted after its end.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   const state = fields[0];
+  const cpuTicks = Number(fields[11]) + Number(fields[12]);
   const startTime = fields[19];
-  return state && startTime && /^\d+$/.test(startTime) ? { state, flags: Number(fields[6]), startTime } : null;
+  return state && startTime && /^\d+$/.test(startTime)
+    ? { state, flags: Number(fields[6]), cpuTicks, startTime }
+    : null;
 }
 
-function readTextOrNull(path: string): string | null {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return null;
-  }
+export function readProcessStat(pid: number): ProcessStat | null {
+  return parseProcessStat(readProcFile(`${pid}/stat`));
 }
 
 export function currentBootId(): string {
-  return readTextOrNull('/proc/sys/kernel/random/boot_id')?.trim() ?? '';
+  return readProcFile('sys/kernel/random/boot_id').trim();
 }
 
 /** When the live process with this pid started; null when there is none. A zombie does not count as live. */
 function startTimeOf(pid: number): string | null {
   if (process.platform === 'linux') {
-    const stat = parseProcessStat(readTextOrNull(`/proc/${pid}/stat`) ?? '');
+    const stat = readProcessStat(pid);
     return stat === null || stat.state === 'Z' || stat.state === 'X' ? null : stat.startTime;
   }
   try {
@@ -71,8 +72,7 @@ export function isSameProcessAlive(identity: ProcessIdentity): boolean {
 
 /** Whether the process is alive and stopped by a signal (SIGSTOP). */
 export function isProcessSuspended(identity: ProcessIdentity): boolean {
-  const stat = parseProcessStat(readTextOrNull(`/proc/${identity.pid}/stat`) ?? '');
-  return stat?.state === 'T' && isSameProcessAlive(identity);
+  return readProcessStat(identity.pid)?.state === 'T' && isSameProcessAlive(identity);
 }
 
 /**
@@ -80,7 +80,7 @@ export function isProcessSuspended(identity: ProcessIdentity): boolean {
  * it is still alive, but has no command line by which to find it.
  */
 export function hasProcessExited(identity: ProcessIdentity): boolean {
-  const flags = parseProcessStat(readTextOrNull(`/proc/${identity.pid}/stat`) ?? '')?.flags ?? 0;
+  const flags = readProcessStat(identity.pid)?.flags ?? 0;
   return (flags & EXITING_FLAG) !== 0 || !isSameProcessAlive(identity);
 }
 
