@@ -22,17 +22,13 @@ export async function tailLogFile(path: string, lines: number): Promise<string[]
 }
 
 async function tailFile(path: string, lines: number, bytesAtMost: number) {
-  const file = await openIfExists(path);
+  await using file = await openIfExists(path);
   if (!file) return { lines: [], readBytes: 0 };
-  try {
-    const { size } = await file.stat();
-    const { bytes } = await readLinesBackwards(file, { from: 0, end: size, lines, bytesAtMost });
-    const split = bytes.toString('utf8').split('\n');
-    if (split.at(-1) === '') split.pop();
-    return { lines: split.slice(-lines).map(truncateLogLine), readBytes: bytes.length };
-  } finally {
-    await file.close();
-  }
+  const { size } = await file.stat();
+  const { bytes } = await readLinesBackwards(file, { from: 0, end: size, lines, bytesAtMost });
+  const split = bytes.toString('utf8').split('\n');
+  if (split.at(-1) === '') split.pop();
+  return { lines: split.slice(-lines).map(truncateLogLine), readBytes: bytes.length };
 }
 
 /** null: there is no such file. */

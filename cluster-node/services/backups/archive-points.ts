@@ -21,10 +21,16 @@ import type { LogPoint } from '../../shared/contract/services/archiving.ts';
 import { SegmentFormatError, ArchivedSegmentReader } from '../../shared/formats/segment-format.ts';
 import { withSegmentChecksums } from '../../shared/formats/receipt-name.ts';
 import { logPointOfBackup } from './archive-history.ts';
-import { readBackupMetadata, segmentOfFileName, MAX_ARCHIVE_CLOCK_SKEW_MS } from './segment-jobs.ts';
+import { segmentOfFileName, MAX_ARCHIVE_CLOCK_SKEW_MS } from './segment-jobs.ts';
 import { listSegmentReceipts } from './receipts.ts';
 import { backupsNewestFirst } from './retention.ts';
-import { isPermanentReadError, backupsWithMetadata, listValidBackups, type BackupStorage } from './store.ts';
+import {
+  isPermanentReadError,
+  backupsWithMetadata,
+  listValidBackups,
+  type BackupStorage,
+  readBackupMetadata,
+} from './store.ts';
 
 type Order = Omit<BackupJobOf<'findEnds'>, 'kind' | 'store'>;
 /** Receives the error of a file that is skipped. */

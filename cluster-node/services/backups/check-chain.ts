@@ -19,10 +19,10 @@ import type { BackupChain, BackupChainCheck } from '../../shared/contract/servic
 import type { SegmentReceipt } from '../../shared/formats/receipt-name.ts';
 import { logPointOfBackup } from './archive-history.ts';
 import { withHistoryId, MAX_COMPARED_LOG_POINTS, logPointOfSegment } from './archive-points.ts';
-import { readBackupMetadata, MAX_ARCHIVE_CLOCK_SKEW_MS, StreamChecksum } from './segment-jobs.ts';
+import { MAX_ARCHIVE_CLOCK_SKEW_MS, StreamChecksum } from './segment-jobs.ts';
 import { listSegmentReceipts } from './receipts.ts';
 import { backupsNewestFirst } from './retention.ts';
-import { backupsWithMetadata, type BackupStorage, sizeAndDigestOf } from './store.ts';
+import { backupsWithMetadata, type BackupStorage, sizeAndDigestOf, readBackupMetadata } from './store.ts';
 
 type Order = Pick<BackupJobOf<'checkChain'>, 'generationId' | 'keyId' | 'known'>;
 

@@ -91,14 +91,10 @@ export async function serveBackupRequest(
 
 /** Reuses one buffer, because new buffers would cause garbage collection. The receiver sets the pace. */
 async function sendFile(socket: TLSSocket, path: string): Promise<void> {
-  const file = await open(path, 'r');
-  try {
-    const buffer = Buffer.allocUnsafeSlow(CHUNK_BYTES);
-    for (let { bytesRead } = await file.read(buffer); bytesRead > 0; { bytesRead } = await file.read(buffer))
-      await writeAndWait(socket, buffer.subarray(0, bytesRead));
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, 'r');
+  const buffer = Buffer.allocUnsafeSlow(CHUNK_BYTES);
+  for (let { bytesRead } = await file.read(buffer); bytesRead > 0; { bytesRead } = await file.read(buffer))
+    await writeAndWait(socket, buffer.subarray(0, bytesRead));
 }
 
 /** Resolves when the memory of `bytes` may be used again. */

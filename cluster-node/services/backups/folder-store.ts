@@ -84,17 +84,13 @@ export class FolderBackupStorage implements BackupStorage {
   }
 
   async *read(name: string): AsyncIterable<Uint8Array> {
-    const file = await open(join(this.location, name), READ_ONLY);
-    try {
-      // Most segments are small, and a stream with a large buffer would cost more than reading them.
-      for (let length = 2 ** 13; ; ) {
-        const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(length));
-        if (bytesRead === 0) return;
-        yield buffer.subarray(0, bytesRead);
-        if (bytesRead === length) length = 2 ** 18;
-      }
-    } finally {
-      await file.close();
+    await using file = await open(join(this.location, name), READ_ONLY);
+    // Most segments are small, and a stream with a large buffer would cost more than reading them.
+    for (let length = 2 ** 13; ; ) {
+      const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(length));
+      if (bytesRead === 0) return;
+      yield buffer.subarray(0, bytesRead);
+      if (bytesRead === length) length = 2 ** 18;
     }
   }
 

@@ -112,6 +112,11 @@ export async function carryOutBackupJob(
   });
   const toWrite = async (to: BackupJobOf<'send' | 'sendPiece'>) =>
     watched(await storeOf(to.store, onProgress, (await isOnLogDisk(to)) ? to.keepFreeBytes : 0));
+  const toRead = async (store: DestinationWithLogin) => watched(await storeOf(store, onProgress));
+  const toSearch = async (store: DestinationWithLogin) => {
+    if (store.kind === 'folder') await deviceOf(store.path);
+    return toRead(store);
+  };
   const print = (result: BackupMetadata | UnreadableBackup | ArchiveExtent | BackupChainCheck) =>
     writeAndWait(output, Buffer.from(`${JSON.stringify(result)}\n`));
   switch (job.kind) {
@@ -140,26 +145,19 @@ export async function carryOutBackupJob(
       return putArchivedSegment(store, { name: archivedSegmentName(piece, { isEncrypted }), sender }, bytes);
     }
     case 'findEnds':
-      if (job.store.kind === 'folder') await deviceOf(job.store.path);
-      return print(await findArchiveExtent(watched(await storeOf(job.store, onProgress)), job));
+      return print(await findArchiveExtent(await toSearch(job.store), job));
     case 'checkChain':
-      if (job.store.kind === 'folder') await deviceOf(job.store.path);
-      return print(await checkBackupChain(watched(await storeOf(job.store, onProgress)), job));
+      return print(await checkBackupChain(await toSearch(job.store), job));
     case 'list':
-      if (job.store.kind === 'folder') await deviceOf(job.store.path);
-      for (const note of await listBackupMetadata(watched(await storeOf(job.store, onProgress)), job.clusterId))
-        await print(note);
+      for (const note of await listBackupMetadata(await toSearch(job.store), job.clusterId)) await print(note);
       return;
     case 'read':
-      for await (const segment of watched(await storeOf(job.store, onProgress)).read(job.name))
-        await writeAndWait(output, segment);
+      for await (const segment of (await toRead(job.store)).read(job.name)) await writeAndWait(output, segment);
       return;
-    case 'listPieces': {
-      const store = watched(await storeOf(job.store, onProgress));
-      return writeAndWait(output, Buffer.from(await listArchivedSegments(store, job)));
-    }
+    case 'listPieces':
+      return writeAndWait(output, Buffer.from(await listArchivedSegments(await toRead(job.store), job)));
     case 'readPieces':
-      for await (const bytes of streamBackupFiles(watched(await storeOf(job.store, onProgress)), job.names))
+      for await (const bytes of streamBackupFiles(await toRead(job.store), job.names))
         await writeAndWait(output, bytes);
   }
 }

@@ -1,12 +1,7 @@
 /** The jobs that write and prune archived segments at a backup destination. */
 import { crc32 } from 'node:zlib';
 import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
-import {
-  type BackupMetadata,
-  type ParsedBackupName,
-  BACKUP_METADATA_SUFFIX,
-  parseBackupMetadata,
-} from '../../shared/contract/services/backups.ts';
+import type { ParsedBackupName } from '../../shared/contract/services/backups.ts';
 import { beginsHistory, conflictingSegments } from '../../shared/contract/services/histories.ts';
 import {
   isUnverifiedSegment,
@@ -19,7 +14,7 @@ import { type SegmentReceipt, segmentReceiptName, withSegmentChecksums } from '.
 import { finalFileNameOf } from './folder-store.ts';
 import { listSegmentReceipts } from './receipts.ts';
 import { backupsNewestFirst } from './retention.ts';
-import { type ByteChunks, MAX_BACKUP_METADATA_BYTES, type BackupStorage, readBoundedText } from './store.ts';
+import { type ByteChunks, type BackupStorage, readBackupMetadata } from './store.ts';
 
 /** Segments and backups are dated by different clocks. */
 export const MAX_ARCHIVE_CLOCK_SKEW_MS = 600_000;
@@ -78,12 +73,6 @@ export class StreamChecksum {
     this.bytes += chunk.length;
     return chunk;
   }
-}
-
-export async function readBackupMetadata(store: BackupStorage, name: string): Promise<BackupMetadata | null> {
-  return parseBackupMetadata(
-    (await readBoundedText(store.read(name + BACKUP_METADATA_SUFFIX), MAX_BACKUP_METADATA_BYTES)) ?? '',
-  );
 }
 
 /** Also accepts the name of an unfinished file. */

@@ -57,7 +57,7 @@ export function isPermanentReadError(error: unknown): boolean {
   return error instanceof DamagedNoteError || LASTING_CODES.has((error as NodeJS.ErrnoException).code ?? '');
 }
 
-export const MAX_BACKUP_METADATA_BYTES = 4096;
+const MAX_BACKUP_METADATA_BYTES = 4096;
 const NOTES_AT_ONCE = 8;
 /** A destination that deletes nothing collects thousands of backups, and must not use up the job's time. */
 const FAILING_PRUNE_MS = 10_000;
@@ -92,6 +92,12 @@ export async function verifyStoredBackup(store: BackupStorage, note: BackupMetad
   // A backup without metadata is ignored anyway, so a failure to delete it must not hide the original error.
   await store.remove(name).catch(() => undefined);
   throw new Error(`${store.location}/${name} was read back, and ${flaw}`);
+}
+
+export async function readBackupMetadata(store: BackupStorage, name: string): Promise<BackupMetadata | null> {
+  return parseBackupMetadata(
+    (await readBoundedText(store.read(name + BACKUP_METADATA_SUFFIX), MAX_BACKUP_METADATA_BYTES)) ?? '',
+  );
 }
 
 export async function writeBackupMetadata(store: BackupStorage, note: BackupMetadata): Promise<void> {
@@ -161,15 +167,11 @@ export async function listValidBackups(
 ): Promise<BackupMetadata[]> {
   const waiting = backupsWithMetadata(await store.names(), clusterId).filter(({ isThere }) => isThere);
   const notes: BackupMetadata[] = [];
-  const read = async (name: string) =>
-    parseBackupMetadata(
-      (await readBoundedText(store.read(name + BACKUP_METADATA_SUFFIX), MAX_BACKUP_METADATA_BYTES)) ?? '',
-    );
   const work = async () => {
     for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
       const { name } = next;
       try {
-        const note = known.find((one) => one.name === name) ?? (await read(name));
+        const note = known.find((one) => one.name === name) ?? (await readBackupMetadata(store, name));
         if (note?.name === name) notes.push(note);
         else failures?.set(name, new DamagedNoteError(`the metadata file ${name}${BACKUP_METADATA_SUFFIX} is damaged`));
       } catch (error) {
