@@ -1,5 +1,5 @@
 /** The calls that a supervisor serves on its unix socket, using the line protocol of contract/calls/admin.ts. */
-import { createServer, type Server, type Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import * as z from 'zod';
 import { LineSplitter } from '../../server/net/line-splitter.ts';
 import { type AdminReply, adminRequestSchema } from '../../shared/contract/calls/admin.ts';
@@ -34,19 +34,19 @@ export const supervisorStatusSchema = z.object({
 });
 export type SupervisorStatus = z.infer<typeof supervisorStatusSchema>;
 
-const nothing = z.object({});
+/** The result of each call. No call has parameters. */
 export const supervisorCalls = {
-  status: { params: nothing, result: supervisorStatusSchema },
+  status: supervisorStatusSchema,
   /** Answers when the node is gone; the supervisor then ends too. */
-  stop: { params: nothing, result: nothing },
+  stop: z.object({}),
   /** Answers when the new process is started. This also restarts a failed node, and ends a back-off delay. */
-  restart: { params: nothing, result: supervisorStatusSchema },
+  restart: supervisorStatusSchema,
   /** SIGKILL to the node, which is then started again at once. */
-  kill: { params: nothing, result: z.object({ killedPid: z.number().int() }) },
+  kill: z.object({ killedPid: z.number().int() }),
 } as const;
 type SupervisorCalls = typeof supervisorCalls;
 export type SupervisorCall = keyof SupervisorCalls;
-type ResultOf<C extends SupervisorCall> = z.infer<SupervisorCalls[C]['result']>;
+type ResultOf<C extends SupervisorCall> = z.infer<SupervisorCalls[C]>;
 
 export type SupervisorActions = { readonly [C in SupervisorCall]: () => ResultOf<C> | Promise<ResultOf<C>> };
 
@@ -56,7 +56,7 @@ export function callSupervisor<C extends SupervisorCall>(
   call: C,
   timeoutMs: number,
 ): Promise<ResultOf<C>> {
-  const result: z.ZodType<ResultOf<C>> = supervisorCalls[call].result as never;
+  const result: z.ZodType<ResultOf<C>> = supervisorCalls[call] as never;
   return callSocket({ socketPath, call, params: {}, result, timeoutMs });
 }
 
@@ -72,11 +72,14 @@ export function assertSocketPath(path: string): void {
   }
 }
 
-/** Serves the calls on `socketPath`, whose old file the caller has removed. Resolves when it listens. */
+/**
+ * Serves the calls on `socketPath`, whose old file the caller has removed. Resolves when it listens. `close` lets
+ * pending answers reach their callers, then closes and removes the socket's file.
+ */
 export async function serveSupervisorSocket(
   socketPath: string,
   actions: SupervisorActions,
-): Promise<SupervisorControlServer> {
+): Promise<{ close(): Promise<void> }> {
   assertSocketPath(socketPath);
   const sockets = new Set<Socket>();
   const server = createServer((socket) => {
@@ -88,27 +91,16 @@ export async function serveSupervisorSocket(
     server.once('error', reject);
     server.listen(socketPath, resolve);
   });
-  return new SupervisorControlServer(server, sockets);
-}
-
-export class SupervisorControlServer {
-  readonly #server: Server;
-  readonly #sockets: Set<Socket>;
-
-  constructor(server: Server, sockets: Set<Socket>) {
-    this.#server = server;
-    this.#sockets = sockets;
-  }
-
-  /** Lets pending answers reach their callers, then closes and removes the socket's file. */
-  async close(): Promise<void> {
-    for (const socket of this.#sockets) socket.end();
-    const impatience = setTimeout(() => {
-      for (const socket of this.#sockets) socket.destroy();
-    }, 500);
-    await new Promise<void>((resolve) => this.#server.close(() => resolve()));
-    clearTimeout(impatience);
-  }
+  return {
+    async close() {
+      for (const socket of sockets) socket.end();
+      const impatience = setTimeout(() => {
+        for (const socket of sockets) socket.destroy();
+      }, 500);
+      await new Promise<void>((resolve) => server.close(() => resolve()));
+      clearTimeout(impatience);
+    },
+  };
 }
 
 function serveSocket(socket: Socket, actions: SupervisorActions): void {

@@ -22,7 +22,6 @@ import {
   type NodeExit,
   type RestartDecision,
   restartAfterFastExit,
-  type RestartPolicy,
 } from './restart-policy.ts';
 import { removePidFile, writePidFile } from './run-records.ts';
 import { callFailedError } from './socket-call.ts';
@@ -32,6 +31,8 @@ import { parseFatalLogLine } from './fatal-line.ts';
 const ADOPTED_POLL_MS = 100;
 /** The kernel counts OOM kills for the whole host, so only a kill within this time is attributed to the node. */
 const OOM_POLL_MS = 60_000;
+/** Time from SIGTERM to SIGKILL. A leader needs far less than this to hand over and sync. */
+const STOP_GRACE_MS = 10_000;
 const REASON_LINES = 5;
 /** Temporary reasons why a process could not be started: out of memory, processes or file descriptors. */
 const passingCodes: ReadonlySet<unknown> = new Set(['EAGAIN', 'ENOMEM', 'EMFILE', 'ENFILE']);
@@ -47,15 +48,8 @@ interface Life {
   endRequested: boolean;
 }
 
-export interface NodeProcessManagerOptions {
-  readonly nodeDir: string;
-  readonly policy: RestartPolicy;
-  /** Time from SIGTERM to SIGKILL. */
-  readonly stopGraceMs: number;
-}
-
 export class NodeProcessManager {
-  readonly #options: NodeProcessManagerOptions;
+  readonly #nodeDir: string;
   readonly #logPath: string;
   #life: Life | null = null;
   #state: SupervisorStatus['state'] = 'restarting';
@@ -66,9 +60,9 @@ export class NodeProcessManager {
   #isFailing = false;
   #pause: NodeJS.Timeout | null = null;
 
-  constructor(options: NodeProcessManagerOptions) {
-    this.#options = options;
-    this.#logPath = join(options.nodeDir, nodeLayout.logFile);
+  constructor(nodeDir: string) {
+    this.#nodeDir = nodeDir;
+    this.#logPath = join(nodeDir, nodeLayout.logFile);
   }
 
   status(): SupervisorStatus {
@@ -103,7 +97,7 @@ export class NodeProcessManager {
    * temporary.
    */
   start(): void {
-    const { nodeDir } = this.#options;
+    const nodeDir = this.#nodeDir;
     this.#pause = null;
     let child: ChildProcess;
     const output = openLogFile(this.#logPath);
@@ -199,7 +193,7 @@ export class NodeProcessManager {
     this.#isFailing = false;
     this.#reason = null;
     try {
-      writePidFile(this.#options.nodeDir, 'node', identity);
+      writePidFile(this.#nodeDir, 'node', identity);
     } catch (error) {
       // The disk may be full. Without a pid file, the node is found by its command line.
       this.#say('warn', `the node's pid could not be recorded: ${(error as Error).message}`);
@@ -208,17 +202,17 @@ export class NodeProcessManager {
 
   #end(life: Life, exit: Pick<NodeExit, 'code' | 'signal' | 'isOutOfMemory'>): void {
     this.#life = null;
-    removePidFile(this.#options.nodeDir, 'node');
+    removePidFile(this.#nodeDir, 'node');
     const status = life.endRequested ? 'requested' : String(exit.signal?.slice('SIG'.length) ?? exit.code ?? '');
-    appendToExitFile(join(this.#options.nodeDir, nodeLayout.exits), { atUnixMs: Date.now(), status });
+    appendToExitFile(join(this.#nodeDir, nodeLayout.exits), { atUnixMs: Date.now(), status });
     if (this.#state === 'stopping') {
       this.#say('info', `stopped: ${describeExit(exit)}`);
       return;
     }
     const livedMs = performance.now() - life.startedAtMs;
     const lastLines = lastLogLinesSince(this.#logPath, life.logOffset, REASON_LINES);
-    const fault = readDowntimeFaultSync(join(this.#options.nodeDir, nodeLayout.downtime));
-    const decision = decideRestart(this.#options.policy, this.#fastExits, {
+    const fault = readDowntimeFaultSync(join(this.#nodeDir, nodeLayout.downtime));
+    const decision = decideRestart(this.#fastExits, {
       ...exit,
       livedMs,
       onRequest: life.endRequested || fault?.node.pid === life.identity.pid,
@@ -235,7 +229,7 @@ export class NodeProcessManager {
     this.#exit = { exitReason: 'notStarted' };
     const why = `the node cannot be started: ${error.message}`;
     if (!passingCodes.has((error as NodeJS.ErrnoException).code)) this.#fail(why);
-    else this.#carryOut(restartAfterFastExit(this.#options.policy, this.#fastExits + 1, why), []);
+    else this.#carryOut(restartAfterFastExit(this.#fastExits + 1, why), []);
   }
 
   #carryOut(decision: RestartDecision, lastLines: readonly string[]): void {
@@ -261,9 +255,9 @@ export class NodeProcessManager {
     life.endRequested = true;
     signalProcess(life.identity, 'SIGTERM');
     const impatience = setTimeout(() => {
-      this.#say('warn', `the node did not exit within ${this.#options.stopGraceMs} ms of SIGTERM: sending SIGKILL`);
+      this.#say('warn', `the node did not exit within ${STOP_GRACE_MS} ms of SIGTERM: sending SIGKILL`);
       signalProcess(life.identity, 'SIGKILL');
-    }, this.#options.stopGraceMs);
+    }, STOP_GRACE_MS);
     await life.ended;
     clearTimeout(impatience);
   }

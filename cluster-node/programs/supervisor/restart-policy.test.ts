@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { decideRestart, defaultRestartPolicy, type NodeExit, type RestartDecision } from './restart-policy.ts';
+import { decideRestart, type NodeExit, type RestartDecision } from './restart-policy.ts';
 
 const crash: NodeExit = { code: 1, signal: null, livedMs: 300, onRequest: false };
 
@@ -8,7 +8,7 @@ type Restart = Extract<RestartDecision, { kind: 'restart' }>;
 function afterFastExits(count: number, exit = crash): Restart[] {
   const decisions: Restart[] = [];
   while (decisions.length < count) {
-    const decision = decideRestart(defaultRestartPolicy, decisions.at(-1)?.fastExits ?? 0, exit);
+    const decision = decideRestart(decisions.at(-1)?.fastExits ?? 0, exit);
     if (decision.kind === 'giveUp') throw new Error(`given up: ${decision.why}`);
     decisions.push(decision);
   }
@@ -37,11 +37,10 @@ it('tells a node that keeps failing from one that has crashed a few times', () =
 
 it('forgets fast exits after a long life or an exit on request', () => {
   const again = { kind: 'restart', afterMs: 0, fastExits: 0, isFailing: false };
-  expect(decideRestart(defaultRestartPolicy, 9, { ...crash, livedMs: 10_000 })).toMatchObject(again);
-  expect(decideRestart(defaultRestartPolicy, 9, { ...crash, onRequest: true })).toMatchObject(again);
+  expect(decideRestart(9, { ...crash, livedMs: 10_000 })).toMatchObject(again);
+  expect(decideRestart(9, { ...crash, onRequest: true })).toMatchObject(again);
 });
 
 it('gives up at once when the node says that its configuration is bad or its data is refused', () => {
-  for (const code of [2, 5])
-    expect(decideRestart(defaultRestartPolicy, 0, { ...crash, code, livedMs: 60_000 }).kind).toBe('giveUp');
+  for (const code of [2, 5]) expect(decideRestart(0, { ...crash, code, livedMs: 60_000 }).kind).toBe('giveUp');
 });

@@ -7,24 +7,12 @@
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import { exitReasonOf, nodeExitCodes, noRestartExitCodes } from '../../shared/contract/common/exit-codes.ts';
 
-export interface RestartPolicy {
-  /** A run shorter than this counts as a fast exit. */
-  readonly fastExitMs: number;
-  /** After this many consecutive fast exits the node counts as failing, not as recovering from a crash. */
-  readonly failingFrom: number;
-  readonly firstPauseMs: number;
-  readonly longestPauseMs: number;
-  /** Exit codes with which a node says that starting it again cannot help. */
-  readonly fatalExitCodes: ReadonlySet<number>;
-}
-
-export const defaultRestartPolicy: RestartPolicy = {
-  fastExitMs: 10_000,
-  failingFrom: 6,
-  firstPauseMs: 200,
-  longestPauseMs: 30_000,
-  fatalExitCodes: noRestartExitCodes,
-};
+/** A run shorter than this counts as a fast exit. */
+const FAST_EXIT_MS = 10_000;
+/** After this many consecutive fast exits the node counts as failing, not as recovering from a crash. */
+const FAILING_FROM = 6;
+const FIRST_PAUSE_MS = 200;
+const LONGEST_PAUSE_MS = 30_000;
 
 export interface NodeExit {
   readonly code: number | null;
@@ -54,20 +42,20 @@ export function describeNoRestartReason(code: number): string {
 }
 
 /** `fastExits` is how many consecutive runs before this one were fast exits. */
-export function decideRestart(policy: RestartPolicy, fastExits: number, exit: NodeExit): RestartDecision {
+export function decideRestart(fastExits: number, exit: NodeExit): RestartDecision {
   const why = describeExit(exit);
   if (exit.onRequest) return { kind: 'restart', afterMs: 0, fastExits: 0, isFailing: false, why };
-  if (exit.code !== null && policy.fatalExitCodes.has(exit.code))
+  if (exit.code !== null && noRestartExitCodes.has(exit.code))
     return { kind: 'giveUp', why: why + describeNoRestartReason(exit.code) };
-  if (exit.livedMs >= policy.fastExitMs) return { kind: 'restart', afterMs: 0, fastExits: 0, isFailing: false, why };
-  return restartAfterFastExit(policy, fastExits + 1, why);
+  if (exit.livedMs >= FAST_EXIT_MS) return { kind: 'restart', afterMs: 0, fastExits: 0, isFailing: false, why };
+  return restartAfterFastExit(fastExits + 1, why);
 }
 
 /** `inARow` includes this exit; `why` says how the process ended or why it could not be started. */
-export function restartAfterFastExit(policy: RestartPolicy, inARow: number, why: string): RestartDecision {
-  const afterMs = inARow === 1 ? 0 : Math.min(policy.firstPauseMs * 2 ** (inARow - 2), policy.longestPauseMs);
-  const isFailing = inARow >= policy.failingFrom;
-  const within = `within ${formatDuration(policy.fastExitMs)} of its start`;
+export function restartAfterFastExit(inARow: number, why: string): RestartDecision {
+  const afterMs = inARow === 1 ? 0 : Math.min(FIRST_PAUSE_MS * 2 ** (inARow - 2), LONGEST_PAUSE_MS);
+  const isFailing = inARow >= FAILING_FROM;
+  const within = `within ${formatDuration(FAST_EXIT_MS)} of its start`;
   const failing = `; it has failed ${within} ${inARow} times in a row and will be started again in ${formatDuration(afterMs)}`;
   return { kind: 'restart', afterMs, fastExits: inARow, isFailing, why: isFailing ? why + failing : why };
 }

@@ -19,14 +19,11 @@ import { NodeProcessManager } from './node-process.ts';
 import { appendSupervisorLine, defaultLogRotationLimits, rotateLog } from './node-log.ts';
 import { endAbandonedNodePause } from './pause-note.ts';
 import { identifyProcess } from './process-identity.ts';
-import { defaultRestartPolicy } from './restart-policy.ts';
 import { findNodeProcess, removePidFile, writePidFile } from './run-records.ts';
 
 const LOG_CHECK_MS = 2_000;
 /** The longest time that a node stays paused after its pause's holder was killed. */
 const PAUSE_CHECK_MS = 1_000;
-/** A leader needs far less than this to hand over and sync. */
-const STOP_GRACE_MS = 10_000;
 
 /**
  * Exit codes of the supervisor: 0 stopped on request, 1 failed, 2 usage error, 3 another one supervises this folder.
@@ -45,7 +42,7 @@ export async function runSupervisor(argv: readonly string[]): Promise<number> {
     complain(`another supervisor already manages ${nodeDir}`);
     return ALREADY_SUPERVISED_EXIT_CODE;
   }
-  const keeper = new NodeProcessManager({ nodeDir, policy: defaultRestartPolicy, stopGraceMs: STOP_GRACE_MS });
+  const keeper = new NodeProcessManager(nodeDir);
   recordSelf(nodeDir);
 
   await serveUntilStopped(nodeDir, socketPath, keeper);
@@ -60,11 +57,7 @@ function recordSelf(nodeDir: string): void {
     if (self) writePidFile(nodeDir, 'supervisor', self);
   } catch (error) {
     // Keep running: on a full disk the node's own error is more useful, and the supervisor reports it on its socket.
-    appendSupervisorLine(
-      join(nodeDir, nodeLayout.logFile),
-      'warn',
-      `could not record the process ID: ${String(error)}`,
-    );
+    warn(nodeDir, `could not record the process ID: ${String(error)}`);
   }
 }
 
@@ -96,7 +89,7 @@ async function serveUntilStopped(nodeDir: string, socketPath: string, keeper: No
   const logPath = join(nodeDir, nodeLayout.logFile);
   const logCheck = setInterval(() => {
     rotateLog(logPath, defaultLogRotationLimits).catch((error) =>
-      appendSupervisorLine(logPath, 'warn', `the log could not be rotated: ${String(error)}`),
+      warn(nodeDir, `the log could not be rotated: ${String(error)}`),
     );
   }, LOG_CHECK_MS);
   const ended = new AbortController();
@@ -112,13 +105,9 @@ async function watchPauses(nodeDir: string, signal: AbortSignal): Promise<void> 
     try {
       const pause = await endAbandonedNodePause(nodeDir);
       const why = 'the process that held its pause was killed or missed the deadline';
-      if (pause) appendSupervisorLine(join(nodeDir, nodeLayout.logFile), 'warn', `resumed the node: ${why}`);
+      if (pause) warn(nodeDir, `resumed the node: ${why}`);
     } catch (error) {
-      appendSupervisorLine(
-        join(nodeDir, nodeLayout.logFile),
-        'warn',
-        `could not resume the paused node: ${String(error)}`,
-      );
+      warn(nodeDir, `could not resume the paused node: ${String(error)}`);
     }
     await delay(PAUSE_CHECK_MS, undefined, { signal }).catch(() => undefined);
   }
@@ -133,6 +122,10 @@ function parseNodeDir(argv: readonly string[]): string | null {
     complain((error as Error).message);
     return null;
   }
+}
+
+function warn(nodeDir: string, message: string): void {
+  appendSupervisorLine(join(nodeDir, nodeLayout.logFile), 'warn', message);
 }
 
 function complain(message: string): void {

@@ -6,7 +6,7 @@ import { ConfigError } from '../../../../cluster-node/server/startup/load-config
 import { CertificateError, KeyUnreadableError } from '../../../../cluster-node/server/startup/node-certificates.ts';
 import { DataDamagedError, DataMismatchError } from '../../../../cluster-node/storage/errors.ts';
 import { SupersededError } from '../../../../cluster-node/storage/superseded.ts';
-import { decideRestart, defaultRestartPolicy } from '../../../../cluster-node/programs/supervisor/restart-policy.ts';
+import { decideRestart } from '../../../../cluster-node/programs/supervisor/restart-policy.ts';
 import { CallFailedError, callFailedError } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
 import { readCertificates } from './certificates.ts';
 import { openDataFolder, readInstalled } from './data-folder.ts';
@@ -173,7 +173,7 @@ export class Service {
 
   #onExit(exitReason: ExitReason, lastWords: string | null): void {
     const isKill = exitReason === 'signal';
-    const decision = decideRestart(defaultRestartPolicy, this.#fastExits, {
+    const decision = decideRestart(this.#fastExits, {
       code: isKill ? null : nodeExitCodes[exitReason as keyof typeof nodeExitCodes],
       signal: isKill ? 'SIGKILL' : null,
       livedMs: this.#deps.scheduler.nowMs - this.#launchedAtMs,
