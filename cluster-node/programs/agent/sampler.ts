@@ -11,7 +11,7 @@ import { type ActiveFault, faultName } from '../../shared/contract/faults/fault.
 import { auditLogPathOf, type HostPaths } from '../../shared/contract/host/host-layout.ts';
 import type { AgentSample, ServiceState } from '../../shared/contract/calls/sample.ts';
 import { unknownServiceState } from './answering.ts';
-import { singleFlight, withTimeout } from '../../server/process/bounded.ts';
+import { singleFlight, withTimeout, singleFlightByKey } from '../../server/process/bounded.ts';
 import { CallFailedError } from '../supervisor/socket-call.ts';
 import { callNodeAdmin } from './ask-node.ts';
 import { listClusterRecords } from './cluster-records.ts';
@@ -56,9 +56,14 @@ export class AgentSampler {
   );
   #folders: FoundNodeFolder[] = [];
   readonly #cursors = new Map<string, EventCursor>();
-  readonly #auditSizes = new Map<string, () => Promise<number | undefined>>();
+  readonly #auditBytesOf = singleFlightByKey((nodeId) =>
+    stat(auditLogPathOf(this.#options.place.node(nodeId))).then(
+      ({ size }) => size,
+      (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? 0 : undefined),
+    ),
+  );
   /** Service state by node. Each node has one query at a time, because queries that hang on a disk would use up the threads. */
-  readonly #states = new Map<string, (found: FoundNodeFolder) => Promise<Kept>>();
+  readonly #stateOf = singleFlightByKey((_nodeId, found: FoundNodeFolder) => keptStateOf(found, this.#lifetimes));
 
   constructor(options: AgentSamplerOptions) {
     this.#options = options;
@@ -133,7 +138,7 @@ export class AgentSampler {
     const { folder, nodeId } = found;
     let refusal = null as CallError | null;
     const [{ service, downtime }, node, auditBytes] = await Promise.all([
-      withTimeout(this.#stateOf(found), STATE_TIMEOUT_MS, {
+      withTimeout(this.#stateOf(nodeId, found), STATE_TIMEOUT_MS, {
         service: unknownServiceState(nodeId, 'its directory cannot be read: the disk may be hung'),
         downtime: [],
       }),
@@ -160,26 +165,6 @@ export class AgentSampler {
         remainingMs,
       })),
     };
-  }
-
-  #auditBytesOf(nodeId: string): Promise<number | undefined> {
-    const measure = () =>
-      stat(auditLogPathOf(this.#options.place.node(nodeId))).then(
-        ({ size }) => size,
-        (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? 0 : undefined),
-      );
-    const poll = this.#auditSizes.get(nodeId) ?? singleFlight(measure);
-    this.#auditSizes.set(nodeId, poll);
-    return poll();
-  }
-
-  #stateOf(found: FoundNodeFolder): Promise<Kept> {
-    let poll = this.#states.get(found.nodeId);
-    if (!poll) {
-      poll = singleFlight((one: FoundNodeFolder) => keptStateOf(one, this.#lifetimes));
-      this.#states.set(found.nodeId, poll);
-    }
-    return poll(found);
   }
 }
 

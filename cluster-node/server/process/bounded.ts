@@ -36,6 +36,18 @@ export function singleFlight<A extends readonly unknown[], T>(
   };
 }
 
+/** Like `singleFlight`, for each key separately. */
+export function singleFlightByKey<A extends readonly unknown[], T>(
+  job: (key: string, ...args: A) => Promise<T>,
+): (key: string, ...args: A) => Promise<T> {
+  const inFlight = new Map<string, Promise<T>>();
+  return (key, ...args) => {
+    const running = inFlight.get(key) ?? job(key, ...args).finally(() => inFlight.delete(key));
+    inFlight.set(key, running);
+    return running;
+  };
+}
+
 /** Runs jobs of the same key one after another, in the order they came; jobs of different keys run concurrently. */
 export class KeyedQueue {
   readonly #tails = new Map<string, Promise<unknown>>();

@@ -16,7 +16,7 @@ import { countersOfMount, devicesOfMount } from '../../../monitoring/metrics/mou
 import * as proc from '../../../monitoring/metrics/proc.ts';
 import * as rates from '../../../monitoring/metrics/rates.ts';
 import { readMemoryInfo, readProcFile } from '../../../monitoring/metrics/read-proc.ts';
-import { singleFlight, withTimeout } from '../../../server/process/bounded.ts';
+import { singleFlight, withTimeout, singleFlightByKey } from '../../../server/process/bounded.ts';
 import type { DiskSample, HostSample } from '../../../shared/contract/calls/sample.ts';
 import { DEVICE_POLL_INTERVAL_MS, type HostDevices } from '../../../shared/contract/host/devices.ts';
 import type { Drives, HardwareReadings } from '../../../shared/contract/host/hardware.ts';
@@ -63,7 +63,7 @@ export class HostSampler {
     if (watched.some(({ holdsData }) => holdsData)) this.#mounts = { input, watched };
     return watched;
   });
-  readonly #spaces = new Map<string, () => Promise<Space>>();
+  readonly #spaceOf = singleFlightByKey(spaceOf);
   readonly #hardware: BackgroundReader<HardwareReadings>;
   readonly #drives: BackgroundReader<Drives>;
   readonly #devices: BackgroundReader<HostDevices[]>;
@@ -122,7 +122,9 @@ export class HostSampler {
     const elapsedMs = now.atMs - (before?.atMs ?? now.atMs);
     return Promise.all(
       watched.map(async ({ mount, holdsData, devices }) => {
-        const space = await this.#spaceOf(mount.mountPoint);
+        const space = await withTimeout(this.#spaceOf(mount.mountPoint), agentTimeoutsMs.diskInSample, null).catch(
+          () => null,
+        );
         const counters = countersOfMount(now.disks, mount, devices);
         const earlier = countersOfMount(before?.disks ?? [], mount, devices);
         return {
@@ -140,15 +142,6 @@ export class HostSampler {
         };
       }),
     );
-  }
-
-  async #spaceOf(mountPoint: string): Promise<Space | null> {
-    let ask = this.#spaces.get(mountPoint);
-    if (!ask) {
-      ask = singleFlight(() => spaceOf(mountPoint));
-      this.#spaces.set(mountPoint, ask);
-    }
-    return withTimeout(ask(), agentTimeoutsMs.diskInSample, null).catch(() => null);
   }
 }
 
