@@ -13,12 +13,14 @@ const COMPLAINTS = { atMost: 20, perMs: 10_000 };
 const KEPT_EVENTS = 500;
 
 export class NodeEventLog {
-  readonly #events = new EventRing();
   readonly #listeners = new Set<(event: PaxosCoreEvent) => void>();
   readonly #complaints = new LogRateLimiter(COMPLAINTS);
   readonly #logger: Logger;
   readonly #nameOf: (member: MemberSlot) => string;
   readonly #meters: Pick<NodeMeters, 'leaderChanges' | 'tally'>;
+  /** The latest events of this run, for the admin socket. */
+  readonly #events: NodeEvent[] = [];
+  #nextSequence = 1;
   #follower: ((event: NodeEvent) => void) | null = null;
 
   constructor(options: {
@@ -32,7 +34,8 @@ export class NodeEventLog {
   }
 
   record(event: Pick<NodeEvent, 'kind' | 'text'> & Partial<Omit<NodeEvent, 'sequence' | 'atUnixMs'>>): void {
-    const added = this.#events.add({ ballot: null, memberSlot: null, ...event });
+    const added = { sequence: this.#nextSequence++, atUnixMs: Date.now(), ballot: null, memberSlot: null, ...event };
+    if (this.#events.push(added) > KEPT_EVENTS) this.#events.shift();
     const { sequence, kind, ballot, memberSlot } = added;
     this.#logger.info({ event: kind, sequence, ballot, memberSlot }, logMessageOf(added));
     this.#follower?.(added);
@@ -81,24 +84,6 @@ export class NodeEventLog {
 
   /** Oldest first, at most 500. */
   after(sequence: number): NodeEvent[] {
-    return this.#events.after(sequence);
-  }
-}
-
-/** The latest events of this run, for the admin socket. */
-class EventRing {
-  #events: NodeEvent[] = [];
-  #nextSequence = 1;
-
-  add(event: Omit<NodeEvent, 'sequence' | 'atUnixMs'>): NodeEvent {
-    const full: NodeEvent = { sequence: this.#nextSequence++, atUnixMs: Date.now(), ...event };
-    this.#events.push(full);
-    if (this.#events.length > KEPT_EVENTS * 2) this.#events = this.#events.slice(-KEPT_EVENTS);
-    return full;
-  }
-
-  /** Oldest first, at most 500. */
-  after(sequence: number): NodeEvent[] {
-    return this.#events.slice(-KEPT_EVENTS).filter((event) => event.sequence > sequence);
+    return this.#events.filter((event) => event.sequence > sequence);
   }
 }
