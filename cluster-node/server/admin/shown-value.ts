@@ -2,6 +2,7 @@
  * Shows a slot's value to people: decoded, limited in size, and safe to print, because clients may put any bytes into
  * keys and values.
  */
+import { formatLeaseId } from '../../shared/contract/clients/inspection.ts';
 import { type Configuration, decodeConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import {
   type Compare,
@@ -104,10 +105,10 @@ function shownOperation(operation: Exclude<KvOperation, { kind: 'txn' }>): Displ
       return { kind: 'compact', revision: String(operation.request.revision) };
     case 'leaseGrant': {
       const { ID: id, TTL: ttl } = operation.request;
-      return { kind: 'other', name: `grant lease ${leaseName(id)} for ${ttl} s` };
+      return { kind: 'other', name: `grant lease ${formatLeaseId(id)} for ${ttl} s` };
     }
     case 'leaseRevoke':
-      return { kind: 'other', name: `revoke lease ${leaseName(operation.request.ID)}` };
+      return { kind: 'other', name: `revoke lease ${formatLeaseId(operation.request.ID)}` };
     case 'leaseRenew':
       return { kind: 'other', name: `renew ${leaseNames(operation.request)}` };
     case 'clock':
@@ -132,14 +133,9 @@ function describeChange(change: AdminChange): string {
   return [change.verb, ...names.map((name) => JSON.stringify(brief(Buffer.from(name))))].join(' ');
 }
 
-/** The notation of etcdctl. */
-function leaseName(id: bigint): string {
-  return BigInt.asUintN(64, id).toString(16).padStart(16, '0');
-}
-
 function leaseNames(ids: readonly bigint[]): string {
   const more = ids.length > LEASES ? ` and ${ids.length - LEASES} more` : '';
-  return `lease${ids.length === 1 ? '' : 's'} ${ids.slice(0, LEASES).map(leaseName).join(', ')}${more}`;
+  return `lease${ids.length === 1 ? '' : 's'} ${ids.slice(0, LEASES).map(formatLeaseId).join(', ')}${more}`;
 }
 
 function shownRequest({ request }: RequestOp): DisplayKvOperation {
@@ -157,7 +153,7 @@ function shownRequest({ request }: RequestOp): DisplayKvOperation {
 
 function put({ key, value, lease }: PutRequest): DisplayKvOperation {
   const shown = { kind: 'put', key: toDisplayBytes(key), value: toDisplayBytes(value) } as const;
-  return lease === 0n ? shown : { ...shown, lease: leaseName(lease) };
+  return lease === 0n ? shown : { ...shown, lease: formatLeaseId(lease) };
 }
 
 function keys(kind: 'delete' | 'range', { key, rangeEnd }: DeleteRangeRequest | RangeRequest): DisplayKvOperation {

@@ -35,12 +35,7 @@ interface Reading {
   readonly disks: readonly proc.DiskCounters[];
 }
 
-interface Space {
-  readonly totalBytes: number;
-  readonly freeBytes: number;
-  readonly inodesTotal: number | null;
-  readonly inodesFree: number | null;
-}
+type Space = Pick<DiskSample, 'totalBytes' | 'freeBytes' | 'inodesTotal' | 'inodesFree'>;
 
 /** A mount to report, and whether it holds a node's data. */
 interface WatchedMount {

@@ -1,5 +1,6 @@
 /** When a revision was made, and by whom. */
 import * as z from 'zod';
+import { tryParseJson } from '../common/parse-json.ts';
 import { clientName, clientSchema, isConsoleClient } from './client-calls.ts';
 
 /** A console names its operator and the reason of a change in these headers, percent-encoded. Other clients cannot. */
@@ -46,13 +47,11 @@ export function encodeAuthor({ address, certificate, user, operator, why }: Send
 /** null: the text names no author. The caller adds the lease of an expiry. */
 export function parseAuthor(text: EncodedAuthor): RevisionAuthor | null {
   if (text === LEASE_EXPIRY_AUTHOR) return { kind: 'expiry', lease: null };
-  try {
-    const [address, certificate, user, operator = null, why = null] = senderTextSchema.parse(JSON.parse(text));
-    const client = { address, certificate, user };
-    return isConsoleClient(client) ? { kind: 'console', address, operator, why } : { kind: 'client', ...client };
-  } catch {
-    return null;
-  }
+  const sender = tryParseJson(senderTextSchema, text);
+  if (sender === null) return null;
+  const [address, certificate, user, operator = null, why = null] = sender;
+  const client = { address, certificate, user };
+  return isConsoleClient(client) ? { kind: 'console', address, operator, why } : { kind: 'client', ...client };
 }
 
 /** "api as ann at 10.0.0.7", "ann@laptop in a console at 10.0.0.9", "expiry of lease 694d9a1f3c5e7b00" */

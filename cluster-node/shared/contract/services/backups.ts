@@ -105,13 +105,10 @@ export function summarizeBackupSettings({
 const NAME = /^([a-z0-9-]{1,32})\.(c-[a-z0-9]{8})\.(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)(\.\d{3})Z\.backup(\.age)?$/;
 
 /** What the name of a scheduled backup says, such as `orders.c-k3x9q2ab.20261126T120000.000Z.backup.age`. */
-export interface ParsedBackupName {
-  readonly name: string;
-  readonly clusterName: string;
-  readonly clusterId: string;
-  readonly createdAtUnixMs: number;
-  readonly isEncrypted: boolean;
-}
+export type ParsedBackupName = Pick<
+  BackupMetadata,
+  'name' | 'clusterName' | 'clusterId' | 'createdAtUnixMs' | 'isEncrypted'
+>;
 
 export function backupName({
   clusterName,

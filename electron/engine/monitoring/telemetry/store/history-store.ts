@@ -3,6 +3,7 @@
  * dropped and counted, so nothing queues up.
  */
 import { Worker } from 'node:worker_threads';
+import type { HistoryStatus } from '../../../../contract/monitoring/history.ts';
 import { Listeners } from '../../../state/basics/listeners.ts';
 import type { MetricFrame } from '../rings/frame.ts';
 import type { SeriesColumns } from '../rings/rings.ts';
@@ -24,19 +25,10 @@ const MAX_WAITING = 30;
 const MAX_ASKED = 64;
 const CLOSE_MS = 5000;
 
-export interface HistoryStoreState {
-  readonly state: 'opening' | 'ready' | 'unusable' | 'closed';
-  /** A message for the operator about the file. null: none. */
-  readonly notice: string | null;
-  /**
-   * Number of seconds since the engine's start that are missing in the file, because the disk was slow, full or
-   * failed.
-   */
-  readonly droppedSeconds: number;
-  readonly waitingSeconds: number;
-  /** Why the last second was dropped. null: it was written. */
-  readonly lastFailure: string | null;
-}
+export type HistoryStoreState = Pick<
+  HistoryStatus,
+  'state' | 'notice' | 'droppedSeconds' | 'waitingSeconds' | 'lastFailure'
+>;
 
 export interface HistoryStoreOptions extends HistoryThreadOptions {
   /** Path of the thread's program. */
