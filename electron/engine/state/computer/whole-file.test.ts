@@ -71,6 +71,17 @@ describe.skipIf(process.platform === 'win32')('a file that the operator asks for
     ]);
   });
 
+  it('does not give its mode to a file that a link under its temporary name leads to', async () => {
+    const other = join(folder, 'other');
+    writeFileSync(path, 'old', { mode: 0o700 });
+    writeFileSync(other, 'private', { mode: 0o600 });
+    await writeWholeFile(path, { ifExists: 'overwrite', toError }, async (_file, at) => {
+      rmSync(at);
+      symlinkSync(other, at);
+    });
+    expect(statSync(other).mode & 0o777).toBe(0o600);
+  });
+
   it('may be a device', () => {
     symlinkSync('/dev/null', path);
     writeWholeFileSync(path, 'new', 'overwrite');

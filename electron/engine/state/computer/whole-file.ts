@@ -2,15 +2,19 @@
 import { randomBytes } from 'node:crypto';
 import {
   accessSync,
-  chmodSync,
-  chownSync,
+  closeSync,
   constants,
   copyFileSync,
+  fchmodSync,
+  fchownSync,
+  fsyncSync,
   linkSync,
   lstatSync,
+  openSync,
   realpathSync,
   renameSync,
   rmSync,
+  type Stats,
   statSync,
   writeFileSync,
 } from 'node:fs';
@@ -47,18 +51,19 @@ export async function writeWholeFile<T>(
     }
   };
   const target = await own(() => targetOf(path, ifExists));
-  const at = target === null ? path : temporaryPathOf(target);
+  const at = target === null ? path : temporaryPathOf(target.path);
   const file = await own(() => (target === null ? open(at, 'w') : isPublic ? open(at, 'wx') : createPrivateFile(at)));
   try {
     const result = await fill(file, at);
     if (target === null) return result;
     await own(async () => {
+      keepModeAndOwner(file.fd, target.old);
       await file.sync();
       await file.close();
       moveIntoPlace(at, target, ifExists);
     });
     // Some file systems and permissions do not let a folder be synced.
-    await syncFolder(dirname(target)).catch(() => undefined);
+    await syncFolder(dirname(target.path)).catch(() => undefined);
     return result;
   } finally {
     await file.close().catch(() => undefined);
@@ -70,9 +75,16 @@ export async function writeWholeFile<T>(
 export function writeWholeFileSync(path: string, text: string, ifExists: IfExists): void {
   const target = targetOf(path, ifExists);
   if (target === null) return writeFileSync(path, text);
-  const at = temporaryPathOf(target);
+  const at = temporaryPathOf(target.path);
+  const fd = openSync(at, 'wx');
   try {
-    writeFileSync(at, text, { flag: 'wx', flush: true });
+    try {
+      keepModeAndOwner(fd, target.old);
+      writeFileSync(fd, text);
+      fsyncSync(fd);
+    } finally {
+      closeSync(fd);
+    }
     moveIntoPlace(at, target, ifExists);
   } finally {
     rmSync(at, { force: true });
@@ -81,18 +93,22 @@ export function writeWholeFileSync(path: string, text: string, ifExists: IfExist
 
 const temporaryPathOf = (path: string): string => `${path}.${randomBytes(4).toString('hex')}.part`;
 
-/**
- * The name that the finished file gets. null: what is there can only be written in place, like a pipe, /dev/stdout or
- * a file in a read-only folder.
- */
-function targetOf(path: string, ifExists: IfExists): string | null {
+interface Target {
+  /** The name that the finished file gets. */
+  readonly path: string;
+  /** The file that is overwritten. */
+  readonly old?: Stats;
+}
+
+/** null: what is there can only be written in place, like a pipe, /dev/stdout or a file in a read-only folder. */
+function targetOf(path: string, ifExists: IfExists): Target | null {
   if (ifExists === 'refuse') refuseExisting(path);
   const found = ifExists === 'overwrite' ? statSync(path, { throwIfNoEntry: false }) : undefined;
-  if (found === undefined) return path;
+  if (found === undefined) return { path };
   if (!found.isFile() || /^\/(dev\/(std|fd\/)|proc\/)/.test(path)) return null;
   const real = realpathSync(path);
   accessSync(real, constants.W_OK);
-  return tryOrNull(() => accessSync(dirname(real), constants.W_OK)) === null ? null : real;
+  return tryOrNull(() => accessSync(dirname(real), constants.W_OK)) === null ? null : { path: real, old: found };
 }
 
 function refuseExisting(path: string): void {
@@ -100,12 +116,14 @@ function refuseExisting(path: string): void {
     throw Object.assign(new Error(`${path} already exists`), { code: 'EEXIST', syscall: 'open', path });
 }
 
-function moveIntoPlace(at: string, path: string, ifExists: IfExists): void {
-  const old = ifExists === 'overwrite' ? statSync(path, { throwIfNoEntry: false }) : undefined;
-  if (old !== undefined) {
-    chmodSync(at, old.mode);
-    tryOrNull(() => chownSync(at, old.uid, old.gid));
-  }
+/** Uses the descriptor, because whoever may write to the folder can replace the temporary name with a link. */
+function keepModeAndOwner(fd: number, old: Stats | undefined): void {
+  if (old === undefined) return;
+  tryOrNull(() => fchownSync(fd, old.uid, old.gid));
+  fchmodSync(fd, old.mode & 0o777);
+}
+
+function moveIntoPlace(at: string, { path, old }: Target, ifExists: IfExists): void {
   try {
     // Unlike a rename, a link never replaces a file, even one that was created just now.
     (ifExists === 'refuse' ? linkSync : renameSync)(at, path);
