@@ -44,6 +44,15 @@ it('has one next step during an outage, and nothing about backups, keys or certi
   expect(lines.join()).not.toMatch(/backup|key|certificate|suggestion/i);
 });
 
+it('gives an unfinished change as the next step, and does not repeat it as a warning', () => {
+  const observed = observedExample({ voters: 3 });
+  const view = clusterView({ ...observed, cluster: { ...observed.cluster, lifecycle: 'incomplete' } });
+  const reworded = { ...view, unfinished: [...view.unfinished.map((text) => `${text} Reworded.`), 'Another one.'] };
+  const lines = shown(reworded);
+  expect(lines[1]).toMatch(/^next: The last change did not finish/);
+  expect(lines.filter((line) => line.startsWith('warning:'))).toEqual(['warning: Another one.']);
+});
+
 it('gives the command for an apply once, however many risks it resolves', () => {
   const remedies = [{ kind: 'applyPlan', cluster: 'orders' }] as const;
   const cautions = (['dutiesMissing', 'drivesUnread', 'backupFolder'] as const).map((kind) => ({

@@ -65,13 +65,8 @@ export function statusReport(cluster: ClusterView, hosts: readonly HostView[]): 
 }
 
 /** During an outage, backups and certificates that are still valid can wait. */
-function pointsOf(
-  { health: { detail, points = [detail] }, diagnoses = [], backups }: ClusterView,
-  isOutage: boolean,
-): string[] {
-  const expiring = diagnoses.filter(({ kind }) => kind === 'certificatesExpiring').map(({ cause }) => cause);
-  const postponed = isOutage ? [...expiring, ...(backups?.trouble ? [backups.trouble.text] : [])] : [];
-  return points.filter((point) => !postponed.some((text) => point.includes(text)));
+function pointsOf({ health: { detail, points = [detail], pointKinds } }: ClusterView, isOutage: boolean): string[] {
+  return points.filter((_, at) => !(isOutage && ['backup', 'certificatesExpiring'].includes(pointKinds?.[at] ?? '')));
 }
 
 const faultLine = ({ title, healsAtUnixMs }: FaultView) => `fault: ${title}, until ${formatZonedTime(healsAtUnixMs)}`;
@@ -91,13 +86,14 @@ function riskWithStep({ text, nextStep, remedies }: Risk): string[] {
 function risksOf(cluster: ClusterView): Risk[] {
   const { name, health, wayOut, backups, cautions = [], unfinished, remedies, leaderSite, alerts } = cluster;
   const notApplied = notAppliedOf(cluster);
-  const { loss } = backups ?? {};
+  // The health reports the backups' trouble, which includes a lasting problem. Without one, it reports a fork of the archive.
+  const { loss, trouble } = backups ?? {};
+  const isForkReported = !trouble && health.pointKinds?.includes('backup');
   const isUnrestorable = loss?.kind === 'unknown' && loss.cause !== undefined && loss.cause !== 'notVerifiedYet';
   const all: (Risk | false | null | undefined)[] = [
-    ...unfinished.map((text) => ({ text, remedies })),
-    backups?.trouble,
-    backups?.problem,
-    backups?.warning !== undefined && { text: backups.warning },
+    ...unfinished.map((text, at) => !(wayOut?.isOfChange && at === cluster.change?.unfinishedAt) && { text, remedies }),
+    trouble?.condition !== 'backupFailed' && backups?.problem,
+    backups?.warning !== undefined && !isForkReported && { text: backups.warning },
     isUnrestorable && { text: `Data at risk if all hosts are lost: ${describeDataAtRisk(loss, Date.now())}.` },
     health.overload && { ...health.overload, remedies: [{ kind: 'showClients', cluster: name }] },
     ...cautions
@@ -113,9 +109,7 @@ function risksOf(cluster: ClusterView): Risk[] {
     health.level === 'ok' &&
       Boolean(alerts?.firing?.length) && { text: `Firing: ${alerts?.firing?.map(({ title }) => title).join('; ')}.` },
   ];
-  const isSaid = ({ text }: Risk) => health.detail.includes(text) || text === wayOut?.nextStep;
-  const risks = all.flatMap((risk) => (risk && !isSaid(risk) ? [risk] : []));
-  return [...Map.groupBy(risks, ({ text }) => text).values()].flatMap((same) => same.slice(0, 1));
+  return all.flatMap((risk) => risk || []);
 }
 
 /** Each of these has a line in the full form. */

@@ -13,6 +13,8 @@ export const healthSchema = z.object({
   detail: z.string(),
   /** `detail` as a list. Engines of earlier releases do not report this. */
   points: z.array(z.string()).optional(),
+  /** For each point, the kind of its diagnosis or incident. Engines before 0.7.0 do not report this. */
+  pointKinds: z.array(z.string()).optional(),
   /** Remedies for clients that are not served, and for certificate problems. */
   remedies: remediesSchema,
   /** Hosts that are short of CPU. This affects neither `level` nor the exit code until clients notice it. */
@@ -50,6 +52,8 @@ export type HealthCaution = z.infer<typeof healthCautionSchema>;
 
 /** What Synod itself is doing to a cluster, or has left undone. */
 export const managedChangeStatusSchema = z.object({
+  /** The change's position in the cluster's list `unfinished`, if it is there. */
+  unfinishedAt: z.number().int().optional(),
   state: z.enum(['running', 'blocking', 'interrupted', 'unapplied', 'maintenance']).catch('interrupted'),
   text: z.string(),
   /** The first remedy continues the change, or ends the maintenance. `abandonChange` follows where that is possible. */

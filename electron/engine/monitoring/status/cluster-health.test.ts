@@ -301,7 +301,12 @@ const table: [string, Example, string, string, string][] = [
 
 describe('is it fine?', () => {
   it.each(table)('%s', (...[, example, level, headline, detail]) => {
-    const { remedies: _remedies, points: _points, ...said } = healthOf(clusterStatusOf(observedExample(example)));
+    const {
+      remedies: _remedies,
+      points: _points,
+      pointKinds: _kinds,
+      ...said
+    } = healthOf(clusterStatusOf(observedExample(example)));
     expect(said).toEqual({ level, headline, detail });
   });
 

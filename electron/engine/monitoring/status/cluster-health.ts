@@ -20,12 +20,11 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
   const clients = situation.quorum.hasQuorum === false ? null : clientsViewOf(status);
   // The alarms say why puts are refused.
   const reasons = clients?.reasons.filter((_, at) => clients.findings[at]?.kind !== 'putsRefused') ?? [];
-  const points = [
-    ...reasons,
-    ...describeQuorum(status),
-    ...describeAlarms(status),
+  const all = [
+    ...[...reasons, ...describeQuorum(status), ...describeAlarms(status)].map((text) => ({ kind: 'service', text })),
     ...describeOthers(findings, situation.quorum.working),
   ];
+  const points = all.map(({ text }) => text);
   const remedies: Remedy[] = clients ? remediesForClients(clients, status) : [];
   if (clients === null && level === 'bad') remedies.push({ kind: 'readRunbook', runbook: 'no-quorum' });
   if (findings.some(({ condition }) => healthConditions[condition].incident?.[0] === 'certificates'))
@@ -41,6 +40,7 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
     headline: healthHeadlineOf(verdict, 'Ready for writes'),
     detail: points.join(' '),
     points,
+    pointKinds: all.map(({ kind }) => kind),
     ...remediesOf([{ remedies }, ...holders.map((one) => adviceForFinding(one, [], status))]),
     ...busy,
   };
@@ -76,7 +76,7 @@ function overloadIn(
 }
 
 /** Describes the findings that the sentences about clients, quorum and alarms do not cover. */
-function describeOthers(findings: readonly HealthFinding[], working: readonly number[]): string[] {
+function describeOthers(findings: readonly HealthFinding[], working: readonly number[]) {
   const others = findings.filter(
     ({ node, alarm, ofClients, condition }) =>
       !alarm && !ofClients && !healthConditions[condition].isSummary && (!node || working.includes(node.memberSlot)),
@@ -86,7 +86,9 @@ function describeOthers(findings: readonly HealthFinding[], working: readonly nu
       const [first] = same as [HealthFinding];
       const names = same.flatMap(({ node }) => node?.name ?? []);
       const part = first.part ? `: ${first.part}` : '';
-      return `${names.length === 0 ? '' : `${formatList(names)} ${conditionPhrase(first, names.length)}${part}. `}${first.text[0]}`;
+      const { diagnosis, incident } = healthConditions[first.condition];
+      const subject = names.length === 0 ? '' : `${formatList(names)} ${conditionPhrase(first, names.length)}${part}. `;
+      return { kind: diagnosis?.[0] ?? incident?.[0] ?? first.condition, text: subject + first.text[0] };
     },
   );
 }

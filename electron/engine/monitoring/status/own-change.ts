@@ -5,7 +5,9 @@ import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
 import { maintenanceOf } from './maintenance.ts';
 import { unfinishedWorkOf } from './unfinished.ts';
 
-export function managedChangeOf(status: ClusterStatus): (OngoingClusterChange & { readonly advice: Advice }) | null {
+type ManagedChange = OngoingClusterChange & { readonly advice: Advice; readonly unfinishedAt?: number };
+
+export function managedChangeOf(status: ClusterStatus): ManagedChange | null {
   const { runningChange: running, runningElsewhere } = status;
   const by = runningElsewhere ? ` by ${runningElsewhere.who}` : '';
   const held = maintenanceOf(status);
@@ -19,9 +21,10 @@ export function managedChangeOf(status: ClusterStatus): (OngoingClusterChange & 
     };
   const unfinished = unfinishedWorkOf(status);
   // Skip former members, which result from a finished recovery and are not an unfinished change.
-  const first = unfinished.find(({ kind, isHidden }) => kind !== 'former' && !isHidden);
+  const shown = unfinished.filter(({ isHidden }) => !isHidden);
+  const first = shown.find(({ kind }) => kind !== 'former');
   const state = unfinished.some(({ blocks }) => blocks) ? 'blocking' : 'interrupted';
-  if (first) return { state, clause: first.clause, advice: first.advice };
+  if (first) return { state, clause: first.clause, advice: first.advice, unfinishedAt: shown.indexOf(first) };
   if (held !== undefined) {
     const host = hostNameOf(status, held);
     const end = advice(`End the maintenance of ${host} when the work is done.`, { kind: 'endMaintenance', host });

@@ -207,7 +207,14 @@ function verdictView(
     clients: clientsViewOf(status),
     diagnoses,
     ...(wayOut && { wayOut }),
-    ...(change && { change: { state: change.state, text: adviceText(change.advice), ...remediesOf([change.advice]) } }),
+    ...(change && {
+      change: {
+        state: change.state,
+        text: adviceText(change.advice),
+        ...remediesOf([change.advice]),
+        ...(change.unfinishedAt !== undefined && { unfinishedAt: change.unfinishedAt }),
+      },
+    }),
   };
 }
 
