@@ -405,5 +405,5 @@ function isExplained({ kind, client, memberSlots }: ClientFinding, now: ClusterS
 }
 
 function timeOf(unixMs: number): string {
-  return `${new Date(unixMs).toISOString().slice(0, 19).replace('T', ' at ')} UTC`;
+  return `${new Date(unixMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }

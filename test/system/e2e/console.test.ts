@@ -124,7 +124,7 @@ describe.skipIf(!runs)('the console', () => {
     await tab('Overview').click();
     await shown(
       console.page.locator('main'),
-      new RegExp(`${paused} on host-\\d is paused until \\d\\d:\\d\\d:\\d\\d UTC`),
+      new RegExp(`${paused} on host-\\d is paused until \\S+ \\d\\d:\\d\\d:\\d\\d UTC`),
     );
     await cluster.heal(paused);
   }, 90_000);

@@ -244,7 +244,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
       const view = await cluster();
       return view.nodes.find((node) => node.nodeId === nodeId)?.condition === 'paused' ? view : null;
     });
-    expect(without.health.detail).toMatch(new RegExp(`${name} is paused until \\d\\d:\\d\\d:\\d\\d UTC\\.`));
+    expect(without.health.detail).toMatch(new RegExp(`${name} is paused until \\S+ \\d\\d:\\d\\d:\\d\\d UTC\\.`));
     expect((await under.client.actions.preview(action)).warnings).toEqual([
       `${name} is already paused; nothing to do.`,
     ]);

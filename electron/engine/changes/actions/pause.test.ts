@@ -74,7 +74,7 @@ describe('pausing a node', () => {
 
   it('is told as what it is, and healed with the node counted as back', () => {
     expect(healthOf(clusterStatusOf(paused())).detail).toBe(
-      '2 of 3 nodes work, writes need 2; tolerates 0 more failures. node-2 is paused until 22:13:25 UTC.',
+      '2 of 3 nodes work, writes need 2; tolerates 0 more failures. node-2 is paused until 2023-11-14 22:13:25 UTC.',
     );
     expect(actionConsequenceOf(paused(), pause(2)).warnings).toEqual(['node-2 is already paused; nothing to do.']);
     expect(actionConsequenceOf(paused(), { kind: 'healAll', clusterId })).toMatchObject({ after: { working: 3 } });

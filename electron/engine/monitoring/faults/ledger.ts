@@ -8,6 +8,7 @@ import type { AgentResult } from '../../../../cluster-node/shared/contract/calls
 import { type ActiveFault, type Fault, faultTitle } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { FaultPeriod, FaultPeriodsQuery } from '../../../contract/monitoring/history.ts';
 import type { Failure, FaultView } from '../../../contract/model/model.ts';
+import { formatZonedTime } from '../../../shared/times.ts';
 import { type ReceivedNodeEvents, type ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import {
@@ -313,8 +314,8 @@ export class FaultLedger {
   #tell(faultId: string, what: string): void {
     const view = this.#faults.get(faultId)?.view;
     if (!view) return;
-    const at = new Date(view.healsAtUnixMs).toISOString().slice(11, 19);
-    this.#appendEvent(view, 'fault', `${what}: ${view.title}. It expires by ${at} UTC.`);
+    const at = formatZonedTime(view.healsAtUnixMs, 'UTC');
+    this.#appendEvent(view, 'fault', `${what}: ${view.title}. It expires by ${at}.`);
   }
 
   #tellEnd(view: FaultView): void {

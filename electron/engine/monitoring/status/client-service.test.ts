@@ -71,7 +71,7 @@ describe('health', () => {
         .health;
     };
     expect([healthAt(31, 31).level, healthAt(29, 900).level, healthAt(900, 29).level]).toEqual(['ok', 'warn', 'warn']);
-    expect(healthAt(900, -1).detail).toContain('Certificates expired on 2023-11-13 at 22:13:20 UTC');
+    expect(healthAt(900, -1).detail).toContain('Certificates expired on 2023-11-13 22:13:20 UTC');
     expect(healthAt(29, 29).remedies).toEqual([{ kind: 'rotateCertificates', cluster: 'orders' }]);
   });
 

@@ -5,6 +5,7 @@ import { formatDuration, formatList } from '../../../../cluster-node/shared/cont
 import { linkInvolves } from '../../../../cluster-node/shared/judgement/peer-refusals.ts';
 import { reachableUnreportedNodes } from '../../../../cluster-node/shared/judgement/quorum.ts';
 import type { Failure } from '../../../contract/model/model.ts';
+import { formatZonedTime } from '../../../shared/times.ts';
 import { type ClusterStatus, nodeConditionOf } from './cluster-status.ts';
 import { membersReachingQuorum } from './links.ts';
 import { hasLostMajority, isMissingVoter } from './lost-quorum.ts';
@@ -187,9 +188,9 @@ function notHeardFor(failure: Failure | null, { observation }: MemberStatus): Re
     : be('not reporting: state unknown');
 }
 
-/** "14:03:20 UTC", to the nearest second: a deadline is known to some milliseconds. */
+/** To the nearest second: a deadline is known to some milliseconds. */
 function timeOf(unixMs: number): string {
-  return `${new Date(unixMs + 500).toISOString().slice(11, 19)} UTC`;
+  return formatZonedTime(unixMs + 500, 'UTC');
 }
 
 function failedFor(service: MemberStatus['service'], status: ClusterStatus): ReasonPhrase {

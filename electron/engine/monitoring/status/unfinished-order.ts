@@ -4,6 +4,7 @@
  */
 import type { Remedy } from '../../../contract/model/remedies.ts';
 import type { ReseedCommand } from '../../../contract/model/reseed-command.ts';
+import { formatZonedTime } from '../../../shared/times.ts';
 import { type Advice, advice, joinAdvice } from '../../state/failures/pure/advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import type { DesiredCluster } from './observed-cluster.ts';
@@ -62,7 +63,7 @@ export function describeUnfinishedReseed(cluster: Cluster): Advice | null {
   if (found === null || cluster.lifecycle === 'provisioning' || cluster.lifecycle === 'destroying') return null;
   const { kind, stage, sinceUnixMs, command } = found;
   const [what, effect] = words[kind];
-  const ofTime = `${what} (${new Date(sinceUnixMs).toISOString().slice(0, 16).replace('T', ' ')} UTC)`;
+  const ofTime = `${what} (${formatZonedTime(sinceUnixMs, 'UTC')})`;
   const remedy = (to: Remedy['kind']) => ({ kind: to, cluster: cluster.name });
   const [abandon, apply] = [remedy('abandonChange'), remedy('applyPlan')];
   const left = `${ofTime} did not finish`;
