@@ -15,7 +15,7 @@ it('names the cluster in the next step, once for all hosts that need it', () => 
   expect(monitoringProblems({ hosts, clusters })).toEqual([
     '  note: db1: the agent ended.',
     '  note: db2: the agent ended.',
-    '  next: Apply it.',
+    '        Apply it.',
     '        To apply the plan: synod cluster apply orders',
   ]);
 });
@@ -26,7 +26,7 @@ it('says why a host with nodes cannot be reached, and leaves out hosts without n
     { name: 'db1', nodeIds: ['n'], reachability },
     { name: 'db2', nodeIds: [], reachability },
   ] as HostView[];
-  expect(monitoringProblems({ hosts, clusters: [] })).toEqual(['  note: db1: no route.', '  next: Check the address.']);
+  expect(monitoringProblems({ hosts, clusters: [] })).toEqual(['  note: db1: no route.', '        Check the address.']);
 });
 
 it('waits until the engine has the details of the faults on a node that answers', () => {

@@ -133,7 +133,8 @@ function unmonitoredHosts({ hosts, clusters }: Pick<FleetSnapshot, 'hosts' | 'cl
 export function monitoringProblems(fleet: Pick<FleetSnapshot, 'hosts' | 'clusters'>): string[] {
   return [...Map.groupBy(unmonitoredHosts(fleet), ({ nextStep }) => nextStep)].flatMap(([nextStep, all]) => [
     ...all.map(({ message }) => `  note: ${message}`),
-    ...labelledLines('  next: ', nextStep),
+    // Without a label, because the command's result has the one next step.
+    ...labelledLines('        ', nextStep),
   ]);
 }
 

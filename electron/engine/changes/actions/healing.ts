@@ -210,7 +210,10 @@ async function hearAgain(
       ? `${all} ${all === names && silenced.length > 1 ? 'are' : 'is'} connected again.`
       : `${formatList(deaf)} ${deaf.length === 1 ? 'does' : 'do'} not receive messages from all peers yet.`;
     sentence = [unseen.sentence, ...(heard && unseen.all ? [] : [seen])].join(' ').trim();
-    return { state: heard && !unseen.some ? 'succeeded' : 'unknown', detail: sentence };
+    // The outcome ends with the sentence.
+    return heard && !unseen.some
+      ? { state: 'succeeded', detail: 'confirmed by the nodes' }
+      : { state: 'unknown', detail: sentence };
   });
   return sentence;
 }
