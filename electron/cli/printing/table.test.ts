@@ -36,6 +36,13 @@ it.each([200, 80, 60, 50])('fits %i columns', (columns) => {
   for (const line of table(headers, checks, columns).split('\n')) expect(line.length).toBeLessThanOrEqual(columns);
 });
 
+it('narrows the gaps if no cell can wrap, and then moves the last column below its row', () => {
+  const rows = [['orders', 3, 'orders.backup']];
+  const names = ['cluster', 'revision', 'backup'];
+  expect(table(names, rows, 30)).toBe('cluster revision backup\norders  3        orders.backup');
+  expect(table(names, rows, 29)).toBe('cluster  revision\n  backup\norders   3\n  orders.backup');
+});
+
 it('never splits a word', () => {
   const path = '/srv/data/a-folder-with-a-long-name';
   expect(table(['host', 'home'], [['db1', path]], 20)).toContain(path);

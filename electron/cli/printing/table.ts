@@ -1,10 +1,9 @@
 import type { TableCell, TableColumns } from '../../contract/basics/table-columns.ts';
 import { escapeUnprintable } from '../../../cluster-node/shared/basics/printable.ts';
-import { type Colour, type OutputLines } from './lines.ts';
+import { type Colour, indented, type OutputLines, verbatim } from './lines.ts';
 import { columnsOf } from './output.ts';
 import { wrapText } from './wrap.ts';
 
-const GAP = '  ';
 /** Columns whose values are coloured. */
 const judged = new Set(['state', 'verdict', 'condition', 'role', 'result']);
 /** Only problems have a colour. The first word of the value decides. */
@@ -21,7 +20,8 @@ export function formatTable<Row>(rows: readonly Row[], columns: TableColumns<Row
 
 /**
  * Formats rows as aligned columns. `null` is shown as "unknown". If the terminal is too narrow, long texts wrap within
- * their column, but words and commands are never split, because people copy them.
+ * their column, but words and commands are never split, because people copy them. If that is not enough, the gaps
+ * shrink, or else the last column goes below its row.
  */
 export function formatGrid(
   headers: readonly string[],
@@ -29,32 +29,39 @@ export function formatGrid(
   columns = columnsOf('stdout'),
 ): OutputLines {
   const cells = rows.map((row) => row.map((cell) => (cell === null ? 'unknown' : escapeUnprintable(String(cell)))));
-  const widths = fit([headers, ...cells], columns);
+  const all = [headers, ...cells];
+  const longest = (lengthOf: (cell: string) => number) =>
+    headers.map((_, at) => all.reduce((most, row) => Math.max(most, lengthOf(row[at] ?? '')), 0));
+  const narrowest = longest((cell) => Math.max(...wrapText(cell, 0).map((word) => word.length)));
+  const usual = { count: headers.length, gap: 2 };
+  const roomIn = ({ count, gap }: typeof usual) => columns - gap * (count - 1);
+  const layouts = [usual, { ...usual, gap: 1 }, { ...usual, count: Math.max(1, usual.count - 1) }];
+  const layout = layouts.find((one) => sum(narrowest.slice(0, one.count)) <= roomIn(one)) ?? usual;
+  const widths = fit(longest((cell) => cell.length).slice(0, layout.count), narrowest, roomIn(layout));
   const isJudged = headers.map((header) => judged.has(header));
   const lines = (row: readonly string[]) => {
-    const wrapped = row.map((cell, at) => wrapText(cell, widths[at] ?? 0));
+    const wrapped = row.slice(0, layout.count).map((cell, at) => wrapText(cell, widths[at] ?? 0));
     const height = Math.max(...wrapped.map((parts) => parts.length));
     const last = (line: number) => wrapped.findLastIndex((parts) => (parts[line] ?? '') !== '');
-    return Array.from({ length: height }, (_, line) => ({
+    const aligned = Array.from({ length: height }, (_, line) => ({
       parts: wrapped.slice(0, last(line) + 1).flatMap((parts, at) => {
         const text = parts[line] ?? '';
-        const blank = at === last(line) ? '' : ' '.repeat((widths[at] ?? 0) - text.length) + GAP;
+        const blank = at === last(line) ? '' : ' '.repeat((widths[at] ?? 0) - text.length + layout.gap);
         const colour = isJudged[at] ? colours.find(([word]) => word.test(text))?.[1] : undefined;
         return [{ text, colour }, { text: blank }];
       }),
     }));
+    const below = row[layout.count];
+    return below ? [aligned, verbatim(indented(wrapText(below, columns - 2)))] : aligned;
   };
-  return [headers, ...cells].flatMap(lines);
+  return all.flatMap<OutputLines>(lines);
 }
 
-/** Column widths. If there is not enough room, the widest columns shrink first. */
-function fit(rows: readonly (readonly string[])[], columns: number): number[] {
-  const longest = (lengthOf: (cell: string) => number) =>
-    (rows[0] ?? []).map((_, at) => Math.max(...rows.map((row) => lengthOf(row[at] ?? ''))));
-  const widths = longest((cell) => cell.length);
-  const narrowest = longest((cell) => Math.max(...wrapText(cell, 0).map((word) => word.length)));
-  const room = columns - GAP.length * (widths.length - 1);
-  while (widths.reduce((sum, width) => sum + width, 0) > room) {
+const sum = (widths: readonly number[]): number => widths.reduce((total, width) => total + width, 0);
+
+/** Shrinks the widest columns first. */
+function fit(widths: number[], narrowest: readonly number[], room: number): number[] {
+  while (sum(widths) > room) {
     const spare = widths.map((width, at) => (width > (narrowest[at] ?? 0) ? width : 0));
     const widest = spare.indexOf(Math.max(...spare));
     if (spare[widest] === 0) break;
