@@ -21,6 +21,7 @@ import { flushOutput, tolerateClosedOutput, stdoutClosedSignal, print, printJson
 import { createCliProgram } from './program.ts';
 import { printHeldNotes, printProse } from './printing/report.ts';
 import { exitAsInterrupted, handleLauncherCtrlC, wasInterrupted } from './starting/signals.ts';
+import { assumedUser } from './starting/state-owner.ts';
 import { formatUsageError } from './parsing/wrong-use.ts';
 
 /** Set by the build from package.json. */
@@ -49,6 +50,10 @@ try {
   await program.parseAsync(process.argv);
 } catch (error) {
   process.exitCode = report(error);
+  if (assumedUser() !== null)
+    printNote(
+      `This command ran as user ${assumedUser()}, who owns the state directory, and not with the rights of root.`,
+    );
 }
 printHeldNotes();
 if (helpText !== '') printJson({ ok: true, text: helpText.trimEnd() });

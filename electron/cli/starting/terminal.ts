@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { WriteStream } from 'node:tty';
+import { tryOrNull } from '../../engine/state/basics/attempt.ts';
 import { ownShellJob } from '../../engine/state/computer/programs.ts';
 import { commandEndedSignal, ownsSharedEngine, waitUntilResumed } from './launcher.ts';
 import { type OutputLines, renderLines } from '../printing/lines.ts';
@@ -75,7 +76,8 @@ async function inForeground(): Promise<void> {
   while (ownsSharedEngine()) {
     const now = ownShellJob();
     if (now === null || now.group === now.foreground || now.foreground < 0) return;
-    process.kill(now.parent, 'SIGTSTP');
+    // A launcher of root's does not take signals from the owner of the state directory.
+    tryOrNull(() => process.kill(now.parent, 'SIGTSTP'));
     await pause(FOREGROUND_POLL_MS);
     await waitUntilResumed();
   }

@@ -1,6 +1,6 @@
 /** What a person at a terminal sees besides answers and questions. */
 import { spawn } from 'node:child_process';
-import { chownSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -96,18 +96,6 @@ describe.runIf(isBuilt && process.platform !== 'win32')(
       await ca('two', 'import', 'own', ...['own.pem', 'own.key', 'root.pem'].map((file) => company.path(file)));
       // It fails for an intermediate that is not kept.
       await ca('two', 'remove', 'own', '--confirm', 'own');
-    }, 60_000);
-
-    it("refuses to work as root in another user's state folder", async () => {
-      const company = new Company(join(folder, 'theirs-ca')).make('root').make('own', { by: 'root' });
-      const [state, NOBODY] = [join(folder, 'theirs'), 65_534];
-      mkdirSync(state);
-      chownSync(state, NOBODY, NOBODY);
-      const files = ['own.pem', 'own.key', 'root.pem'].map((file) => company.path(file));
-      const { code, said } = await inShell('"$@"', '--state', state, 'ca', 'import', 'own', ...files);
-      expect(code, said).toBe(1);
-      expect(said).toContain(`sudo -u '#${NOBODY}'`);
-      expect(readdirSync(state)).toEqual([]);
     }, 60_000);
 
     it.for([

@@ -33,7 +33,8 @@ export function openStateFolder(path: string, nowUnixMs: number): StateFolder {
 
 /**
  * The user could not read the files that root creates. Root cannot safely give them away either, or even write them:
- * the user can replace any name in the folder with a link.
+ * the user can replace any name in the folder with a link. The command line becomes that user first; the desktop
+ * application cannot.
  */
 function refuseRootInFolderOfUser(path: string): void {
   if (process.geteuid?.() !== 0) return;
