@@ -165,7 +165,7 @@ export function composeControlPlane(outside: EngineEnvironment) {
     recoveries: recoveryHandlers(shared),
     actions: actionHandlers(actions),
     alerts: alertHandlers(shared),
-    operations: operationHandlers(operations),
+    operations: operationHandlers(operations, audit, store),
     audit: auditHandlers(audit, () => auditCopies.readAll()),
   };
   /** Connects to the hosts that have nodes. */

@@ -14,7 +14,13 @@ import { toCliFailure, printNote, printResult, UsageError } from '../starting/co
 import { findHost, fetchStoredCluster } from '../parsing/find.ts';
 import { nextStepWithHints } from '../printing/hints.ts';
 import { type OutputLines, labelledLines } from '../printing/lines.ts';
-import { clusterOption, outputFileOption, passphraseOption, repeatedOption } from '../parsing/options.ts';
+import {
+  auditReasonOption,
+  clusterOption,
+  outputFileOption,
+  passphraseOption,
+  repeatedOption,
+} from '../parsing/options.ts';
 import { saveOutputFile } from '../running/output-file.ts';
 import { formatTable } from '../printing/table.ts';
 import { askUser, withPromptLock, isAtTerminal } from '../starting/terminal.ts';
@@ -31,6 +37,7 @@ export const adoptCommands = [
       '--yes':
         'adopt the cluster without asking; a script without --yes only shows what was found, and exits with code 2',
       ...clusterOption,
+      ...auditReasonOption,
     },
     async run(given, client) {
       const fleet = await client.fleet.get();
@@ -53,7 +60,7 @@ export const adoptCommands = [
   defineCommand('cluster export-keys <cluster>', {
     about:
       "write the private key of the cluster's CA to an encrypted file, which you can import on another computer or keep as a backup",
-    options: { ...outputFileOption, ...passphraseOption },
+    options: { ...outputFileOption, ...passphraseOption, ...auditReasonOption },
     async run({ out: file, ...given }, client) {
       const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
       const passphrase = await newPassphrase(given.passphraseStdin === true);
@@ -69,13 +76,10 @@ export const adoptCommands = [
   }),
   defineCommand('cluster import-keys <file>', {
     about: 'import a CA key written by "cluster export-keys"; you can do this before or after "cluster adopt"',
-    options: passphraseOption,
+    options: { ...passphraseOption, ...auditReasonOption },
     engine: 'anew',
-    async run({ file, ...given }, client) {
-      const { text: sealed } = await readTextInput(file, {
-        what: 'a key file',
-        maxCharacters: MAX_CA_KEY_FILE_CHARACTERS,
-      });
+    prepare: ({ file }) => readTextInput(file, { what: 'a key file', maxCharacters: MAX_CA_KEY_FILE_CHARACTERS }),
+    async run({ file, ...given }, client, { text: sealed }) {
       if (sealed === '')
         throw new UsageError(`${file} is empty. Export the key again: synod cluster export-keys --out FILE`);
       const { secret, undecoded } = given.passphraseStdin

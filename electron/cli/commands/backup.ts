@@ -132,6 +132,7 @@ export const backupCommands = [
   }),
   defineCommand('backup test <cluster>', {
     about: 'test the backup settings by taking a backup now and sending it to the backup destination',
+    options: auditReasonOption,
     async run(given, client) {
       const { clusterId } = await awaitObservedCluster(client, given.cluster);
       await followAndPrintOperation(given, client, client.backups.test({ clusterId }));

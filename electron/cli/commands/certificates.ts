@@ -148,7 +148,7 @@ company CAs with different roots. Clients then need new certificate files.`,
   defineCommandGroup('ca', "manage your company's intermediate CAs, which can sign cluster certificates"),
   defineCommand('ca import <name> <files...>', {
     about: 'import an intermediate CA, or the certificate that your company issued in response to "ca request"',
-    options: passphraseOption,
+    options: { ...passphraseOption, ...auditReasonOption },
     notes: `
 The files must contain the certificate chain up to the root. They must also contain the private
 key, unless "ca request" created that key. The supported formats are PEM, DER, PKCS #7 (.p7b)
@@ -183,6 +183,7 @@ directory.`,
         choices: caKeyTypes,
         default: 'ec',
       },
+      ...auditReasonOption,
     },
     engine: 'anew',
     prepare: (given) => parseNewName(given.name),
@@ -205,7 +206,7 @@ directory.`,
   }),
   defineCommand('ca remove <name>', {
     about: 'delete an intermediate CA and its key; clusters that use the CA keep their own copy',
-    options: consentOptions('name'),
+    options: { ...consentOptions('name'), ...auditReasonOption },
     prepare: (given) => parseNewName(given.name),
     async run(given, client, name) {
       if ((await client.cas.list()).some((one) => one.name === name)) {

@@ -12,7 +12,7 @@ import {
   printStepsBeforeConsent,
   checkConfirmedName,
 } from '../running/consent.ts';
-import { printNote, printResult } from '../starting/context.ts';
+import { printNote, printResult, UsageError } from '../starting/context.ts';
 import { findCluster, fetchStoredCluster } from '../parsing/find.ts';
 import { followAndPrintOperation, printOperationOutcome } from '../running/follow.ts';
 import { verbatim } from '../printing/lines.ts';
@@ -24,6 +24,10 @@ export const clusterCommands = [
     about: 'show endpoints and certificate files for etcd clients',
     options: {
       '--user <name>': 'issue a client certificate that authenticates as this user when authentication is enabled',
+      ...auditReasonOption,
+    },
+    prepare({ user, why }) {
+      if (why !== undefined && user === undefined) throw new UsageError('--why needs --user');
     },
     async run({ user, ...given }, client) {
       const { clusterId } = await fetchStoredCluster(client, given.cluster);
@@ -73,12 +77,13 @@ export const clusterCommands = [
   }),
   defineCommand('cluster stop-operation <cluster>', {
     about: 'stop the operation in progress, such as an upgrade, at a point from which you can resume it',
+    options: auditReasonOption,
     async run(given, client) {
       const fleet = await client.fleet.get();
       const { clusterId, name } = findCluster(fleet, given.cluster);
       const running = fleet.operations.find((one) => one.clusterId === clusterId && one.endedAtUnixMs === null);
       if (!running) return printResult(given, { operation: null }, () => `No operation is running on ${name}.`);
-      const operation = await client.operations.stop(running);
+      const operation = await client.operations.stop({ operationId: running.operationId, why: given.why });
       const end = operation.state === 'succeeded' ? 'had already succeeded' : 'was stopped. Completed steps are kept';
       printResult(given, { operation }, () => `"${operation.title}" ${end}.`);
     },

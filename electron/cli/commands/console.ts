@@ -5,7 +5,7 @@ import { defineCommand, defineCommandGroup } from '../parsing/command.ts';
 import { requireConsent, checkConfirmedName } from '../running/consent.ts';
 import { type GlobalOptions, printResult, UsageError } from '../starting/context.ts';
 import { followOperation } from '../running/follow.ts';
-import { integerParser, yesOption } from '../parsing/options.ts';
+import { auditReasonOption, integerParser, yesOption } from '../parsing/options.ts';
 import { formatTable } from '../printing/table.ts';
 
 export const consoleCommands = [
@@ -45,7 +45,10 @@ export const consoleCommands = [
   defineCommandGroup('lab', 'manage the lab, a set of SSH hosts that run on this computer for testing'),
   defineCommand('lab up', {
     about: 'start test hosts on this computer and add them to the hosts that Synod manages',
-    options: { '--hosts <n>': { about: 'number of hosts', parse: integerParser(1, 9), default: 3 } },
+    options: {
+      '--hosts <n>': { about: 'number of hosts', parse: integerParser(1, 9), default: 3 },
+      ...auditReasonOption,
+    },
     engine: 'anew',
     async run(given, client) {
       const { length } = (await client.lab.status()).hosts;
@@ -63,7 +66,11 @@ export const consoleCommands = [
   }),
   defineCommand('lab down', {
     about: 'delete the test hosts on this computer, with all their nodes and data',
-    options: { ...yesOption, '--confirm <word>': 'skip the confirmation prompt; the value must be "lab"' },
+    options: {
+      ...yesOption,
+      '--confirm <word>': 'skip the confirmation prompt; the value must be "lab"',
+      ...auditReasonOption,
+    },
     engine: 'anew',
     prepare: (given) => checkConfirmedName(given, 'lab'),
     async run(given, client) {

@@ -11,7 +11,7 @@ import { followOperation } from '../running/follow.ts';
 import { withWaitIndicator } from '../running/progress.ts';
 import { remedyHintsFor } from '../printing/hints.ts';
 import { type OutputLines, labelledLines, joinParagraphs } from '../printing/lines.ts';
-import { millisecondsParser, portOption, yesOption } from '../parsing/options.ts';
+import { auditReasonOption, millisecondsParser, portOption, yesOption } from '../parsing/options.ts';
 import { print } from '../printing/output.ts';
 import { formatGrid } from '../printing/table.ts';
 import { type CheckedHost, type CheckedHosts, hostCheckReport } from './host-check-report.ts';
@@ -31,13 +31,15 @@ const options = {
   '--fix <check>':
     'fix the problem that the named check found; Synod shows the repair commands and asks before running them as root',
   ...yesOption,
+  ...auditReasonOption,
 };
 type CheckOptions = OptionValues<typeof options>;
 
 export const hostCheckCommand = defineCommand('host check <hosts...>', {
   about: 'check whether hosts and their network are suitable for running nodes; exit with code 1 if not',
   options,
-  prepare({ dataDir = '/' }) {
+  prepare({ dataDir = '/', fix, why }) {
+    if (why !== undefined && fix === undefined) throw new UsageError('--why needs --fix');
     if (!dataDir.startsWith('/')) throw new UsageError('--data-dir needs an absolute path');
   },
   async run(given, client) {

@@ -23,7 +23,7 @@ import { toCliFailure, printNote, printResult, UsageError } from '../starting/co
 import { parseNewName } from '../parsing/find.ts';
 import { type OutputLines, labelledLines } from '../printing/lines.ts';
 import { resolveLocalPath } from '../starting/local-path.ts';
-import { commaListOption, repeatedOption } from '../parsing/options.ts';
+import { auditReasonOption, commaListOption, repeatedOption } from '../parsing/options.ts';
 import { wasInterrupted } from '../starting/signals.ts';
 import { formatGrid, formatTable } from '../printing/table.ts';
 import { addAndTrustHost, type HostLoginOptions, printHostWarnings } from './host-login.ts';
@@ -38,6 +38,7 @@ const options = {
   '--label-from <label=variable>': commaListOption(
     'set host labels from these inventory variables (default: site=site,rack=rack)',
   ),
+  ...auditReasonOption,
 };
 type Request = CommandArgs<typeof options> & { readonly aliases: readonly string[] };
 
@@ -59,7 +60,7 @@ export const hostImportCommand = defineCommand('host import [aliases...]', {
     if (all && aliases.length > 0) throw new UsageError('specify either names or --all');
     if (group && (all || aliases.length > 0))
       throw new UsageError(`specify either --group or ${all ? '--all' : 'names'}`);
-    const other = flags.find((flag) => flag !== '--all');
+    const other = flags.find((flag) => flag !== '--all' && flag !== '--why');
     if (inventory === undefined && other !== undefined) throw new UsageError(`${other} needs --inventory`);
     const sources = parseInventoryLabelMap(labelFrom);
     if (typeof sources === 'string') throw new UsageError(`--label-from: ${sources}`);

@@ -98,14 +98,14 @@ export const hostLoginCommands = [
     args: {
       name: 'name for the host (lower-case letters, digits and hyphens); if you omit --address and --alias, this name is looked up in ~/.ssh/config',
     },
-    options: addOptions,
+    options: { ...addOptions, ...auditReasonOption },
     engine: 'anew',
     run: async (given, client) =>
       printReach(given, await addAndTrustHost(client, { name: parseNewName(given.name), given })),
   }),
   defineCommand('host trust <host>', {
     about: "trust a host's SSH key; asks for confirmation unless --fingerprint is specified",
-    options: fingerprintOption,
+    options: { ...fingerprintOption, ...auditReasonOption },
     async run(given, client) {
       const { hostId } = findHost(await client.fleet.get(), given.host);
       const { host } = await client.hosts.check({ hostId });
@@ -117,9 +117,9 @@ export const hostLoginCommands = [
   }),
   defineCommand('host way <host>', {
     about: 'change the SSH client or jump hosts used for a host, and reconnect',
-    options: routeOptions,
-    prepare({ flags }) {
-      if (flags.length === 0) throw new UsageError('use --transport or --via');
+    options: { ...routeOptions, ...auditReasonOption },
+    prepare({ transport, via }) {
+      if ((transport ?? via) === undefined) throw new UsageError('use --transport or --via');
     },
     async run({ transport, via, ...given }, client) {
       const { hostId } = findHost(await client.fleet.get(), given.host);

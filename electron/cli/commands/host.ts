@@ -32,7 +32,7 @@ export const hostCommands = [
       hosts: 'host names; comma-separated',
       labels: 'labels to set, such as rack=r1 site=a; other labels are kept',
     },
-    options: { '--remove <key>': commaListOption('labels to remove') },
+    options: { '--remove <key>': commaListOption('labels to remove'), ...auditReasonOption },
     prepare(given) {
       const added = parseLabels(given.labels.join(' '));
       return { ...added, ...removed(given.remove, added) };
@@ -140,6 +140,7 @@ on which you run the command is never rebooted.`,
     options: {
       '--gone': 'remove a permanently lost host, even though Synod could not delete the files of its former nodes',
       ...consentOptions('host'),
+      ...auditReasonOption,
     },
     async run(given, client) {
       const fleet = await client.fleet.get({ follow: null });

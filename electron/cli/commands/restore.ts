@@ -245,7 +245,7 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
 /** Throws UsageError unless the options describe either a restore in place or a new cluster. */
 function refuseMixed(into: string | undefined, { name, hosts, flags }: CommandArgs<typeof restoreOptions>): void {
   const foreign = new Set(Object.keys(into ? asNewOptions : intoOptions).map((one) => one.split(' ')[0]));
-  const stray = flags.find((flag) => foreign.has(flag));
+  const stray = flags.find((flag) => foreign.has(flag) && flag !== '--why');
   if (stray && into)
     throw new UsageError(`${stray} applies only to a new cluster; --into keeps everything but the data`);
   if (stray) throw new UsageError(`${stray} needs --into`);

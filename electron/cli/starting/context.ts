@@ -6,6 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ORPCError } from '@orpc/client';
+import { optionalWhySchema } from '../../contract/model/call.ts';
 import { type Failure, failureSchema, type HostView } from '../../contract/model/model.ts';
 import { remedySchema } from '../../contract/model/remedies.ts';
 import { type FailureFacts, failureOf } from '../../engine/state/failures/failure.ts';
@@ -31,6 +32,7 @@ export interface GlobalOptions {
 
 interface EngineUse extends GlobalOptions {
   readonly cluster?: string | undefined;
+  readonly why?: string | undefined;
   /** The engine connects only to the clusters that the command asks about. Default: true if a cluster is named. */
   readonly isOnDemand?: boolean | undefined;
 }
@@ -163,14 +165,21 @@ const MAX_ATTEMPTS = 3;
 async function withEngineOf<T>(
   stateDir: string,
   work: (client: EngineClient) => Promise<T>,
-  { cluster, isOnDemand = cluster !== undefined, isRepeatable }: EngineUse & { isRepeatable: boolean },
+  { cluster, isOnDemand = cluster !== undefined, why, isRepeatable }: EngineUse & { isRepeatable: boolean },
 ): Promise<T> {
+  if (!optionalWhySchema.safeParse(why).success)
+    throw new CommandFailure({
+      kind: 'badInput',
+      message: '--why is too long.',
+      nextStep: 'Use at most 500 characters.',
+    });
   // Imported late, so that commands without an engine start fast.
   const { joinOrOpenEngine } = await import('./engine.ts');
   for (let attempt = 1; ; attempt++) {
     const { client, close, stop, isOver, isOfCommand, isEarlier } = await joinOrOpenEngine(stateDir, {
       canAnswer: isAtTerminal(),
       isOnDemand,
+      why,
     });
     stopping.set(client, stop);
     if (isEarlier) earlier.add(client);

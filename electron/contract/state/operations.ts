@@ -1,7 +1,7 @@
 /** Operations: requests that are followed to their end. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { baseCall } from '../model/call.ts';
+import { baseCall, optionalWhySchema } from '../model/call.ts';
 import { operationIdSchema, operationSchema } from '../model/model.ts';
 
 /** Result of each call that starts an operation. */
@@ -13,6 +13,7 @@ export const operationCalls = {
   watch: baseCall.input(z.object({ operationId: operationIdSchema })).output(eventIterator(operationSchema)),
   /**
    * Stops the operation at a point from which it can continue, and returns it once it has stopped. One that has ended stays as it is.
+   * A reason gets an entry of its own in the audit log.
    */
-  stop: baseCall.input(z.object({ operationId: operationIdSchema })).output(operationSchema),
+  stop: baseCall.input(z.object({ operationId: operationIdSchema, why: optionalWhySchema })).output(operationSchema),
 };

@@ -8,7 +8,7 @@ import type { OperationManager } from './operations/operations.ts';
 import type { FleetStore } from './store/store.ts';
 import { watchTimeline } from './store/timeline.ts';
 
-export function operationHandlers(operations: OperationManager) {
+export function operationHandlers(operations: OperationManager, audit: AuditLog, store: FleetStore) {
   const os = implement(operationCalls);
   return os.router({
     get: os.get.handler(({ input }) => operations.get(input.operationId)),
@@ -17,7 +17,13 @@ export function operationHandlers(operations: OperationManager) {
       operations.get(input.operationId);
       return operations.watch(input.operationId, signal);
     }),
-    stop: os.stop.handler(({ input }) => operations.stop(input.operationId)),
+    stop: os.stop.handler(({ input: { operationId, why } }) => {
+      const stop = () => operations.stop(operationId);
+      if (!why) return stop();
+      const { title, clusterId } = operations.get(operationId);
+      const cluster = clusterId === null ? undefined : store.getCluster(clusterId)?.name;
+      return audit.act({ kind: 'operationStop', title: `Stop “${title}”`, why, ...(cluster && { cluster }) }, stop);
+    }),
   });
 }
 

@@ -221,8 +221,11 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     expect(await interrupted()).toMatchObject(error(/^"Restart orders.*" was stopped/, 'cluster restart orders'));
     await openConsole();
     expect(await interrupted()).toMatchObject(error(/continues in the running console/, 'cluster stop-operation c-'));
-    const stop = () => succeeds('cluster', 'stop-operation', 'orders');
+    const stop = () => succeeds('cluster', 'stop-operation', 'orders', '--why', 'too slow');
     expect(await stop()).toMatchObject({ operation: { kind: 'clusterRestart', state: 'unknown' } });
+    expect((await succeeds('audit'))['entries']).toContainEqual(
+      expect.objectContaining({ kind: 'operationStop', cluster: 'orders', why: 'too slow' }),
+    );
     expect(await stop()).toMatchObject({ operation: null });
     await succeeds('cluster', 'restart', 'orders');
   }, 90_000);
@@ -266,7 +269,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     expect((await synod('node', 'stop')).said).toContain('usage: synod node stop [options] <node>');
     expect((await synod('stop', 'node-1')).said).toContain('Did you mean synod node stop NODE?');
     // For this command, exit code 2 would mean that changes are pending.
-    expect((await synod('cluster', 'plan', '-o', 'json')).code).toBe(64);
+    expect((await synod('cluster', 'plan', '-o', 'yaml')).code).toBe(64);
     expect(await succeeds('cluster', 'list')).toMatchObject({ clusters: [{ name: 'orders' }] });
     const dead = await synod('host', 'add', 'dead', '--address', '127.0.0.99', '--port', '9', '--user', 'nobody');
     expect(dead.code).toBe(1);

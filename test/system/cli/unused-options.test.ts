@@ -42,6 +42,18 @@ test('the same create continues, and the advice for another folder makes it the 
   expect(await run(create, 2)).toContain(`node-2 stores its data in ${fast}`);
 });
 
+test.for([
+  'host label host-3 rack=r1',
+  'host way host-3 --transport builtin',
+  'cluster access orders --user billing',
+  'cluster adopt --host host-1 --yes',
+  'backup test orders',
+])('%s records --why in the audit log', { timeout: 60_000 }, async (line) => {
+  const why = line.replaceAll(' ', '_');
+  await run(`${line} --why ${why}`);
+  expect(await run('audit --limit 1')).toContain(`"why":"${why}"`);
+});
+
 test('a drill is saved also in a state folder that did not exist', async ({ onTestFinished }) => {
   const fresh = commandsIn(mkdtempSync(join(place, 'fresh-')));
   onTestFinished(fresh.close);
@@ -60,6 +72,7 @@ test.for([
   ['host import db1 --all', 'either names or --all'],
   ['host import --group db', '--group needs --inventory'],
   ['host health --accept-drives', 'needs at least one host name'],
+  ['host check host-1 --why test', '--why needs --fix'],
   ['clients --to 5m', '--to needs --from'],
   ['slots 1 --count 5', 'either one slot'],
   ['history query orders --mean --source prometheus', 'the mean is only available'],

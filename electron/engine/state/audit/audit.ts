@@ -7,6 +7,7 @@
 import { type AuditEntry, type AuditQuery, auditEntrySchema } from '../../../contract/state/audit.ts';
 import type { Failure, Operation, OperationStep } from '../../../contract/model/model.ts';
 import { tryOrNull } from '../basics/attempt.ts';
+import { currentCaller } from '../computer/caller.ts';
 import { failureOf } from '../failures/failure.ts';
 import type { OperationBody, OperationManager } from '../operations/operations.ts';
 import { newId } from '../store/ids.ts';
@@ -175,12 +176,13 @@ export class AuditLog {
     work: (log: CommandLog) => Promise<T>,
   ): Promise<T> {
     const startedAtUnixMs = this.#clock();
+    const why = about.why ?? currentCaller()?.why;
     const log = new CommandLog({ clock: this.#clock, onChange: () => put('unknown', null) });
     const put = (result: AuditEntry['result'], outcome: string | null, failure: Failure | null = null) =>
       this.#put(about.operationId, {
         ...emptyEntry(about.operationId, about),
         ...about,
-        why: about.why ?? this.#whys.get(about.operationId) ?? null,
+        why: why ?? this.#whys.get(about.operationId) ?? null,
         startedAtUnixMs,
         endedAtUnixMs: result === 'unknown' ? null : this.#clock(),
         result,
@@ -242,7 +244,7 @@ export class AuditLog {
         cluster: act.cluster ?? null,
         host: act.host ?? null,
         address: act.address,
-        why: act.why ?? null,
+        ...(act.why != null && { why: act.why }),
         startedAtUnixMs,
         endedAtUnixMs: this.#clock(),
         result,
@@ -303,7 +305,7 @@ function emptyEntry(operationId: string, { kind, title }: { kind: string; title:
     cluster: null,
     host: null,
     who: localUserAtHost(),
-    why: null,
+    why: currentCaller()?.why ?? null,
     plan: null,
     startedAtUnixMs: 0,
     endedAtUnixMs: null,

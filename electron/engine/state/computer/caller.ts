@@ -12,6 +12,8 @@ export const engineCallerSchema = z.object({
   canAnswer: z.boolean(),
   /** The caller needs only the clusters that its calls name. Otherwise the engine monitors the whole fleet. */
   isOnDemand: z.boolean().optional(),
+  /** A command's reason, for the audit entries of its calls that give none themselves. */
+  why: z.string().optional(),
   environment: z.record(z.string(), z.string().optional()).readonly(),
 });
 export type EngineCaller = z.infer<typeof engineCallerSchema>;
