@@ -15,14 +15,13 @@ import { confirmPreview } from '../running/consent.ts';
 import { printNote, printResult, UsageError } from '../starting/context.ts';
 import { type OutputLines, joinParagraphs } from '../printing/lines.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
-import { repeatedOption } from '../parsing/options.ts';
+import { repeatedOption, previewedChangeOptions } from '../parsing/options.ts';
 import { formatGrid, formatTable } from '../printing/table.ts';
 import { isAtTerminal } from '../starting/terminal.ts';
 import { secretFromStdin } from '../parsing/text-input.ts';
 import {
   callClusterWithAdvice,
   parseKvKey,
-  previewedChangeOptions,
   readClusterWithAdvice,
   currentKvReadOptions,
   resolveKvReadTarget,
@@ -49,7 +48,7 @@ export const authCommands = [
     options: currentKvReadOptions,
     async run(given, client) {
       const where = await resolveKvReadTarget(client, given);
-      const state = await readClusterWithAdvice(client, where.clusterId, () => client.access.get(where));
+      const state = await readClusterWithAdvice(client, client.access.get, where);
       printResult(given, state, () => describe(state));
     },
   }),
@@ -153,7 +152,7 @@ async function changeAccess(given: CommandArgs<typeof enableOptions>, client: En
     throw new UsageError('cannot read another password from stdin, because --sudo-password-stdin already uses it');
   // Wait for the hosts to answer, because the preview asks the nodes for their recent clients.
   const { clusterId } = await awaitObservedCluster(client, given.cluster);
-  const preview = await callClusterWithAdvice(client, clusterId, () => client.access.preview({ clusterId, change }));
+  const preview = await callClusterWithAdvice(client, client.access.preview, { clusterId, change });
   const { callers, runs } = preview;
   const isTurnedOn = change.kind === 'authEnable' && runs.length > 0;
   const more = callers.map((one) => `  ${callerVerdictLabels[one.verdict]}: ${clientName(one.client)}. ${one.reason}`);
@@ -165,7 +164,7 @@ async function changeAccess(given: CommandArgs<typeof enableOptions>, client: En
   if (yes && callers.length > 0) printNote(...more);
   const password = needsPassword(change) ? await newPassword() : null;
   const order = { clusterId, change, password, why: given.why ?? null };
-  const { outcome } = await callClusterWithAdvice(client, clusterId, () => client.access.change(order));
+  const { outcome } = await callClusterWithAdvice(client, client.access.change, order);
   printResult(given, { outcome, callers }, () => outcome);
 }
 

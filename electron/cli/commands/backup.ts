@@ -34,10 +34,10 @@ import {
 import { clusterSettingOptions } from '../parsing/cluster-options.ts';
 import { type CommandArgs, defineCommand, defineCommandGroup, type OptionValues } from '../parsing/command.ts';
 import { printPlannedSteps } from '../running/consent.ts';
-import { printNote, printResult, UsageError, withEngine } from '../starting/context.ts';
+import { printNote, printResult, UsageError } from '../starting/context.ts';
 import { findCluster, findNodeOrFormerMember, fetchStoredCluster } from '../parsing/find.ts';
 import { followAndPrintOperation, followOperation, printOperationOutcome } from '../running/follow.ts';
-import { type OutputLines, verbatim } from '../printing/lines.ts';
+import { verbatim } from '../printing/lines.ts';
 import { withWaitIndicator } from '../running/progress.ts';
 import { resolveLocalPath } from '../starting/local-path.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
@@ -88,17 +88,13 @@ export const backupCommands = [
       ...generationOption,
       ...auditReasonOption,
     },
-    engine: 'none',
-    run({ force = false, generation, why = null, ...given }) {
-      const backUp = async (client: EngineClient): Promise<void> => {
-        const cluster = await fetchStoredCluster(client, given.cluster);
-        const asKnownBy =
-          given.asKnownBy === undefined ? null : findNodeOrFormerMember(cluster, given.asKnownBy).nodeId;
-        const [path, recipients] = [resolveLocalPath(given.to), recipientsOf(given.encryptTo ?? [])];
-        const order = { clusterId: cluster.clusterId, path, force, asKnownBy, recipients, generation, why };
-        await followAndPrintOperation(given, client, client.backups.take(order), { path });
-      };
-      return withEngine(given, backUp, { isRepeatable: true });
+    isRepeatable: true,
+    async run({ force = false, generation, why = null, ...given }, client) {
+      const cluster = await fetchStoredCluster(client, given.cluster);
+      const asKnownBy = given.asKnownBy === undefined ? null : findNodeOrFormerMember(cluster, given.asKnownBy).nodeId;
+      const [path, recipients] = [resolveLocalPath(given.to), recipientsOf(given.encryptTo ?? [])];
+      const order = { clusterId: cluster.clusterId, path, force, asKnownBy, recipients, generation, why };
+      await followAndPrintOperation(given, client, client.backups.take(order), { path });
     },
   }),
   defineCommandGroup('backup', 'list and verify backups, and configure scheduled backups'),
@@ -108,16 +104,21 @@ export const backupCommands = [
     engine: 'reading',
     async run(given, client) {
       const found = await findBackups(client, given);
+      const rows = found.backups.map((one) => rowOf(one, given));
       printResult(given, found, () =>
-        found.backups.length === 0
+        rows.length === 0
           ? 'No backups are known to this console.'
           : {
-              outcome: formatGrid(
-                ['taken', 'cluster', 'revision', 'size', 'backup'],
-                found.backups.map((one) => rowOf(one, given)),
-              ),
+              outcome: formatGrid(['taken', 'cluster', 'revision', 'size', 'backup'], rows),
               details: describePeriods(found),
-              full: () => [found.backups.map((one) => describe(rowOf(one, given))), describePeriods(found)],
+              full: () => [
+                verbatim(
+                  rows.map(([taken, cluster, revision, ...rest]) =>
+                    [taken, cluster, `revision ${revision}`, ...rest].join('  '),
+                  ),
+                ),
+                describePeriods(found),
+              ],
             },
       );
       for (const line of found.rehearsals ? describeRestoreRehearsals(found.rehearsals) : []) printNote(line);
@@ -309,10 +310,6 @@ function rowOf(backup: ListedBackup | ScheduledBackup, { from }: OptionValues<ty
       ? `${from === undefined ? `${backup.name}  (${describeBackupCopies(backup)})` : path}${backup.isDiscarded ? '  (discarded history)' : ''}`
       : `${path}${backup.isCutOff ? '  (truncated)' : backup.isThere ? '' : '  (no longer there)'}`;
   return [formatSecond(createdAtUnixMs), clusterName, revision, formatBytes(snapshotBytes), where] as const;
-}
-
-function describe([taken, cluster, revision, size, where]: ReturnType<typeof rowOf>): OutputLines {
-  return verbatim(`${taken}  ${cluster}  revision ${revision}  ${size}  ${where}`);
 }
 
 /** Options for S3 that are not given stay as they are, unless the endpoint changes. Throws UsageError. */

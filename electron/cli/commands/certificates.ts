@@ -25,13 +25,13 @@ import {
   consentOptions,
   outputFileOption,
   passphraseOption,
+  previewedChangeOptions,
   auditReasonOption,
 } from '../parsing/options.ts';
 import { saveOutputFile } from '../running/output-file.ts';
 import { formatTable } from '../printing/table.ts';
 import { isAtTerminal } from '../starting/terminal.ts';
 import { readCertificateFile, readCertificateFiles, secretFromStdin } from '../parsing/text-input.ts';
-import { previewedChangeOptions } from './data.ts';
 
 const rotateOptions = {
   '--clients': 'renew all client certificates stored on this computer, not only those that expire within 30 days',

@@ -24,7 +24,7 @@ import { defineCommand } from '../parsing/command.ts';
 import { requireConsent, throwIfRefused } from '../running/consent.ts';
 import { CommandFailure, printResult, UsageError } from '../starting/context.ts';
 import { findNode } from '../parsing/find.ts';
-import { followOperation, printOperationOutcome } from '../running/follow.ts';
+import { followAndPrintOperation } from '../running/follow.ts';
 import { type OutputLines, joinParagraphs } from '../printing/lines.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
 import {
@@ -120,13 +120,8 @@ export const clientLimitCommand = defineCommand('clients limit <client>', {
     throwIfRefused(preview);
     addNotes(preview.warnings);
     if (!given.off) await requireConsent(given, { what: `${preview.words.title}.` });
-    const { operationId } = await client.actions.run({
-      ...order,
-      clusterId,
-      why: given.why ?? null,
-      consent: preview.consent,
-    });
-    printOperationOutcome(given, await followOperation(client, operationId));
+    const action = { ...order, clusterId, why: given.why ?? null, consent: preview.consent };
+    await followAndPrintOperation(given, client, client.actions.run(action));
   },
 });
 

@@ -14,7 +14,7 @@ import { CommandFailure, toCliFailure, printNote, UsageError } from '../starting
 import { findNode, fetchStoredCluster } from '../parsing/find.ts';
 import { showProgress } from '../running/progress.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
-import { clusterOption, parseTimeOption, auditReasonOption, yesOption } from '../parsing/options.ts';
+import { clusterOption, parseTimeOption } from '../parsing/options.ts';
 import { recoveryHints } from '../printing/stopped.ts';
 
 export const singleNodeReadOption = {
@@ -31,8 +31,6 @@ export const kvReadOptions = {
   '--at <time>': 'read at an earlier point in time: a relative time (15m), a time of day (14:02), or a date and time',
   ...ageIdentityOption,
 };
-/** The options of a change that is previewed first. */
-export const previewedChangeOptions = { ...clusterOption, ...yesOption, ...auditReasonOption };
 
 export type KvReadTarget = Awaited<ReturnType<typeof resolveKvReadTarget>>;
 
@@ -44,7 +42,7 @@ export async function resolveKvReadTarget(client: EngineClient, given: OptionVal
   if (given.at === undefined) return { ...source, revision: parseRevision(given.revision) };
   if (given.revision !== undefined) throw new UsageError('specify either --at or --revision');
   const timeQuery = { ...source, atUnixMs: parseTimeOption('--at', given.at) };
-  const { revision } = await readClusterWithAdvice(client, source.clusterId, () => client.kv.revisionAt(timeQuery));
+  const { revision } = await readClusterWithAdvice(client, client.kv.revisionAt, timeQuery);
   return { ...source, revision };
 }
 
@@ -107,36 +105,36 @@ export function parseRevision(text: string | undefined): number | null {
 }
 
 /** `readClusterWithAdvice` for a command that has --as-known-by, otherwise `callClusterWithAdvice`. */
-export type ClusterCallWrapper = <T>(client: EngineClient, clusterId: string, ask: () => Promise<T>) => Promise<T>;
+export type ClusterCallWrapper = typeof callClusterWithAdvice;
 
 /** If the cluster does not answer because of stopped nodes or faults, adds the commands that fix this to the failure. */
-export async function callClusterWithAdvice<T>(
+export async function callClusterWithAdvice<Order extends { clusterId: string }, T>(
   client: EngineClient,
-  clusterId: string,
-  ask: () => Promise<T>,
+  call: (order: Order) => Promise<T>,
+  order: Order,
 ): Promise<T> {
   try {
-    return await withArchiveProgress(client, clusterId, ask());
+    return await withArchiveProgress(client, order.clusterId, call(order));
   } catch (error) {
     const failure = toCliFailure(error);
     if (failure.kind !== 'noAnswer' && failure.kind !== 'changeUnknown') throw error;
-    const hints = recoveryHints(await awaitObservedCluster(client, clusterId));
+    const hints = recoveryHints(await awaitObservedCluster(client, order.clusterId));
     const nextStep = [...hints.map(upperFirst), failure.nextStep].join('\n');
     throw new CommandFailure({ ...failure, nextStep });
   }
 }
 
 /** If the cluster does not answer, the failure includes the command that reads from a single node. */
-export async function readClusterWithAdvice<T>(
+export async function readClusterWithAdvice<Order extends { clusterId: string }, T>(
   client: EngineClient,
-  clusterId: string,
-  ask: () => Promise<T>,
+  call: (order: Order) => Promise<T>,
+  order: Order,
 ): Promise<T> {
   try {
-    return await callClusterWithAdvice(client, clusterId, ask);
+    return await callClusterWithAdvice(client, call, order);
   } catch (error) {
     const failure = toCliFailure(error);
-    const nodes = (await client.fleet.get()).clusters.find((one) => one.clusterId === clusterId)?.nodes ?? [];
+    const nodes = (await client.fleet.get()).clusters.find((one) => one.clusterId === order.clusterId)?.nodes ?? [];
     const alone = (nodes.find(({ sample }) => sample !== null) ?? nodes[0])?.name;
     if (failure.kind !== 'noAnswer' || alone === undefined) throw error;
     const nextStep = `${failure.nextStep}\nTo read from a single node, whose data may be stale: ${formatRerunCommand({ '--as-known-by': alone })}`;

@@ -45,7 +45,7 @@ import {
   parsedNumberOrThrow,
   clusterOption,
   repeatedOption,
-  yesOption,
+  previewedChangeOptions,
 } from '../parsing/options.ts';
 import type { ReadOnlyClient } from '../starting/reading-client.ts';
 import { formatTable } from '../printing/table.ts';
@@ -95,9 +95,7 @@ const injectOptions = {
   '--in <layer>': { about: FAULT_LAYER_HELP, choices: faultLayers },
   '--ttl <duration>': ttlOption(faultTtlSetting.usual, formatDuration(faultTtlSetting.max)),
   ...settingOptions,
-  ...clusterOption,
-  ...yesOption,
-  ...auditReasonOption,
+  ...previewedChangeOptions,
 };
 type FaultOrder = OptionValues<typeof injectOptions> & {
   readonly kind: FaultKindName;
@@ -136,9 +134,7 @@ export const faultCommands = [
         DEFAULT_NODE_PAUSE_MS,
         `${formatDuration(MAX_NODE_PAUSE_MS.system)} if the node runs as a system service, otherwise ${formatDuration(MAX_NODE_PAUSE_MS.home)}`,
       ),
-      ...clusterOption,
-      ...yesOption,
-      ...auditReasonOption,
+      ...previewedChangeOptions,
     },
     run: (given, client) => inject({ ...given, targets: given.node, kind: 'pause' }, client),
   }),

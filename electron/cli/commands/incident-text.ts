@@ -29,13 +29,11 @@ export function incidentSummary(
       beganAtUnixMs <= explanation.toUnixMs && (endedAtUnixMs ?? Infinity) >= explanation.fromUnixMs,
   );
   const { notKnown, remedies } = explanation;
-  const { figures, timeline } = incidentReportIn(explanation);
+  const report = incidentReportIn(explanation);
+  const { figures, timeline } = report;
   const { reasons, others, stillDown, todo } = incidentFindingsByRole(explanation);
   const [causes, steps] = [reasons.map(headOf), todo.map(todoLines)];
-  const [changes, clients] = [
-    signalChangeLines(incidentReportIn(explanation)),
-    clientExperienceLines(incidentReportIn(explanation)),
-  ];
+  const [changes, clients] = [signalChangeLines(report), clientExperienceLines(report)];
   const down = stillDown.map((one) => [headOf(one), ...(todo.includes(one) ? [] : todoLines(one))]);
   const shown = {
     'Still down': down[0] ?? [],
@@ -131,8 +129,8 @@ export function incidentDetails(explanation: IncidentExplanation): OutputLines {
   ]);
 }
 
-export function causeLines({ title, text, evidence }: CauseFinding): string[] {
-  return [`${title}: ${text}`, ...indented(evidence.map((one) => one.text))];
+export function causeLines(finding: CauseFinding): string[] {
+  return [headOf(finding), ...indented(finding.evidence.map((one) => one.text))];
 }
 
 export function todoLines({ nextStep, remedies }: CauseFinding): string[] {
@@ -140,5 +138,5 @@ export function todoLines({ nextStep, remedies }: CauseFinding): string[] {
 }
 
 export function textSection(title: string, lines: readonly string[]): OutputLines[] {
-  return lines.length === 0 ? [] : [[title, lines.map((line) => `  ${line}`)]];
+  return lines.length === 0 ? [] : [[title, indented(lines)]];
 }

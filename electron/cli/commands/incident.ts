@@ -17,7 +17,7 @@ import { parseDurationInput } from '../../contract/basics/quantities.ts';
 import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { describeIncidentDuration, postMortemMarkdown } from '../../shared/post-mortem.ts';
-import { formatZonedTime, parseTimeInput } from '../../shared/times.ts';
+import { formatZonedTime } from '../../shared/times.ts';
 import { defineCommand, defineCommandGroup } from '../parsing/command.ts';
 import {
   type GlobalOptions,
@@ -31,6 +31,7 @@ import { joinParagraphs } from '../printing/lines.ts';
 import { awaitObservedCluster, awaitObservedClusters } from '../running/observed.ts';
 import {
   parsedNumberOrThrow,
+  parseTimeOption,
   clusterOption,
   millisecondsParser,
   periodFromOptions,
@@ -124,11 +125,7 @@ export const incidentCommands = [
         default: 'now',
       },
     },
-    prepare({ at }) {
-      const atUnixMs = parseTimeInput(at, { nowUnixMs: Date.now() });
-      if (typeof atUnixMs !== 'number') throw new UsageError(`--at ${at}: ${atUnixMs.message}`);
-      return atUnixMs;
-    },
+    prepare: ({ at }) => parseTimeOption('--at', at),
     async run(given, client, atUnixMs) {
       const { clusterId } = await awaitObservedCluster(client, given.cluster);
       const note = await client.incidents.addNote({ clusterId, atUnixMs, text: given.text });

@@ -44,7 +44,13 @@ import {
   UsageError,
 } from '../starting/context.ts';
 import { fetchStoredCluster } from '../parsing/find.ts';
-import { periodFromOptions, repeatedOption, parseTimeOption, integerParser } from '../parsing/options.ts';
+import {
+  periodFromOptions,
+  repeatedOption,
+  parseTimeOption,
+  integerParser,
+  previewedChangeOptions,
+} from '../parsing/options.ts';
 import { formatTable } from '../printing/table.ts';
 import {
   callClusterWithAdvice,
@@ -52,7 +58,6 @@ import {
   ageIdentityOption,
   parseKvKey,
   parseRevision,
-  previewedChangeOptions,
   readClusterWithAdvice,
   currentKvReadOptions,
   stampColumns,
@@ -96,8 +101,7 @@ export const keyChangeCommands = [
       const { revision: upTo, ...where } = await resolveKvReadTarget(client, given);
       await requirePatterns(client, { ...where, ...filter });
       const order = { ...where, ...filter, upTo, limit: given.count };
-      const ask = (archive?: ArchiveAccess) =>
-        readClusterWithAdvice(client, where.clusterId, () => client.kv.changes({ ...order, archive }));
+      const ask = (archive?: ArchiveAccess) => readClusterWithAdvice(client, client.kv.changes, { ...order, archive });
       // A plain listing of the latest changes skips the archived log at first, so that it does not wait for a replay.
       const isPlain = [given.from, given.to, given.revision, given.identity].every((one) => one === undefined);
       let list = await ask(isPlain ? undefined : where.archive);
@@ -152,9 +156,7 @@ It is safe to run the command again.`,
     async run(given, client, question) {
       const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
       await requirePatterns(client, { clusterId, ...question });
-      const preview = await callClusterWithAdvice(client, clusterId, () =>
-        client.kv.previewUndo({ clusterId, ...question }),
-      );
+      const preview = await callClusterWithAdvice(client, client.kv.previewUndo, { clusterId, ...question });
       const { plan, tallies, change } = preview;
       // With --seen, run even if nothing is left to write. The run finds the previous run's revisions, which are needed to
       // reverse the undo.
@@ -274,7 +276,7 @@ async function follow(
     const back = undoHint(state.last?.revisions ?? []);
     return [`To continue: ${formatRerunCommand(goOn)}`, back && `To revert the partial undo: ${back}`].filter(Boolean);
   };
-  const steps = runKeyUndo((step) => callClusterWithAdvice(client, order.clusterId, () => client.kv.undo(step)), order);
+  const steps = runKeyUndo((step) => callClusterWithAdvice(client, client.kv.undo, step), order);
   const batches = withBatchProgress(steps, (progress) => progress?.outcome);
   try {
     const last = await runBatches(batches, (progress) => (state.last = progress));
@@ -284,5 +286,5 @@ async function follow(
     const nextStep = [failure.nextStep, ...(failure.kind === 'noSuchRevision' ? [] : hints())].join('\n');
     throw new CommandFailure({ ...failure, nextStep });
   }
-  throw new Interrupted({ kind: 'interrupted', message: state.last?.outcome ?? '', nextStep: hints().join('\n') });
+  throw new Interrupted(state.last?.outcome ?? '', hints().join('\n'));
 }

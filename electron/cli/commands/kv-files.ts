@@ -22,13 +22,13 @@ import { fetchStoredCluster } from '../parsing/find.ts';
 import { showProgress } from '../running/progress.ts';
 import { openLargeInput } from '../parsing/large-input.ts';
 import { resolveLocalPath } from '../starting/local-path.ts';
+import { previewedChangeOptions } from '../parsing/options.ts';
 import { saveOutputFile } from '../running/output-file.ts';
 import { clearProgressLines, isTerminal, printRawData, showProgressLines } from '../printing/output.ts';
 import { wasInterrupted } from '../starting/signals.ts';
 import {
   callClusterWithAdvice,
   parseKvKey,
-  previewedChangeOptions,
   readClusterWithAdvice,
   kvReadOptions,
   resolveKvReadTarget,
@@ -53,10 +53,7 @@ export const keyFileCommands = [
     async run(given, client, path) {
       const { clusterId, name: cluster } = await fetchStoredCluster(client, given.cluster);
       const order = { ...(await resolveKvReadTarget(client, given)), cluster, prefix: parseKvKey(given.prefix ?? '') };
-      const parts = exportKeyChunks(
-        (page) => readClusterWithAdvice(client, clusterId, () => client.kv.export(page)),
-        order,
-      );
+      const parts = exportKeyChunks((page) => readClusterWithAdvice(client, client.kv.export, page), order);
       if (path !== null) {
         const { keys, revision } = await save(withBatchProgress(parts, exportProgress), path);
         const text = `Exported ${pluralize(keys, 'key')} at revision ${revision} to ${path}.`;
@@ -87,14 +84,11 @@ export const keyFileCommands = [
       await using _ = input;
       const { overwrite = false, leased: withLeased = false, why = null } = given;
       const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
-      const plan = await previewKeyImport(
-        (batch) => callClusterWithAdvice(client, clusterId, () => client.kv.previewImport(batch)),
-        {
-          clusterId,
-          file,
-          withLeased,
-        },
-      );
+      const plan = await previewKeyImport((batch) => callClusterWithAdvice(client, client.kv.previewImport, batch), {
+        clusterId,
+        file,
+        withLeased,
+      });
       const { tallies, missing, different, leased } = plan;
       const fileName = basename(given.file);
       const title = `Import ${fileName} into ${name}`;
@@ -104,7 +98,8 @@ export const keyFileCommands = [
       const last = await runBatches(batches, ({ outcome }) => {
         if (isTerminal('stderr')) showProgressLines([outcome]);
       }).finally(clearProgressLines);
-      if (last !== null && totalKeyCount(last.tallies) < plan.total) throw interrupted(last.outcome, 'To continue');
+      if (last !== null && totalKeyCount(last.tallies) < plan.total)
+        throw new Interrupted(last.outcome, `To continue: ${formatRerunCommand({})}`);
       printResult(
         given,
         { tallies: last?.tallies ?? emptyImportCounts },
@@ -134,10 +129,6 @@ function wordsOf({ tallies, leased }: KeyImportPlan, given: OptionValues<typeof 
           ]),
     ],
   };
-}
-
-function interrupted(message: string, purpose: string): Interrupted {
-  return new Interrupted({ kind: 'interrupted', message, nextStep: `${purpose}: ${formatRerunCommand({})}` });
 }
 
 function exportProgress(last: KeyExportChunk | null): string | undefined {

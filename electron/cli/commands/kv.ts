@@ -40,7 +40,7 @@ export const keyCommands = [
     async run(given, client) {
       const where = { ...(await resolveKvReadTarget(client, given)), prefix: parseKvKey(given.prefix ?? '') };
       const order = { ...where, from: null, delimiter: given.flat ? null : '/', limit: MAX_LISTED };
-      const page = await readClusterWithAdvice(client, where.clusterId, () => client.kv.list(order));
+      const page = await readClusterWithAdvice(client, client.kv.list, order);
       if (page.next !== null) printNote(`Only the first ${page.entries.length} lines are listed. Use a longer prefix.`);
       const rows = page.entries.map((one) =>
         one.kind === 'folder' ? [one.prefix, '', one.keys] : [one.key, one.modRevision, ''],
@@ -59,7 +59,7 @@ export const keyCommands = [
         key: parseKvKey(given.key),
         valueBytesUpTo: MAX_STORED_VALUE_BYTES,
       };
-      const answer = await readClusterWithAdvice(client, order.clusterId, () => client.kv.get(order));
+      const answer = await readClusterWithAdvice(client, client.kv.get, order);
       const { found } = answer;
       const source = `${answer.node} at revision ${answer.revision}`;
       if (found === null) throw noSuchKeyFailure(given.key, `according to ${source}`);
@@ -121,11 +121,7 @@ export const keyCommands = [
       let last: KeySearchResult | null = null;
       while (last === null || (last.next !== null && found.length < count)) {
         const order = { ...where, ...search, from: last?.next ?? null, limit: count - found.length };
-        last = await readClusterWithAdvice(
-          client,
-          where.clusterId,
-          (): Promise<KeySearchResult> => client.kv.find(order),
-        );
+        last = await readClusterWithAdvice(client, client.kv.find, order);
         found.push(...last.found);
       }
       const { node, revision, next } = last;
@@ -150,7 +146,7 @@ export const keyCommands = [
     },
     async run({ prefix, delimiter, ...given }, client) {
       const order = { ...(await resolveKvReadTarget(client, given)), prefix: parseKvKey(prefix ?? ''), delimiter };
-      const sizes = await readClusterWithAdvice(client, order.clusterId, () => client.kv.sizes(order));
+      const sizes = await readClusterWithAdvice(client, client.kv.sizes, order);
       const rows = [...keySizeRows(sizes), { ...sizes.total, name: '(all)' }].filter(({ keys }) => keys > 0);
       printResult(given, sizes, () => formatTable(rows, keySizeColumns) ?? noKeys(prefix));
     },
@@ -177,7 +173,7 @@ interface Key {
  */
 async function change(client: EngineClient, key: Key, make: () => Promise<{ revision: number }>): Promise<number> {
   try {
-    return (await callClusterWithAdvice(client, key.clusterId, make)).revision;
+    return (await callClusterWithAdvice(client, make, key)).revision;
   } catch (error) {
     const failure = toCliFailure(error);
     if (failure.kind !== 'changedSince') throw error;
@@ -190,7 +186,7 @@ async function change(client: EngineClient, key: Key, make: () => Promise<{ revi
  * has seen.
  */
 async function revisionToDelete(client: EngineClient, key: Key, seen: number | null): Promise<number> {
-  const current = await callClusterWithAdvice(client, key.clusterId, () => revisionOf(client, key));
+  const current = await callClusterWithAdvice(client, (at) => revisionOf(client, at), key);
   if (current === null && seen === null) throw noSuchKeyFailure(key.key, 'so there is nothing to delete');
   if (current !== null && (seen === null || seen === current)) return current;
   const now = current === null ? 'was deleted' : `was written at revision ${current}, not at ${seen}`;

@@ -16,13 +16,12 @@ import { defineCommand, defineCommandGroup } from '../parsing/command.ts';
 import { confirmPreview, type ConsentOptions } from '../running/consent.ts';
 import { CommandFailure, Interrupted, printNote, printResult, UsageError } from '../starting/context.ts';
 import { type OutputLines, joinParagraphs } from '../printing/lines.ts';
-import { integerParser } from '../parsing/options.ts';
+import { integerParser, previewedChangeOptions } from '../parsing/options.ts';
 import { formatGrid } from '../printing/table.ts';
 import {
   type ClusterCallWrapper,
   callClusterWithAdvice,
   parseKvKey,
-  previewedChangeOptions,
   readClusterWithAdvice,
   currentKvReadOptions,
   type KvReadTarget,
@@ -43,9 +42,7 @@ export const leaseCommands = [
     async run(given, client) {
       const order = { ...(await resolveKvReadTarget(client, given)), text: parseKvKey(given.text ?? '') };
       const { rows: leases, total } = await rowsUpTo(given.count, async (window) => {
-        const page = await readClusterWithAdvice(client, order.clusterId, () =>
-          client.leases.list({ ...order, ...window }),
-        );
+        const page = await readClusterWithAdvice(client, client.leases.list, { ...order, ...window });
         return { rows: page.leases, total: page.total };
       });
       const rows = leases.map((one) => [one.lease, ...timesOf(one), one.keyCount, one.keys[0] ?? '', grantorText(one)]);
@@ -105,7 +102,7 @@ export const leaseCommands = [
         plan: revocation.plan,
         why: given.why ?? null,
       };
-      const { revision } = await callClusterWithAdvice(client, where.clusterId, () => client.leases.revoke(order));
+      const { revision } = await callClusterWithAdvice(client, client.leases.revoke, order);
       printResult(given, { revision }, () => `Lease ${lease} was revoked at revision ${revision}.`);
     },
   }),
@@ -120,9 +117,7 @@ export const leaseCommands = [
         placesUpTo: MAX_LISTED_LOCK_WAITERS,
       };
       const { rows: locks, total } = await rowsUpTo(given.count, async (window) => {
-        const page = await readClusterWithAdvice(client, order.clusterId, () =>
-          client.leases.locks({ ...order, ...window }),
-        );
+        const page = await readClusterWithAdvice(client, client.leases.locks, { ...order, ...window });
         return { rows: page.locks, total: page.total };
       });
       const none = given.text
@@ -160,7 +155,7 @@ function parseLease(id: string): string {
 }
 
 async function leaseOf(client: EngineClient, asked: KvReadTarget & { lease: string }, ask: ClusterCallWrapper) {
-  const { found, ...rest } = await ask(client, asked.clusterId, () => client.leases.get(asked));
+  const { found, ...rest } = await ask(client, client.leases.get, asked);
   if (found !== null) return { found, ...rest };
   const message = `There is no lease ${asked.lease}. It may have expired or been revoked.`;
   throw new CommandFailure({ kind: 'notFound', message, nextStep: 'For a list of leases: synod lease list' });
@@ -200,9 +195,7 @@ async function revokeByClient(
   client: EngineClient,
   { clusterId, by, why }: { clusterId: string; by: string; why: string | null },
 ): Promise<void> {
-  const preview = await callClusterWithAdvice(client, clusterId, () =>
-    client.leases.previewRevokeBy({ clusterId, by }),
-  );
+  const preview = await callClusterWithAdvice(client, client.leases.previewRevokeBy, { clusterId, by });
   const { plan, grantors, keys, warnings } = preview;
   if (plan.total === 0)
     throw new CommandFailure({
@@ -216,17 +209,9 @@ async function revokeByClient(
     });
   await confirmPreview(given, preview, { more: keys.map((key) => `     deletes: ${key}`) });
   const order = { clusterId, plan, why };
-  const batches = runLeaseRevocation(
-    (step) => callClusterWithAdvice(client, clusterId, () => client.leases.revokeBy(step)),
-    order,
-  );
+  const batches = runLeaseRevocation((step) => callClusterWithAdvice(client, client.leases.revokeBy, step), order);
   const last = await runBatches(withBatchProgress(batches, (progress) => progress?.outcome));
-  if (!last?.isComplete)
-    throw new Interrupted({
-      kind: 'interrupted',
-      message: last?.outcome ?? '',
-      nextStep: `To continue: ${formatRerunCommand({})}`,
-    });
+  if (!last?.isComplete) throw new Interrupted(last?.outcome ?? '', `To continue: ${formatRerunCommand({})}`);
   const { outcome, revoked, isLowerBound, remaining } = last;
   printResult(given, { revoked, isLowerBound, remaining, grantors }, () => outcome);
 }

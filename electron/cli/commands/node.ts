@@ -8,7 +8,7 @@ import { findNode } from '../parsing/find.ts';
 import { printOperationOutcome } from '../running/follow.ts';
 import { verbatim } from '../printing/lines.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
-import { clusterOption, integerParser, auditReasonOption, yesOption } from '../parsing/options.ts';
+import { clusterOption, integerParser, previewedChangeOptions } from '../parsing/options.ts';
 
 const verbs = [
   { word: 'start', kind: 'nodeStart', what: 'start a stopped node' },
@@ -17,14 +17,12 @@ const verbs = [
   { word: 'kill', kind: 'nodeKill', what: 'kill a node with SIGKILL; its service manager restarts it' },
 ] as const satisfies readonly { word: string; kind: Action['kind']; what: string }[];
 
-const options = { ...clusterOption, ...yesOption, ...auditReasonOption };
-
 export const nodeCommands = [
   defineCommandGroup('node', 'start, stop, restart or kill a node, or read its logs'),
   ...verbs.map(({ word, kind, what }) =>
     defineCommand(`node ${word} <node>`, {
       about: what,
-      options,
+      options: previewedChangeOptions,
       async run(given, client) {
         const cluster = await awaitObservedCluster(client, given.cluster);
         const { nodeId } = findNode(cluster, given.node);
@@ -46,7 +44,7 @@ export const nodeCommands = [
   }),
   defineCommand('failover <node>', {
     about: 'transfer leadership to a node',
-    options,
+    options: previewedChangeOptions,
     async run(given, client) {
       const cluster = await awaitObservedCluster(client, given.cluster);
       const target = findNode(cluster, given.node).nodeId;

@@ -16,6 +16,7 @@ import {
   ENABLE_ARCHIVING_ADVICE,
 } from '../../contract/model/scheduled-backups.ts';
 import { pendingSettingsOf } from '../../contract/model/settings.ts';
+import { utcDay } from '../../shared/tables.ts';
 import { formatSynodCommand } from '../printing/rerun-command.ts';
 import { remedyHintsFor } from '../printing/hints.ts';
 import { type OutputLines } from '../printing/lines.ts';
@@ -48,8 +49,7 @@ function placementLines({ survival = [], leaderSite }: ClusterView): string[] {
 
 function certificatesLine({ certificatesExpireAtUnixMs: expireAt }: ClusterView): string[] {
   if (expireAt === null) return [];
-  const date = new Date(expireAt).toISOString().slice(0, 10);
-  return [`certificates: ${expireAt < Date.now() ? 'expired on' : 'valid until'} ${date}`];
+  return [`certificates: ${expireAt < Date.now() ? 'expired on' : 'valid until'} ${utcDay(expireAt)}`];
 }
 
 /**

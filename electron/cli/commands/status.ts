@@ -58,7 +58,7 @@ no client is being served; 5 health is unknown, the cluster is starting, or ther
           printResult(given, { clusters }, () => describeClusters(clusters, hosts));
           if (given.exitCode) process.exitCode = exitCodeOf(clusters);
         };
-        return withReadOnlyEngine(given, show, { isRepeatable: !given.watch });
+        return withReadOnlyEngine({ ...given, isRepeatable: !given.watch }, show);
       },
     }),
   ),

@@ -50,20 +50,14 @@ export class DemoCluster {
     const cluster = fleet.clusters[0];
     if (cluster === undefined) throw new Error('the demo has no cluster');
     const { tls } = await client.clusters.access({ clusterId: cluster.clusterId });
+    const readPem = (path: string) => readFileSync(path, 'utf8');
     const credentials = tls === null ? null : { ca: readPem(tls.ca), cert: readPem(tls.cert), key: readPem(tls.key) };
     const scheme = tls === null ? 'http' : 'https';
     const nodes = cluster.nodes.map((node) => {
       const endpoint = clientEndpointOf(node);
       const connect = () => new EtcdClient({ endpoint: `${scheme}://${endpoint}`, tls: credentials }, TIMEOUTS);
-      return {
-        nodeId: node.nodeId,
-        name: node.name,
-        hostId: node.hostId,
-        memberSlot: node.memberSlot,
-        endpoint,
-        client: connect(),
-        probe: connect(),
-      };
+      const { nodeId, name, hostId, memberSlot } = node;
+      return { nodeId, name, hostId, memberSlot, endpoint, client: connect(), probe: connect() };
     });
     return new DemoCluster(cluster.clusterId, nodes, tls);
   }
@@ -153,8 +147,4 @@ export async function retryUntil<T>(failure: string, timeoutMs: number, attempt:
     if (performance.now() > deadline) throw new Error(failure);
     await sleepMs(POLL_MS);
   }
-}
-
-function readPem(path: string): string {
-  return readFileSync(path, 'utf8');
 }

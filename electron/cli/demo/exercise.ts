@@ -4,6 +4,7 @@
  */
 
 import type { EngineClient } from '../../serve/engine-socket.ts';
+import { isolateMember } from '../../shared/partitions.ts';
 import { runAction } from '../running/act.ts';
 import { printNote } from '../starting/context.ts';
 import { DemoCluster, type DemoNode, retryUntil } from './endpoints.ts';
@@ -14,20 +15,7 @@ const PARTITION_TTL_MS = 60_000;
 /** After this many acknowledged writes, the cluster counts as working again. */
 const STEADY_WRITES = 200;
 
-export interface DemoScenarioResult {
-  readonly writesAcknowledged: number;
-  readonly writesLost: number;
-  readonly failover: { readonly from: string; readonly to: string; readonly unavailableMs: number };
-  readonly kill: { readonly node: string; readonly unavailableMs: number; readonly caughtUpMs: number };
-  readonly partition: {
-    readonly isolated: string;
-    readonly newLeader: string;
-    readonly unavailableMs: number;
-    readonly healedMs: number;
-  };
-}
-
-export async function runDemoScenario(client: EngineClient): Promise<DemoScenarioResult> {
+export async function runDemoScenario(client: EngineClient) {
   const cluster = await DemoCluster.connect(client);
   const writer = new DemoWriter(cluster.nodes.map((node) => node.client));
   try {
@@ -84,11 +72,10 @@ async function exercisePartition(client: EngineClient, cluster: DemoCluster, wri
   const leader = await cluster.leaderAmong(cluster.nodes, 0n, PATIENCE_MS);
   const others = cluster.nodes.filter((node) => node !== leader.node);
   printNote(`Isolating the leader, ${leader.node.name}.`);
-  const slot = leader.node.memberSlot;
-  const links = others.flatMap((node) => [
-    { from: slot, to: node.memberSlot },
-    { from: node.memberSlot, to: slot },
-  ]);
+  const links = isolateMember(
+    leader.node.memberSlot,
+    cluster.nodes.map(({ memberSlot }) => memberSlot),
+  );
   const startedAtMs = performance.now();
   await runAction(
     client,

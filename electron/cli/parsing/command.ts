@@ -100,6 +100,7 @@ export function defineCommand<
     readonly engine?: E;
     /** See `EngineUse`. */
     readonly isOnDemand?: boolean;
+    readonly isRepeatable?: boolean;
     /** Checks and reads input before the engine starts. */
     readonly prepare?: (given: Arguments<Usage, A> & CommandArgs<O>) => Prepared | Promise<Prepared>;
     readonly run: (given: Arguments<Usage, A> & CommandArgs<O>, client: Clients[E], prepared: Prepared) => unknown;
@@ -127,13 +128,14 @@ export function defineCommand<
         reading: withReadOnlyEngine,
         none: () => run(),
       };
-      await engines[spec.engine ?? 'existing']({ ...given, isOnDemand: spec.isOnDemand }, run).catch(
-        (error: unknown) => {
-          if (!(error instanceof OnlyShown)) throw error;
-          printNote(error.message);
-          process.exitCode = planExitCodes.pending;
-        },
-      );
+      await engines[spec.engine ?? 'existing'](
+        { ...given, isOnDemand: spec.isOnDemand, isRepeatable: spec.isRepeatable },
+        run,
+      ).catch((error: unknown) => {
+        if (!(error instanceof OnlyShown)) throw error;
+        printNote(error.message);
+        process.exitCode = planExitCodes.pending;
+      });
     });
   };
 }

@@ -10,6 +10,8 @@ import { printNote, UsageError } from '../starting/context.ts';
 export const clusterOption = { '--cluster <cluster>': 'cluster to use; optional if there is only one cluster' };
 export const auditReasonOption = { '--why <text>': 'reason to record in the audit log' };
 export const yesOption = { '--yes': 'proceed without asking for confirmation' };
+/** The options of a change that is previewed first. */
+export const previewedChangeOptions = { ...clusterOption, ...yesOption, ...auditReasonOption };
 
 export const downgradeOption = {
   '--allow-downgrade':

@@ -113,11 +113,10 @@ function goesOn(operation: Operation | null): Interrupted {
   const clusterId = operation?.clusterId ?? null;
   const stop =
     clusterId === null ? '' : `\nTo stop it: ${formatSynodCommand(['cluster', 'stop-operation', clusterId])}`;
-  return new Interrupted({
-    kind: 'interrupted',
-    message: `This command has stopped. "${operation?.title ?? 'The operation'}" continues in the running console.`,
-    nextStep: `The console shows its progress. For the result: ${formatSynodCommand(['audit', '--limit', '1'])}${stop}`,
-  });
+  return new Interrupted(
+    `This command has stopped. "${operation?.title ?? 'The operation'}" continues in the running console.`,
+    `The console shows its progress. For the result: ${formatSynodCommand(['audit', '--limit', '1'])}${stop}`,
+  );
 }
 
 /** The failure after Ctrl-C. Includes the engine's message, unless that only says that the operation was stopped. */
@@ -126,13 +125,11 @@ export function interruptedFailureOf(
   { during, goOn }: { during: string; goOn: string },
 ): Interrupted {
   const isReported = failure !== null && failure.kind !== 'aborted';
-  return new Interrupted({
+  const message = `"${title}" was stopped${during === '' ? '' : ` during ${during}`}.${isReported ? ` ${failure.message}` : ''}`;
+  return new Interrupted(message, `Completed steps are kept. To continue: ${goOn}`, {
     ...failure,
     // Omit the remote command that was running: it did not fail, and it may be a script of many lines.
     ...(!isReported && { command: null }),
-    kind: 'interrupted',
-    message: `"${title}" was stopped${during === '' ? '' : ` during ${during}`}.${isReported ? ` ${failure.message}` : ''}`,
-    nextStep: `Completed steps are kept. To continue: ${goOn}`,
     remedies: undefined,
   });
 }

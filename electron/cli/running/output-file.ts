@@ -19,8 +19,7 @@ export async function saveOutputFile<T>(
   const stopListening = onFirstInterrupt(() => {
     markCommandInterrupted();
     const nextStep = `To start again: ${formatRerunCommand({})}`;
-    const message = 'The export was stopped. No file was written.';
-    pressed.abort(new Interrupted({ kind: 'interrupted', message, nextStep }));
+    pressed.abort(new Interrupted('The export was stopped. No file was written.', nextStep));
   });
   const toError = (cause: unknown) => outputFileError(name, cause);
   return await writeWholeFile(resolveLocalPath(name), { ...options, toError }, (file) => {

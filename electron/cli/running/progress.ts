@@ -27,10 +27,10 @@ export function showProgress(lines: () => readonly string[]): () => void {
 }
 
 /** Shows what the command is waiting for, and for how long. */
-export async function withWaitIndicator<T>(what: string, work: Promise<T>): Promise<T> {
+export async function withWaitIndicator<T>(what: string | (() => string), work: Promise<T>): Promise<T> {
   const startedAtMs = performance.now();
   const stopTelling = showProgress(() => [
-    `  ${Math.round((performance.now() - startedAtMs) / 1000)} s so far: ${what}`,
+    `  ${Math.round((performance.now() - startedAtMs) / 1000)} s so far: ${typeof what === 'string' ? what : what()}`,
   ]);
   return await work.finally(stopTelling);
 }

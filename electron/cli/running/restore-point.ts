@@ -15,7 +15,7 @@ import type { OptionOverrides } from '../printing/rerun-command.ts';
 import { resolveBackupLocation, readBackupSecrets, type backupSourceOptions } from './backup-source.ts';
 import type { OptionValues } from '../parsing/command.ts';
 import { Interrupted, UsageError } from '../starting/context.ts';
-import { showProgress } from './progress.ts';
+import { withWaitIndicator } from './progress.ts';
 import { parseTimeOption, integerParser } from '../parsing/options.ts';
 import { markCommandInterrupted, onFirstInterrupt } from '../starting/signals.ts';
 
@@ -86,22 +86,17 @@ export async function followReplay<Done extends { kind: 'done' }>(
     markCommandInterrupted();
     left.abort();
   });
-  const startedAtMs = performance.now();
   let doing = 'listing the backup destination';
-  const stopTelling = showProgress(() => [
-    `  ${Math.round((performance.now() - startedAtMs) / 1000)} s so far: ${doing}`,
-  ]);
   try {
-    return await awaitReplayResult<Done>(begin(left.signal), ({ text }) => (doing = text));
+    const result = awaitReplayResult<Done>(begin(left.signal), ({ text }) => (doing = text));
+    return await withWaitIndicator(() => doing, result);
   } catch (error) {
     if (!left.signal.aborted) throw error;
-    throw new Interrupted({
-      kind: 'interrupted',
-      message: 'The replay was stopped. Nothing was changed.',
-      nextStep: 'Run the command again to restart the replay.',
-    });
+    throw new Interrupted(
+      'The replay was stopped. Nothing was changed.',
+      'Run the command again to restart the replay.',
+    );
   } finally {
-    stopTelling();
     stopListening();
   }
 }

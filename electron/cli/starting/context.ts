@@ -35,6 +35,8 @@ interface EngineUse extends GlobalOptions {
   readonly why?: string | undefined;
   /** The engine connects only to the clusters that the command asks about. Default: true if a cluster is named. */
   readonly isOnDemand?: boolean | undefined;
+  /** The command changes nothing, so it is retried if the engine exits meanwhile. */
+  readonly isRepeatable?: boolean | undefined;
 }
 
 /** Exit codes of `cluster plan` and `cluster apply`. Their 2 does not mean wrong use. */
@@ -73,7 +75,11 @@ export class CommandFailure extends Error {
 }
 
 /** Ctrl-C was pressed while an operation ran. The failure says in what state it is. */
-export class Interrupted extends CommandFailure {}
+export class Interrupted extends CommandFailure {
+  constructor(message: string, nextStep: string, facts: Partial<Failure> = {}) {
+    super({ ...facts, kind: 'interrupted', message, nextStep });
+  }
+}
 
 /** How Ctrl-C stops an operation, by engine client. */
 const stopping = new WeakMap<EngineClient, EngineHandle['stop']>();
@@ -113,17 +119,12 @@ const missing = (stateDir: string) =>
 
 /**
  * Runs `work` with the state directory's running engine, or starts an engine that other commands may join.
- * `isRepeatable`: `work` changes nothing, so it is retried if the engine exits meanwhile. Throws UsageError if the
- * directory is missing.
+ * Throws UsageError if the directory is missing.
  */
-export async function withEngine<T>(
-  given: EngineUse,
-  work: (client: EngineClient) => Promise<T>,
-  { isRepeatable = false } = {},
-): Promise<T> {
+export async function withEngine<T>(given: EngineUse, work: (client: EngineClient) => Promise<T>): Promise<T> {
   const stateDir = resolveStateDir(given.state);
   if (isGivenStateDirMissing(stateDir)) throw new UsageError(`the ${missing(stateDir)}`);
-  return await withEngineOf(stateDir, work, { ...given, isRepeatable });
+  return await withEngineOf(stateDir, work, given);
 }
 
 /**
@@ -133,14 +134,13 @@ export async function withEngine<T>(
 export async function withReadOnlyEngine<T>(
   given: EngineUse,
   work: (client: ReadOnlyClient) => Promise<T>,
-  { isRepeatable = false } = {},
 ): Promise<T> {
   const stateDir = resolveStateDir(given.state);
-  if (!isGivenStateDirMissing(stateDir)) return await withEngineOf(stateDir, work, { ...given, isRepeatable });
+  if (!isGivenStateDirMissing(stateDir)) return await withEngineOf(stateDir, work, given);
   printNote(`The ${missing(stateDir)}`);
   const empty = mkdtempSync(join(tmpdir(), 'synod-'));
   try {
-    return await withEngineOf(empty, work, { ...given, isRepeatable });
+    return await withEngineOf(empty, work, given);
   } finally {
     rmSync(empty, { recursive: true, force: true });
   }
@@ -153,7 +153,7 @@ export async function withEngineCreatingStateDir<T>(
 ): Promise<T> {
   const stateDir = resolveStateDir(given.state);
   printNewStateDirNotice(stateDir);
-  return await withEngineOf(stateDir, work, { ...given, isRepeatable: false });
+  return await withEngineOf(stateDir, work, given);
 }
 
 export function printNewStateDirNotice(stateDir: string): void {
@@ -165,7 +165,7 @@ const MAX_ATTEMPTS = 3;
 async function withEngineOf<T>(
   stateDir: string,
   work: (client: EngineClient) => Promise<T>,
-  { cluster, isOnDemand = cluster !== undefined, why, isRepeatable }: EngineUse & { isRepeatable: boolean },
+  { cluster, isOnDemand = cluster !== undefined, why, isRepeatable }: EngineUse,
 ): Promise<T> {
   if (!optionalWhySchema.safeParse(why).success)
     throw new CommandFailure({
@@ -199,7 +199,7 @@ async function withEngineOf<T>(
 
 /** The sudo password that was given for all hosts of this command. */
 let sudoPassword: string | null = null;
-export const rememberSudoPassword = (password: string | null): void => void (sudoPassword = password);
+export const rememberSudoPassword = (password: string): void => void (sudoPassword = password);
 
 /** An unreachable host is ignored here. The step that needs the host reports the error. */
 export async function provideSudoPassword(
