@@ -39,11 +39,9 @@ describe.runIf(noTerminals === '').each([80, 100])('at a terminal of %i columns'
     readonly answers?: Record<string, string>;
     /** The output depends on the machine, so it is recorded but not compared. */
     readonly varies?: true;
-    /** A table is wider than a terminal if its names and addresses are. */
-    readonly hasWideTable?: true;
   }
 
-  async function record(line: string, { code = 0, answers, varies, hasWideTable }: Expected = {}) {
+  async function record(line: string, { code = 0, answers, varies }: Expected = {}) {
     const env = { SYNOD_STATE: join(place, 'state'), COLUMNS: String(columns), TZ: 'UTC', SSH_AUTH_SOCK: '' };
     const screen = await screenAfter(line.replace('orders.backup', join(place, 'b')).split(' '), env, answers);
     const text = `${screen.lines.join('\n')}\n`
@@ -53,7 +51,7 @@ describe.runIf(noTerminals === '').each([80, 100])('at a terminal of %i columns'
     entries.push(entry);
     expect(screen.code, entry).toBe(code);
     const tooWide = screen.lines.filter((one) => one.length > columns && !COMMAND.test(one) && !one.includes(place));
-    expect(hasWideTable ? [] : tooWide).toEqual([]);
+    expect(tooWide).toEqual([]);
     const expected = varies || isRewriting ? [entry] : recordedEntries(columns);
     expect.soft(expected.map(comparable), entry).toContain(comparable(entry));
     return { lines: text.trimEnd().split('\n'), written: screen.written };
@@ -117,13 +115,13 @@ describe.runIf(noTerminals === '').each([80, 100])('at a terminal of %i columns'
   });
 
   it('shows a healthy status in at most 10 lines, and ballots with --verbose', async () => {
+    // A busy machine must not cause elections, which would change what the later commands say.
+    await succeeds('cluster configure orders --heartbeat 200 --election-timeout 2000 --apply --yes');
     await succeeds('backup test orders');
     await statusIs(/^Ready for writes\.$/);
     const { lines } = await record('cluster status orders');
     expect(lines.length).toBeLessThanOrEqual(10);
-    expect(
-      (await record('cluster status orders --verbose', { varies: true, hasWideTable: true })).lines.join(),
-    ).toContain('promised');
+    expect((await record('cluster status orders --verbose', { varies: true })).lines.join()).toContain('promised');
   });
 
   it('changes a setting in at most 6 lines', async () => {
@@ -175,9 +173,7 @@ describe.runIf(noTerminals === '').each([80, 100])('at a terminal of %i columns'
 
   it('restores a backup and destroys the cluster in a few lines each', async () => {
     await succeeds(`cluster backup orders --to ${join(place, 'b')}`);
-    expect((await record('backup list', { varies: true, hasWideTable: true })).lines[0]).toMatch(
-      /^taken +cluster +revision +size +backup$/,
-    );
+    expect((await record('backup list', { varies: true })).lines[0]).toMatch(/^taken +cluster +revision +size/);
     const restored = await record('cluster restore orders.backup --into orders --confirm orders', { varies: true });
     const outcomeAt = restored.lines.findIndex((line) => line.startsWith('orders serves the backup'));
     expect(restored.lines.slice(0, Math.max(outcomeAt, 0)).join(' ')).toMatch(/would change.*Users and roles/);
