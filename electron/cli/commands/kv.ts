@@ -120,7 +120,8 @@ export const keyCommands = [
       const found: KeySearchResult['found'] = [];
       let last: KeySearchResult | null = null;
       while (last === null || (last.next !== null && found.length < count)) {
-        const order = { ...where, ...search, from: last?.next ?? null, limit: count - found.length };
+        const from: KeySearchResult['next'] = last?.next ?? null;
+        const order = { ...where, ...search, from, limit: count - found.length };
         last = await readClusterWithAdvice(client, client.kv.find, order);
         found.push(...last.found);
       }

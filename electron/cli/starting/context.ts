@@ -199,7 +199,7 @@ async function withEngineOf<T>(
 
 /** The sudo password that was given for all hosts of this command. */
 let sudoPassword: string | null = null;
-export const rememberSudoPassword = (password: string): void => void (sudoPassword = password);
+export const rememberSudoPassword = (password: string | null): void => void (sudoPassword = password);
 
 /** An unreachable host is ignored here. The step that needs the host reports the error. */
 export async function provideSudoPassword(
