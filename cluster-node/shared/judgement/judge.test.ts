@@ -152,7 +152,7 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
   nodeIsolated: [[alone, alone, alone], 'bad Writes have stopped: all 3 nodes are cut off from the others.'],
   nodeAstray: [third(electing), 'warn Fine, but node-3 does not follow the leader.'],
   nodeStarting: [third('starting'), 'warn Fine, but node-3 is starting.'],
-  nodeStalls: [[{ hasStoodStill: true }], 'warn Fine, but node-1 is frozen.'],
+  nodeStalls: [[{ hasStoodStill: true }], 'warn Fine, but node-1 has stalled.'],
   linePoor: [
     [probing({ 2: 'ok', 3: 'dropped' }), probing({ 1: 'ok', 3: 'ok' }), probing({ 1: 'ok', 2: 'dropped' })],
     'warn Some clients cannot connect: node-3 has a network that is saturated or drops packets.',

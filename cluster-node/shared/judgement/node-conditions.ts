@@ -227,7 +227,7 @@ export const nodeConditions = {
       ({ hasStoodStill }) => hasStoodStill && tenselessOccurrence('Its process stalled for several seconds.'),
     ),
     formerly: 'nodeFrozen',
-    says: ['is frozen', 'was frozen'],
+    says: ['has stalled', 'stalled'],
     advice: ({ hosts }) => `Check the load, the swap and the hypervisor of ${hosts}.`,
   },
   nodeCrashing: {

@@ -8,7 +8,7 @@ import { healthConditionNames, healthConditions } from './judge.ts';
 import type { HealthProblem } from './health-problem.ts';
 
 const WINDOW_UNITS = 60;
-/** The episodes must fill this share of the time since the first episode, and add up to `LEAST_UNITS`. */
+/** The episodes must fill this share of the time since the first episode, and add up to `MIN_UNITS`. */
 const SHARE = 0.05;
 const MIN_UNITS = 1.5;
 const MIN_SPELLS = 4;
