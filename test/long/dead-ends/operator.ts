@@ -96,5 +96,7 @@ function commandOf(remedy: Remedy): string[] {
 function asksForConsent(command: string): boolean {
   let found: Command = program;
   for (const word of command.split(' ')) found = found.commands.find((one) => one.name() === word) ?? found;
-  return found.options.some(({ long }) => long === '--yes');
+  const has = (option: string) => found.options.some(({ long }) => long === option);
+  // A command that changes the hosts only with --apply asks only then.
+  return has('--yes') && (!has('--apply') || command.split(' ').includes('--apply'));
 }
