@@ -12,7 +12,7 @@ import { KvClient } from '../../fixtures/kv-client.ts';
 import { COMMIT_OF, hasReleased, releasedCommand } from '../../fixtures/released-bundle.ts';
 import { Synod } from '../../fixtures/released/synod.ts';
 import { DEADLINE_MS } from '../../fixtures/until.ts';
-import { withConsole } from './upgrade-from.ts';
+import { withConsole } from '../../system/cli/upgrade-from.ts';
 
 /** The versions that the nodes below `folder` run, found as SECURITY.md advises. */
 function runtimesIn(folder: string): string[] {
