@@ -3,7 +3,7 @@
  * files stay in the state directory for an hour, or until the engine exits.
  */
 import { rmSync } from 'node:fs';
-import { mkdir, mkdtemp, open, rm, stat } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import {
   missingBackupSettingOf,
