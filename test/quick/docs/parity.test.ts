@@ -70,7 +70,9 @@ const actions = [...actionSchema.options, ...accessChangeSchema.options]
 function usedIn(pattern: string): Set<string> {
   const files = globSync(pattern, { cwd: root }).filter((file) => !file.includes('.test.'));
   const source = files.map((file) => readFileSync(join(root, file), 'utf8').replace(/\n\s*\./g, '.')).join('\n');
-  const isCalled = (call: string) => new RegExp(`\\.${call}(\\(|\\.(\\w+Options|call)\\b)`).test(source);
+  // A call is made directly, through TanStack Query, or by a helper that takes it as an argument.
+  const isCalled = (call: string) =>
+    new RegExp(`\\.${call}(\\(|\\.(\\w+Options|call)\\b)|\\bclient\\.${call},`).test(source);
   const isMade = (kind: string) => new RegExp(`(\\bkind: [^,;\\n]*|request\\()'${kind}'`).test(source);
   return new Set([...calls.filter(isCalled), ...actions.filter(isMade)]);
 }
