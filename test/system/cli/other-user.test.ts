@@ -24,7 +24,7 @@ const script = join(root, 'dist/cli/synod.js');
 const mayBecomeUser =
   process.geteuid?.() === 0 && spawnSync(process.execPath, [script, '-V'], { uid: USER }).status === 0;
 
-it.skipIf(mayBecomeUser)('skipped: needs root, and a checkout that other users can read', ({ skip }) => skip());
+if (!mayBecomeUser) it('skipped: needs root, and a checkout that other users can read', ({ skip }) => skip());
 
 describe.runIf(mayBecomeUser)("root in another user's state directory", { timeout: 60_000 }, () => {
   let folder = '';
@@ -76,7 +76,7 @@ describe.runIf(mayBecomeUser)("root in another user's state directory", { timeou
     plantLink(join(state, 'engine.json'), join(folder, 'private'));
     const { code, said } = synod(['--state', state, 'ca', 'list']);
     expect([code, readFileSync(join(folder, 'private'), 'utf8')]).toEqual([1, 'unchanged']);
-    expect(said).toMatch(/permission denied.*This command ran as user/s);
+    expect(said).toMatch(/permission is denied.*This command ran as user/s);
   });
 
   it.for(['link', 'link/below', '../link-of-root'])(

@@ -63,13 +63,13 @@ describe.runIf(noTerminals === '').each([80, 100])('at a terminal of %i columns'
     return result;
   }
 
-  const statusIs = (headline: RegExp) =>
+  const statusIs = (headline: RegExp, isSettled = (_: ClusterView) => true) =>
     until(
       `the status ${headline}`,
       async () => {
         const [cluster] = (await succeeds('status'))['clusters'] as ClusterView[];
-        const lags = cluster?.nodes.some(({ position }) => position?.lagSlots);
-        return !lags && headline.test(cluster?.health.headline ?? '');
+        if (cluster === undefined || cluster.nodes.some(({ position }) => position?.lagSlots)) return false;
+        return headline.test(cluster.health.headline) && isSettled(cluster);
       },
       90_000,
     );
@@ -116,9 +116,9 @@ describe.runIf(noTerminals === '').each([80, 100])('at a terminal of %i columns'
 
   it('shows a healthy status in at most 10 lines, and ballots with --verbose', async () => {
     // A busy machine must not cause elections, which would change what the later commands say.
-    await succeeds('cluster configure orders --heartbeat 200 --election-timeout 2000 --apply --yes');
+    await succeeds('cluster configure orders --election-timeout 2000 --apply --yes');
     await succeeds('backup test orders');
-    await statusIs(/^Ready for writes\.$/);
+    await statusIs(/^Ready for writes\.$/, ({ backups }) => Boolean(backups?.lastAtUnixMs));
     const { lines } = await record('cluster status orders');
     expect(lines.length).toBeLessThanOrEqual(10);
     expect((await record('cluster status orders --verbose', { varies: true })).lines.join()).toContain('promised');
@@ -133,16 +133,19 @@ describe.runIf(noTerminals === '').each([80, 100])('at a terminal of %i columns'
 
   it('says once that a failover is needless, and leaves no warnings after a restart', async () => {
     await succeeds('failover node-1');
+    await statusIs(/^Ready for writes\.$/, ({ nodes }) => nodes[0]?.condition === 'leader');
     expect((await record('failover node-1')).lines).toHaveLength(1);
     expect((await record('node restart node-2')).lines).toHaveLength(1);
   });
 
   it('has one next step while a host is dead, and during an outage', async () => {
     await addresses.cutPower('host-3');
-    await statusIs(/^Ready for writes, but node-3 does not respond\.$/);
+    await statusIs(/^Ready for writes, but node-3 does not respond\.$/, ({ wayOut }) =>
+      /db3 is up/.test(wayOut?.nextStep ?? ''),
+    );
     const impaired = await record('cluster status orders');
     await succeeds('node stop node-2 --yes');
-    await statusIs(/^Writes have stopped: node-2 is stopped\.$/);
+    await statusIs(/^Writes have stopped: node-2 is stopped\.$/, ({ nodes }) => nodes[0]?.condition === 'minority');
     await until('the incident', async () => (await outageId()) !== undefined);
     const stopped = await record('cluster status orders');
     for (const { lines } of [impaired, stopped])
@@ -162,7 +165,7 @@ describe.runIf(noTerminals === '').each([80, 100])('at a terminal of %i columns'
   });
 
   it('says that a replacement is done and what is left, and shows the step at which the cleanup fails', async () => {
-    await statusIs(/^Ready for writes/);
+    await statusIs(/^Ready for writes/, ({ quorum }) => quorum.working === 2);
     const { lines } = await record('cluster replace-node orders node-3 db4 --yes');
     expect(lines[0]).toMatch(/^node-4 on db4 has replaced node-3/);
     expect(lines.join()).not.toMatch(/SSH|skipped|During the change/);
