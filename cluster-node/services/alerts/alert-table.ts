@@ -4,6 +4,7 @@ import type { AlertSilence } from '../../shared/contract/services/alert-settings
 import { healthConditionNames, healthConditions } from '../../shared/judgement/judge.ts';
 import {
   MAX_OBSERVATION_SPAN_MS,
+  MAX_PAUSE_UNITS,
   type ProblemRecurrence,
   RecurrenceTracker,
   problemReportDelayMs,
@@ -53,6 +54,8 @@ export class AlertTable {
   /** Problems without an open alert. `lead`: the polls that found the problem, minus those that did not. */
   readonly #suspected = new Map<string, { readonly since: ClockTimes; lead: number }>();
   readonly #recurrences = new RecurrenceTracker<LocatedHealthProblem>();
+  /** The causes for which an alert about short episodes has been sent since it last was closed. */
+  readonly #namedCauses = new Map<string, Set<string | undefined>>();
   readonly #outage = new PrevailingOutage();
   #seen: ReadonlySet<string> = new Set();
 
@@ -189,9 +192,17 @@ export class AlertTable {
     // An ongoing episode may still become sustained, and then gets its own alert.
     const hasJustEnded = seenMsAgo > 0 && seenMsAgo <= MAX_OBSERVATION_SPAN_MS;
     if (isOpen ? known.recurredAtUnixMs === undefined || key !== ownKeyOf(trouble) : !hasJustEnded) return false;
-    // Episodes of another cause neither reword nor prolong an alert. They get their own when it has ended.
-    if (isOpen && known.advice && known.advice.cause !== trouble.causeName) return false;
-    const alert = isOpen ? known : this.#open(trouble, input.unixMs - beganMsAgo, input);
+    const named = (isOpen && this.#namedCauses.get(key)) || new Set();
+    this.#namedCauses.set(key, named.add(isOpen ? known.advice?.cause : trouble.causeName));
+    // Another cause is sent once, as a new occurrence. Until then, and afterwards, its episodes keep the alert open.
+    const isOther = isOpen && known.advice !== undefined && known.advice.cause !== trouble.causeName;
+    const isNew = trouble.causeName !== undefined && !named.has(trouble.causeName);
+    const isOutdated = input.unixMs - (known?.recurredAtUnixMs ?? 0) > MAX_PAUSE_UNITS * input.afterMs;
+    if (isOther && !(hasJustEnded && (isNew || isOutdated))) {
+      this.#sight(known, input);
+      return true;
+    }
+    const alert = isOpen && !isOther ? known : this.#open(trouble, input.unixMs - beganMsAgo, input);
     this.#sight({ ...alert, ...wordsOf(trouble), recurredAtUnixMs: input.unixMs - seenMsAgo }, input);
     return true;
   }
@@ -257,6 +268,7 @@ export class AlertTable {
       if (at >= MAX_ALERTS || unixMs - (alert.endedAtUnixMs ?? unixMs) > KEPT_MS) {
         this.#alerts.delete(alert.key);
         this.#sighted.delete(alert.key);
+        this.#namedCauses.delete(alert.key);
       } else if (Object.keys(alert.told).some((receiver) => !receivers.includes(receiver))) {
         const delivered = Object.entries(alert.told).filter(([receiver]) => receivers.includes(receiver));
         this.#alerts.set(alert.key, { ...alert, told: Object.fromEntries(delivered) });

@@ -125,19 +125,22 @@ test.each([[[1, 2]], [[2, 3]]])('short outages of %j add up to one alert, which 
   expect(delivered(site)).toEqual([recurring, ...OF_LONE_NODE]);
 });
 
-test('short outages of another cause get an alert of their own', async () => {
+test.each([
+  ['one after the other', '0000000011111111', ['end slowDisk']],
+  ['in turns', `00000000${'10'.repeat(30)}`, []],
+])('short outages of two causes are each sent once: %s', async (_, order, between) => {
   const site = await calm();
-  for (const problem of [{ writePendingMs: 9000 }, { alarms: [{ kind: 'diskFull' as const, text: 'full' }] }])
-    for (let time = 0; time < 8; time++) {
-      for (const slot of [2, 3]) site.extras.set(slot, problem);
-      await site.run(4);
-      site.extras.clear();
-      await site.run(12);
-    }
+  const problems = [{ writePendingMs: 9000 }, { alarms: [{ kind: 'diskFull' as const, text: 'full' }] }];
+  for (const which of order) {
+    for (const slot of [2, 3]) site.extras.set(slot, problems[Number(which)]!);
+    await site.run(4);
+    site.extras.clear();
+    await site.run(12);
+  }
   const outages = site.messages.flatMap(({ notices }) => notices).filter(({ alert }) => alert.condition === 'noQuorum');
   expect(outages.map(({ of, alert }) => `${of} ${alert.advice?.cause}`)).toEqual([
     'beginning slowDisk',
-    'end slowDisk',
+    ...between,
     'beginning diskFull',
   ]);
 });

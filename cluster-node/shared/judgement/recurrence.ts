@@ -13,7 +13,7 @@ const SHARE = 0.05;
 const MIN_UNITS = 1.5;
 const MIN_SPELLS = 4;
 /** A problem has stopped recurring after twice its longest recent pause, or at most this long. */
-const MAX_PAUSE_UNITS = 24;
+export const MAX_PAUSE_UNITS = 24;
 /** A problem caused by planned work must last this long, so that a restart is not reported. */
 const PLANNED_UNITS = 6;
 /** The maximum time that a single observation accounts for. */
