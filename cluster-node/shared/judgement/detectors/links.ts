@@ -18,6 +18,8 @@ export const MIN_LOST_HEARTBEATS = 3;
 const FAST_TRIPS_RATIO = 0.25;
 /** A silence that takes this share of an interruption is a cut, whatever came before it. */
 const CUT_RATIO = 0.85;
+/** A silence of this length begins a new interruption, so that a cut is found after any amount of loss. */
+const CERTAIN_CUT_MS = 30_000;
 /** The weight of one sample in the host's usual number of retransmissions. */
 const USUAL_WEIGHT = 0.1;
 
@@ -99,6 +101,7 @@ export class LinkDetector {
   #open = new Map<number, { readonly link: LinkInterruption; retransmits: number }>();
   #nowMs = 0;
   #usualRetransmits = 0;
+  #usualSamples = 0;
 
   /** Call it for each sample, in order. */
   take(sample: UntimedSample, timing: LinkTiming): void {
@@ -111,6 +114,7 @@ export class LinkDetector {
     for (const peer of sample.peers) {
       const { memberSlot, silentMs, heartbeats } = peer;
       let open = before.get(memberSlot);
+      if ((silentMs ?? 0) > CERTAIN_CUT_MS && !open?.link.isCut(timing)) open = undefined;
       if (areHeartbeatsLate(peer, sample.longestPauseMs ?? 0, timing)) {
         open ??= { link: new LinkInterruption(this.#usualRetransmits), retransmits: 0 };
         open.link.add(peer, span, isCoarseSample(sample) ? 0 : retransmits);
@@ -125,7 +129,10 @@ export class LinkDetector {
         if (link.isLossy(open.retransmits)) lossyLinks.push({ memberSlot, isProven: link.provesLoss });
       }
     }
-    if (this.#open.size === 0) this.#usualRetransmits += (retransmits - this.#usualRetransmits) * USUAL_WEIGHT;
+    // Retransmissions to a peer that is gone are usual for as long as it is gone.
+    if (this.#open.size === longSilent.length)
+      this.#usualRetransmits +=
+        (retransmits - this.#usualRetransmits) * Math.max(USUAL_WEIGHT, 1 / ++this.#usualSamples);
     this.report = { longSilent, ...(lossyLinks.length > 0 && { lossyLinks }) };
   }
 }

@@ -33,6 +33,19 @@ it('reports loss while it lasts, and does not take a silence within it for a cut
   expect(found.flatMap(({ longSilent }) => longSilent)).toEqual([]);
 });
 
+it('finds a cut after minutes of loss', () => {
+  expect(verdictsOn([300, lossy], [31, silent]).at(-1)?.longSilent).toEqual([2]);
+});
+
+it('does not take retransmissions to a dead peer for proof of loss at another', () => {
+  const beside = (other: ReturnType<typeof peer>, second: number) => ({
+    tcpRetransmits: 3,
+    peers: [...other.peers, { memberSlot: 3, silentMs: second * 1000, heartbeats: 0 }],
+  });
+  const found = verdictsOn([20, calm], [30, (at) => beside(calm(), at)], [8, (at) => beside(peer(1100, 5), 30 + at)]);
+  expect(found.at(-1)?.lossyLinks).toEqual([{ memberSlot: 2, isProven: false }]);
+});
+
 it.each([
   ['a sender that stalls', { ...peer(1100, 5), tcpRetransmits: 0 }],
   ['a full queue', { ...peer(1100, 5, 900), tcpRetransmits: 8 }],
