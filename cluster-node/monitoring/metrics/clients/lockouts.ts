@@ -9,6 +9,7 @@ import {
 import {
   FailureStreak,
   MAX_CLIENT_BACKOFF_MS,
+  MAX_TYPOS,
   REFUSAL_OVERLAP_MS,
 } from '../../../shared/judgement/detectors/lasting-failures.ts';
 import type { MeteredCall, KeyedClient } from './counted-call.ts';
@@ -23,8 +24,8 @@ const REGULAR_CALLS = 3;
 /** Rejected writes are regular answers: it takes `count` of them, each within `writes` writes of the one before. */
 const PERSISTENT_REJECTIONS = { count: 8, writes: 20 };
 
-/** A command such as etcdctl makes at most `calls` calls on its connection. Up to `count` denied commands are typos. */
-const TYPOS = { calls: 2, count: 6 };
+/** A command such as etcdctl makes at most this many calls on its connection. */
+const CALLS_PER_COMMAND = 2;
 
 interface Known {
   readonly client: Client;
@@ -62,11 +63,11 @@ const OF_REQUESTS: ReadonlySet<ClientFailureKind> = new Set(['tooLarge', 'denied
 type Call = Pick<MeteredCall, 'who' | 'isWrite'> & Partial<Pick<MeteredCall, 'ordinal'>>;
 
 const isDeniedCommand = ({ ordinal = Infinity }: Call, failure: Failing['failure']) =>
-  failure === 'denied' && ordinal <= TYPOS.calls;
+  failure === 'denied' && ordinal <= CALLS_PER_COMMAND;
 
 const mayBeTypos = (...all: readonly Pick<Failing, 'streak' | 'isOfCommands'>[]) =>
   all.every(({ isOfCommands }) => isOfCommands) &&
-  all.reduce((sum, { streak }) => sum + streak.failures, 0) <= TYPOS.count;
+  all.reduce((sum, { streak }) => sum + streak.failures, 0) <= MAX_TYPOS;
 
 export class ClientLockoutTracker {
   readonly #known = new Map<string, Known>();

@@ -11,6 +11,8 @@ export const CLIENT_RETRY_GAP_MS = 10_000;
 export const REFUSAL_OVERLAP_MS = 2000;
 /** Fewer failures are a one-off mistake, such as a password that was mistyped twice. */
 export const MIN_REPEATED_FAILURES = 3;
+/** Up to this many denied commands may be an administrator's typos. */
+export const MAX_TYPOS = 6;
 /** Failures with no success between them last if the first and the last are this far apart. */
 const UNBROKEN_MS = 3000;
 /** Failures among successes also happen in a healthy cluster, such as when a client restarts. They last from here on. */

@@ -11,7 +11,7 @@ const JUDGED_MS = 5000;
 /** An episode counts once the node has been denied this much CPU time. */
 const MIN_DENIED_MS = 1200;
 /** A single good second does not end an episode. */
-const MAX_UNSTARVED_MS = 1500;
+export const MAX_UNSTARVED_MS = 1500;
 /** The kernel counts only part of a stall as waiting for memory, and the rest as waiting for the disk or a CPU. */
 const MEMORY_WAIT_RATIO = 0.2;
 export const BETWEEN_MEMORY_STALLS_MS = 5000;

@@ -26,6 +26,7 @@ import {
 import {
   arePersistent,
   CLIENT_RETRY_GAP_MS,
+  MAX_TYPOS,
   MIN_REPEATED_FAILURES,
   PERSISTENT_FAILURES,
 } from '../../../../cluster-node/shared/judgement/detectors/lasting-failures.ts';
@@ -109,6 +110,7 @@ function findRefusals(
   return refusalEpisodes(facts, kind).flatMap(({ count, isLasting, ...episode }) => {
     if (!isLasting && count < (demand?.resource === 'requests' ? MIN_REPEATED_FAILURES : PERSISTENT_FAILURES.count))
       return [];
+    if (!isLasting && kind === 'denied' && count <= MAX_TYPOS) return [];
     const traffic = trafficInPeriod(facts.nodes, episode);
     const { who: mostRefused, what } = dominantTrafficSource(traffic, countOf);
     const isVictim = kind === 'overloaded' && isTrafficFromBacklog(facts, episode);

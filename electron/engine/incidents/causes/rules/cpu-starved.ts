@@ -3,6 +3,7 @@ import { BUSY_CPU_RATIO } from '../../../../../cluster-node/shared/contract/comm
 import {
   CpuShortageDetector,
   deniedCpuMs,
+  MAX_UNSTARVED_MS,
   waitsForCpu,
 } from '../../../../../cluster-node/shared/judgement/detectors/shortage.ts';
 import { type Episode, episodesOf, periodMs, toPeriod } from '../../../../shared/periods.ts';
@@ -61,7 +62,7 @@ function starvedEpisodes(node: NodeIncidentFacts): Episode<TimedSample>[] {
     if (detector.isShort) short.add(sample);
     return isStarved && !wasNodeDown(node, sample);
   });
-  return episodesOf(starved).filter(({ parts }) => parts.some((sample) => short.has(sample)));
+  return episodesOf(starved, MAX_UNSTARVED_MS).filter(({ parts }) => parts.some((sample) => short.has(sample)));
 }
 
 /** The node gets too little CPU time to record anything, but its host reports why. */
