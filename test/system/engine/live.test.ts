@@ -164,7 +164,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     expect(after.leader!.ballot).toBeGreaterThan(before.leader!.ballot);
     const again = await run({ kind: 'failover', clusterId, target: target.nodeId });
     expect(again).toMatchObject({ outcome: `${target.name} is already the leader; nothing to do.`, steps: [] });
-    await eventAbout(new RegExp(`^${target.name} is the leader$`), /^now/);
+    await eventAbout(new RegExp(`^${target.name} is the leader$`), /^from this time/);
   });
 
   it('loses its leader to kill -9 and has it back', async () => {

@@ -53,7 +53,7 @@ describe('the timeline', () => {
     now += 2000;
     timeline.tick();
     timeline.tick();
-    expect(reported()).toEqual(['node-2 is the leader now']);
+    expect(reported()).toEqual(['node-2 is the leader from this time']);
   });
 
   it('tells the loss of a peer once, and its return only then', () => {
@@ -152,7 +152,7 @@ describe('the timeline', () => {
     from(1, [first]);
     from(2, [second]);
     settle();
-    expect(reported()).toEqual(['node-2 is the leader now', 'node-1 is the leader now']);
+    expect(reported()).toEqual(['node-2 is the leader from this time', 'node-1 is the leader from this time']);
   });
 
   it('tells that a host is lost and heard again, not each attempt', () => {

@@ -253,7 +253,7 @@ export class TimelineRecorder {
       nodeId: leader?.nodeId ?? null,
       level: 'leader',
       subject: `${leader?.name ?? `member ${change.memberSlot}`} is the leader`,
-      text: `now${waited}`,
+      text: `from this time${waited}`,
       atUnixMs: change.atUnixMs,
     });
     // A change that was reported late may have a lower ballot.
