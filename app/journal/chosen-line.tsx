@@ -37,7 +37,12 @@ export function SelectedLogLine(props: {
       </header>
       <ScrollRegion label="Text of the line" className="mt-1 max-h-44 overflow-auto">
         <p className="text-sm break-words whitespace-pre-wrap">{read?.message ?? line.line}</p>
-        {read && <TermList rows={read.fields} className="mt-1.5 gap-y-0.5 text-xs [&>dd]:font-mono" />}
+        {read && (
+          <TermList
+            rows={read.fields.map(([name, value]) => [name, value || '""'])}
+            className="mt-1.5 gap-y-0.5 text-xs [&>dd]:font-mono"
+          />
+        )}
       </ScrollRegion>
     </section>
   );
