@@ -1,6 +1,7 @@
 /**
  * The stages of a request, from top to bottom, for gRPC and the JSON gateway alike. The transport calls stages 1 to 4
- * when a request's headers arrive, and the others when its message has.
+ * when a request's headers arrive, and the others when its message has. The gateway reads the body before it
+ * identifies the caller.
  */
 import type { Socket } from 'node:net';
 import { etcdErrors } from '../../kv/errors.ts';

@@ -57,7 +57,7 @@ function putIdentity(
   text.samples({ name: 'synod_node_info', help: 'Information about this node; always 1.', type: 'gauge' }, [
     { labels, value: 1 },
   ]);
-  const help = 'When the first certificate of this node expires, in seconds since 1970.';
+  const help = 'When the first certificate of this node expires, in seconds since 1970. Excludes client certificates.';
   text.gauge('synod_certificates_expiry_timestamp_seconds', help, certificatesEndAtUnixMs / 1000);
 }
 
