@@ -188,11 +188,11 @@ test("without a leader, the gateway answers 504 at the client's deadline, and ot
   onTestFinished(stop);
   const statusOf = async (path: string, timeout: string) => {
     const init = { method: 'POST', body: JSON.stringify({ key: all.key }), headers: { 'Grpc-Timeout': timeout } };
-    return (await fetch(`${endpoint}/v3/kv/${path}`, init)).status;
+    return (await fetch(`${endpoint}/v3/${path}`, init)).status;
   };
-  expect([await statusOf('put', '200m'), await statusOf('range', '200m'), await statusOf('put', '1M')]).toEqual([
-    504, 504, 503,
-  ]);
+  expect(await statusOf('kv/range', '200m')).toBe(504);
+  for (const path of ['kv/put', 'lock/lock', 'election/campaign'])
+    expect([path, await statusOf(path, '200m'), await statusOf(path, '1M')]).toEqual([path, 504, 503]);
 });
 
 test.for([129, 200])(

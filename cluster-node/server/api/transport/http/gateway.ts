@@ -140,21 +140,18 @@ function serveUnary<C extends CallContext>(asked: Answering<C, UnaryMethodOf<C>>
   response
     .finally(() => clearTimeout(deadline))
     .then(send)
-    .catch((error: unknown) => {
-      if (!endedWaitAtDeadline(error, asked)) return fail(asked, error);
-      counted.failed(grpcStatusOf(error));
-      fail(asked, deadlineExceededError());
-    });
+    .catch((error: unknown) => failAfterWait(asked, error));
 }
 
 /** The node stops waiting for a leader shortly before the client's deadline. To the client, the call has then expired. */
-function endedWaitAtDeadline<C extends CallContext>(
-  error: unknown,
-  { counted, askedMs }: Answering<C, UnaryMethodOf<C>>,
-): boolean {
+function failAfterWait(asked: Answerable & { readonly askedMs: number }, error: unknown): void {
+  const { counted, askedMs } = asked;
   const reason = unavailabilityOf(error)?.reason;
   const hasWaited = reason === 'noLeader' || reason === 'timeout';
-  return hasWaited && performance.now() - counted.startedAtMs >= askedMs - 2 * TIME_TO_ANSWER_MS;
+  if (!hasWaited || performance.now() - counted.startedAtMs < askedMs - 2 * TIME_TO_ANSWER_MS)
+    return fail(asked, error);
+  counted.failed(grpcStatusOf(error));
+  fail(asked, deadlineExceededError());
 }
 
 function sendInChunks({ answer, counted }: Answerable, long: ChunkedResponse): void {
@@ -231,7 +228,7 @@ function serveConversation<C extends CallContext>(asked: Answering<C, BidiMethod
     fail: (error) => {
       if (!speaker.isOpen) return;
       isEnded = true;
-      if (!hasBegun) return fail(asked, error);
+      if (!hasBegun) return failAfterWait(asked, error);
       counted.failed(grpcStatusOf(error));
       answer.write(Buffer.from(`${JSON.stringify({ error: bodyOf(error) })}\n`));
       answer.end();
