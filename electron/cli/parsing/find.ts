@@ -36,8 +36,10 @@ export async function fetchStoredCluster(client: ReadOnlyClient, nameOrId: strin
   return cluster;
 }
 
-export function noteIfBehind({ name, isBehind }: ClusterView): void {
+export function noteIfBehind({ name, isBehind, hasNoRecord }: ClusterView): void {
   if (isBehind) printNote(`This console is behind, so its copy of ${name} is outdated. See "synod status ${name}".`);
+  if (hasNoRecord)
+    printNote(`No host has a record of ${name}, so this console's copy may be outdated. See "synod status ${name}".`);
 }
 
 /** The fleet after this cluster's hosts were asked for a newer record. null: the hosts of all clusters. */

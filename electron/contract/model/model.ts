@@ -346,6 +346,8 @@ export const clusterViewSchema = z.object({
   hasUnrecordedMembers: z.boolean().optional(),
   /** This console cannot import the hosts' record, so its members and settings may be outdated. `unfinished` says why. */
   isBehind: z.boolean().optional(),
+  /** All hosts answer, and none has the cluster's record. Another console may have destroyed the cluster. */
+  hasNoRecord: z.boolean().optional(),
   /** Too many nodes are unreachable or cannot start. If that is for good, the cluster can be recovered. */
   hasLostMajority: z.boolean().optional(),
   /** Nodes that the cluster has removed, but that are still on their hosts. */

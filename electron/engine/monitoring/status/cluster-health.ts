@@ -26,7 +26,9 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
   ];
   const points = all.map(({ text }) => text);
   const remedies: Remedy[] = clients ? remediesForClients(clients, status) : [];
-  if (clients === null && level === 'bad') remedies.push({ kind: 'readRunbook', runbook: 'no-quorum' });
+  // A console that is behind judges nodes that the cluster may no longer have.
+  if (clients === null && level === 'bad' && !status.behind)
+    remedies.push({ kind: 'readRunbook', runbook: 'no-quorum' });
   if (findings.some(({ condition }) => healthConditions[condition].incident?.[0] === 'certificates'))
     remedies.unshift(certificateRenewalRemedy(status.cluster.name, status.keys));
   for (const { client } of activeClientLimitsIn(status.members.map(({ sample }) => sample?.serving)))
@@ -37,7 +39,10 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
   return {
     level,
     ...(level === 'ok' && (busy.overload || isFilling) && { shownLevel: 'warn' }),
-    headline: healthHeadlineOf(verdict, 'Ready for writes'),
+    headline:
+      status.behind && status.hasNoRecord
+        ? 'Its hosts no longer have this cluster; this console is behind.'
+        : healthHeadlineOf(verdict, 'Ready for writes'),
     detail: points.join(' '),
     points,
     pointKinds: all.map(({ kind }) => kind),

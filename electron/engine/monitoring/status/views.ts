@@ -129,13 +129,14 @@ export function clusterView(observed: ObservedCluster): ClusterView {
   ];
   const survival = currentDomainTolerance(status);
   const leaderSite = leaderSiteOf(status);
+  const noRecord = status.behind ? [] : describeNoRecord(status);
   const unfinished = [
     // Hide unfinished work while a change runs, which may finish it, unless this console is behind, which no change can
     // fix.
     ...(status.runningChange && !status.behind
       ? []
       : unfinishedWorkOf(status).flatMap(({ advice, isHidden }) => (isHidden ? [] : advice))),
-    ...(status.behind ? [] : describeNoRecord(status)),
+    ...noRecord,
     ...describeUnmanagedMembers(status),
     ...describeDamagedKeys(status),
   ];
@@ -179,6 +180,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
     ...remediesOf(unfinished),
     ...(hasUnrecordedMembers(status) && { hasUnrecordedMembers: true }),
     ...(status.behind && { isBehind: true }),
+    ...(noRecord.length > 0 && { hasNoRecord: true }),
     ...(!status.behind && hasLostMajority(status) && { hasLostMajority: true }),
     leaving: observed.leaving.map(({ nodeId, name, hostId }) => ({ nodeId, name, hostId })),
   };

@@ -328,8 +328,9 @@ describe('a console stays behind, and changes nothing', () => {
       const status = await bob.view(({ isBehind }) => isBehind === true);
       expect(status.unfinished).toEqual([saying('now serve a different cluster of the same name')]);
       expect(
-        JSON.stringify(status).match(/.{0,80}(recover|restoreInPlace|replaceNode|hasLostMajority).{0,40}/gi),
+        JSON.stringify(status).match(/.{0,80}(recover|restoreInPlace|replaceNode|hasLostMajority|no-quorum).{0,40}/gi),
       ).toBeNull();
+      expect(status.health.headline).toContain('Its hosts no longer have this cluster');
       expect(status.wayOut?.remedies).toMatchObject([{ kind: 'destroyCluster' }, { kind: 'adoptCluster' }]);
       await expect(endpointsAt(bob)).rejects.toThrow('different cluster');
       const { refusals } = await bob.calls.recoveries.preview({ clusterId: bob.clusterId });
@@ -339,6 +340,16 @@ describe('a console stays behind, and changes nothing', () => {
       await Promise.all([ann.whole(), bob.whole()]);
       await expectNothingToApply(ann);
     });
+
+  story('or says that no host has a record, if another console has destroyed the cluster', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage);
+    expect((await current(bob)).hasNoRecord).toBeUndefined();
+    bob.close();
+    await ann.done(ann.destroy());
+    await bob.reopen(1, { waits: false });
+    expect(await current(bob)).toMatchObject({ hasNoRecord: true, unfinished: [saying('No host has a record')] });
+    await bob.done(bob.destroy());
+  });
 
   story('only until that host is added', async (ann, stage) => {
     const bob = await secondConsole(ann, stage, [1, 2, 3]);
