@@ -21,7 +21,7 @@ import { flushOutput, tolerateClosedOutput, stdoutClosedSignal, print, printJson
 import { createCliProgram } from './program.ts';
 import { printHeldNotes, printProse } from './printing/report.ts';
 import { exitAsInterrupted, handleLauncherCtrlC, wasInterrupted } from './starting/signals.ts';
-import { assumedUser } from './starting/state-owner.ts';
+import { assumedIdentity } from './starting/state-owner.ts';
 import { formatUsageError } from './parsing/wrong-use.ts';
 
 /** Set by the build from package.json. */
@@ -50,9 +50,10 @@ try {
   await program.parseAsync(process.argv);
 } catch (error) {
   process.exitCode = report(error);
-  if (assumedUser() !== null)
+  const assumed = assumedIdentity();
+  if (assumed !== null)
     printNote(
-      `This command ran as user ${assumedUser()}, who owns the state directory, and not with the rights of root.`,
+      `This command ran as user ${assumed.user}, who owns the state directory, and not with the rights of root.`,
     );
 }
 printHeldNotes();

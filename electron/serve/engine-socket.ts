@@ -13,7 +13,12 @@ import type { Contract } from '../contract/contract.ts';
 import type { EngineCaller } from '../engine/state/computer/caller.ts';
 import { connectPrivately } from '../engine/state/computer/private-socket.ts';
 import { FailureError } from '../engine/state/failures/failure.ts';
-import { CONSOLE_ADDRESS_PATH, CALLER_INTRODUCTION_HEADER, ENGINE_OPENED_BY_HEADER } from './socket-protocol.ts';
+import {
+  CONSOLE_ADDRESS_PATH,
+  CALLER_INTRODUCTION_HEADER,
+  ENGINE_OPENED_BY_HEADER,
+  RECORDS_REASON_HEADER,
+} from './socket-protocol.ts';
 import { engineSocketPath } from './socket-server.ts';
 
 // A normal import of `node:http` would also load Node's `fetch`, which takes a tenth of a command's startup time.
@@ -58,6 +63,8 @@ export interface EngineSocketConnection {
   readonly isOfCommand: boolean;
   /** The engine is from a release before 0.2, and ignores the fields that it does not know. */
   readonly isEarlier: boolean;
+  /** The engine records only the reasons that are part of a call. */
+  readonly ignoresReason: boolean;
 }
 
 /**
@@ -105,7 +112,9 @@ export async function keepEngineAlive(stateDir: string, version: string): Promis
   }
 }
 
-type Dialed = Pick<EngineSocketConnection, 'isOfCommand' | 'isEarlier'> & { readonly socket: WebSocket };
+type Dialed = Pick<EngineSocketConnection, 'isOfCommand' | 'isEarlier' | 'ignoresReason'> & {
+  readonly socket: WebSocket;
+};
 
 async function dial(stateDir: string, caller: EngineCaller): Promise<Dialed | null> {
   const path = engineSocketPath(stateDir);
@@ -136,7 +145,13 @@ async function introduce(connection: Socket, caller: EngineCaller, handshakeTime
   const upgraded = Promise.withResolvers<IncomingMessage>();
   socket.once('upgrade', upgraded.resolve);
   await new Promise((resolve, reject) => socket.once('open', resolve).on('error', reject));
-  const openedBy = (await upgraded.promise).headers[ENGINE_OPENED_BY_HEADER];
+  const { headers } = await upgraded.promise;
+  const openedBy = headers[ENGINE_OPENED_BY_HEADER];
   if (openedBy !== undefined) socket.send(JSON.stringify(caller));
-  return { socket, isOfCommand: openedBy === 'command', isEarlier: openedBy === undefined };
+  return {
+    socket,
+    isOfCommand: openedBy === 'command',
+    isEarlier: openedBy === undefined,
+    ignoresReason: !(RECORDS_REASON_HEADER in headers),
+  };
 }

@@ -6,7 +6,12 @@ import { type WebSocket, WebSocketServer } from 'ws';
 import type { Engine } from '../engine/engine.ts';
 import { type EngineCaller, engineCallerSchema } from '../engine/state/computer/caller.ts';
 import { serveRpcClient, MAX_RPC_MESSAGE_BYTES } from './rpc-client.ts';
-import { CONSOLE_ADDRESS_PATH, CALLER_INTRODUCTION_HEADER, ENGINE_OPENED_BY_HEADER } from './socket-protocol.ts';
+import {
+  CONSOLE_ADDRESS_PATH,
+  CALLER_INTRODUCTION_HEADER,
+  ENGINE_OPENED_BY_HEADER,
+  RECORDS_REASON_HEADER,
+} from './socket-protocol.ts';
 
 // An import of this module would also load Node's `fetch`.
 const { createServer } = process.getBuiltinModule('node:http');
@@ -33,7 +38,7 @@ export function createEngineSocketHandler(
   const admitted = new WeakMap<Socket, EngineCaller>();
   const sockets = new WebSocketServer({ server, maxPayload: MAX_RPC_MESSAGE_BYTES });
   sockets.on('headers', (headers) =>
-    headers.push(`${ENGINE_OPENED_BY_HEADER}: ${isOfCommand ? 'command' : 'console'}`),
+    headers.push(`${ENGINE_OPENED_BY_HEADER}: ${isOfCommand ? 'command' : 'console'}`, `${RECORDS_REASON_HEADER}: yes`),
   );
   sockets.on('connection', (webSocket, { headers, socket }) => {
     const admit = (caller: EngineCaller): void => {

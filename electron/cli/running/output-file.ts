@@ -4,8 +4,10 @@ import { type WholeFileOptions, writeWholeFile } from '../../engine/state/comput
 import { raceWithAbort } from '../../shared/or-aborted.ts';
 import { CommandFailure, Interrupted, UsageError } from '../starting/context.ts';
 import { resolveLocalPath } from '../starting/local-path.ts';
+import { printRawData } from '../printing/output.ts';
 import { formatRerunCommand } from '../printing/rerun-command.ts';
 import { markCommandInterrupted, onFirstInterrupt } from '../starting/signals.ts';
+import { assumedIdentity } from '../starting/state-owner.ts';
 
 type Write = (data: string | Uint8Array) => Promise<void>;
 
@@ -15,6 +17,9 @@ export async function saveOutputFile<T>(
   fill: (write: Write) => Promise<T>,
   options: Omit<WholeFileOptions, 'toError'> = {},
 ): Promise<T> {
+  // The owner of the state directory may not open root's pipe again.
+  if (name === '/dev/stdout' && options.ifExists === 'overwrite' && assumedIdentity() !== null)
+    return await fill((data) => printRawData(Buffer.from(data)));
   const pressed = new AbortController();
   const stopListening = onFirstInterrupt(() => {
     markCommandInterrupted();

@@ -176,13 +176,15 @@ async function withEngineOf<T>(
   // Imported late, so that commands without an engine start fast.
   const { joinOrOpenEngine } = await import('./engine.ts');
   for (let attempt = 1; ; attempt++) {
-    const { client, close, stop, isOver, isOfCommand, isEarlier } = await joinOrOpenEngine(stateDir, {
+    const { client, close, stop, isOver, isOfCommand, isEarlier, ignoresReason } = await joinOrOpenEngine(stateDir, {
       canAnswer: isAtTerminal(),
       isOnDemand,
       why,
     });
     stopping.set(client, stop);
     if (isEarlier) earlier.add(client);
+    if (why && ignoresReason)
+      printNote('warning: the running console is an earlier release, which does not record --why for every command.');
     try {
       await provideSudoPassword(client, { isOnDemand });
       return await answering(client, work);

@@ -14,14 +14,13 @@ import { type EngineSocket, engineSocketPath, openEngineSocket } from '../../ser
 import { hasLauncher, registerSharedEngine, waitUntilResumed } from './launcher.ts';
 import { loadEngineResources } from './resources.ts';
 import { installSignalHandlers, wasSignalled } from './signals.ts';
-import { becomeOwnerOfStateDir } from './state-owner.ts';
+import { assumedIdentity, becomeOwnerOfStateDir } from './state-owner.ts';
 
 /** The `dist` folder. This file is bundled into dist/cli/. */
 export const distDir = fileURLToPath(new URL('..', import.meta.url));
 
 /** Starts an engine for this state folder. */
 export async function openEngine(stateDir: string, { isDemo = false, isOnDemand = false } = {}): Promise<Engine> {
-  becomeOwnerOfStateDir(stateDir, fileURLToPath(import.meta.url));
   const [{ createEngine }, { createEngineLogger }] = await Promise.all([
     import('../../engine/engine.ts'),
     import('../printing/log.ts'),
@@ -62,14 +61,16 @@ export interface EngineHandle {
   readonly isOver: () => boolean;
   readonly isOfCommand: boolean;
   readonly isEarlier?: boolean;
+  readonly ignoresReason?: boolean;
 }
 
-export function joinOrOpenEngine(
+export async function joinOrOpenEngine(
   stateDir: string,
   needs: Pick<EngineCaller, 'canAnswer' | 'isOnDemand' | 'why'>,
 ): Promise<EngineHandle> {
-  const caller = { isConsole: false, ...needs, environment: process.env };
-  return retryJoinOrOpenEngine(
+  becomeOwnerOfStateDir(stateDir);
+  const caller = { isConsole: false, ...needs, user: assumedIdentity()?.startedBy, environment: process.env };
+  return await retryJoinOrOpenEngine(
     () => join(stateDir, caller),
     () => open(stateDir, caller),
   );

@@ -1,10 +1,12 @@
 /**
- * Root may use another user's state directory, with sudo or from cron. The process then becomes that user before it opens
+ * Root may use another user's state directory, with sudo or from cron. The process then becomes that user before it uses
  * the directory. Its files belong to that user, and a link that the user has put there leads nowhere that the user cannot go.
  */
 import { existsSync, lstatSync, readlinkSync, realpathSync, type Stats, statSync } from 'node:fs';
 import { homedir, userInfo } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { shellQuote } from '../../engine/hosts/ssh/basics/shell-command.ts';
 import { tryOrNull } from '../../engine/state/basics/attempt.ts';
 import { defaultStateDir } from '../../engine/state/computer/folders.ts';
 import { FailureError } from '../../engine/state/failures/failure.ts';
@@ -12,10 +14,10 @@ import { FailureError } from '../../engine/state/failures/failure.ts';
 /** The group that owns nothing. */
 const NO_GROUP = 65_534;
 
-let assumed: string | null = null;
+let assumed: { readonly user: string; readonly startedBy: string } | null = null;
 
-/** The user that root has become. null: the process runs as it was started. */
-export const assumedUser = (): string | null => assumed;
+/** The user that root has become, and who started the command. null: the process runs as it was started. */
+export const assumedIdentity = () => assumed;
 
 const entryAt = (path: string) => tryOrNull(() => lstatSync(path));
 
@@ -37,11 +39,11 @@ function foreignOwnerOf(stateDir: string): Pick<Stats, 'uid' | 'gid'> | null {
   return entry === null || entry.uid === 0 ? null : entry;
 }
 
-/** Cannot be undone. `program`: a file of Synod's installation. Throws FailureError `stateFolderUnusable`. */
-export function becomeOwnerOfStateDir(stateDir: string, program: string): void {
+/** Call it before the state directory or its socket is used. Cannot be undone. Throws FailureError `stateFolderUnusable`. */
+export function becomeOwnerOfStateDir(stateDir: string): void {
   const owner = process.geteuid?.() === 0 ? foreignOwnerOf(stateDir) : null;
   if (owner === null) return;
-  const account = accountOf(owner.uid);
+  const account = tryOrNull(() => accountOf(owner.uid));
   const name = account?.username ?? String(owner.uid);
   const refusal = (but: string, nextStep: string) =>
     new FailureError({
@@ -49,22 +51,42 @@ export function becomeOwnerOfStateDir(stateDir: string, program: string): void {
       message: `The state directory ${stateDir} belongs to user ${name}, but ${but}. Nothing was changed.`,
       nextStep,
     });
+  const chown = (user: string) => `\`chown -R ${user} ${shellQuote(stateDir)}\``;
   if (entryAt(join(stateDir, 'fleet.db'))?.uid === 0)
     throw refusal(
       "the fleet in it belongs to root, who cannot safely write among another user's files",
-      `Give the directory and all its files to one of them, with \`chown -R ${name}\` or \`chown -R root\`.`,
+      `Give all of it to one of them: ${chown(name)} or ${chown('root')}.`,
     );
   const gid = account?.gid ?? (owner.gid || NO_GROUP);
-  process.setgroups?.([]);
-  if (account !== null) process.initgroups?.(name, gid);
-  process.setgid?.(gid);
-  process.setuid?.(owner.uid);
+  try {
+    process.setgroups?.([]);
+    if (account !== null) process.initgroups?.(name, gid);
+    process.setgid?.(gid);
+    process.setuid?.(owner.uid);
+  } catch {
+    throw refusal('this process may not become that user', 'Run the command as that user.');
+  }
+  const program = fileURLToPath(import.meta.url);
   if (!existsSync(program))
     throw refusal(`that user cannot read Synod's files in ${dirname(program)}`, 'Install Synod for all users.');
+  assumed = { user: name, startedBy: process.env['SUDO_USER'] ?? 'root' };
+  dropEnvironmentOfRoot(owner.uid);
   // The fleet's hosts accept the SSH keys of this user.
-  const hasOwnHome = entryAt(homedir())?.uid === owner.uid;
-  Object.assign(process.env, { USER: name, LOGNAME: name }, account && !hasOwnHome && { HOME: account.homedir });
-  assumed = name;
+  Object.assign(process.env, { USER: name, LOGNAME: name, HOME: process.env['HOME'] ?? account?.homedir ?? stateDir });
+}
+
+const SHARED_VARIABLE = /^(PATH|TERM|COLORTERM|COLUMNS|LANG|LC_\w+|TZ|NO_COLOR|FORCE_COLOR|SYNOD_\w+|\w+_proxy)$/i;
+const PATH_VARIABLE = /^(HOME|SSH_AUTH_SOCK|TMPDIR|XDG_\w+_(HOME|DIR))$/;
+
+/** The user's console and programs, such as a ProxyCommand, get this environment. It may hold root's secrets and paths. */
+function dropEnvironmentOfRoot(uid: number): void {
+  const isOfUser = process.env['SUDO_UID'] === String(uid);
+  for (const [name, value = ''] of Object.entries(process.env)) {
+    const isKept = PATH_VARIABLE.test(name)
+      ? tryOrNull(() => statSync(value).uid) === uid
+      : isOfUser || SHARED_VARIABLE.test(name);
+    if (!isKept) delete process.env[name];
+  }
 }
 
 /** Node describes only the effective user. null: the system does not list the user, as in many containers. */

@@ -21,6 +21,7 @@ import { openAppWindow } from './open-window.ts';
 import { loadEngineResources } from '../starting/resources.ts';
 import { waitForInterrupt } from '../starting/signals.ts';
 import { resolveStateDir } from '../starting/state-dir.ts';
+import { becomeOwnerOfStateDir } from '../starting/state-owner.ts';
 
 interface RunningConsole {
   readonly server: ConsoleServer;
@@ -114,6 +115,7 @@ const HOW_TO_OPEN = 'Open this address in a browser. It works only once. Ctrl-C 
 /** Prints the address and serves the console until Ctrl-C. */
 export async function serveConsoleUntilInterrupted(options: GlobalOptions, port: number): Promise<void> {
   const stateDir = resolveStateDir(options.state);
+  becomeOwnerOfStateDir(stateDir);
   const running = await addressOfRunningConsole(stateDir);
   if (running !== null) {
     if (port !== 0 && new URL(running).port !== String(port))
@@ -132,6 +134,7 @@ export async function serveConsoleUntilInterrupted(options: GlobalOptions, port:
 /** Opens the console in Electron, else in a browser window, else prints its address. */
 export async function openConsole(options: GlobalOptions, { inBrowser = false } = {}): Promise<void> {
   const stateDir = resolveStateDir(options.state);
+  becomeOwnerOfStateDir(stateDir);
   printNewStateDirNotice(stateDir);
   const sayOpen = () =>
     printNote('The console is open. To stop it, close its window or press Ctrl-C. The clusters keep running.');

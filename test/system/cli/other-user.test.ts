@@ -1,5 +1,6 @@
 /** Root in another user's state directory, as with sudo or from cron. */
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import {
   chmodSync,
   chownSync,
@@ -62,7 +63,38 @@ describe.runIf(mayBecomeUser)("root in another user's state directory", { timeou
     expect(synod(['--state', state, 'ca', 'import', 'own', ...files, '--why', 'renewal'])).toMatchObject({ code: 0 });
     expect(notOfUser()).toEqual([]);
     expect(synod(['--state', state, 'ca', 'remove', 'own', '--yes'], { uid: USER })).toMatchObject({ code: 0 });
-    expect(synod(['--state', state, 'audit'], { uid: USER }).said).toMatch(/Import the intermediate CA own.*renewal/);
+    expect(synod(['--state', state, 'audit'], { uid: USER }).said).toMatch(
+      /root@.*Import the intermediate CA own.*renewal/,
+    );
+  });
+
+  it("uses the user's console as that user, and the audit log names who ran sudo", async () => {
+    const env = { PATH: process.env['PATH'], HOME: home };
+    const serving = spawn(process.execPath, [script, '--state', state, 'serve'], { uid: USER, gid: USER, env });
+    const exited = once(serving, 'exit');
+    try {
+      await Promise.race([once(serving.stdout, 'data'), exited]);
+      const request = ['--state', state, 'ca', 'request', 'corp', '--out', join(home, 'corp.csr'), '--why', 'renewal'];
+      const { code, said } = synod(request, { env: { SUDO_USER: 'bob', SUDO_UID: '1234' } });
+      expect([code, said.includes('warning'), notOfUser()], said).toEqual([0, false, []]);
+      expect(synod(['--state', state, 'audit'], { uid: USER }).said).toMatch(/bob@.*signing request.*renewal/);
+    } finally {
+      serving.kill();
+      await exited;
+    }
+  });
+
+  it("keeps only the user's own paths and the neutral variables of root's environment", () => {
+    const owner = JSON.stringify(join(root, 'electron/cli/starting/state-owner.ts'));
+    const program = `(await import(${owner})).becomeOwnerOfStateDir(process.argv[1]); console.log(JSON.stringify(process.env))`;
+    const env = { LANG: 'C', TOKEN: 'secret', TMPDIR: folder, SSH_AUTH_SOCK: folder, HOME: home };
+    const { stdout } = spawnSync(process.execPath, ['--input-type=module', '-e', program, state], { env });
+    expect(Object.keys(JSON.parse(String(stdout)) as object).sort()).toEqual(['HOME', 'LANG', 'LOGNAME', 'USER']);
+  });
+
+  it("writes an export to root's standard output", () => {
+    const line = ['-c', '"$@" | cat', 'sh', process.execPath, script, '--state', state, 'history', 'export'];
+    expect(String(spawnSync('sh', [...line, '--out', '/dev/stdout']).stdout)).toContain('# EOF');
   });
 
   it('creates the default directory for the user under sudo -E', () => {
@@ -96,7 +128,7 @@ describe.runIf(mayBecomeUser)("root in another user's state directory", { timeou
     const { code, said } = synod(['--state', state, 'ca', 'list']);
     expect([code, readdirSync(state)]).toEqual([1, ['fleet.db']]);
     const [program = '', ...words] = /`(chown.*?)`/.exec(said)?.[1]?.split(' ') ?? [];
-    spawnSync(program, [...words, state]);
+    spawnSync(program, words);
     expect(synod(['--state', state, 'ca', 'list'])).toMatchObject({ code: 0 });
   });
 });

@@ -304,7 +304,7 @@ function emptyEntry(operationId: string, { kind, title }: { kind: string; title:
     title,
     cluster: null,
     host: null,
-    who: localUserAtHost(),
+    who: localUserAtHost(currentCaller()?.user),
     why: currentCaller()?.why ?? null,
     plan: null,
     startedAtUnixMs: 0,

@@ -9,8 +9,8 @@ const CONSOLE = 'console';
 const identitySchema = z.object({ consoleId: z.string() });
 
 /** User and computer, such as "ops@laptop". */
-export function localUserAtHost(): string {
-  return `${currentOsUser().username}@${hostname()}`;
+export function localUserAtHost(user = currentOsUser().username): string {
+  return `${user}@${hostname()}`;
 }
 
 /** The console id of this state folder. Created on first use. */

@@ -14,6 +14,8 @@ export const engineCallerSchema = z.object({
   isOnDemand: z.boolean().optional(),
   /** A command's reason, for the audit entries of its calls that give none themselves. */
   why: z.string().optional(),
+  /** Who started a command that has become the engine's user, for the audit log. */
+  user: z.string().optional(),
   environment: z.record(z.string(), z.string().optional()).readonly(),
 });
 export type EngineCaller = z.infer<typeof engineCallerSchema>;
