@@ -7,6 +7,7 @@ import { beforeEach, expect, it } from 'vitest';
 import { TreeResults } from '../../run/results/tree-results.ts';
 
 const PASS = { name: 'a', outcome: 'passed', detail: '' } as const;
+const FAILURE = { name: 'a', outcome: 'failed', detail: 'why' } as const;
 let tree: string;
 const git = (...words: string[]) => execFileSync('git', words, { cwd: tree });
 const write = (file: string, content: string) => writeFileSync(join(tree, file), content);
@@ -56,6 +57,21 @@ it('a pass is not stored if the tree has changed during the run', () => {
   expect(open().pending(['a'])).toEqual(['a']);
 });
 
+it('a failure is stored even if the tree has changed during the run', () => {
+  const results = open();
+  write('left by the test', '');
+  results.add(FAILURE);
+  rmSync(join(tree, 'left by the test'));
+  expect(open().summarize(['a']).failures).toMatchObject([FAILURE]);
+});
+
+it('a failure counts for another run that has already begun', () => {
+  const results = open();
+  open().add(FAILURE);
+  results.add(PASS);
+  expect(results.summarize(['a']).failures).toMatchObject([FAILURE]);
+});
+
 it('nothing is stored without a repository', () => {
   rmSync(join(tree, '.git'), { recursive: true });
   open().add(PASS);
@@ -70,7 +86,7 @@ it('half a line, as after a power cut, loses no other result', () => {
 });
 
 it('forgetting the passes keeps the failures', () => {
-  open().add({ name: 'a', outcome: 'failed', detail: 'why' }, PASS);
+  open().add(FAILURE, PASS);
   open().forgetPasses(['a']);
   expect(open().pending(['a'])).toEqual(['a']);
   expect(open().summarize(['a']).failures).toMatchObject([{ detail: 'why' }]);

@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { ALLOW_SKIPS } from '../skips.ts';
 import { type Result, resultSchema } from './result.ts';
 import { treeId } from './tree-id.ts';
@@ -30,18 +31,19 @@ export class TreeResults {
     const settings = Object.keys(env).filter((name) => name.startsWith('SYNOD_') && name !== ALLOW_SKIPS);
     const key = hash('sha256', JSON.stringify([this.#treeId, settings.sort().map((name) => [name, env[name]])]));
     this.path = join(folder, `node_modules/.cache/test-results/${key.slice(0, 16)}.jsonl`);
-    this.#results = existsSync(this.path) ? readFileSync(this.path, 'utf8').split('\n').flatMap(parseLine) : [];
+    this.#results = this.#readStored();
   }
 
   add(...results: readonly Result[]): void {
     this.#results.push(...results);
-    if (this.#treeId === null || treeId(this.#folder) !== this.#treeId) {
-      this.isIncomplete = true;
-      return;
-    }
+    const isSameTree = this.#treeId !== null && treeId(this.#folder) === this.#treeId;
+    if (!isSameTree) this.isIncomplete = true;
+    if (this.#treeId === null) return;
+    // A failure is kept in any case, because the failing test itself may have changed the tree.
+    const kept = results.filter(({ outcome }) => isSameTree || outcome === 'failed');
     mkdirSync(dirname(this.path), { recursive: true });
     // The line break comes first, because a power cut may have left half a line.
-    appendFileSync(this.path, results.map((result) => `\n${JSON.stringify(result)}`).join(''));
+    appendFileSync(this.path, kept.map((result) => `\n${JSON.stringify(result)}`).join(''));
   }
 
   /** Makes these steps run again. Their failures stay. */
@@ -57,10 +59,18 @@ export class TreeResults {
   summarize(names: readonly string[]): Summary {
     const latest = names.map((name) => this.#latest(name));
     const { passed = [], notRun = [] } = Object.groupBy(latest, ({ outcome }) => outcome);
-    const failures = this.#results
+    // Another run on this tree may have stored a failure since this one began.
+    const ofOtherRuns = this.#readStored().filter(
+      (stored) => stored.outcome === 'failed' && !this.#results.some((own) => isDeepStrictEqual(own, stored)),
+    );
+    const failures = [...this.#results, ...ofOtherRuns]
       .filter(({ name, outcome }) => outcome === 'failed' && names.includes(name))
       .map((failure) => ({ ...failure, hasPassedSince: this.#latest(failure.name).outcome === 'passed' }));
     return { passed, failures, notRun };
+  }
+
+  #readStored(): Result[] {
+    return existsSync(this.path) ? readFileSync(this.path, 'utf8').split('\n').flatMap(parseLine) : [];
   }
 
   #latest(name: string): Result {
