@@ -155,9 +155,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     const target = follower(before);
     const operation = await run({ kind: 'failover', clusterId, target: target.nodeId });
     expect(operation.outcome).toMatch(
-      new RegExp(
-        `^${target.name} is the leader now\\. It took over from node-\\d(; there was no leader for| within) \\d+ ms`,
-      ),
+      new RegExp(`^${target.name} is the leader now\\. It took over from node-\\d; writes paused for about \\d+ ms`),
     );
     const after = await whole();
     expect(after.leader).toMatchObject({ nodeId: target.nodeId });

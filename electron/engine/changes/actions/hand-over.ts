@@ -65,8 +65,8 @@ export async function runFailover(
   const change = await leaderChangeAfter(port, since);
   // Use the gap only if it ended with the target's ballot. After a failed attempt, the old leader led again in between.
   const gapMs = change?.ballot === ballot ? change.gapMs : null;
-  const measured =
-    gapMs !== null ? `; there was no leader for ${gapMs} ms` : tookMs !== null ? ` within ${Math.ceil(tookMs)} ms` : '';
+  const pauseMs = gapMs ?? tookMs;
+  const measured = pauseMs === null ? '' : `; writes paused for about ${Math.ceil(pauseMs)} ms`;
   return `${target.name} is the leader now. It took over from ${leader.name}${measured}.`;
 }
 

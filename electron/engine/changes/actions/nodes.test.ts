@@ -332,7 +332,7 @@ describe('node operations', () => {
     });
     const { state, outcome } = await moving;
     expect(state).toBe('succeeded');
-    expect(outcome).toMatch(/^node-2 is the leader now(?!.*no leader for 700 ms)/);
+    expect(outcome).toMatch(/^node-2 is the leader now(?!.*paused for about 700 ms)/);
   });
 
   it('a hand-over asked of a node that leads no more fails with that', async () => {
