@@ -15,7 +15,8 @@ import type { ChartSpec } from './use-chart.ts';
 type Style = Omit<ChartSpec, 'lines' | 'title'>;
 
 /** One error in ten seconds must not be shown as 0. */
-const formatRate = (value: number) => (value < 10 ? String(Number(value.toFixed(2))) : formatCompactCount(value));
+const formatRate = (value: number) =>
+  value < 10 ? String(Number(value.toFixed(value < 1 ? 2 : 1))) : formatCompactCount(value);
 
 /** Charts of sizes do not cut off spikes: in a year's chart, the last week's growth must stay visible. */
 const units: Record<MetricDefinition['unit'], Style> = {

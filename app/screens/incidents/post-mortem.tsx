@@ -83,7 +83,7 @@ export function PostMortemView(props: {
             {incident && (
               <HeadlineMetric
                 term="Duration"
-                note={`from ${formatClock(incident.beganAtUnixMs)} ${formatTimeZone(incident.beganAtUnixMs)}`}
+                note={`from ${formatClock(incident.beganAtUnixMs)}\u00a0${formatTimeZone(incident.beganAtUnixMs)}`}
               >
                 {duration}
               </HeadlineMetric>
