@@ -62,7 +62,10 @@ export function OperationTray() {
 function Progress({ operation, cluster }: { operation: Operation; cluster: ClusterView | null }) {
   const { operationId, title, state, steps } = operation;
   const step = steps.find((one) => one.state === 'running')?.step;
-  useEffect(() => setReported(operationId, true), [operationId]);
+  useEffect(() => {
+    // A screen may have begun to watch it in the same render.
+    if (!watchedOperations.get().has(operationId)) setReported(operationId, true);
+  }, [operationId]);
   return (
     <article className="flex items-center gap-3 border-line bg-panel px-5 py-1.5 not-first:border-t">
       <StepStateIcon state={state} className="size-4" />
