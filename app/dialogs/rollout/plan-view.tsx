@@ -11,7 +11,6 @@ import { cn } from '../../ui/class-names.ts';
 import { RefusalsAndWarnings } from '../../ui/objections.tsx';
 import { Paragraphs } from '../../ui/prose.tsx';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
-import { NodeColourSwatch } from '../../ui/swatch.tsx';
 import { ChangeStepList } from '../ordered-steps.tsx';
 
 export function PlanView({ plan }: { plan: ClusterPlan }) {
@@ -44,7 +43,7 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
       {!isDone && (
         <div className="grid grid-cols-[250px_minmax(0,1fr)] items-start gap-3">
           <fieldset className="grid gap-1" aria-label="Hosts in the plan">
-            {plan.members.map((member, index) => (
+            {plan.members.map((member) => (
               <button
                 key={member.hostId}
                 type="button"
@@ -52,15 +51,14 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
                 aria-pressed={member.hostId === shown?.hostId}
                 onClick={() => setShownId(member.hostId)}
                 className={cn(
-                  'grid grid-cols-[auto_1fr_auto] items-center gap-x-2 rounded-md border px-2.5 py-1.5 text-left',
+                  'grid grid-cols-[1fr_auto] items-center gap-x-2 rounded-md border px-2.5 py-1.5 text-left',
                   member.hostId === shown?.hostId ? 'border-edge bg-raise' : 'border-transparent',
                   plan.hash !== null && 'hover:bg-raise',
                 )}
               >
-                <NodeColourSwatch memberSlot={index + 1} />
                 <span className="min-w-0 truncate font-medium">{member.host}</span>
                 <span className="text-xs text-dim">{countOf(plan, member.hostId)}</span>
-                <span className="col-start-2 col-end-4 truncate text-xs text-faint">
+                <span className="col-span-2 truncate text-xs text-faint">
                   {member.nodeName} · peers {member.peerPort}, clients {member.clientPort}
                 </span>
               </button>
