@@ -84,8 +84,10 @@ export function ClusterStatusHeader({ cluster, children }: { cluster: ClusterVie
         )}
         {isOneLine && problem !== '' && (
           <p className="min-w-0 flex-1 truncate text-dim" data-testid="status-cause">
-            {/* Otherwise the headline names the problem. */}
-            {cluster.health.level === 'ok' && <TextWithInlineCode text={problem} />}
+            {/* Otherwise the headline names the problem. The node count would push it out of the line. */}
+            {cluster.health.level === 'ok' && (
+              <TextWithInlineCode text={cause ?? health.points?.slice(1).join(' ') ?? problem} />
+            )}
           </p>
         )}
         <div className="ml-auto flex shrink-0 items-center gap-4">
