@@ -1,7 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { printNote, printFailure, printResult } from '../starting/context.ts';
 import { createEngineLogger } from './log.ts';
-import { clearProgressLines, printRawData, redrawScreen, showProgressLines } from './output.ts';
+import { clearProgressLines, printRawData, redrawScreen, showProgressLines, tolerateClosedOutput } from './output.ts';
 import { printPromptLines } from '../starting/terminal.ts';
 
 const FOREIGN = 'a\x1b[2J\x07\r\x7f\x9b\u202e\u2028\nforged';
@@ -24,7 +24,7 @@ it.for([
   ['a question', () => printPromptLines(FOREIGN), `${AS_TEXT}\n`],
   ['the log', () => createEngineLogger().warn(FOREIGN), `synod: ${AS_TEXT}\n`],
   ['a screen', () => redrawScreen([FOREIGN]), `\x1b[H${AS_TEXT}\x1b[K\n\x1b[J`],
-  ['progress', () => [showProgressLines([FOREIGN]), clearProgressLines()], `${AS_TEXT}\n\x1b[1A\x1b[J`],
+  ['progress', () => [showProgressLines([FOREIGN]), clearProgressLines()], `${AS_TEXT}\n\x1b[1F\x1b[J`],
 ] as const)('prints foreign text in %s as one line of text', async ([, work, expected]) => {
   expect(await written(work)).toBe(expected);
 });
@@ -63,4 +63,13 @@ it('gives data unchanged to a pipe, and as text to a terminal', async () => {
   const value = Buffer.from('one\x1b[2J\ntwo');
   expect(await written(() => printRawData(value), { isTTY: false })).toBe('one\x1b[2J\ntwo');
   expect(await written(() => printRawData(value))).toBe('one\\x1b[2J\ntwo\n');
+});
+
+it('says without an error code that stdout is on a full disk', async () => {
+  const full = Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC', syscall: 'write' });
+  const text = await written(() => {
+    Object.assign(process.stdout, { on: (_: string, handle: (error: Error) => void) => handle(full) });
+    tolerateClosedOutput();
+  });
+  expect(text).toBe('synod: cannot write to stdout: its disk on this computer is full\n');
 });

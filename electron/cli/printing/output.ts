@@ -5,6 +5,7 @@
 import { once } from 'node:events';
 import { Socket } from 'node:net';
 import { printableJson } from '../../../cluster-node/shared/basics/printable.ts';
+import { errorReason } from '../../engine/state/computer/error-text.ts';
 import { type OutputLines, splitLines, renderLines } from './lines.ts';
 
 const HOME = '\x1b[H';
@@ -55,7 +56,8 @@ export function redrawScreen(lines: OutputLines): void {
 let liveLines = 0;
 
 export function clearProgressLines(): void {
-  if (liveLines > 0) process.stderr.write(`\x1b[${liveLines}A${CLEAR_BELOW}`);
+  // F also moves to the first column. The terminal's echo, such as "^C", has moved the cursor to the right.
+  if (liveLines > 0) process.stderr.write(`\x1b[${liveLines}F${CLEAR_BELOW}`);
   liveLines = 0;
 }
 
@@ -106,7 +108,7 @@ export function tolerateClosedOutput(): void {
     // EPIPE is no failure: the reader, such as `head`, has read enough.
     if (error.code === 'EPIPE') return;
     process.exitCode = 1;
-    print(`synod: cannot write to stdout: ${error.message}`, 'stderr');
+    print(`synod: cannot write to stdout: ${errorReason(error)}`, 'stderr');
   });
   // An error of stderr cannot be reported anywhere.
   process.stderr.on('error', () => {});

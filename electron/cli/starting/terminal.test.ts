@@ -10,5 +10,5 @@ it('removes the progress lines before a line that must stay', () => {
   showProgressLines(['db1 Run: 12 s so far']);
   printPromptLines('The answer was not accepted.');
   clearProgressLines();
-  expect(written).toEqual(['db1 Run: 12 s so far\n', '\x1b[1A\x1b[J', 'The answer was not accepted.\n']);
+  expect(written).toEqual(['db1 Run: 12 s so far\n', '\x1b[1F\x1b[J', 'The answer was not accepted.\n']);
 });

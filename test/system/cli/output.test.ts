@@ -112,7 +112,7 @@ describe.runIf(isBuilt && process.platform !== 'win32')(
       async () => {
         const full = await inShell('"$@" >/dev/full', 'host', 'list', '--json');
         expect(full.code).toBe(1);
-        expect(full.said).toMatch(/^synod: cannot write to stdout: ENOSPC.*\n$/);
+        expect(full.said).toBe('synod: cannot write to stdout: its disk on this computer is full\n');
       },
       60_000,
     );
