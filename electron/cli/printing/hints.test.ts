@@ -18,6 +18,11 @@ it('adds the typed command with the option that helps', () => {
   );
 });
 
+it('does not advise the command that has just failed', () => {
+  const failure = { kind: 'fileExists', nextStep: 'Choose another name.' } as const;
+  expect(nextStepWithHints(failure, [...typed, '--force'])).toBe('Choose another name.');
+});
+
 it('adds nothing to other failures', () => {
   expect(nextStepWithHints({ kind: 'busy', nextStep: 'Wait.' }, typed)).toBe('Wait.');
 });

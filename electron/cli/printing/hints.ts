@@ -218,6 +218,11 @@ function lineOf([lead, command]: Hint, typed?: readonly string[]): string {
   return `${lead}: ${Array.isArray(command) ? formatSynodCommand(command, typed) : formatRerunCommand(command, typed)}`;
 }
 
+/** Whether the hint only adds flags that the failed command already had. */
+function isTyped([, command]: Hint, typed: readonly string[] = process.argv.slice(2)): boolean {
+  return Object.entries(command).every(([flag, value]) => value === true && typed.includes(flag));
+}
+
 /** One line for each remedy, without repetitions. */
 export function remedyHintsFor({ remedies = [] }: Pick<Failure, 'remedies'>, typed?: readonly string[]): string[] {
   // Skip unknown kinds, which a running engine of a later release may send. Also skip unfinished actions: their text
@@ -238,6 +243,9 @@ export function nextStepWithHints(
 ): string {
   const lines = failure.nextStep.split('\n');
   const own = byFailure[failure.kind];
-  const hints = [...(own === undefined ? [] : [lineOf(own, typed)]), ...remedyHintsFor(failure, typed)];
+  const hints = [
+    ...(own === undefined || isTyped(own, typed) ? [] : [lineOf(own, typed)]),
+    ...remedyHintsFor(failure, typed),
+  ];
   return [...lines, ...hints.filter((hint) => !lines.includes(hint))].join('\n');
 }
