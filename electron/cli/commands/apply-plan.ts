@@ -32,6 +32,9 @@ export async function agreeToPlan(given: ApplyOptions, cluster: ClusterView, pla
       show: () =>
         printResult(given, { changes: plan.changes, plan }, () => ({
           ...reportPlan(plan, votersOf(cluster)),
+          ...(plan.changes === 0 && {
+            outcome: `The hosts of ${cluster.name} need no changes. Only the final checks remain.`,
+          }),
           ...(full && { full }),
         })),
     });
@@ -43,6 +46,7 @@ export async function agreeToPlan(given: ApplyOptions, cluster: ClusterView, pla
 
 /** The answer also accepts an outage, so the question names it. */
 function questionAbout(cluster: ClusterView, plan: ClusterPlan): string {
+  if (plan.changes === 0) return 'Run the checks?';
   const needsEveryVoter = consentToRestarts(cluster)?.outage ?? votersOf(cluster) < 3;
   const outage = plan.stopsWrites || (hasRestarts(plan) && needsEveryVoter) ? ', although writes will stop' : '';
   return `Apply ${plan.settingChanges?.length === 1 ? 'this change' : 'these changes'}${outage}?`;

@@ -86,6 +86,16 @@ it.for([
   expect(screen).toContain(question);
 });
 
+it('offers the final checks if an interrupted apply has already changed every host', async () => {
+  vi.spyOn(client.clusters, 'plan').mockReturnValueOnce({ ...client.clusters.plan(), changes: 0, hosts: [] });
+  vi.spyOn(client.fleet, 'get').mockReturnValue({ clusters: [{ ...cluster, lifecycle: 'incomplete' }], hosts: [] });
+  await give('cluster apply orders').finally(() => vi.restoreAllMocks());
+  expect(screen.slice(0, 2)).toEqual([
+    'The hosts of orders need no changes. Only the final checks remain.',
+    'Run the checks?',
+  ]);
+});
+
 it.for([
   'backup configure orders --backup-every 1h --encrypt-to off --apply',
   'backup configure orders --encrypt-to off --apply',
