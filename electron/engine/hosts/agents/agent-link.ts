@@ -259,7 +259,8 @@ export class AgentLink {
     if (this.#over) return;
     this.#over = true;
     this.#watchdog.stop();
-    const said = this.#stderr.trim();
+    // After an interrupted installation, Node's stack trace would bury the one line that matters.
+    const said = /^Error: Cannot find module .*/m.exec(this.#stderr)?.[0] ?? this.#stderr.trim();
     const reason = new AgentError(
       {
         kind,

@@ -295,6 +295,18 @@ describe('a session with an agent', () => {
     await agents.close();
   });
 
+  it("names a missing program without Node's stack trace", async () => {
+    const fake = new FakeAgent();
+    const { agents, states, until } = fleet([fake]);
+    fake.channel.stderr.push("loader:1580\n  throw err;\n\nError: Cannot find module '/a.cjs'\n    at Module._load\n");
+    fake.end();
+    await until(() => states.at(-1)?.kind === 'lost');
+    await expect(agents.call(hostId, 'nodes', {})).rejects.toThrow(
+      /output was: Error: Cannot find module '\/a\.cjs'\)?\.?$/,
+    );
+    await agents.close();
+  });
+
   it('works over a process (a scripted stand-in for the agent)', async () => {
     const dir = mkdtempSync(join(tmpdir(), 'synod-agent-'));
     const script = join(dir, 'fake-agent.mjs');
