@@ -162,7 +162,8 @@ export class Operator {
       const started = await console.use(preview.run);
       if (started === null) return { state: 'succeeded', text: '' };
       const { failure, outcome, remedies } = await console.follow(started.operationId);
-      if (failure === null && order.renewsClients) {
+      // The operator hands out no files while the result advises a recovery first.
+      if (failure === null && order.renewsClients && !remedies?.some(({ kind }) => kind === 'recoverCluster')) {
         const { tls } = await console.use(({ clusters }) =>
           clusters.access({ clusterId: seat.found?.clusterId ?? '' }),
         );

@@ -156,6 +156,16 @@ async function describeEnding(done: Done): Promise<Advice[]> {
   // Do not advise an export during a pause, because it would still contain the old key.
   const exportIt = ending === 'paused' || keys.isCopied(pair) ? [] : [onlyCopy];
   const named = `a new CA, ${certificateFingerprint(authority)}`;
+  const [reached, all] = [reachedRecipients(done.hosts).length, done.hosts.all.length];
+  // The other nodes may have a quorum that this console cannot reach, and would refuse the new files.
+  if (ending === 'keptFormer' && !isMajority(reached, all))
+    return [
+      advice(
+        `Only ${reached} of ${all} nodes of ${cluster} trust ${named}, so clients must keep their files for now. If the other hosts are permanently lost, you can now recover the cluster.`,
+        { kind: 'recoverCluster', cluster },
+      ),
+      ...exportIt,
+    ];
   if (ending === 'paused' || ending === 'keptFormer')
     return [
       advice(

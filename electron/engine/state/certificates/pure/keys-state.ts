@@ -1,5 +1,6 @@
 /** What is unfinished about a cluster's certificates, with advice on finishing it. Pure. */
 import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
+import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { type ClusterKeysView, certificateRenewalRemedy } from '../../../../contract/model/certificates.ts';
 import { type Advice, advice } from '../../failures/pure/advice.ts';
@@ -78,6 +79,8 @@ export function unfinishedRotationAdvice({ cluster: { name: cluster }, keys, mem
       ),
     );
   if (replacement === null) return unfinished;
+  // Clients must keep their files until a majority accepts the new files.
+  if (replacement === 'keepsFormer' && !isMajority(members.length - missing.length, members.length)) return unfinished;
   const again = keys.isAuthorityOrdered ? 'continueAuthority' : 'rotateCertificates';
   const kind = replacement === 'interrupted' ? again : 'finishAuthority';
   const giveUp = keys.ifAbandoned === 'oldAuthority' ? [{ kind: 'abandonChange', cluster } as const] : [];

@@ -108,6 +108,19 @@ describe('a cluster whose console is lost', () => {
     expect(await eve.plan()).toMatchObject({ changes: 0, warnings: [] });
   });
 
+  story('advises the new files only when a majority accepts them', async (ann, stage) => {
+    const { next: bob } = await loseConsole(ann, stage);
+    stage.powerOff(2, 3);
+    await bob.view(({ quorum }) => quorum.working === 1);
+    expect((await bob.done(bob.rotate(WITHOUT_KEY))).outcome).toMatch(/^Only 1 of 3 nodes .* must keep their files/);
+    expect((await bob.view()).unfinished).toEqual([saying('skipped node-2 and node-3')]);
+    stage.powerOn(2, 3);
+    await bob.view(({ quorum }) => quorum.working === 3);
+    await bob.done(bob.rotate());
+    expect((await bob.view()).unfinished).toEqual([saying('Distribute the new files')]);
+    expect(await stage.admitted(await stage.clientFiles(bob))).toEqual(ALL);
+  });
+
   story('keeps the clients that have moved in the pause, if the next console has the old key', async (ann, stage) => {
     const { sealed } = await ann.calls.clusters.exportKeys({ clusterId: ann.clusterId, passphrase });
     await ann.done(ann.rotate(HOLD));
