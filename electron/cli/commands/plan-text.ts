@@ -46,7 +46,7 @@ export function reportPlan(plan: ClusterPlan, voters = plan.members.length): Rep
         ? `Nothing to do: ${name} needs no changes.`
         : [settingChanges, changed.length > 0 ? countChanges(plan) : [], describeRestarts(plan, voters)],
     notes: [...describeToleratedLosses(plan), ...warnings],
-    details: [changed.map(describeHost), remedyHintsFor(plan)],
+    details: [changed.map(summarizeHost), remedyHintsFor(plan)],
     full,
   };
 }
@@ -107,6 +107,9 @@ function notesOf(plan: Pick<ClusterPlan, 'warnings' | 'refusals' | 'remedies' | 
   ];
 }
 
+const FILE_KINDS: ReadonlySet<string> = new Set(['file', 'shipped', 'folder', 'link']);
+const MAX_LISTED_NEW_FILES = 3;
+
 const marks: Readonly<Record<string, string>> = {
   create: '+',
   remove: '-',
@@ -116,13 +119,26 @@ const marks: Readonly<Record<string, string>> = {
   update: '~',
 };
 
-function describeHost({ host, steps, hints }: HostPlan): OutputLines {
-  if (steps.length === 0) return `${host}: nothing to do`;
+/** Counts the new files instead of listing their contents. */
+function summarizeHost(host: HostPlan): OutputLines {
+  const { newFiles = [], others = [] } = Object.groupBy(host.steps, ({ change, kind }) =>
+    change === 'create' && FILE_KINDS.has(kind) ? 'newFiles' : 'others',
+  );
+  if (newFiles.length <= MAX_LISTED_NEW_FILES) return describeHost(host);
+  const counted = `  + create ${newFiles.length} files and directories (--verbose lists them)`;
+  return [`${host.host}:`, counted, describeSteps({ ...host, steps: others })];
+}
+
+function describeHost(host: HostPlan): OutputLines {
+  return host.steps.length === 0 ? `${host.host}: nothing to do` : [`${host.host}:`, describeSteps(host)];
+}
+
+function describeSteps({ steps, hints }: HostPlan): OutputLines {
   const lines = steps.flatMap((step) => [
     `  ${marks[step.change]} ${step.change} ${step.kind === 'shipped' ? 'file' : step.kind} ${step.target} (${step.isOfSettings ? 'the settings change' : step.why})`,
     ...(step.diff === null || step.isOfSettings ? [] : labelledLines('      ', step.diff)),
   ]);
-  return [`${host}:`, ...lines, ...hints.map((hint) => `  firewall: ${hint}`)];
+  return [...lines, ...hints.map((hint) => `  firewall: ${hint}`)];
 }
 
 export function describeQuorum({ when, voters, size, working, tolerates }: QuorumAtStage): string {
