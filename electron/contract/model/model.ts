@@ -70,6 +70,8 @@ export const failureSchema = z.object({
   message: z.string(),
   /** The part of the message that lists each node's error. The short form at a terminal omits it. */
   nodeErrors: z.string().optional(),
+  /** The operator has stopped the operation, although `kind` says what that has left behind. */
+  isCancelled: z.literal(true).optional(),
   host: z.string().nullable(),
   step: z.string().nullable(),
   command: z.string().nullable(),

@@ -316,7 +316,8 @@ function emptyEntry(operationId: string, { kind, title }: { kind: string; title:
   };
 }
 
-const isCancellation = (failure: Failure | null) => failure?.kind === 'aborted' || failure?.kind === 'stoppedMidway';
+const isCancellation = (failure: Failure | null) =>
+  failure?.isCancelled === true || failure?.kind === 'aborted' || failure?.kind === 'stoppedMidway';
 
 function adviceOf(failure: Failure | null): Pick<AuditEntry, 'nextStep' | 'remedies'> {
   return failure === null ? {} : { nextStep: failure.nextStep, remedies: failure.remedies };

@@ -29,6 +29,7 @@ function completed(facts: FailureFacts): Failure {
     kind: facts.kind,
     message: facts.message,
     ...(facts.nodeErrors !== undefined && { nodeErrors: facts.nodeErrors }),
+    ...(facts.isCancelled && { isCancelled: true }),
     host: facts.host ?? null,
     step: facts.step ?? null,
     command: facts.command ?? null,

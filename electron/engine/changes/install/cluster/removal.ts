@@ -279,6 +279,7 @@ function incomplete(
     {
       ...failure,
       kind: 'incomplete',
+      ...(failure.kind === 'aborted' && { isCancelled: true }),
       message: `${cluster.name} was not completely removed: ${failure.message.replace(/\.?$/, '.')} Left on the hosts: ${left.join('; ')}.`,
       ...asNextStep(
         joinAdvice([nextStepOf(failure), 'Then destroy the cluster again to remove the rest.']),

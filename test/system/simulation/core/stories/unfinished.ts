@@ -108,6 +108,14 @@ describe('what is unfinished', () => {
     await expect(ann.apply()).rejects.toMatchObject({ data: { kind: 'unfinishedChange' } });
   });
 
+  story('is audited as cancelled if it is a destruction that was stopped', async (ann) => {
+    const begun = ann.destroy();
+    await ann.reaches('Connect', begun);
+    expect(await ann.calls.operations.stop(await begun)).toMatchObject({ failure: { kind: 'incomplete' } });
+    expect(await ann.calls.audit.list({ limit: 1 })).toMatchObject([{ result: 'failed', isCancelled: true }]);
+    await ann.done(ann.destroy());
+  });
+
   story('has not failed after a stop, and is mended as advised after a host was emptied', async (ann, stage) => {
     await configure(ann, { maxTxnOps: 300 });
     const begun = ann.apply();
