@@ -10,6 +10,7 @@ import { awaitProbedClusters } from '../running/observed.ts';
 import { isTerminal, stdoutClosedSignal, print, printJson, redrawScreen, isShortForm } from '../printing/output.ts';
 import type { ReadOnlyClient } from '../starting/reading-client.ts';
 import { linesOfReport, type Report, printHeldNotes } from '../printing/report.ts';
+import { formatSynodCommand } from '../printing/rerun-command.ts';
 import { waitForInterrupt } from '../starting/signals.ts';
 import { formatTable } from '../printing/table.ts';
 import { statusReport } from './status-report.ts';
@@ -117,7 +118,14 @@ function describeChanges(clusters: readonly ClusterView[], said: Map<string, str
 
 function describeClusters(clusters: readonly ClusterView[], hosts: readonly HostView[]): Report | OutputLines {
   const [only] = clusters;
-  if (only === undefined) return 'No clusters yet.';
+  if (only === undefined) {
+    const outcome = 'No clusters yet.';
+    return {
+      outcome,
+      next: `To create one: ${formatSynodCommand(['cluster', 'create', 'NAME', '--hosts', 'HOSTS'])}`,
+      full: () => outcome,
+    };
+  }
   if (!isShortForm()) return joinParagraphs(clusters.map(describeCluster));
   if (clusters.length === 1) return statusReport(only, hosts);
   // The cluster that needs attention comes first.

@@ -17,6 +17,7 @@ export async function saveOutputFile<T>(
   fill: (write: Write) => Promise<T>,
   options: Omit<WholeFileOptions, 'toError'> = {},
 ): Promise<T> {
+  if (name.endsWith('/')) throw new UsageError(`cannot write ${name}: specify a file, not a directory`);
   // The owner of the state directory may not open root's pipe again.
   if (name === '/dev/stdout' && options.ifExists === 'overwrite' && assumedIdentity() !== null)
     return await fill((data) => printRawData(Buffer.from(data)));

@@ -66,9 +66,11 @@ export async function takeBackup(
     { kind: 'showStatus', cluster: request.cluster.name },
   );
   const lastResort = request.lastResort?.() ?? null;
+  const nodeErrors = `${failures.join('; ')}.`;
   throw new FailureError({
     kind: 'backupFailed',
-    message: `No node of ${request.cluster.name} returned a complete snapshot: ${failures.join('; ')}. No file was written.`,
+    message: `No node of ${request.cluster.name} returned a complete snapshot. ${nodeErrors} No file was written.`,
+    nodeErrors,
     ...(lastResort === null ? asNextStep(check) : asNextStep(check, lastResort)),
   });
 }
