@@ -51,7 +51,7 @@ export const keyFileCommands = [
       return path;
     },
     async run(given, client, path) {
-      const { clusterId, name: cluster } = await fetchStoredCluster(client, given.cluster);
+      const { name: cluster } = await fetchStoredCluster(client, given.cluster);
       const order = { ...(await resolveKvReadTarget(client, given)), cluster, prefix: parseKvKey(given.prefix ?? '') };
       const parts = exportKeyChunks((page) => readClusterWithAdvice(client, client.kv.export, page), order);
       if (path !== null) {

@@ -118,11 +118,11 @@ export const keyCommands = [
     async run({ count, ...given }, client, search) {
       const where = await resolveKvReadTarget(client, given);
       const found: KeySearchResult['found'] = [];
+      const findPage = (from: KeySearchResult['next']): Promise<KeySearchResult> =>
+        readClusterWithAdvice(client, client.kv.find, { ...where, ...search, from, limit: count - found.length });
       let last: KeySearchResult | null = null;
       while (last === null || (last.next !== null && found.length < count)) {
-        const from: KeySearchResult['next'] = last?.next ?? null;
-        const order = { ...where, ...search, from, limit: count - found.length };
-        last = await readClusterWithAdvice(client, client.kv.find, order);
+        last = await findPage(last?.next ?? null);
         found.push(...last.found);
       }
       const { node, revision, next } = last;

@@ -45,7 +45,7 @@ describe.runIf(mayBecomeUser)("root in another user's state directory", { timeou
   function synod(words: string[], { uid = 0, env = {} } = {}) {
     const all = { PATH: process.env['PATH'], HOME: uid === 0 ? folder : home, ...env };
     const { status, stdout, stderr } = spawnSync(process.execPath, [script, ...words], { uid, gid: uid, env: all });
-    return { code: status, said: `${stdout}${stderr}` };
+    return { code: status, said: `${stdout.toString()}${stderr.toString()}` };
   }
 
   const notOfUser = () =>

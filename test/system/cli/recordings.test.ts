@@ -63,7 +63,7 @@ describe.runIf(noTerminals === '').each([80, 100])('at a terminal of %i columns'
     return result;
   }
 
-  const statusIs = (headline: RegExp, isSettled = (_: ClusterView) => true) =>
+  const statusIs = (headline: RegExp, isSettled: (cluster: ClusterView) => boolean = () => true) =>
     until(
       `the status ${headline}`,
       async () => {
