@@ -48,10 +48,10 @@ const failed = {
   remedies: [{ kind: 'startNode', node: 'node-2' }],
 };
 
-function inDrill(faults: readonly object[], diagnoses: readonly object[]) {
+function inDrill(faults: readonly object[], diagnoses: readonly object[], level = 'warn') {
   const nodes = [1, 2, 3].map((slot) => ({ nodeId: `n-${slot}`, name: `node-${slot}` }));
   const wayOut = { nextStep: 'Heal.', remedies: [{ kind: 'healFaults' }] };
-  const cluster = { nodes, faults, diagnoses, health: {}, wayOut } as unknown as ClusterView;
+  const cluster = { nodes, faults, diagnoses, health: { level }, wayOut } as unknown as ClusterView;
   const { cause, nextStep, actions } = recommendedActionInDrill(cluster, drill);
   return { cause, nextStep, buttons: actions.map(({ label }) => label) };
 }
@@ -66,6 +66,13 @@ it('puts a real failure during a drill first, with its advice and its button', (
   expect(inDrill([isolation], [failed, cutOff])).toEqual({
     cause: 'node-2 has failed. Drill alone is running, and has injected: node-1 cut off.',
     nextStep: 'Start it.',
+    buttons: ['Start node-2…'],
+  });
+});
+
+it('advises stopping the drill first when its fault and a real failure together stop writes', () => {
+  expect(inDrill([isolation], [failed, cutOff], 'bad')).toMatchObject({
+    nextStep: 'Stop the drill first, to heal its faults. Start it.',
     buttons: ['Start node-2…'],
   });
 });

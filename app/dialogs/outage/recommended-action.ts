@@ -88,7 +88,12 @@ export function recommendedActionInDrill(
   const nextStep = 'The drill heals its faults when it ends or is stopped.';
   if (first === undefined) return { areFaultsOfDrill, cause, nextStep, actions: [], runbook: undefined };
   const other = recommendedActionFor({ ...cluster, diagnoses, faults: [], wayOut: { ...first, isOfChange: false } });
-  return { ...other, areFaultsOfDrill, cause: `${other.cause} ${cause}` };
+  const both = { ...other, areFaultsOfDrill, cause: `${other.cause} ${cause}` };
+  // In an outage, healing is quicker than any repair.
+  const isHealingFirst =
+    cluster.health.level === 'bad' && cluster.wayOut?.remedies?.some(({ kind }) => kind === 'healFaults');
+  if (!isHealingFirst) return both;
+  return { ...both, nextStep: `Stop the drill first, to heal its faults. ${other.nextStep ?? ''}`.trim() };
 }
 
 export function adviceForOverload(
