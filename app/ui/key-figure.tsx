@@ -18,7 +18,7 @@ export function HeadlineMetricRow(props: {
       className={cn(
         'flex flex-wrap gap-px overflow-hidden rounded-lg border border-line bg-line',
         !isCurrent && 'text-faint',
-        props.hasNotesBelow && 'flex-nowrap [&_dd]:flex-col [&_dd>span]:whitespace-normal',
+        props.hasNotesBelow && 'min-[1200px]:flex-nowrap [&_dd]:flex-col [&_dd>span]:whitespace-normal',
       )}
     >
       {children}
