@@ -71,6 +71,7 @@ export function nodeVitalsOf(glance: BriefNodeSample, electionTimeoutMs: number)
     pathFlaws: glance.pathFlaws,
     longSilent: longSilentPeersOf(glance),
     lossyLinks: glance.lossyLinks,
+    wasFrozen: glance.wasFrozen,
     crashes: glance.crashes,
     writePendingMs: glance.writePendingMs ?? 0,
     slowSyncMs: glance.slowSyncMs,

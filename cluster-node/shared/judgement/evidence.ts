@@ -16,7 +16,7 @@ import type { NodeLocation } from './causes/diagnosis.ts';
 import { isWriteHanging } from './detectors/slow-disk.ts';
 
 /** What a node says of itself. Lists hold member slots. */
-export interface NodeHealthReport extends Pick<DetectorVerdicts, 'longSilent' | 'lossyLinks'> {
+export interface NodeHealthReport extends Pick<DetectorVerdicts, 'longSilent' | 'lossyLinks' | 'wasFrozen'> {
   /** 0: none. */
   readonly believedLeader: number;
   readonly leaderBallot: number;

@@ -148,8 +148,8 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
     third({ ...alone, ...under('nameUnresolved') }),
     'warn Fine, but node-3 cannot resolve a host name.',
   ],
-  nodeCutOff: [[{ hears: [2] }, {}, {}], 'warn Fine, but node-3 is cut off from the leader.'],
-  nodeIsolated: [[alone, alone, alone], 'bad Writes have stopped: all 3 nodes are cut off from the others.'],
+  nodeCutOff: [[{ hears: [2] }, {}, {}], 'warn Fine, but node-3 has lost contact with the leader.'],
+  nodeIsolated: [[alone, alone, alone], 'bad Writes have stopped: all 3 nodes have lost contact with the others.'],
   nodeAstray: [third(electing), 'warn Fine, but node-3 does not follow the leader.'],
   nodeStarting: [third('starting'), 'warn Fine, but node-3 is starting.'],
   nodeStalls: [[{ hasStoodStill: true }], 'warn Fine, but node-1 has stalled.'],
@@ -357,8 +357,8 @@ it.each([
 
 it('says that the clients of a cut-off node are not served, and blames the node', () => {
   const stranded = { ...alone, ...serving({ failing: [{ client: 'shop', failure: 'timedOut' }] }) };
-  expect(say(third(alone))).toBe('warn Fine, but node-3 is cut off from the leader.');
-  expect(say(third(stranded))).toBe('warn Some clients get no responses: node-3 is cut off from the leader.');
+  expect(say(third(alone))).toBe('warn Fine, but node-3 has lost contact with the leader.');
+  expect(say(third(stranded))).toBe('warn Some clients get no responses: node-3 has lost contact with the leader.');
   expect(verdictOn(third(stranded)).situation.clients).toMatchObject({
     state: 'impaired',
     findings: [{ client: 'shop', memberSlots: [3] }],
@@ -396,4 +396,13 @@ it.each([
 ] as const)('does not blame the network for late heartbeats of a node that %s', (_, node) => {
   const late = { lossyLinks: [{ memberSlot: 3, isProven: true }] };
   expect(verdictOn([late, late, node]).findings.map(({ condition }) => condition)).not.toContain('packetsLost');
+});
+
+it.each([
+  ['a freeze that it has measured', { wasFrozen: true }, 'paused'],
+  ['nothing without evidence', {}, undefined],
+  ['no freeze that came after a long silence', { wasFrozen: true, longSilent: [1, 2] }, undefined],
+])('blames %s when a node has lost contact', (_, verdicts, cause) => {
+  const found = verdictOn(third({ ...alone, ...verdicts })).findings.filter(({ node }) => node);
+  expect(found.map(({ condition, diagnosis }) => [condition, diagnosis?.name])).toEqual([['nodeCutOff', cause]]);
 });

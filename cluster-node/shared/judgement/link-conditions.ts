@@ -130,9 +130,14 @@ export const clientPortConditions = {
 const mayWork = ({ absence }: NodeEvidence) => absence === null || mayWorkByAbsenceReason[absence];
 const isPausing = ({ pauseMs = 0 }: NodeEvidence) => pauseMs >= LONG_EVENT_LOOP_PAUSE_MS;
 
-/** A link is cut only if both ends are running, both have long heard nothing, and neither has found another reason. */
-export function causeSignOfCutLink(node: NodeEvidence, { nodes }: ClusterSituation): ConditionOccurrence['sign'] {
+/**
+ * Why a node has lost contact. A link is cut only if both ends are running, both have long heard nothing, and neither
+ * has found another reason.
+ */
+export function causeSignOfLostContact(node: NodeEvidence, { nodes }: ClusterSituation): ConditionOccurrence['sign'] {
   const starved = node.shortage && { name: causeOfShortage[node.shortage] };
+  // A node that was already cut off may freeze too.
+  if (node.report?.wasFrozen && !node.report.longSilent?.length) return starved ?? { name: 'paused' };
   if (isPausing(node)) return starved;
   const running = nodes.filter(({ report }) => report?.pathFlaws?.length === 0);
   const links = running.flatMap((receiver) =>

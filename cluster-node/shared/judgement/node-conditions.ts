@@ -23,7 +23,7 @@ import {
 import { causeOfShortage } from './detectors/shortage.ts';
 import type { AbsenceReason, NodeEvidence, NodeHealthReport } from './evidence.ts';
 import {
-  causeSignOfCutLink,
+  causeSignOfLostContact,
   networkSymptomDefaults,
   networkPathConditions,
   clientPortConditions,
@@ -184,9 +184,9 @@ export const nodeConditions = {
     ...cutOff,
     rule: nodeHealthRule(
       (node, now) =>
-        isLeftOut(node, now) && isCutOff(node, now) && { ...notCounted, sign: causeSignOfCutLink(node, now) },
+        isLeftOut(node, now) && isCutOff(node, now) && { ...notCounted, sign: causeSignOfLostContact(node, now) },
     ),
-    says: ['is cut off from the leader', 'was cut off from the leader'],
+    says: ['has lost contact with the leader', 'lost contact with the leader'],
   },
   nodeIsolated: {
     ...cutOff,
@@ -199,11 +199,11 @@ export const nodeConditions = {
       return (
         able.includes(node) &&
         able.length >= quorum.size &&
-        !isRefused && { ...notCounted, sign: causeSignOfCutLink(node, now) }
+        !isRefused && { ...notCounted, sign: causeSignOfLostContact(node, now) }
       );
     }),
     health: 'warn',
-    says: ['is cut off from the others', 'was cut off from the others'],
+    says: ['has lost contact with the others', 'lost contact with the others'],
     alertAdvice: 'Check the cluster status to see which hosts are up. Then check the network between them.',
     ifPlanned: 'expected',
   },

@@ -136,17 +136,8 @@ function isRecoveryFrom(earlier: HealthProblem, { condition }: HealthProblem): b
   return isRejoining && healthConditionNames.indexOf(earlier.condition) < healthConditionNames.indexOf(condition);
 }
 
-/** An episode can end before a node is recognized as frozen, so short episodes do not prove a network fault. */
-function pastOf({ condition, past }: HealthProblem): HealthProblem['past'] {
-  if (condition !== 'nodeCutOff') return past;
-  return {
-    title: past.title.replace(healthConditions.nodeCutOff.says[1], 'lost contact with the leader'),
-    text: 'Its process paused, or its network was interrupted.',
-  };
-}
-
 function reworded<T extends HealthProblem>(trouble: T, howOften: string): T {
-  const { title, text } = pastOf(trouble);
+  const { title, text } = trouble.past;
   const past = {
     title: `${title} on several occasions`,
     text: `${text} That happened ${howOften}.`,

@@ -64,3 +64,13 @@ it.each([
 ])('names a shortage only while it makes the node late: %j', (figures, wanted) => {
   expect(verdictsOn([3, () => figures], [2, calm]).map(({ shortage }) => shortage)).toEqual(wanted);
 });
+
+it.each([
+  [{ longestPauseMs: 2000, cpuRunMs: 50, cpuWaitMs: 100 }, '1100'],
+  [{ longestPauseMs: 500, cpuRunMs: 50, cpuWaitMs: 100 }, '0000'],
+  [{ longestPauseMs: 2000, cpuRunMs: 1900, cpuWaitMs: 100 }, '0000'],
+  [{ longestPauseMs: 2000, cpuRunMs: 50, cpuWaitMs: 1200 }, '0000'],
+])('briefly reports a long pause as a freeze, unless the node worked or waited for a CPU: %j', (figures, wanted) => {
+  const found = verdictsOn([1, () => figures], [3, calm]);
+  expect(found.map(({ wasFrozen = false }) => Number(wasFrozen)).join('')).toBe(wanted);
+});

@@ -4,6 +4,7 @@
  */
 import type { UntimedSample } from '../../contract/calls/recording.ts';
 import type { DetectorVerdicts } from '../../contract/calls/sample.ts';
+import { FreezeDetector } from './freeze.ts';
 import { LinkDetector, type LinkTiming } from './links.ts';
 import { CpuShortageDetector, MemoryShortageDetector } from './shortage.ts';
 import { SlowDiskDetector } from './slow-disk.ts';
@@ -13,18 +14,19 @@ export class NodeDetectors {
   readonly #cpu = new CpuShortageDetector();
   readonly #memory = new MemoryShortageDetector();
   readonly #links = new LinkDetector();
+  readonly #freeze = new FreezeDetector();
 
   get verdicts(): DetectorVerdicts {
     // A node that waits for memory is also late for a CPU.
     const shortage = this.#memory.isShort ? 'memory' : this.#cpu.isShort ? 'cpu' : null;
     const disk = this.#disk.report;
     const slowSyncShortage = (disk.slowSyncMs !== undefined && shortage) || undefined;
-    return { ...disk, ...this.#links.report, shortage, slowSyncShortage };
+    return { ...disk, ...this.#links.report, ...this.#freeze.report, shortage, slowSyncShortage };
   }
 
   /** Call it for each sample, in order. */
   take(sample: UntimedSample, timing: LinkTiming): void {
     for (const detector of [this.#disk, this.#cpu, this.#memory]) detector.take(sample);
-    this.#links.take(sample, timing);
+    for (const detector of [this.#links, this.#freeze]) detector.take(sample, timing);
   }
 }

@@ -55,7 +55,7 @@ const table: [string, Example, string, string, string][] = [
       change: { 4: minority, 5: minority },
     },
     'warn',
-    'Ready for writes, but node-4 and node-5 are cut off from the leader.',
+    'Ready for writes, but node-4 and node-5 have lost contact with the leader.',
     '3 of 5 nodes work, writes need 3; tolerates 0 more failures. node-4 and node-5 are cut off by an injected fault.',
   ],
   [
@@ -109,7 +109,7 @@ const table: [string, Example, string, string, string][] = [
     'the network is down, though all run',
     { voters: 3, change: { 1: minority, 2: minority, 3: minority } },
     'bad',
-    'Writes have stopped: all 3 nodes are cut off from the others.',
+    'Writes have stopped: all 3 nodes have lost contact with the others.',
     'None of the 3 nodes works, writes need 2. node-1, node-2 and node-3 are cut off from the quorum.',
   ],
   [
@@ -123,7 +123,7 @@ const table: [string, Example, string, string, string][] = [
     'all apart by a fault',
     { voters: 3, partition: [[1], [2], [3]], change: { 1: minority, 2: minority, 3: minority } },
     'bad',
-    'Writes have stopped: all 3 nodes are cut off from the others.',
+    'Writes have stopped: all 3 nodes have lost contact with the others.',
     'No two of 3 nodes work together, writes need 2. node-1, node-2 and node-3 are cut off by an injected fault.',
   ],
   [
@@ -134,7 +134,7 @@ const table: [string, Example, string, string, string][] = [
       change: { 1: minority, 2: minority, 3: minority, 4: minority, 5: minority },
     },
     'bad',
-    'Writes have stopped: all 5 nodes are cut off from the others.',
+    'Writes have stopped: all 5 nodes have lost contact with the others.',
     'At most 2 of 5 nodes work together, writes need 3. node-1, node-2, node-3, node-4 and node-5 are cut off by an injected fault.',
   ],
   [
@@ -318,13 +318,13 @@ describe('is it fine?', () => {
     const atItsEnd = say(2, { 1: spoke, 4: stray, 5: minority });
     expect(atItsEnd).toMatchObject({
       level: 'warn',
-      headline: 'Ready for writes, but node-5 is cut off from the leader.',
+      headline: 'Ready for writes, but node-5 has lost contact with the leader.',
       detail:
         '3 of 5 nodes work, writes need 3; tolerates 0 more failures. node-4 is cut off from the leader by an injected fault. node-5 is cut off by an injected fault.',
     });
     expect(say(3, { 1: minority, 5: minority })).toMatchObject({
       level: 'warn',
-      headline: 'Ready for writes, but node-1 and node-5 are cut off from the leader.',
+      headline: 'Ready for writes, but node-1 and node-5 have lost contact with the leader.',
     });
   });
 

@@ -1,5 +1,6 @@
 /** The event loop had one long stall that lack of CPU time does not explain. */
 import { LONG_EVENT_LOOP_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { pauseKindOf } from '../../../../../cluster-node/shared/judgement/detectors/freeze.ts';
 import { causeOfShortage } from '../../../../../cluster-node/shared/judgement/detectors/shortage.ts';
 import { periodMs } from '../../../../shared/periods.ts';
 import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from '../cause.ts';
@@ -31,19 +32,18 @@ export const processPausedRule: CauseRule = {
 };
 
 const isLong = (sample: TimedSample) => periodMs(longestPauseIn(sample)) >= MIN_MS;
-const isForCpu = (sample: TimedSample) => (sample.cpuWaitMs ?? 0) >= periodMs(longestPauseIn(sample)) / 2;
+const isForCpu = (sample: TimedSample) => pauseKindOf(sample) === 'waitingForCpu';
 
 function pastPauses(node: NodeIncidentFacts): DetectedCause[] {
   return node.samples
     .filter((sample) => isLong(sample) && !isForCpu(sample))
     .map((sample) => {
       const pause = longestPauseIn(sample);
-      const isBusy = (sample.cpuRunMs ?? 0) + (sample.cpuWaitMs ?? 0) >= periodMs(pause) * 0.8;
       const cpu = `it ran for ${durationText(sample.cpuRunMs)} and waited for a CPU for ${durationText(sample.cpuWaitMs)}`;
       return {
         ...pause,
         nodes: [node],
-        ...(isBusy ? busy(node) : frozen(node)),
+        ...(pauseKindOf(sample) === 'busy' ? busy(node) : frozen(node)),
         evidence: [
           chartEvidence(
             sample,

@@ -125,7 +125,7 @@ describe('an incident', () => {
   it('is one outage although a dead link and a slow disk change its symptoms', () => {
     const cut: Spell = ['nodeCutOff', first, 10, 49];
     expect(after(cut, ['notCommitting', orders, 12, 22], ['noQuorum', orders, 33, 49])).toEqual([
-      '1 orders had no quorum 12-49; node-1 of orders was cut off from the leader; orders did not commit writes',
+      '1 orders had no quorum 12-49; node-1 of orders lost contact with the leader; orders did not commit writes',
     ]);
     expect(after(cut, ['notCommitting', orders, 12, 22], ['clientsImpaired', orders, 23, 49])).toHaveLength(1);
     expect(

@@ -66,7 +66,7 @@ describe('recordings', () => {
     expect(found(recording(1), ...others)).toEqual([]);
     expect(found(recording(1, meanwhile({ peers })), ...others)).toEqual([
       'orders tolerates no further failure 41-60',
-      'node-3 of orders is cut off from the leader 41-60',
+      'node-3 of orders has lost contact with the leader 41-60',
     ]);
     expect(found(recording(1, meanwhile({ commitP99Ms: 200 })), ...others)).toEqual(['orders commits slowly 41-60']);
     const apart = [1, 2, 3].map((slot) => recording(slot, meanwhile({ believedLeader: 0, hasQuorum: 0 })));
@@ -103,7 +103,7 @@ describe('recordings', () => {
     const third = (changes: ReturnType<Change>) =>
       found(recording(1), recording(2), recording(3, meanwhile(changes))).sort();
     expect(third({ believedLeader: 0, hasQuorum: 0 })).toEqual([
-      'node-3 of orders is cut off from the leader 41-60',
+      'node-3 of orders has lost contact with the leader 41-60',
       'orders tolerates no further failure 41-60',
     ]);
     expect(third({ longestSyncMs: 9000 })).toEqual([
