@@ -34,3 +34,21 @@ test.each([
   });
   expect(seen.at(-1)?.map((one) => [one.trouble.causeName, one.spells.length])).toEqual(expected);
 });
+
+test.each([
+  [undefined, undefined, 200, []],
+  ['paused', undefined, 200, []],
+  [undefined, 'linkCut', 200, []],
+  ['paused', 'paused', 200, [10]],
+  [undefined, undefined, 72, [10]],
+] as const)('only a known cause links two series: %s, then %s from second %i', (first, next, nextAt, expected) => {
+  const node = { id: 'n', name: 'node-1', clusterId: 'c', hostId: 'h' };
+  const trouble = healthProblemOf('nodeCutOff', node, tenselessOccurrence('Not counted.'));
+  const recurrences = new RecurrenceTracker();
+  const seen = Array.from({ length: nextAt + 24 }, (_, second) => {
+    const [causeName, sinceStart] = second < nextAt ? [first, second] : [next, second - nextAt];
+    const isPresent = sinceStart < 36 && sinceStart % 6 >= 4;
+    return recurrences.take(isPresent ? [{ ...trouble, ...(causeName && { causeName }) }] : [], second * 1000, 10_000);
+  });
+  expect(seen.at(-1)?.map(({ spells }) => spells.length)).toEqual(expected);
+});

@@ -14,6 +14,8 @@ const MIN_UNITS = 1.5;
 const MIN_SPELLS = 4;
 /** A problem has stopped recurring after twice its longest recent pause, or at most this long. */
 export const MAX_PAUSE_UNITS = 24;
+/** A shorter pause does not separate two series of episodes, however quickly they have followed each other. */
+const SEPARATING_UNITS = 6;
 /** A problem caused by planned work must last this long, so that a restart is not reported. */
 const PLANNED_UNITS = 6;
 /** The maximum time that a single observation accounts for. */
@@ -83,14 +85,39 @@ export class RecurrenceTracker<T extends HealthProblem> {
   }
 }
 
-/** Episodes without a cause count towards the next cause, or else the last, unless they recur by themselves. */
+/** Only a known cause links episodes of different series. */
 function groupedByCause<One extends Spell>(all: readonly One[], unitMs: number): One[][] {
+  const keys = seriesOf(all, unitMs).flatMap((series, at) => causesIn(series, unitMs).map((cause) => cause ?? at));
+  return [...Map.groupBy(all, (_, at) => keys[at]).values()];
+}
+
+/** Splits the episodes wherever a problem had stopped recurring. */
+function seriesOf<One extends Spell>(all: readonly One[], unitMs: number): One[][] {
+  const found: One[][] = [];
+  for (const spell of all) {
+    const series = found.at(-1) ?? [];
+    const pauseMs = spell.fromMs - (series.at(-1)?.toMs ?? 0);
+    const hadStopped =
+      series.length >= MIN_SPELLS && pauseMs > Math.max(SEPARATING_UNITS * unitMs, overdueAfterMs(series, unitMs));
+    if (series.length === 0 || hadStopped) found.push([spell]);
+    else series.push(spell);
+  }
+  return found;
+}
+
+/** Episodes without a cause count towards the next cause, or else the last, unless they recur by themselves. */
+function causesIn(all: readonly Spell[], unitMs: number): HealthProblem['causeName'][] {
   const causes = all.map(({ trouble }) => trouble.causeName);
   for (let from = 0, to = 0; from < all.length; from = ++to) {
     while (to < all.length && causes[to] === undefined) to += 1;
     if (addingUp(all.slice(from, to), unitMs).length === 0) causes.fill(causes[to] ?? causes[from - 1], from, to);
   }
-  return [...Map.groupBy(all, (_, at) => causes[at]).values()];
+  return causes;
+}
+
+function overdueAfterMs(spells: readonly Spell[], unitMs: number): number {
+  const pauses = spells.slice(-MIN_SPELLS).map(({ fromMs }, at, recent) => fromMs - (recent[at - 1]?.toMs ?? fromMs));
+  return Math.min(2 * Math.max(...pauses), MAX_PAUSE_UNITS * unitMs);
 }
 
 /** null: there are no episodes, or the next one is overdue. */
@@ -101,9 +128,8 @@ function recurrenceOf<T extends HealthProblem>(
 ): ProblemRecurrence<T> | null {
   const [first, last] = [spells[0], spells.at(-1)];
   if (first === undefined || last === undefined) return null;
-  const pauses = spells.slice(-MIN_SPELLS).map(({ fromMs }, at, recent) => fromMs - (recent[at - 1]?.toMs ?? fromMs));
   const [beganMsAgo, seenMsAgo] = [nowMs - first.fromMs, nowMs - last.toMs];
-  if (seenMsAgo > Math.min(2 * Math.max(...pauses), MAX_PAUSE_UNITS * unitMs)) return null;
+  if (seenMsAgo > overdueAfterMs(spells, unitMs)) return null;
   const totalMs = spells.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
   const [total, span] = [totalMs, beganMsAgo - seenMsAgo].map((ms) => formatDuration(roundDuration(ms)));
   const { trouble } = spells.findLast((one) => one.trouble.causeName) ?? last;
