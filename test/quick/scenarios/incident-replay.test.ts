@@ -81,3 +81,10 @@ it.each(recordNames())('%s', (name) => {
 it('does not take random loss for a wrong MTU', () => {
   expect(explainIncident(readRecord('lossy').facts).causes).toMatchObject([{ cause: 'linkLossy', explains: true }]);
 });
+
+it('blames the freeze whenever a node that has just resumed has no contact with the leader', () => {
+  const causes = [...liveSecondsOf(readRecord('repeatedFreezes@leader').facts)].flatMap(({ status }) =>
+    healthVerdictOf(status).findings.flatMap((one) => (one.condition === 'nodeCutOff' ? [one.diagnosis?.name] : [])),
+  );
+  expect(new Set(causes)).toEqual(new Set(['paused']));
+});
