@@ -17,7 +17,8 @@ interface Words {
 }
 
 const failures = { ...callOutcomes, ...handshakeRefusals };
-const REJECTED_WRITES = 'writes are rejected, for example because of an expired lease or too many operations';
+const REJECTED =
+  'they are rejected, for example because of an expired lease, a compacted revision or too many operations';
 const cannotConnect = ['Clients cannot connect.', 'Some clients cannot connect.'] as const;
 const refused = ['Clients are refused.', 'Some clients are refused.'] as const;
 const unanswered = ['Clients get no responses.', 'Some clients get no responses.'] as const;
@@ -59,7 +60,7 @@ const words: Readonly<Record<ClientFinding['kind'], Words>> = {
   },
   denied: { headlines: refused, reason: (at) => `Clients connect to ${at} as users that lack the required permission` },
   tooLarge: { headlines: refused, reason: (at) => `Requests to ${at} are too large` },
-  invalid: { headlines: refused, reason: (at) => `Writes to ${at} are rejected` },
+  invalid: { headlines: refused, reason: (at) => `Requests to ${at} are rejected` },
   overloaded: {
     headlines: refused,
     reason: (at) => `Requests to ${at} are refused because they are too frequent or too expensive`,
@@ -91,7 +92,7 @@ export function describeClientFinding(finding: ClientFinding, nameOf: (slot: num
     const what = isPartial
       ? `Some requests of ${client} keep failing`
       : `${client} was served before, and is now refused`;
-    return `${what} at ${at}: ${failure === 'rejected' ? REJECTED_WRITES : failures[failure].text}.`;
+    return `${what} at ${at}: ${failure === 'rejected' ? REJECTED : failures[failure].text}.`;
   }
   const probers = seenBy.map((slot) => proberName(slot, nameOf));
   const seen = probers.length === 0 ? '' : ` (seen from ${formatList(probers)})`;

@@ -190,3 +190,23 @@ test('rare rejections do not hide saves that are too large', () => {
   const errors = [etcdErrors.requestTooLarge, etcdErrors.leaseNotFound];
   expect(reportedInRounds(10, { good: 100, errors }).indexOf('tooLarge')).toBe(8);
 });
+
+const watch = new GrpcMethodMeter('/etcdserverpb.Watch/Watch', { type: 'bidi_stream', isTimed: false });
+
+test.each([
+  ['repeats it', { prefixes: 1, reads: null }, 9],
+  ['repeats it, and reads only other keys', { prefixes: 1, reads: 'other/' }, 9],
+  ['reads the keys again each time', { prefixes: 1, reads: 'kind-0/' }, -1],
+  ['loses each of its watches once', { prefixes: 30, reads: null }, -1],
+])('a watch at a compacted revision is a failure only if the client does not recover: it %s', (_, how, second) => {
+  const client = { address: '10.0.0.1', certificate: 'api', user: null };
+  const stream = new MeteredCall(meter, watch, { key: clientKey(client), client });
+  const reported = Array.from({ length: 30 }, (__, at) => {
+    stream.prefix = `kind-${at % how.prefixes}/`;
+    stream.answered(null);
+    stream.answered(etcdErrors.compacted);
+    if (how.reads !== null) call('api', { prefix: how.reads });
+    return reportedInRounds(1, { good: 50, errors: [] })[0];
+  });
+  expect(reported.indexOf('rejected')).toBe(second);
+});

@@ -99,7 +99,8 @@ export class ClientMeter implements CallMetricsSink {
         this.#standing.served(nowMs);
         this.#series.served();
         this.lockouts.served(call, nowMs);
-        if (outcome === 'rejected' && call.isWrite) this.lockouts.failed(call, outcome, nowMs);
+        if (outcome === 'rejected' && (call.isWrite || this.lockouts.repeatsLostWatch(call)))
+          this.lockouts.failed(call, outcome, nowMs);
       }
     } else if (callOutcomes[outcome].isFailure) {
       client.lastFailure = { method: method.name, outcome };

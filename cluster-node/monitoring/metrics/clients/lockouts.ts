@@ -33,6 +33,8 @@ interface Known {
   wroteAtMs: number | null;
   calls: number;
   writesSinceRejection: number;
+  /** The prefix of the last watch whose revision was compacted, until the client reads that prefix again. */
+  lostWatchPrefix: string | null;
 }
 
 interface Failing {
@@ -60,7 +62,8 @@ interface Troubled extends Pick<Failing, 'client' | 'streak' | 'failure' | 'isOf
 /** The errors that can concern only some of a client's requests. */
 const OF_REQUESTS: ReadonlySet<ClientFailureKind> = new Set(['tooLarge', 'denied', 'rejected']);
 
-type Call = Pick<MeteredCall, 'who' | 'isWrite'> & Partial<Pick<MeteredCall, 'ordinal'>>;
+type Call = Pick<MeteredCall, 'who' | 'isWrite'> &
+  Partial<Pick<MeteredCall, 'ordinal' | 'method' | 'prefix' | 'isCompacted'>>;
 
 const isDeniedCommand = ({ ordinal = Infinity }: Call, failure: Failing['failure']) =>
   failure === 'denied' && ordinal <= CALLS_PER_COMMAND;
@@ -77,16 +80,26 @@ export class ClientLockoutTracker {
   #marks = new Set<string | null>();
   #calls = 0;
 
-  served({ who, isWrite }: Call, nowMs: number): void {
+  served({ who, isWrite, method, prefix }: Call, nowMs: number): void {
     this.#calls += 1;
     const known = this.#known.get(who.key) ?? this.#learn(who);
     known.servedAtMs = nowMs;
     known.calls += 1;
     if (isWrite) known.wroteAtMs = nowMs;
     if (isWrite) known.writesSinceRejection += 1;
+    else if (prefix === known.lostWatchPrefix && method?.isTimed) known.lostWatchPrefix = null;
     if (this.#failing.size > 0 && (isWrite || !this.#failing.get(who.key)?.isOfWrites)) this.#failing.delete(who.key);
     const troubled = this.#troubled.size > 0 ? this.#troubled.get(who.key) : undefined;
     if (isUnanswered(troubled?.failure) && (isWrite || !troubled?.hasWrite)) this.#troubled.delete(who.key);
+  }
+
+  /** Call it for each rejected request. A watch may lose its revision, but its client must then read the keys again. */
+  repeatsLostWatch({ who, method, prefix = null, isCompacted }: Call): boolean {
+    const known = this.#known.get(who.key);
+    if (known === undefined || prefix === null || !isCompacted || method?.isTimed) return false;
+    const isRepeated = known.lostWatchPrefix === prefix;
+    known.lostWatchPrefix = prefix;
+    return isRepeated;
   }
 
   failed(call: Call, kind: ClientFailureKind, nowMs: number): void {
@@ -159,7 +172,7 @@ export class ClientLockoutTracker {
     let goesOn = last && !last.streak.isStale(nowMs) && isUnanswered(last.failure) === isUnanswered(failure);
     if (known && failure === 'rejected') {
       if (goesOn && last?.failure !== failure) return;
-      goesOn &&= known.writesSinceRejection <= PERSISTENT_REJECTIONS.writes;
+      goesOn &&= !call.isWrite || known.writesSinceRejection <= PERSISTENT_REJECTIONS.writes;
       known.writesSinceRejection = 0;
     } else goesOn &&= last?.failure !== 'rejected';
     const troubled = (goesOn && last) || {
@@ -181,7 +194,7 @@ export class ClientLockoutTracker {
       for (const [forgotten] of oldest.slice(0, MAX_KNOWN / 4)) this.#known.delete(forgotten);
       this.#marks = new Set([...this.#known.values()].flatMap((one) => [one.client.certificate, one.client.address]));
     }
-    const known = { client, servedAtMs: 0, wroteAtMs: null, calls: 0, writesSinceRejection: 0 };
+    const known = { client, servedAtMs: 0, wroteAtMs: null, calls: 0, writesSinceRejection: 0, lostWatchPrefix: null };
     this.#known.set(key, known);
     this.#marks.add(client.certificate).add(client.address);
     return known;

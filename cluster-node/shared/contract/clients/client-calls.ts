@@ -18,7 +18,7 @@ export const FAIL_FAST_HEADER = 'synod-impatient';
 /** How a call can end. `isFailure`: the client was not served. `text` follows a number: "3 timed out". */
 export const callOutcomes = {
   ok: { isFailure: false, text: 'ok' },
-  /** A regular answer: an expired lease, a bad argument. Only a dense series of rejected writes raises an alert. */
+  /** A regular answer: an expired lease, a bad argument. Only a dense series of writes or watches raises an alert. */
   rejected: { isFailure: false, text: 'rejected' },
   /** The client left before its deadline, or a stream such as a watch was closed. */
   cancelled: { isFailure: false, text: 'cancelled' },
