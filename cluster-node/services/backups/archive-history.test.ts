@@ -268,6 +268,16 @@ it('takes two segments whose checksums disagree for a fork, also if it has forgo
   expect([await node.verify(), await node.periods()]).toEqual(['same', ['1-16', '1-8 discarded']]);
 });
 
+it('takes a segment that contradicts the newest backup for a fork, also if it has forgotten its checksums', async () => {
+  const node = await begun(await directory());
+  const restore = node.copyDisk();
+  await node.write(3).backUp();
+  await restore().write(10).append(8, { hasLink: true });
+  node.firstKnownSlot = node.slot + 1;
+  expect((await node.find({ sinceUnixMs: 0 })).abandoned).toMatchObject({ slot: 7 });
+  expect(await node.archive()).toBe(false);
+});
+
 /** Revisions 6 to 8 were discarded, and the new history has one backup and ends at revision 7. */
 async function forked(): Promise<Node> {
   const node = await begun(await directory());

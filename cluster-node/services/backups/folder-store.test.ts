@@ -1,6 +1,8 @@
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { failOnce, temporaryDisk } from '../../../test/fixtures/temporary-disk.ts';
 import { backupName } from '../../shared/contract/services/backups.ts';
-import { staleBackupFiles } from './folder-store.ts';
+import { FolderBackupStorage, staleBackupFiles } from './folder-store.ts';
 
 const CLUSTER = 'c-test0001';
 
@@ -19,4 +21,16 @@ it('finds what interrupted jobs have left, and nothing foreign', () => {
 it('keeps a backup whose note cannot be read until a newer one is good', () => {
   const names = [older, newer].flatMap(({ name }) => [name, `${name}.json`]);
   expect([[], [older], [newer]].map((good) => staleBackupFiles(names, CLUSTER, good))).toEqual([[], [], [older.name]]);
+});
+
+it('lists a missing folder as empty, but not if the whole destination is missing', async () => {
+  const path = temporaryDisk();
+  expect(await new FolderBackupStorage(path).namesIn('segments')).toEqual([]);
+  await expect(new FolderBackupStorage(join(path, 'unmounted')).namesIn('segments')).rejects.toThrow('ENOENT');
+});
+
+it('does not list an unreadable folder as empty', async () => {
+  const store = new FolderBackupStorage(temporaryDisk());
+  void failOnce('readdir', '/segments', 'EIO');
+  await expect(store.namesIn('segments')).rejects.toThrow('EIO');
 });

@@ -16,6 +16,11 @@ it.each([
   expect(findMissingMount(path, { fstab, mounts: `/dev/sda / ext4 rw\n${mounted}\n` })).toBe(missing);
 });
 
+it('notices a missing mount that fstab lists before the root file system', () => {
+  const tables = { fstab: 'nas:/export /mnt/nas nfs\nUUID=1 / ext4 defaults\n', mounts: '/dev/sda / ext4 rw\n' };
+  expect(findMissingMount('/mnt/nas/orders', tables)).toBe('/mnt/nas');
+});
+
 it('notices a missing mount whose mount point is on a third file system', async ({ signal }) => {
   const path = '/proc/sys/kernel';
   const folder = mkdtempSync(`${tmpdir()}/synod-mounts-`);

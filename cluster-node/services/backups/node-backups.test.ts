@@ -1,24 +1,35 @@
 /** A single node with real jobs and a real folder as its destination. */
+import { once } from 'node:events';
 import { globSync, readFileSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { Decrypter, generateIdentity, identityToRecipient } from 'age-encryption';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
+import {
+  createCertificateAuthority,
+  issueCertificate,
+  peerLeafRequest,
+} from '../../../electron/engine/state/certificates/certificates.ts';
 import { temporaryDisk } from '../../../test/fixtures/temporary-disk.ts';
 import { until } from '../../../test/fixtures/until.ts';
 import { exampleMember } from '../../programs/simulator/example-member.ts';
+import { createTlsServer } from '../../server/net/current-tls.ts';
+import { BACKUPS_ALPN_PROTOCOL } from '../../server/peer/release.ts';
+import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import type { DutiesFile } from '../../shared/contract/services/duties.ts';
 import { parseArchivedSegmentName } from '../../shared/contract/services/segments.ts';
 import { ArchivedSegmentReader } from '../../shared/formats/segment-format.ts';
 import { entry } from '../../storage/storage-under-test.ts';
 import { ARCHIVE_INTERVAL_MS } from './archiving-plan.ts';
+import { fetchBackupInventory } from './exchange.ts';
 import { NodeBackups } from './node-backups.ts';
 
 const CLUSTER = 'c-test0001';
 const checksumAt = (slot: number) => 101 * slot;
 
 /** `file` null: the duties cannot be read. */
-function startNode(file: DutiesFile | null) {
+function startNode(file: DutiesFile | null, peers: readonly MemberAddress[] = []) {
   const program = process.argv.splice(1, 1, join(import.meta.dirname, '../../../test/fixtures/backup-job.ts'));
   const dataDir = temporaryDisk();
   const node = { slot: 5, keptFrom: null as number | null, aheadMs: 0 };
@@ -30,7 +41,7 @@ function startNode(file: DutiesFile | null) {
     duties: { follow: (listener) => listener(file), loaded: Promise.resolve(), areUnknown: file === null },
     logger: pino({ enabled: false }),
     standing: () => ({ leads: true, hasQuorum: true, voters: [1] }),
-    peers: () => [],
+    peers: () => peers,
     tell: () => undefined,
     stateBytes: () => 100,
     snapshot: async () => ({ ...(await applied()), bytes: [Buffer.from('the state')], close: () => undefined }),
@@ -91,4 +102,25 @@ test('a node that cannot read its duties keeps its whole log, and takes no backu
   backups.schedule();
   expect(result).toMatchObject({ state: 'failed', reason: expect.stringContaining('duties cannot be used') });
   expect([node.keptFrom, globSync('**/*.backup', { cwd: dataDir })]).toEqual([1, []]);
+});
+
+test('a node answers only a member about its backups, and a member accepts only the node that it asked', async () => {
+  const [self, member, stranger] = [exampleMember(1), exampleMember(2), exampleMember(3)];
+  const { backups } = startNode({ duties: { revision: 1 }, secrets: {} }, [member]);
+  const authority = await createCertificateAuthority(CLUSTER, Date.now());
+  const tlsOf = async ({ nodeId, address }: MemberAddress) => {
+    const { certificate, key } = await issueCertificate(authority, peerLeafRequest(nodeId, address), Date.now());
+    return { ca: authority.certificate, cert: certificate, key };
+  };
+  const options = { requestCert: true, ALPNProtocols: [BACKUPS_ALPN_PROTOCOL] };
+  const server = createTlsServer(await tlsOf(self), options, (socket) =>
+    backups.serve(socket.on('error', () => undefined)),
+  );
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, self.address), 'listening');
+  const { port: peerPort } = server.address() as AddressInfo;
+  const ask = async (from: MemberAddress, to: MemberAddress) =>
+    fetchBackupInventory({ ...to, peerPort }, await tlsOf(from), null);
+  expect(await ask(member, self)).toMatchObject({ memberSlot: 1, revision: 1 });
+  expect([await ask(stranger, self), await ask(member, stranger)]).toEqual([null, null]);
 });

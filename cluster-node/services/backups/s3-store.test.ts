@@ -109,6 +109,12 @@ it('deletes a backup that comes back changed, and writes no note of it', async (
   expect(s3.objects.size).toBe(0);
 });
 
+it.each([300, 307])('does not count an upload as stored if the answer is a bare %i', async (status) => {
+  const { s3, store } = await bucket();
+  s3.interfere = (call) => call.startsWith('PUT') && [status];
+  await expect(store.write(nameOf(1), [SMALL], await sizeAndDigestOf([SMALL]))).rejects.toThrow(`PUT with ${status}`);
+});
+
 it('names a backup whose note is damaged', async () => {
   const { store, put } = await bucket();
   for (const day of [1, 2]) await put(day);

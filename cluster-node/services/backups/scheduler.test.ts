@@ -23,6 +23,9 @@ class Host {
   isCutOff = false;
   roomBytes = 1e9;
   revision = 1;
+  /** How often the node has listed its backups, which also deletes unfinished files. */
+  listings = 0;
+  onTake: (() => void) | null = null;
 }
 
 class Site {
@@ -85,9 +88,13 @@ class Site {
         this.asked++;
         return reached().flatMap(({ keeper }) => keeper?.answer(last) ?? []);
       },
-      held: async () => [...host.files],
+      held: async () => {
+        host.listings++;
+        return [...host.files];
+      },
       room: async () => ({ spareBytes: host.roomBytes - host.files.length * SIZE, stateBytes: SIZE }),
       take: async ({ recipients }) => {
+        host.onTake?.();
         const createdAtUnixMs = this.nowUnixMs + slot;
         const named = { clusterId: 'c-test0001', clusterName: 'test', createdAtUnixMs, isEncrypted: !!recipients };
         const sizes = { snapshotBytes: SIZE, fileBytes: SIZE, fileSha256: '' };
@@ -286,4 +293,17 @@ it('does not count a backup at the former destination as sent after the settings
   await site.pass(20 * MINUTE);
   const sent = (revision: number) => site.host(2).keeper?.sentUnixMs(revision);
   expect([sent(1), sent(2)]).toEqual([site.taken[0]?.createdAtUnixMs, 0]);
+});
+
+it('deletes no unfinished files while it takes a backup on request', async () => {
+  const host = (await new Site(6 * HOUR).start(1, 2, 3)).host(2);
+  let listingsMeanwhile: number | undefined;
+  host.onTake = () => {
+    host.onTake = null;
+    const before = host.listings;
+    void host.keeper?.tick();
+    listingsMeanwhile = host.listings - before;
+  };
+  await host.keeper?.takeNow();
+  expect(listingsMeanwhile).toBe(0);
 });

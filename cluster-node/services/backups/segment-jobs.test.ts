@@ -10,7 +10,7 @@ import { MultiFileStreamReader } from '../../shared/formats/file-stream.ts';
 import { findArchiveExtent } from './archive-points.ts';
 import { FolderBackupStorage } from './folder-store.ts';
 import { readToEndMarker } from './job-input.ts';
-import { pruneArchivedSegments, putArchivedSegment } from './segment-jobs.ts';
+import { MAX_ARCHIVE_CLOCK_SKEW_MS, pruneArchivedSegments, putArchivedSegment } from './segment-jobs.ts';
 import { listArchivedSegments, streamBackupFiles } from './read-many.ts';
 import { S3BackupStorage } from './s3-store.ts';
 import { S3_LOGIN, StrictS3 } from './s3-under-test.ts';
@@ -109,6 +109,17 @@ describe.for([
     await expect(read()).rejects.toThrow(/ENOENT|NoSuchKey/);
     expect(found.join('')).toBe(`${names.join('\n')}\n`);
   });
+});
+
+it("keeps another generation's segment that only a clock's skew may date before the oldest backup", async () => {
+  const store = new FolderBackupStorage(folder());
+  const oldest = await backUp(store, 20);
+  const endingBefore = (ms: number) =>
+    nameOf(1, 2, { generationId: `${CLUSTER}/2/5`, untilUnixMs: oldest.createdAtUnixMs - ms });
+  const [kept, gone] = [endingBefore(MAX_ARCHIVE_CLOCK_SKEW_MS), endingBefore(MAX_ARCHIVE_CLOCK_SKEW_MS + 1)];
+  for (const name of [kept, gone]) await putArchivedSegment(store, { name }, bytes);
+  expect(await pruneArchivedSegments(store, oldest)).toBeNull();
+  expect(await store.namesIn(FOLDER)).toEqual([kept]);
 });
 
 it('sends a piece of unknown size to S3 in parts', async () => {

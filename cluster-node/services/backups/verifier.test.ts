@@ -136,6 +136,14 @@ it('finds damage on an idle cluster within ten minutes, withdraws the recovery p
   expect([site.verifiedSlot, site.trouble]).toEqual([2, undefined]);
 });
 
+it('asks for a backup newer than the last written file if that file is gone', async () => {
+  const site = await new Site(['own']).write(1);
+  const lost = { slot: 2, revision: 2, untilUnixMs: START + 10_000, historyId: CLUSTER };
+  site.verifiers.get(1)?.onWritten(lost);
+  await site.pass(10);
+  expect([site.reading, site.verifiers.get(1)?.backupWantedAfterUnixMs]).toEqual([null, lost.untilUnixMs]);
+});
+
 it('reports a destination that cannot be read, and withdraws the recovery point', async () => {
   const site = await new Site(shared()).write(2);
   site.flaw = { kind: 'unreadable', reason: 'permission denied' };
