@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { accepted, entry, open, segmentPaths } from '../../storage/storage-under-test.ts';
+import { AlarmRegistry } from '../events/alarms.ts';
 import { DataFileGuard } from './file-guard.ts';
 import type { SnapshotManager } from './snapshots.ts';
 
@@ -14,11 +15,12 @@ async function guarded() {
   const { storage, write } = await open(dataDir);
   const takeNow = vi.fn<SnapshotManager['takeNow']>(() => Promise.reject(new Error('no space')));
   const acknowledged: number[] = [];
+  const alarms = new AlarmRegistry({ record: () => undefined });
   const guard = new DataFileGuard({
     dataDir,
     storage,
     snapshots: { newestFile: null, takeNow },
-    alarms: { raise: () => undefined, raiseFor: () => undefined, clear: () => undefined },
+    alarms,
     state: () => expect.unreachable(),
     acceptedAbove: (slot) => [1, 2].filter((one) => one > slot).map((one) => entry(one, 1025, 'value')),
     onDurable: (upTo) => acknowledged.push(upTo),
@@ -27,7 +29,7 @@ async function guarded() {
     await write(accepted(slot, 1025, 'value'));
     guard.onWritten(slot);
   };
-  return { dataDir, storage, guard, accept, acknowledged, takeNow };
+  return { dataDir, storage, guard, accept, acknowledged, takeNow, alarms };
 }
 
 test('small files are written again without a snapshot, and the log stays', async () => {
@@ -74,4 +76,29 @@ test('a lost log is replaced by a snapshot and a new log, and only then are its 
   const again = await open(dataDir, 1);
   expect(again.storage.recovered.accepted.map(({ slot }) => slot)).toEqual([2]);
   await again.storage.close();
+});
+
+test('an alarm says that the node does not vote, until its state is written again', async () => {
+  const { dataDir, storage, guard, accept, takeNow, alarms } = await guarded();
+  for (const path of segmentPaths(dataDir)) rmSync(path);
+  await accept(1);
+  expect(alarms.list()).toEqual([{ kind: 'filesLost', text: expect.stringContaining('votes for nothing') }]);
+  await guard.poll();
+  expect(alarms.list()).toEqual([{ kind: 'filesLost', text: expect.stringContaining('no space. Do not restart it') }]);
+  takeNow.mockImplementation(async (_, onBegin) => onBegin(1));
+  await guard.poll();
+  expect(alarms.list().map(({ kind }) => kind)).toEqual(['filesRewritten']);
+  await storage.close();
+});
+
+test.for([
+  { names: ['a', 'b', 'c'], text: '(a gone, b gone, c gone)' },
+  { names: ['a', 'b', 'c', 'd', 'e'], text: '(a gone, b gone, c gone, 2 more)' },
+])('the alarm names at most three lost files: $text', async ({ names, text }) => {
+  const { dataDir, storage, guard, alarms } = await guarded();
+  const lost = names.map((name) => ({ path: join(dataDir, name), how: 'gone' as const }));
+  vi.spyOn(storage.files, 'lost').mockResolvedValueOnce(lost);
+  await guard.poll();
+  expect(alarms.list()[0]?.text).toContain(text);
+  await storage.close();
 });

@@ -8,7 +8,7 @@ import { accepted, open, segmentPaths } from '../../storage/storage-under-test.t
 import { runDeferredLogCheck } from './late-check.ts';
 
 /** A snapshot of slot 3, and a log whose first segment has the slots 1 and 2. */
-async function folder() {
+async function folder({ isLogDamaged = true } = {}) {
   const root = mkdtempSync(join(tmpdir(), 'synod-late-'));
   const dataDir = join(root, 'data');
   const first = await open(dataDir);
@@ -18,7 +18,7 @@ async function folder() {
   await first.storage.close();
   const store = await openSnapshotStore({ dataDir, clusterId: 'c-test0001' });
   await store.write({ slot: 3, configuration: Buffer.of(), chunks: [Buffer.alloc(1000)] });
-  writeFileSync(segmentPaths(dataDir)[0] as string, Buffer.alloc(4096), { flag: 'r+' });
+  if (isLogDamaged) writeFileSync(segmentPaths(dataDir)[0] as string, Buffer.alloc(4096), { flag: 'r+' });
   const { storage } = await open(dataDir, 3);
   onTestFinished(() => storage.close().then(() => rmSync(root, { recursive: true })));
   const check = async ({ failures = 0 } = {}) => {
@@ -30,7 +30,7 @@ async function folder() {
       pause: () => Promise.resolve(),
       snapshots: { renew: () => done.push('renew') },
       eventLog: { onDamages: (damages) => done.push(...damages.map(({ file }) => file)) },
-      logger: { error: () => undefined },
+      logger: { error: () => void done.push('log an error') },
       onStateDiverged: (_, trustedUpTo) => done.push(`rebuild from ${trustedUpTo}`),
     });
     return done;
@@ -56,8 +56,13 @@ test('a damaged sealed segment loses no promise, and is dropped only for a sound
   expect(await check({ failures: 2 })).toEqual(['rebuild from 2']);
 
   writeFileSync(snapshot, Buffer.from(whole).fill(1, 500, 501));
-  expect([await check(), storage.firstSlot]).toEqual([['log/0000000000000001.log', 'renew'], 1]);
+  expect([await check(), storage.firstSlot]).toEqual([['log/0000000000000001.log', 'log an error', 'renew'], 1]);
 
   writeFileSync(snapshot, whole);
   expect([await check(), storage.firstSlot]).toEqual([['log/0000000000000001.log', 'renew'], 4]);
+});
+
+test('a sound log is kept as the fallback for a sound snapshot', async () => {
+  const { storage, check } = await folder({ isLogDamaged: false });
+  expect([await check(), storage.firstSlot]).toEqual([[], 1]);
 });

@@ -66,3 +66,12 @@ test.for([
   expect(overlapMs).toBe(0);
   expect(tookMs).toBeLessThan(withinMs);
 });
+
+test('what a snapshot wrote at full speed does not hold it back once a load begins', () => {
+  const machine = { appliedUpTo: 0, appliedBytes: 0 };
+  const pace = { machine, totalBytes: 250e6, turnAfterMs: 0, isInTurn: true, isUrgent: () => false };
+  const throttle = new SnapshotThrottle(pace, 0);
+  expect(throttle.isAhead(100e6, 100)).toBe(false);
+  machine.appliedUpTo = 1000;
+  expect([throttle.isAhead(100.5e6, 110), throttle.isAhead(101e6, 110)]).toEqual([false, true]);
+});

@@ -113,6 +113,17 @@ describe('a snapshot that differs from the majority’s, at any slot', () => {
     expect(seen.rebuilds).toBe(1);
   });
 
+  it('is not built again on an agreement from before the last slots', () => {
+    const { check, logs, hear, digest, seen } = nodeAt(25);
+    hear(2, 25);
+    check.onApplied(26, checksumAt(26));
+    check.onSnapshot({ slot: 26, sha256: 'aa' });
+    for (const member of [2, 3]) digest(member, 'content', 26, 'bb');
+    expect([logs.standing, seen.rebuilds]).toEqual(['unconfirmed', 0]);
+    hear(2, 26);
+    expect(seen.rebuilds).toBe(1);
+  });
+
   it('is kept if the log differs too', () => {
     const { hear, seen, alarms } = differing();
     hear(2, 26, { checksum: 1, outvotes: true });
@@ -216,4 +227,24 @@ it('takes requests and empty proposals from a peer that is not compared yet, but
   const accept = { kind: 'accept', ballot: 1026, decidedUpTo: 5 } as const;
   const messages = [REQUEST, { ...accept, entries: [] }, { ...accept, entries: [entry] }];
   expect(messages.map((message) => logs.admits(2, message))).toEqual([true, true, false]);
+});
+
+it('tells a peer that has connected the digest of its snapshot once, and only after their logs are compared', () => {
+  const { check, hear, seen } = nodeAt(5);
+  check.onSnapshot({ slot: 5, sha256: 'aa' });
+  seen.digests.length = 0;
+  check.onConnected(2, { isEarlier: false });
+  hear(2, 9);
+  expect(seen.digests).toEqual([]);
+  for (const slot of [4, 5]) hear(2, slot);
+  expect(seen.digests).toEqual([{ kind: 'stateDigest', of: 'content', slot: 5, digest: 'aa' }]);
+});
+
+it('notes a member that contradicts it only once the doubt has lasted, and none that merely says it is odd', () => {
+  const { logs, hear, seen } = nodeAt(5);
+  logs.onContradicted(2, 6);
+  hear(3, 5, { isOdd: true });
+  expect([logs.standing, [...seen.differing]]).toEqual(['inDoubt', []]);
+  logs.tick(3000);
+  expect([logs.standing, [...seen.differing]]).toEqual(['split', [[2, 6]]]);
 });

@@ -3,25 +3,33 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { createServer as createTlsServer } from 'node:tls';
 import { pino } from 'pino';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import {
+  createCertificateAuthority,
+  issueCertificate,
+  peerLeafRequest,
+} from '../../../electron/engine/state/certificates/certificates.ts';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
-import { createHelloFrame } from '../peer/codec.ts';
+import { exampleMember } from '../../programs/simulator/example-member.ts';
+import { createHelloFrame, encodePeerFrame } from '../peer/codec.ts';
 import { FrameSplitter } from '../peer/frame-splitter.ts';
 import { decodeSnapshotFrame, encodeSnapshotFrame } from '../peer/snapshot-frames.ts';
 import { openSnapshotStore, SnapshotStore } from '../../storage/snapshot-store.ts';
 import { AlarmRegistry } from '../events/alarms.ts';
 import { WorkProgressMeter } from '../telemetry/work-meter.ts';
 import { snapshotSinkOf } from './snapshot-sink.ts';
-import { SnapshotManager } from './snapshots.ts';
+import { SnapshotManager, type SnapshotManagerDeps } from './snapshots.ts';
 import { StateAudit } from './state-audit.ts';
 
 const self = { memberSlot: 1, nodeId: 'n-test0001', name: 'node-1', address: '127.0.0.1', peerPort: 1, clientPort: 2 };
 const clusterId = 'c-test0001';
 const rule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
+const helloFields = { clusterId, incarnation: '0123456789abcdef', log: { syncedUpTo: 0 } };
 
-async function openSnapshots() {
+async function openSnapshots(deps: Partial<SnapshotManagerDeps> = {}) {
   const dataDir = mkdtempSync(join(tmpdir(), 'synod-snapshots-'));
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   const audit = new StateAudit(1);
@@ -32,7 +40,7 @@ async function openSnapshots() {
     grantors: { save: () => Promise.resolve(), load: () => Promise.resolve() },
     work: new WorkProgressMeter(),
     store,
-    hello: createHelloFrame(self, { clusterId, incarnation: 'first', log: { syncedUpTo: 0 } }),
+    hello: createHelloFrame(self, helloFields),
     tls: { ca: '', cert: '', key: '' },
     rule,
     logger: pino({ enabled: false }),
@@ -42,6 +50,7 @@ async function openSnapshots() {
     alarms,
     waitForLog: () => Promise.resolve(),
     trim: (slot) => done.push(`trim ${slot}`),
+    ...deps,
   });
   return { snapshots, audit, done, dataDir, store, alarms };
 }
@@ -173,4 +182,118 @@ test("a peer's snapshot is stored and built once it has arrived whole", async ()
   await sink.finish();
   await sink.leave();
   expect([built, await store.slots()]).toEqual([[1024], [1024]]);
+});
+
+/** A node with a snapshot of slot 1024, whose state the test advances. */
+async function runningNode() {
+  const opened = await withSnapshotsAt(1024);
+  const { machine } = opened;
+  const state = { machine, configuration: firstConfiguration([self]) };
+  const applyUpTo = (slot: number) => {
+    while (machine.appliedUpTo < slot) machine.apply(machine.appliedUpTo + 1, new Uint8Array(0));
+  };
+  return { ...opened, state, applyUpTo };
+}
+
+test('a snapshot that the node waits for is begun after the one in progress, and is on disk when the wait ends', async () => {
+  const { snapshots, store, state, applyUpTo } = await runningNode();
+  applyUpTo(2048);
+  snapshots.take(state.machine, state.configuration, {});
+  const begun: { slot: number; newestSlot: number }[] = [];
+  const taken = snapshots.takeNow(
+    () => state,
+    (slot) => begun.push({ slot, newestSlot: snapshots.newestSlot }),
+  );
+  applyUpTo(2050);
+  await taken;
+  expect([begun, await store.slots()]).toEqual([[{ slot: 2050, newestSlot: 2048 }], [2050, 2048]]);
+});
+
+test('a node that waits for a snapshot learns that it failed', async () => {
+  const { snapshots, store, state, applyUpTo } = await runningNode();
+  vi.spyOn(store, 'write').mockRejectedValueOnce(new Error('no space'));
+  applyUpTo(1025);
+  await expect(snapshots.takeNow(() => state, vi.fn())).rejects.toThrow('no space');
+});
+
+test('a node that has applied nothing needs no snapshot', async () => {
+  const { snapshots, store } = await openSnapshots();
+  const state = { machine: new KeyValueMachine(rule), configuration: firstConfiguration([self]) };
+  const onBegin = vi.fn();
+  await snapshots.takeNow(() => state, onBegin);
+  expect([onBegin.mock.calls, await store.slots()]).toEqual([[[0]], []]);
+});
+
+test('a renewed snapshot waits for a later slot, is written once, and trims nothing', async () => {
+  const { snapshots, store, state, applyUpTo, done } = await runningNode();
+  const write = vi.spyOn(store, 'write');
+  snapshots.renew();
+  snapshots.retry(() => state, 1);
+  expect(snapshots.isAtRest).toBe(true);
+  for (const slot of [1025, 1026]) {
+    applyUpTo(slot);
+    snapshots.retry(() => state, 1);
+  }
+  // For an empty state, this only waits for the snapshot in progress.
+  await snapshots.takeNow(() => ({ ...state, machine: new KeyValueMachine(rule) }), vi.fn());
+  expect([write.mock.calls.map(([{ slot }]) => slot), snapshots.newestSlot, done]).toEqual([[1025], 1025, []]);
+});
+
+test('closing waits for the snapshot in progress and for the fetch', async () => {
+  const [writing, fetching] = [await runningNode(), await openSnapshots()];
+  writing.applyUpTo(2048);
+  writing.snapshots.take(writing.machine, writing.state.configuration, {});
+  await writing.snapshots.close();
+  expect(writing.snapshots.isAtRest).toBe(true);
+  void fetching.snapshots.fetch({ first: 0, minSlot: 1, begunFrom: 1, onTrouble: () => undefined });
+  await fetching.snapshots.close();
+  expect(fetching.snapshots.isAtRest).toBe(true);
+});
+
+/** A node without a state, whose peers 2 to 4 listen on TLS. Only `holder` has a snapshot, of slot 1024. */
+async function nodeFarBehind(holder: number) {
+  const authority = await createCertificateAuthority(clusterId, Date.now());
+  const tlsOf = async (nodeId: string) => {
+    const request = peerLeafRequest(nodeId, self.address);
+    const { certificate: cert, key } = await issueCertificate(authority, request, Date.now());
+    return { ca: authority.certificate, cert, key };
+  };
+  const asked: number[] = [];
+  const listen = async (memberSlot: number) => {
+    const member = exampleMember(memberSlot);
+    const { snapshots } = memberSlot === holder ? await withSnapshotsAt(1024) : await openSnapshots();
+    const server = createTlsServer(await tlsOf(member.nodeId), (socket) =>
+      socket.once('data', () => {
+        asked.push(memberSlot);
+        socket.write(encodePeerFrame(createHelloFrame(member, helloFields)));
+        snapshots.serve(self.name, socket);
+      }),
+    );
+    await once(server.listen(0, member.address), 'listening');
+    onTestFinished(() => void server.close());
+    return { ...member, peerPort: (server.address() as AddressInfo).port };
+  };
+  const peers = await Promise.all([2, 3, 4].map(listen));
+  const opened = await openSnapshots({ tls: await tlsOf(self.nodeId), peers: () => [self, ...peers] });
+  const troubles: string[] = [];
+  const fetchFirstFrom = (first: number) =>
+    opened.snapshots.fetch({ first, minSlot: 1, begunFrom: 1, onTrouble: (text) => troubles.push(text) });
+  return { ...opened, asked, troubles, fetchFirstFrom };
+}
+
+test.for([
+  { first: 0, order: [2, 3] },
+  { first: 3, order: [3] },
+  { first: 4, order: [4, 2, 3] },
+])('a fetch that prefers member $first asks $order, and keeps the first snapshot it gets', async ({ first, order }) => {
+  const { snapshots, store, asked, troubles, fetchFirstFrom } = await nodeFarBehind(3);
+  const state = await fetchFirstFrom(first);
+  expect([asked, troubles.length]).toEqual([order, order.length - 1]);
+  expect([state?.machine.appliedUpTo, snapshots.newestSlot, await store.slots()]).toEqual([1024, 1024, [1024]]);
+});
+
+test("a member whose state differs from the majority's is not asked for a snapshot, even as the last resort", async () => {
+  const { audit, asked, fetchFirstFrom } = await nodeFarBehind(3);
+  for (const member of [2, 3, 4]) audit.note(member, { slot: 1024, digest: member === 3 ? 'cc' : 'aa' }, [2, 3, 4]);
+  expect([await fetchFirstFrom(3), asked]).toEqual([null, [2, 4, 2, 4]]);
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { StateAudit, type StateDigest } from './state-audit.ts';
+import { describeStateAuditFinding, StateAudit, type StateDigest } from './state-audit.ts';
 
 const MEMBERS = [1, 2, 3];
 const at = (slot: number, digest: string): StateDigest => ({ slot, digest });
@@ -47,6 +47,14 @@ describe('the comparison of states', () => {
     const five = new StateAudit(1);
     five.note(1, at(1024, 'aa'), [1, 2, 3, 4, 5]);
     expect(five.note(2, at(1024, 'bb'), [1, 2, 3, 4, 5])).toEqual([]);
+  });
+
+  it('reports a split once, and advises to replace the faulty node', () => {
+    const audit = new StateAudit(1);
+    const findings = [1, 2, 3, 3].flatMap((member) => audit.note(member, at(1024, `a${member}`), MEMBERS));
+    expect(findings.map((finding) => describeStateAuditFinding(finding, String))).toEqual([
+      expect.stringMatching(/^at slot 1024 .* none has a majority: find the faulty node and replace it$/),
+    ]);
   });
 
   it('judges learners by the voters, and does not wait for learners', () => {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { InvariantError } from '../../shared/basics/invariant.ts';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { AlarmRegistry } from '../events/alarms.ts';
@@ -61,4 +62,10 @@ test.for([
     new Uint8Array(0),
   );
   expect(taken).toBe(Number(isTaken));
+});
+
+test.for([1, 2, 4])('slot %i after slot 2 violates an invariant, and is not applied', (slot) => {
+  const keeper = keeperAt(2);
+  expect(() => keeper.apply(slot, new Uint8Array(0))).toThrow(InvariantError);
+  expect(keeper.machine.appliedUpTo).toBe(2);
 });

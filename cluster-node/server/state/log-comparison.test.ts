@@ -1,0 +1,156 @@
+import { describe, expect, it } from 'vitest';
+import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
+import type { LogChecksumReport } from '../../shared/contract/cluster/log-report.ts';
+import { exampleMember } from '../../programs/simulator/example-member.ts';
+import { LogChecksums } from './checksums.ts';
+import { LogComparison } from './log-comparison.ts';
+
+const HEARTBEAT_MS = 50;
+const REQUEST = { kind: 'catchUpRequest', fromSlot: 1 } as const;
+const ENTRIES = { kind: 'catchUpEntries', fromSlot: 6, entries: [], decidedUpTo: 9, snapshotSlot: 0 } as const;
+const checksumAt = (slot: number) => 1000 + slot;
+
+/** Member 1 of three, which has applied five slots and has connected with the others at time 0. */
+function connectedNode({ oddAt = null as number | null, isEarlier = false } = {}) {
+  const checksums = new LogChecksums(16);
+  for (let slot = 0; slot <= 5; slot++) checksums.note(slot, checksumAt(slot));
+  const sent: (LogChecksumReport & { to: number })[] = [];
+  const logs = new LogComparison({
+    self: 1,
+    checksums,
+    configuration: () => firstConfiguration([1, 2, 3].map(exampleMember)),
+    heartbeatMs: HEARTBEAT_MS,
+    electionTimeoutMs: 300,
+    oddAt,
+    send: (to, report) => sent.push({ ...report, to }),
+    onChange: () => undefined,
+  });
+  logs.tick(0);
+  for (const member of [2, 3]) logs.onConnected(member, { isEarlier });
+  const hear = (from: number, slot: number, more: Partial<LogChecksumReport> = {}) => {
+    const rest = { echo: null, asks: false, servesUnder: null, isOdd: false, outvotes: false };
+    logs.onReport(from, { slot, checksum: checksumAt(slot), ...rest, ...more });
+  };
+  const apply = (slot: number) => {
+    checksums.note(slot, checksumAt(slot));
+    logs.onApplied(slot);
+  };
+  const sentDuring = (act: () => void) => {
+    sent.length = 0;
+    act();
+    return [...sent];
+  };
+  const askedDuring = (act: () => void) => sentDuring(act).flatMap(({ to, asks }) => (asks ? [to] : []));
+  return { logs, hear, apply, sentDuring, askedDuring };
+}
+
+describe('a peer that has decided another value than this node accepted', () => {
+  it('is excluded at once, and puts this node in doubt', () => {
+    const { logs, hear } = connectedNode();
+    for (const member of [2, 3]) hear(member, 5);
+    logs.onContradicted(2, 6);
+    expect([logs.standing, logs.differences]).toEqual(['inDoubt', [{ member: 2, slot: null, isOdd: false }]]);
+    expect([logs.admits(2, REQUEST), logs.admits(3, REQUEST)]).toEqual([false, true]);
+  });
+
+  it('is compared again once this node has applied that slot', () => {
+    const { logs, hear, apply } = connectedNode();
+    for (const member of [2, 3]) hear(member, 5);
+    logs.onContradicted(2, 6);
+    apply(6);
+    expect([logs.standing, logs.admits(2, ENTRIES)]).toEqual(['agreed', false]);
+    hear(2, 6);
+    expect(logs.admits(2, ENTRIES)).toBe(true);
+  });
+
+  it.for([
+    { about: 'the slot is applied already', from: 2, slot: 5 },
+    { about: 'it has never connected', from: 4, slot: 6 },
+  ])('changes nothing if $about', ({ from, slot }) => {
+    const { logs, hear } = connectedNode();
+    hear(2, 5);
+    logs.onContradicted(from, slot);
+    expect([logs.standing, logs.differences]).toEqual(['agreed', []]);
+  });
+});
+
+describe('a peer whose checksum differs', () => {
+  const answerTo2 = ({ hear, sentDuring }: ReturnType<typeof connectedNode>) =>
+    sentDuring(() => hear(2, 3, { checksum: 1, asks: true })).findLast(({ to }) => to === 2);
+
+  it('is told that it is outvoted only once a majority agrees with this node', () => {
+    const node = connectedNode();
+    expect(answerTo2(node)).toMatchObject({ outvotes: false, servesUnder: null });
+    node.hear(3, 5);
+    expect(answerTo2(node)).toMatchObject({ outvotes: true, isOdd: false });
+  });
+
+  it('is not outvoted by a node that has diverged itself', () => {
+    const node = connectedNode({ oddAt: 5 });
+    node.hear(3, 4);
+    expect(answerTo2(node)).toMatchObject({ outvotes: false, isOdd: true });
+  });
+
+  it.for([
+    [3, 5],
+    [5, 3],
+  ])('differs from the lowest such slot on (reported in the order %i, %i)', (slots) => {
+    const { logs, hear } = connectedNode();
+    for (const slot of slots) hear(2, slot, { checksum: 1 });
+    expect(logs.differences).toEqual([{ member: 2, slot: 3, isOdd: false }]);
+  });
+
+  it('still differs if it agrees only before that slot', () => {
+    const { logs, hear } = connectedNode();
+    hear(2, 4, { checksum: 1 });
+    hear(2, 9, { echo: { slot: 3, checksum: checksumAt(3) } });
+    expect(logs.differsFrom(2)).toBe(true);
+    hear(2, 9, { echo: { slot: 4, checksum: checksumAt(4) } });
+    expect(logs.differsFrom(2)).toBe(false);
+  });
+});
+
+describe('a silent peer', () => {
+  it.for([
+    { about: 'a busy node', everyMs: HEARTBEAT_MS, isAdmitted: false },
+    { about: 'an idle node', everyMs: 2 * HEARTBEAT_MS, isAdmitted: false },
+    { about: 'an idle node whose timer is late', everyMs: 3 * HEARTBEAT_MS, isAdmitted: false },
+    { about: 'a node that was stalled itself', everyMs: 1000, isAdmitted: true },
+  ])('may still give entries to $about: $isAdmitted', ({ everyMs, isAdmitted }) => {
+    const { logs, hear } = connectedNode();
+    hear(2, 5);
+    logs.tick(50);
+    for (let nowMs = 50 + everyMs; nowMs <= 1050; nowMs += everyMs) logs.tick(nowMs);
+    expect(logs.admits(2, ENTRIES)).toBe(isAdmitted);
+  });
+
+  it.for([
+    { silentMs: 300, standing: 'agreed' },
+    { silentMs: 350, standing: 'unconfirmed' },
+  ])('of an earlier release leaves this node $standing $silentMs ms after it connected', ({ silentMs, standing }) => {
+    const { logs } = connectedNode({ isEarlier: true });
+    for (let nowMs = HEARTBEAT_MS; nowMs <= silentMs; nowMs += HEARTBEAT_MS) logs.tick(nowMs);
+    logs.confirmAgain();
+    expect(logs.standing).toBe(standing);
+  });
+});
+
+describe('requests for a report', () => {
+  it('go to all peers at each heartbeat while the log is unconfirmed, and then only to those not compared', () => {
+    const { logs, hear, askedDuring } = connectedNode();
+    hear(2, 4);
+    expect(askedDuring(() => logs.tick(50))).toEqual([2, 3]);
+    hear(2, 5);
+    expect(askedDuring(() => logs.tick(100))).toEqual([3]);
+    hear(3, 5);
+    expect(askedDuring(() => logs.tick(150))).toEqual([]);
+  });
+
+  it('go to all peers at once under a new leader, unless the log is confirmed already', () => {
+    const { logs, hear, apply, askedDuring } = connectedNode();
+    hear(2, 5);
+    expect(askedDuring(() => logs.follow(1026))).toEqual([]);
+    apply(6);
+    expect([askedDuring(() => logs.follow(2050)), logs.standing]).toEqual([[2, 3], 'unconfirmed']);
+  });
+});
