@@ -8,7 +8,7 @@ const FS = "process.getBuiltinModule('node:fs/promises')";
 const ONLY_SYNCS = /^(.+\.(data)?sync|f(data)?syncSync|syncFolder(Sync)?|syncAncestorFolders)$/;
 
 export const syncs: Target = {
-  sources: ['cluster-node/*.ts', 'cluster-node/!(simulator)/**/*.ts'],
+  sources: ['cluster-node/!(programs)/**/*.ts', 'cluster-node/programs/!(simulator)/**/*.ts'],
   tests: ['cluster-node/**/power-cut*.test.ts'],
   lastTests: [],
   writesFiles: false,
