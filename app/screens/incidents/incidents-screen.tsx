@@ -23,7 +23,7 @@ import { CopyButton } from '../../ui/copy-button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
 import { formatTimestamp } from '../../words/format.ts';
-import { usePostMortemPeriod, useIncidentSelection } from './address.ts';
+import { useFollowIncident, usePostMortemPeriod, useIncidentSelection } from './address.ts';
 import { ExportBundleButton, OpenBundleButton } from './bundle-buttons.tsx';
 import { DrillFromIncidentButton } from './drill-button.tsx';
 import { IncidentTable } from './incident-table.tsx';
@@ -152,10 +152,15 @@ function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; 
   const incident = useStore(incidentsStore).find(
     (one) => one.incidentId === incidentId && one.clusterId === period.clusterId && isWithin(one, explained ?? period),
   );
+  useFollowIncident(incident);
   const asked = useStore(engineConnectionStore, ({ client }) => client !== null) ? period : skipToken;
   const question = { ...period, ...explained, timeZone: zone };
   const cause = useQuery({
-    queryKey: ['postMortem', question, incident?.incidentId, incident?.beganAtUnixMs, incident?.endedAtUnixMs],
+    // An incident's post-mortem stays on the screen while its period grows.
+    queryKey: [
+      'postMortem',
+      incident ? [incident.incidentId, incident.beganAtUnixMs, incident.endedAtUnixMs, zone] : question,
+    ],
     refetchInterval: incident?.endedAtUnixMs === null && OPEN_REFRESH_MS,
     queryFn:
       asked === skipToken
