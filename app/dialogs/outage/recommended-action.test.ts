@@ -48,11 +48,11 @@ const failed = {
   remedies: [{ kind: 'startNode', node: 'node-2' }],
 };
 
-function inDrill(faults: readonly object[], diagnoses: readonly object[], level = 'warn') {
+function inDrill(faults: readonly object[], diagnoses: readonly object[], level = 'warn', isStopping = false) {
   const nodes = [1, 2, 3].map((slot) => ({ nodeId: `n-${slot}`, name: `node-${slot}` }));
   const wayOut = { nextStep: 'Heal.', remedies: [{ kind: 'healFaults' }] };
   const cluster = { nodes, faults, diagnoses, health: { level }, wayOut } as unknown as ClusterView;
-  const { cause, nextStep, actions } = recommendedActionInDrill(cluster, drill);
+  const { cause, nextStep, actions } = recommendedActionInDrill(cluster, { ...drill, isStopping });
   return { cause, nextStep, buttons: actions.map(({ label }) => label) };
 }
 
@@ -79,4 +79,11 @@ it('advises stopping the drill first when its fault and a real failure together 
 
 it.each([undefined, 'o-another1'])('offers to heal a fault that the drill did not inject: %s', (operationId) => {
   expect(inDrill([isolation, { ...isolation, operationId }], [cutOff]).buttons).toEqual(['Heal everything…']);
+});
+
+it('says that a stopped drill is stopping, and does not advise stopping it', () => {
+  expect(inDrill([isolation], [failed, cutOff], 'bad', true)).toMatchObject({
+    cause: 'node-2 has failed. Drill alone is stopping, and has injected: node-1 cut off.',
+    nextStep: 'Start it.',
+  });
 });

@@ -65,7 +65,7 @@ export function recommendedActionFor(cluster: ClusterView): RecommendedAction {
 /** A problem that the drill did not inject comes first, and keeps its advice. */
 export function recommendedActionInDrill(
   cluster: ClusterView,
-  drill: Pick<Operation, 'operationId' | 'title' | 'startedAtUnixMs'>,
+  drill: Pick<Operation, 'operationId' | 'title' | 'startedAtUnixMs' | 'isStopping'>,
 ): RecommendedAction & { areFaultsOfDrill?: boolean } {
   const faults = cluster.faults.filter(mayBeActiveFault);
   const isOwn = faults.every(({ command, operationId, injectedAtUnixMs }) =>
@@ -76,7 +76,7 @@ export function recommendedActionInDrill(
   const areFaultsOfDrill = isOwn && faults.length > 0;
   if (!isOwn || (!areFaultsOfDrill && cluster.wayOut)) return recommendedActionFor(cluster);
   const injected = areFaultsOfDrill ? `, and has injected: ${faults.map((one) => one.title).join('; ')}` : '';
-  const cause = `${drill.title} is running${injected}.`;
+  const cause = `${drill.title} is ${drill.isStopping ? 'stopping' : 'running'}${injected}.`;
   const held = faults.flatMap(({ disables, pausesNodes, nodes }) => (disables || pausesNodes ? nodes : []));
   const diagnoses = (cluster.diagnoses ?? []).filter(
     ({ kind, nodeIds, remedies }) =>
@@ -85,14 +85,16 @@ export function recommendedActionInDrill(
       (nodeIds.length === 0 || nodeIds.some((id) => !held.some(({ nodeId }) => nodeId === id))),
   );
   const first = diagnoses.find(({ level }) => level === 'bad') ?? diagnoses[0];
-  const nextStep = 'The drill heals its faults when it ends or is stopped.';
+  const nextStep = drill.isStopping
+    ? 'The drill ends when it has healed its faults and checked the recovery.'
+    : 'The drill heals its faults when it ends or is stopped.';
   if (first === undefined) return { areFaultsOfDrill, cause, nextStep, actions: [], runbook: undefined };
   const other = recommendedActionFor({ ...cluster, diagnoses, faults: [], wayOut: { ...first, isOfChange: false } });
   const both = { ...other, areFaultsOfDrill, cause: `${other.cause} ${cause}` };
   // In an outage, healing is quicker than any repair.
   const isHealingFirst =
     cluster.health.level === 'bad' && cluster.wayOut?.remedies?.some(({ kind }) => kind === 'healFaults');
-  if (!isHealingFirst) return both;
+  if (!isHealingFirst || drill.isStopping) return both;
   return { ...both, nextStep: `Stop the drill first, to heal its faults. ${other.nextStep ?? ''}`.trim() };
 }
 

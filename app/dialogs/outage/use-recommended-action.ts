@@ -22,7 +22,7 @@ export function useRecommendedAction(
   if (!isConnected) return { cause: null, nextStep: null, actions: [], runbook: undefined };
   if (drill === undefined) return recommendedActionFor(cluster);
   const { operationId } = drill;
-  const isStopping = stop.variables?.operationId === operationId && !stop.isError;
+  const isStopping = drill.isStopping === true || (stop.variables?.operationId === operationId && !stop.isError);
   const stopping = {
     label: isStopping ? 'Stopping the drill…' : 'Stop the drill',
     run: () => stop.mutate({ operationId }),

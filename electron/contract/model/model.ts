@@ -412,6 +412,8 @@ export const operationSchema = z.object({
   startedAtUnixMs: z.number(),
   endedAtUnixMs: z.number().nullable(),
   steps: z.array(operationStepSchema),
+  /** It was asked to stop, and has not ended yet. */
+  isStopping: z.boolean().optional(),
   /** The result in one sentence. null while it runs. */
   outcome: z.string().nullable(),
   /** Next steps for `outcome`, if something is left to do after a success. */

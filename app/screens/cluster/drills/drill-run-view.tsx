@@ -75,7 +75,7 @@ function Live({ operation }: { operation: Operation }) {
   const { seconds = [], faults = [], waitsLeftMs = 0, probeCharts = [] } = live;
   const atUnixMs = toEngineTime(dataUpdatedAt);
   const exceeded = live.expectations.filter(({ holds }) => holds === false).map(({ name }) => expectationTitle(name));
-  const stepsLeft = operation.steps.filter(({ endedAtUnixMs }) => endedAtUnixMs === null).length;
+  const stepsLeft = countStepsLeft(operation.steps);
   return (
     <div className="grid gap-3" data-testid="drill-live">
       <HeadlineMetricRow isCurrent={second - atUnixMs < CURRENT_MS} knownAtUnixMs={atUnixMs} hasNotesBelow>
@@ -113,6 +113,12 @@ function Live({ operation }: { operation: Operation }) {
       </div>
     </div>
   );
+}
+
+/** A drill that ends early skips to its healing, so the pending steps before that will never run. */
+export function countStepsLeft(steps: readonly Pick<Operation['steps'][number], 'state'>[]): number {
+  const latest = steps.findLastIndex(({ state }) => state !== 'pending');
+  return steps.slice(Math.max(0, latest)).filter(({ state }) => state === 'pending' || state === 'running').length;
 }
 
 function Steps({ operation: { steps } }: { operation: Operation }) {

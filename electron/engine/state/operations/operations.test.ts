@@ -125,7 +125,10 @@ describe('operations', () => {
         return '';
       }).operationId;
     const [one, other] = [begin(), begin()];
-    expect(await operations.stop(one)).toMatchObject({ state: 'unknown', failure: { kind: 'aborted' } });
+    const stopped = operations.stop(one);
+    expect(operations.get(one).isStopping).toBe(true);
+    expect(await stopped).toMatchObject({ state: 'unknown', failure: { kind: 'aborted' } });
+    expect(await stopped).not.toHaveProperty('isStopping');
     expect(operations.get(other).state).toBe('running');
     await operations.close();
     expect(operations.get(other).state).toBe('unknown');

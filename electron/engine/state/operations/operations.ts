@@ -139,11 +139,12 @@ export class OperationManager {
     for (const step of operation.steps) if (step.state === 'pending') step.state = 'skipped';
     // Store the result first, so that a finished restore does not look unfinished if the engine is killed during the wait
     // below.
-    tryOrNull(() => this.#store.putOperation({ ...operation, ...end }));
+    tryOrNull(() => this.#store.putOperation({ ...operation, ...end, isStopping: undefined }));
     await this.#beforeEnd({ ...operation, ...end }).catch((error: unknown) =>
       this.#log.error({ operation: operation.operationId, err: error }, 'end of an operation not recorded'),
     );
     Object.assign(operation, end);
+    delete operation.isStopping;
     this.#running.delete(operation.operationId);
     this.#changed(operation);
   }
@@ -296,7 +297,12 @@ export class OperationManager {
 
   /** Asks the operation to stop, and waits until it has. Throws FailureError `notFound`. */
   stop(operationId: string): Promise<Operation> {
-    this.#running.get(operationId)?.abort.abort();
+    const entry = this.#running.get(operationId);
+    if (entry && !entry.abort.signal.aborted) {
+      entry.operation.isStopping = true;
+      entry.abort.abort();
+      this.#tell(entry.operation);
+    }
     return this.settled(operationId);
   }
 
@@ -344,7 +350,13 @@ export class OperationManager {
         if (step.state === 'pending') step.state = 'skipped';
       }
       const outcome = 'The engine exited during this operation. It is unknown how far the operation progressed.';
-      this.#store.putOperation({ ...operation, state: 'unknown', endedAtUnixMs: this.#clock(), outcome });
+      this.#store.putOperation({
+        ...operation,
+        state: 'unknown',
+        endedAtUnixMs: this.#clock(),
+        outcome,
+        isStopping: undefined,
+      });
     }
   }
 }
