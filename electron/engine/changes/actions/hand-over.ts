@@ -130,6 +130,7 @@ async function transfer(port: NodeAccess, run: OperationRun, at: Transfer): Prom
       port,
       { ...from, host },
       { target: target.memberSlot, isPassing: !at.isChosen },
+      target.name,
     );
     if (outcome !== 'notLeader') return outcome === 'transferred';
     const { memberSlot } = from;
@@ -146,12 +147,16 @@ async function transfer(port: NodeAccess, run: OperationRun, at: Transfer): Prom
 }
 
 function moved(port: NodeAccess, clusterId: string, { nodeId, name, hostId }: MemberStatus): FailureError {
+  const leader = leaderMember(port.status(clusterId));
   return new FailureError({
     kind: 'notLeader',
     host: hostNameOf(port.status(clusterId), { hostId }),
     command: commandOf(nodeId),
     message: `${name} is no longer the leader: leadership moved in the meantime.`,
-    nextStep: 'Check which node is the leader now, then try again.',
+    nextStep:
+      leader && leader.nodeId !== nodeId
+        ? `${leader.name} leads now. Try again if you still want another node to lead.`
+        : 'Check which node is the leader now, then try again.',
   });
 }
 
@@ -159,6 +164,7 @@ async function askToHandOver(
   port: NodeAccess,
   { nodeId, hostId, name, host, memberSlot }: MemberStatus & { host: string },
   request: { target: number; isPassing: boolean },
+  targetName: string,
 ): Promise<'transferred' | 'unknown' | 'notLeader'> {
   const ask = () =>
     port.agents.call(hostId, 'transferLeadership', { nodeId, ...request, timeoutMs: TRANSFER_TIMEOUT_MS });
@@ -174,7 +180,10 @@ async function askToHandOver(
       host,
       command: commandOf(nodeId),
       message: `${name} could not transfer leadership: ${answer.reason}`,
-      nextStep: 'Check which node is the leader now, then try again.',
+      nextStep:
+        answer.believedLeader === memberSlot
+          ? `${name} is still the leader. Check that ${targetName} is running and in sync, then try again.`
+          : 'Wait until the nodes have elected a leader, then try again.',
     });
   } catch (error) {
     if (isOutcomeUnknown(error)) return 'unknown';

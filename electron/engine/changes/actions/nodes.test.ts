@@ -335,6 +335,14 @@ describe('node operations', () => {
     expect(outcome).toMatch(/^node-2 is the leader now(?!.*paused for about 700 ms)/);
   });
 
+  it.each([
+    [1, 'node-1 is still the leader. Check that node-2 is running and in sync, then try again.'],
+    [0, 'Wait until the nodes have elected a leader, then try again.'],
+  ])('a failed hand-over says whether the old leader still leads: %i', async (believedLeader, nextStep) => {
+    answer = () => ({ outcome: 'failed', believedLeader, reason: 'node-2 did not take over' });
+    expect(await failover(2)).toMatchObject({ state: 'failed', failure: { kind: 'transferFailed', nextStep } });
+  });
+
   it('a hand-over asked of a node that leads no more fails with that', async () => {
     answer = () => ({ outcome: 'notLeader', believedLeader: 3, reason: '' });
     expect(await failover(2)).toMatchObject({ state: 'failed', failure: { kind: 'notLeader', host: 'host-1' } });
