@@ -15,12 +15,15 @@ import { RemedyButtons } from '../../dialogs/outage/remedy-buttons.tsx';
 import { useRecommendedAction } from '../../dialogs/outage/use-recommended-action.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
 import { Card } from '../../ui/card.tsx';
+import { cn } from '../../ui/class-names.ts';
 import { Collapsible } from '../../ui/collapsible.tsx';
 import { TextWithInlineCode } from '../../ui/prose.tsx';
 import { RunbookLink } from '../../ui/runbook-link.tsx';
 import { Advice } from './advice.tsx';
 
 const MAX_CLIENTS = 3;
+/** A label with a long host name must fit a narrow card. */
+const WRAPPING_BUTTONS = '[&_button]:h-auto [&_button]:min-h-7 [&_button]:max-w-full [&_button]:whitespace-normal';
 const reading = <BusyIndicator>Reading the nodes' flight records…</BusyIndicator>;
 
 /** For the incident that the cluster's header describes: the header's cause, and its step if it has one. */
@@ -91,9 +94,9 @@ export function ExplainedAnswers(props: {
 
 /** `children`: what to do. */
 function Answers(props: { happened: ReactNode; affected: ReactNode; children: ReactNode }) {
-  const answer = (title: string, testId: string, content: ReactNode) => (
+  const answer = (title: string, testId: string, content: ReactNode, className?: string) => (
     <Card title={title}>
-      <div className="name grid gap-1.5 [overflow-wrap:anywhere]" data-testid={testId}>
+      <div className={cn('name grid grid-cols-1 gap-1.5 [overflow-wrap:anywhere]', className)} data-testid={testId}>
         {content}
       </div>
     </Card>
@@ -102,7 +105,7 @@ function Answers(props: { happened: ReactNode; affected: ReactNode; children: Re
     <div className="grid grid-cols-[5fr_4fr_6fr] gap-2.5">
       {answer('What happened', 'cause-sentence', props.happened)}
       {answer('Who was affected', 'client-experience', props.affected)}
-      {answer('What to do now', 'cause-next-step', props.children)}
+      {answer('What to do now', 'cause-next-step', props.children, WRAPPING_BUTTONS)}
     </div>
   );
 }
@@ -117,6 +120,7 @@ function Affected({ explanation }: { explanation: IncidentExplanation }) {
   return (
     <>
       <p>{report.effect}.</p>
+      {report.clientsNote !== undefined && <p className="text-dim">{report.clientsNote}</p>}
       {clients.slice(0, MAX_CLIENTS)}
       {clients.length > MAX_CLIENTS && (
         <Collapsible title={pluralizeWithCommas(clients.length - MAX_CLIENTS, 'more client')}>

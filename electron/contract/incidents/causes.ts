@@ -210,6 +210,8 @@ const incidentReportSchema = z.object({
   changes: z.array(signalChangeSchema).optional(),
   /** The most affected first, over the whole period. */
   clients: z.array(clientExperienceSchema).optional(),
+  /** Why `clients` is empty although there was an effect, as a sentence. */
+  clientsNote: z.string().optional(),
 });
 export type IncidentReport = z.infer<typeof incidentReportSchema>;
 

@@ -177,3 +177,22 @@ export function clientExperiencesIn(facts: IndexedIncidentFacts, period: Period)
     .slice(0, MAX_CLIENTS)
     .map(({ row }) => row);
 }
+
+/** What the records say about the clients of an effect for which `clientExperiencesIn` names none. */
+export function describeUnnamedClients(facts: IndexedIncidentFacts, effect: Period): string {
+  const { clients, events = [] } = trafficInPeriod(facts.nodes, effect);
+  const failing = [
+    ...clients.filter(({ calls }) => countFailedCalls(calls) > 0),
+    ...events.filter(({ kind }) => kind === 'abandonedCalls'),
+  ];
+  if (failing.some(isConsoleClient))
+    return "Synod's own requests failed, such as those of a drill or a backup. No failure of another client was recorded.";
+  const touching = samplesIn(facts, effect);
+  if (total(touching, failedCallCount) > 0) return 'Requests failed, but the records do not name their clients.';
+  // The samples at the edges include healthy time.
+  const samples = touching.filter((sample) => sample.okCalls !== null && periodContains(effect, sample));
+  if (samples.length === 0) return 'It is unknown which clients were affected.';
+  return total(samples, ({ okCalls }) => okCalls) > 0
+    ? 'No failed request was recorded. Clients that reached no node are unknown.'
+    : 'No request was recorded in that time. Clients that reached no node are unknown.';
+}

@@ -314,3 +314,14 @@ it.each([
   Object.assign(node(2).samples[38] ?? {}, { rejectedCalls: 2 });
   expect(explainIncident(facts).report?.figures[1]?.note).toContain(note);
 });
+
+it.each([
+  [{ okCalls: 0, timedOutCalls: 2 }, /^Requests failed, but the records do not name/],
+  [{ okCalls: 0 }, /^No request was recorded/],
+  [{ okCalls: null }, /^It is unknown which clients/],
+])('says why it names no client of an outage with %j', (calls, note) => {
+  for (const slot of slots) hear(slot, nothing);
+  const outage = { hasQuorum: 0, decidedUpTo: 200, writes: 0, ...calls };
+  suffer(slots, outage);
+  expect(incidentReportIn(explainIncident(facts)).clientsNote).toMatch(note);
+});

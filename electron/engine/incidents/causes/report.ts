@@ -9,7 +9,7 @@ import { capitalized } from '../../../shared/post-mortem.ts';
 import { type ClientEffect, type NamedCause, nodeSeriesKeys } from './cause.ts';
 import { type SignalShift, signalChangesOf } from './changes.ts';
 import { describeDeletedKeyCount, describeDeletion, massDeletionsIn } from './deletions.ts';
-import { clientExperiencesIn } from './experience.ts';
+import { clientExperiencesIn, describeUnnamedClients } from './experience.ts';
 import { type IndexedIncidentFacts, samplesIn } from './facts.ts';
 import { incidentFiguresOf } from './figures.ts';
 import { type IncidentOverview, incidentOverviewOf, type NotableProblems } from './overview.ts';
@@ -53,6 +53,7 @@ export function incidentReportOf(facts: IndexedIncidentFacts, findings: Findings
     largest && !effect
       ? [`${describeDeletedKeyCount(largest)} were deleted`]
       : titlesOf(effect, causes, isPartlyUnrecorded(facts, period ?? facts));
+  const clients = clientExperiencesIn(facts, facts.asked);
   return {
     title: fittingTitle(titles, overview) ?? otherwise,
     effect: effect?.text ?? (isOpen || isUnrecorded ? 'Not known' : 'None recorded'),
@@ -63,7 +64,8 @@ export function incidentReportOf(facts: IndexedIncidentFacts, findings: Findings
     timeline: [...course, ...deleted].sort((a, b) => a.atUnixMs - b.atUnixMs),
     series: proofOf(facts, findings),
     changes: signalChangesOf(facts, findings.shifts),
-    clients: clientExperiencesIn(facts, facts.asked),
+    clients,
+    ...(effect && clients.length === 0 && { clientsNote: describeUnnamedClients(facts, effect) }),
   };
 }
 
