@@ -22,8 +22,9 @@ import { RunbookLink } from '../../ui/runbook-link.tsx';
 import { Advice } from './advice.tsx';
 
 const MAX_CLIENTS = 3;
-/** A label with a long host name must fit a narrow card. */
-const WRAPPING_BUTTONS = '[&_button]:h-auto [&_button]:min-h-7 [&_button]:max-w-full [&_button]:whitespace-normal';
+/** A label with a long host name must fit a narrow card. Buttons without a border are links. */
+const WRAPPING_BUTTONS =
+  '[&_button.border]:h-auto [&_button.border]:min-h-7 [&_button.border]:max-w-full [&_button.border]:whitespace-normal';
 const reading = <BusyIndicator>Reading the nodes' flight records…</BusyIndicator>;
 
 /** For the incident that the cluster's header describes: the header's cause, and its step if it has one. */

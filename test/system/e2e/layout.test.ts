@@ -109,6 +109,20 @@ describe.skipIf(!runs)('a window of 1280 by 800', { timeout: 90_000 }, () => {
     await expectTidy(page);
   });
 
+  it('keeps a button with a long host name inside its answer in a small window', async () => {
+    const page = await open('lost', 'overview');
+    await page.getByRole('link', { name: 'Open the incident' }).click(PATIENCE);
+    await page.setViewportSize({ width: 960, height: 600 });
+    const next = page.getByTestId('cause-next-step');
+    await next.getByRole('button').first().waitFor(PATIENCE);
+    const excess = await page.evaluate(`{
+      const answer = document.querySelector('[data-testid=cause-next-step]');
+      answer.querySelector('button').textContent = 'Go to fra1-rack12-database-primary-001.example.org';
+      answer.scrollWidth - answer.clientWidth;
+    }`);
+    expect(excess).toBe(0);
+  });
+
   it("shows a closed incident's cause, effect and chart, and its advice once for all hosts", async () => {
     const page = await open('recovered', 'overview');
     await page.getByRole('link', { name: /^Last incident/ }).click();
