@@ -278,6 +278,17 @@ it('takes a segment that contradicts the newest backup for a fork, also if it ha
   expect(await node.archive()).toBe(false);
 });
 
+it('does not take a backup of the discarded history for a shared point, although the node still has it', async () => {
+  const node = await begun(await directory());
+  const restore = node.copyDisk();
+  await node.write(3).backUp();
+  const { notes } = node.disk;
+  restore().disk.notes = notes;
+  await node.write(5).backUp();
+  const forks = (await listValidBackups(node.store, CLUSTER)).flatMap(({ fork }) => fork ?? []);
+  expect(forks).toMatchObject([{ shared: { revision: 5 }, discarded: { revision: 8 } }]);
+});
+
 /** Revisions 6 to 8 were discarded, and the new history has one backup and ends at revision 7. */
 async function forked(): Promise<Node> {
   const node = await begun(await directory());

@@ -79,6 +79,7 @@ test('a node sends an encrypted backup, and keeps the log after it until that is
   const { node, backups } = startNode({ duties: { revision: 1, backups: settings }, secrets: {} });
   await until('the backup is found at the destination', () => (backups.schedule(), node.keptFrom === 6), 120_000);
   expect(backups.report()).toMatchObject({ sent: { revision: 5 }, log: { restorable: { slot: 5 } } });
+  expect(backups.report().ownDiskOf, "the destination is on the node's own disk").toBe(1);
   Object.assign(node, { slot: 8, aheadMs: ARCHIVE_INTERVAL_MS });
   await until('the log is archived', () => (backups.schedule(), node.keptFrom === 9), 120_000);
 

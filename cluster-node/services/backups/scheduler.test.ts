@@ -9,6 +9,7 @@ import {
 } from '../../shared/contract/services/backups.ts';
 import { BackupScheduler, type BackupSchedulerDeps } from './scheduler.ts';
 import type { BackupPolicy } from './needs.ts';
+import { encryptionKeyIdOf } from './receipts.ts';
 import { expiredBackups } from './retention.ts';
 
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
@@ -306,4 +307,16 @@ it('deletes no unfinished files while it takes a backup on request', async () =>
   };
   await host.keeper?.takeNow();
   expect(listingsMeanwhile).toBe(0);
+});
+
+it.for([
+  ['keeps counting a backup for the current key', 'age1current', 1],
+  ['replaces a backup for a former key', 'age1former', 2],
+] as const)('%s', async ([, recipient, taken]) => {
+  const site = await new Site(6 * HOUR).start(1, 2, 3);
+  site.policy.recipients = ['age1current'];
+  await site.pass(20 * MINUTE);
+  for (const note of site.taken) Object.assign(note, { keyId: encryptionKeyIdOf([recipient]) });
+  await site.pass(HOUR);
+  expect(site.taken).toHaveLength(taken);
 });

@@ -250,6 +250,15 @@ it('tells all nodes that a member exports the share, until that member finds oth
   expect([site.verifiers.get(3)?.report().ownDiskOf, site.trouble]).toEqual([undefined, undefined]);
 });
 
+it("keeps reporting that a member exports the share after another member's check", async () => {
+  const site = new Site(shared());
+  site.exporter = 1;
+  await (await site.write(2)).pass(100);
+  site.checks.length = 0;
+  await site.write(2);
+  expect([site.checks, site.verifiers.get(3)?.report().ownDiskOf]).toEqual([[3], 1]);
+});
+
 it('reports outdated files only if a new backup has not helped', async () => {
   const site = new Site(shared());
   site.flaw = { ...BROKEN, kind: 'outdated' };
