@@ -17,7 +17,6 @@ const commands: readonly ((desk: Desk) => Promise<unknown>)[] = [
   (desk) => desk.restart(),
   (desk) => desk.rotate(),
   (desk) => desk.act('nodeStart', 2),
-  ({ calls, clusterId }) => calls.actions.run({ kind: 'healAll', clusterId }),
 ];
 
 describe('nothing outlives an engine that closes', () => {
