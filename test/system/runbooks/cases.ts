@@ -85,7 +85,14 @@ async function diverge({ site }: Testbed, [keeper, forgetful, absent]: readonly 
   const dataOf = ([, host]: Place) => site.dataDirOn(host);
   const stop = ([node]: Place) => site.succeeds(`synod node stop ${node} --yes`);
   const start = ([node]: Place) => site.run(`synod node start ${node}`);
-  const write = (owner: string) => until(`a put of ${owner}`, () => site.succeeds(`etcdctl put owner ${owner}`));
+  const write = async (owner: string) => {
+    await until(`a put of ${owner}`, () => site.succeeds(`etcdctl put owner ${owner}`));
+    // `--yes` accepts only an outage that the preview shows, so the console must see the quorum before the next stop.
+    await until('the console sees the quorum', async () => {
+      const { clusters } = JSON.parse(await site.succeeds('synod --json status')) as { clusters: [ClusterView] };
+      return clusters[0].quorum.working >= clusters[0].quorum.size;
+    });
+  };
   const platter = join(site.dir, 'platter');
   await site.useAccess();
   await stop(absent);
