@@ -86,13 +86,19 @@ export class AbsentOperator {
     let difference: string | null = null;
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
       await sleep(ATTEMPT_MS);
-      const [{ found }, { found: adopted }] = await Promise.all([returned.look(), newcomer.look()]);
+      const [{ found, hosts }, { found: adopted }] = await Promise.all([returned.look(), newcomer.look()]);
       // A destroyed cluster may have been created again under its name.
       if (found === null || found.clusterId !== adopted?.clusterId) return null;
       const remedy = found.remedies?.find(({ kind }) => kind === 'adoptCluster');
-      // Only a person may make a console trust another CA.
-      if (remedy !== undefined && this.#authorities !== this.#trustedNow()) {
-        this.#world.story.count('adoptions of a new CA');
+      const hasNewCa = this.#authorities !== this.#trustedNow();
+      // A node that was added, and whose host then got another address, is on no host that she knows.
+      const hasNewHost = adopted.nodes.some(
+        ({ nodeId, address }) =>
+          !found.nodes.some((known) => known.nodeId === nodeId) && !hosts.some((known) => known.address === address),
+      );
+      // Only a person may make a console trust another CA or host.
+      if (remedy !== undefined && (hasNewCa || hasNewHost)) {
+        this.#world.story.count(`adoptions of a new ${hasNewCa ? 'CA' : 'host'}`);
         await this.#adopt(remedy.authority ?? null);
         difference = `cy was told to adopt: ${found.unfinished.join(' ')}`;
         continue;

@@ -23,7 +23,7 @@
  * - every console gives the same answers: In half of the runs, a third console adopts the cluster early and is then
  *   closed, or only watches. At random points when all hosts are up, it differs for 20 s from a newly adopted console
  *   in the status, the plan or the refusals of four commands. It may adopt again only if the nodes trust other CAs than
- *   before.
+ *   before, or a new node is at an address that it does not know.
  * - no command fails for slowness: A command fails in a slow run, although it succeeded at normal speed after the same
  *   preceding commands.
  * - every command ends, no internal error: A command takes 30 minutes, or the engine crashes.
