@@ -27,6 +27,7 @@ const readersOf = {
   OpenSSL: ['certificates/names.ts'],
   commander: ['cli/main.ts', 'cli/parsing/wrong-use.ts'],
   Electron: ['electron-window.ts'],
+  'Node.js': ['agents/agent-link.ts'],
   V8: ['gateway-json.ts'],
   Vite: ['notices/packages.ts'],
   zod: ['failed-calls.ts'],
