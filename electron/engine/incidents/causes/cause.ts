@@ -31,6 +31,8 @@ export interface ClientEffect extends CauseEvidence {
   readonly impact?: Period;
   /** Requests succeeded, but late. */
   readonly isSlowness?: true;
+  /** The typical write was late, and not only the slowest ones. */
+  readonly isSlowdown?: boolean;
 }
 
 /** A direction in which nothing arrived, between member slots. */

@@ -116,3 +116,50 @@ test('a node that is cut off affects no client if it has none', () => {
   suffer([2], { hasQuorum: 0 });
   expect(explainIncident(facts).effect).toBeNull();
 });
+
+/** Commits take 900 ms from second 16 to second 40, because two disks are slow. */
+function slowDown(commitP50Ms: number): void {
+  for (const { samples, memberSlot } of facts.nodes)
+    for (const sample of samples.slice(17, 41))
+      Object.assign(
+        sample,
+        { writes: 1, commitP50Ms, commitP99Ms: 900 },
+        memberSlot > 1 && { fsyncP50Ms: 600, longestSyncMs: 600, deviceWriteMs: 600 },
+      );
+}
+
+function stopWrites(fromSecond: number, seconds: number): void {
+  for (const { samples } of facts.nodes)
+    for (const sample of samples.slice(fromSecond + 1, fromSecond + 1 + seconds))
+      Object.assign(sample, { hasQuorum: 0, writes: 0, decidedUpTo: fromSecond * 30 });
+}
+
+test.each([16, 20, 38])('a long slowdown remains the main effect beside a short stop at second %i', (second) => {
+  slowDown(700);
+  stopWrites(second, 2);
+  for (const incident of [undefined, { fromUnixMs: at(16), toUnixMs: at(40) }]) {
+    const { report } = explainIncident(facts, 'UTC', incident);
+    expect(report?.title).toBe('Commits took up to 900 ms: slow disk on node-2 and node-3');
+    expect(report?.figures[0]).toMatchObject({ label: 'Clients affected for', value: '24 s' });
+    expect(report?.timeline.map(({ text }) => text)).toContain('Writes stopped for 2 s.');
+  }
+});
+
+test('a longer stop is the main effect, and the slowdown around it counts as time in which clients were affected', () => {
+  slowDown(700);
+  stopWrites(24, 8);
+  const { report } = explainIncident(facts, 'UTC');
+  expect(report?.effect).toBe('Writes stopped');
+  expect(report?.figures[0]).toMatchObject({ label: 'Clients affected for', value: '24 s' });
+  expect(report?.timeline.map(({ text }) => text)).toEqual(
+    expect.arrayContaining(['Commits took up to 900 ms for 24 s.', 'Writes stopped for 8 s.']),
+  );
+});
+
+test('a few slow commits do not prolong a short stop', () => {
+  slowDown(3);
+  stopWrites(20, 2);
+  const { report } = explainIncident(facts, 'UTC');
+  expect(report?.effect).toBe('Writes stopped');
+  expect(report?.figures[0]).toMatchObject({ label: 'Clients affected for', value: '2 s' });
+});

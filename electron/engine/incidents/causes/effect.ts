@@ -25,7 +25,14 @@ import {
   uncoveredPeriods,
   widenPeriod,
 } from '../../../shared/periods.ts';
-import { anomalyThreshold, highest, lowerQuartile, total, type ValueGetter } from '../../../shared/statistics.ts';
+import {
+  anomalyThreshold,
+  highest,
+  lowerQuartile,
+  median,
+  total,
+  type ValueGetter,
+} from '../../../shared/statistics.ts';
 import { type ClientEffect, type DetectedCause, type EffectReach, type NamedCause, nodeSeriesKeys } from './cause.ts';
 import { trafficInPeriod } from './culprits.ts';
 import { baselinePeriodBefore, failedCallCount, risingEpisodes, sustainedEpisodes, totalRateIn } from './experience.ts';
@@ -80,7 +87,8 @@ export function clientEffectsOf(
   );
   const [worst, ...rest] = rankEffects(facts, all);
   if (worst === undefined) return [];
-  const adjoining = episodesOf([worst, ...rest.filter((one) => !one.isSlowness && !one.cause)], PATIENCE_MS);
+  const prolongs = (one: ClientEffect) => (one.isSlowness ? one.isSlowdown : !one.cause);
+  const adjoining = episodesOf([worst, ...rest.filter(prolongs)], PATIENCE_MS);
   const impact = toPeriod(adjoining.find(({ parts }) => parts.includes(worst)) ?? worst);
   return [periodMs(impact) - periodMs(worst) > 2 * PATIENCE_MS ? { ...worst, impact } : worst, ...rest];
 }
@@ -258,7 +266,8 @@ function slowness(facts: IndexedIncidentFacts, counts: (effect: ClientEffect) =>
         .sort((a, b) => total(b.parts, tookMs) - total(a.parts, tookMs))
         .map(({ parts, ...period }): ClientEffect => {
           const text = `${what} took up to ${durationText(highest(parts, tookMs))}`;
-          return { ...period, text, reach, isSlowness: true, link: chart(facts, metric) };
+          const isSlowdown = reach === 'latency' && (median(parts, ({ commitP50Ms }) => commitP50Ms) ?? 0) >= limitMs;
+          return { ...period, text, reach, isSlowness: true, isSlowdown, link: chart(facts, metric) };
         })
         .find(counts) ?? []
     );

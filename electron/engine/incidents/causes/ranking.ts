@@ -1,11 +1,11 @@
 /** Decides which effect on clients an explanation is about: by their order in time, and by who was affected. */
-import { episodesOf, overlapMs, periodEndingAt } from '../../../shared/periods.ts';
+import { episodesOf, overlapMs, periodEndingAt, periodsOverlap } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
 import { type ClientEffect, effectReaches } from './cause.ts';
 import { type IndexedIncidentFacts, SAMPLE_SKEW_MS } from './facts.ts';
 import { hasOpenedIncident } from './opening.ts';
 
-/** An outage shorter than this is a hiccup, if a problem with another beginning lasts much longer. */
+/** An outage shorter than this is a hiccup, if a slowdown around it or a problem with another beginning lasts much longer. */
 const HICCUP_MS = 5000;
 const MUCH_LONGER_RATIO = 3;
 /** A consequence, such as an expired lease, begins at most this long after its cause. */
@@ -29,13 +29,14 @@ export function rankEffects(facts: IndexedIncidentFacts, effects: readonly Clien
   const totalMs = ({ text }: ClientEffect) => Math.max(SAMPLE_SKEW_MS / 2, totals.get(text) ?? 0);
   // What was already there when the records begin is not news.
   const news = effects.filter((one) => !facts.isCut(periodEndingAt(one.fromUnixMs, 0)));
-  const lasting = news.filter((one) => !one.isSlowness && ownMs(one) >= MUCH_LONGER_RATIO * HICCUP_MS);
+  const lasting = news.filter((one) => ownMs(one) >= MUCH_LONGER_RATIO * HICCUP_MS);
   const longestMs = Math.max(0, ...news.filter(({ reach }) => reach !== 'unattributed').map(totalMs));
   const disruptions = news.filter((one) => isOutage(one) || one.reach === 'clients');
-  const isHiccup = (one: ClientEffect) =>
-    facts.focus === null &&
-    totalMs(one) < HICCUP_MS &&
-    lasting.some(({ fromUnixMs }) => Math.abs(fromUnixMs - one.fromUnixMs) > 1.5 * SAMPLE_SKEW_MS);
+  const outweighs = (long: ClientEffect, one: ClientEffect) =>
+    long.isSlowness
+      ? long.isSlowdown && periodsOverlap(long, one) && facts.asked.fromUnixMs - long.fromUnixMs < HICCUP_MS
+      : facts.focus === null && Math.abs(long.fromUnixMs - one.fromUnixMs) > 1.5 * SAMPLE_SKEW_MS;
+  const isHiccup = (one: ClientEffect) => totalMs(one) < HICCUP_MS && lasting.some((long) => outweighs(long, one));
   const criteriaOf = (one: ClientEffect) => {
     const isLesser = !isOutage(one) && !hasOpenedIncident(facts, one.cause, one);
     return [
