@@ -31,8 +31,8 @@ export interface ClientEffect extends CauseEvidence {
   readonly impact?: Period;
   /** Requests succeeded, but late. */
   readonly isSlowness?: true;
-  /** The typical write was late, and not only the slowest ones. */
-  readonly isSlowdown?: boolean;
+  /** Not only the slowest writes were late. Such a slowdown counts as time in which clients were affected. */
+  readonly areMostWritesSlow?: boolean;
 }
 
 /** A direction in which nothing arrived, between member slots. */

@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
+import type { Period } from '../../../contract/basics/period.ts';
 import { explainIncident } from './explain.ts';
 import { at, calmDown, end, facts, hear, node, nothing, present, suffer } from './records-under-test.ts';
 
@@ -117,10 +118,10 @@ test('a node that is cut off affects no client if it has none', () => {
   expect(explainIncident(facts).effect).toBeNull();
 });
 
-/** Commits take 900 ms from second 16 to second 40, because two disks are slow. */
-function slowDown(commitP50Ms: number): void {
+/** Commits take up to 900 ms, because two disks are slow. */
+function slowDown({ commitP50Ms = 700, fromSecond = 16, toSecond = 40 } = {}): void {
   for (const { samples, memberSlot } of facts.nodes)
-    for (const sample of samples.slice(17, 41))
+    for (const sample of samples.slice(fromSecond + 1, toSecond + 1))
       Object.assign(
         sample,
         { writes: 1, commitP50Ms, commitP99Ms: 900 },
@@ -129,37 +130,62 @@ function slowDown(commitP50Ms: number): void {
 }
 
 function stopWrites(fromSecond: number, seconds: number): void {
+  const stopped = { hasQuorum: 0, writes: 0, failedWrites: 2, commitP50Ms: null, commitP99Ms: null };
   for (const { samples } of facts.nodes)
     for (const sample of samples.slice(fromSecond + 1, fromSecond + 1 + seconds))
-      Object.assign(sample, { hasQuorum: 0, writes: 0, decidedUpTo: fromSecond * 30 });
+      Object.assign(sample, stopped, { decidedUpTo: fromSecond * 30 });
 }
 
-test.each([16, 20, 38])('a long slowdown remains the main effect beside a short stop at second %i', (second) => {
-  slowDown(700);
-  stopWrites(second, 2);
-  for (const incident of [undefined, { fromUnixMs: at(16), toUnixMs: at(40) }]) {
-    const { report } = explainIncident(facts, 'UTC', incident);
-    expect(report?.title).toBe('Commits took up to 900 ms: slow disk on node-2 and node-3');
-    expect(report?.figures[0]).toMatchObject({ label: 'Clients affected for', value: '24 s' });
-    expect(report?.timeline.map(({ text }) => text)).toContain('Writes stopped for 2 s.');
-  }
+function summary(incident?: Period) {
+  const { report } = explainIncident(facts, 'UTC', incident);
+  return {
+    title: report?.title,
+    affectedMs: report?.impact?.clientsAffectedMs,
+    effects: report?.timeline.flatMap(({ kind, text }) => (kind === 'effect' ? text : [])),
+  };
+}
+
+test.each([
+  [18, 2],
+  [26, 4],
+  [37, 2],
+])('a long slowdown is the main effect, also with a stop at second %i for %i s', (second, seconds) => {
+  slowDown();
+  stopWrites(second, seconds);
+  for (const incident of [undefined, { fromUnixMs: at(16), toUnixMs: at(40) }])
+    expect(summary(incident)).toEqual({
+      title: 'Commits took up to 900 ms: slow disk on node-2 and node-3',
+      affectedMs: 24_000,
+      effects: ['Commits took up to 900 ms.', `Writes stopped for ${seconds} s.`],
+    });
 });
 
-test('a longer stop is the main effect, and the slowdown around it counts as time in which clients were affected', () => {
-  slowDown(700);
+test('a longer stop is the main effect, and clients are also affected during the slowdown around it', () => {
+  slowDown();
   stopWrites(24, 8);
-  const { report } = explainIncident(facts, 'UTC');
-  expect(report?.effect).toBe('Writes stopped');
-  expect(report?.figures[0]).toMatchObject({ label: 'Clients affected for', value: '24 s' });
-  expect(report?.timeline.map(({ text }) => text)).toEqual(
-    expect.arrayContaining(['Commits took up to 900 ms for 24 s.', 'Writes stopped for 8 s.']),
-  );
+  expect(summary()).toEqual({
+    title: 'Writes stopped: slow disk on node-2 and node-3',
+    affectedMs: 24_000,
+    effects: ['Commits took up to 900 ms for 24 s.', 'Writes stopped for 8 s.'],
+  });
 });
 
-test('a few slow commits do not prolong a short stop', () => {
-  slowDown(3);
-  stopWrites(20, 2);
-  const { report } = explainIncident(facts, 'UTC');
-  expect(report?.effect).toBe('Writes stopped');
-  expect(report?.figures[0]).toMatchObject({ label: 'Clients affected for', value: '2 s' });
+test.each<[string, () => void]>([
+  ['only the slowest commits are late', () => slowDown({ commitP50Ms: 3 })],
+  ['commits are slightly late', () => slowDown({ commitP50Ms: 70 })],
+  ['commits are always slow', () => slowDown({ fromSecond: -1, toSecond: 60 })],
+  [
+    'the busy nodes commit quickly',
+    () => {
+      slowDown();
+      for (const sample of node(1).samples) Object.assign(sample, { writes: 500, commitP50Ms: 2, commitP99Ms: 4 });
+    },
+  ],
+])('a short stop keeps its duration if %s', (_, prepare) => {
+  prepare();
+  stopWrites(24, 2);
+  expect(summary({ fromUnixMs: at(24), toUnixMs: at(26) })).toMatchObject({
+    title: expect.stringMatching(/^Writes stopped/),
+    affectedMs: 2000,
+  });
 });

@@ -60,6 +60,9 @@ const RESUMED_RATIO = 0.75;
 /** A client with fewer calls may just have finished its work. */
 const MIN_REGULAR_CALLS = 5;
 const MAX_STEPS = 600;
+const SLOWDOWN_RATIO = 4;
+/** An incident opens at most this long after the slowdown that it is about. */
+const DETECTION_MS = 5000;
 
 export const describeEffect = (facts: IndexedIncidentFacts, effect: ClientEffect) =>
   `${effect.text} ${facts.when(effect)}${effect.again ? ` (${effect.again})` : ''}`;
@@ -87,7 +90,7 @@ export function clientEffectsOf(
   );
   const [worst, ...rest] = rankEffects(facts, all);
   if (worst === undefined) return [];
-  const prolongs = (one: ClientEffect) => (one.isSlowness ? one.isSlowdown : !one.cause);
+  const prolongs = (one: ClientEffect) => (one.isSlowness ? one.areMostWritesSlow : !one.cause);
   const adjoining = episodesOf([worst, ...rest.filter(prolongs)], PATIENCE_MS);
   const impact = toPeriod(adjoining.find(({ parts }) => parts.includes(worst)) ?? worst);
   return [periodMs(impact) - periodMs(worst) > 2 * PATIENCE_MS ? { ...worst, impact } : worst, ...rest];
@@ -208,15 +211,17 @@ function hasMajorityFlightRecords(facts: IndexedIncidentFacts, period: Period): 
   return isMajority(nodes.filter(isKnown).length, nodes.length);
 }
 
-/** Merges consecutive stops into one outage, even if a slot was decided between them, unless a write was acknowledged in time. */
-function untilServed({ nodes }: IndexedIncidentFacts, sorted: readonly Period[]): Period[] {
-  const isServed = (sample: TimedSample) => sample.writes && (sample.commitP50Ms ?? 0) < PATIENCE_MS;
+/** Merges consecutive periods, even if a slot was decided between them, unless a write was acknowledged within `limitMs`. */
+function untilServed({ nodes }: IndexedIncidentFacts, sorted: readonly Period[], limitMs = PATIENCE_MS): Period[] {
+  const isServed = (sample: TimedSample) => sample.writes && (sample.commitP50Ms ?? 0) < limitMs;
   const bridges = sorted
     .map((stop, at) => ({ fromUnixMs: stop.toUnixMs, toUnixMs: sorted[at + 1]?.fromUnixMs ?? stop.toUnixMs }))
     .filter((gap) => periodMs(gap) <= RECENT_WRITES_MS && !samplesIn({ nodes }, gap).some(isServed))
     // A gap without writes counts as part of the outage only if requests were waiting. Otherwise the cluster was just idle.
     .filter((gap) =>
-      nodes.some(({ samples }) => itemsDuring(samples, gap).length > 0 && itemsDuring(samples, gap).every(isWaitedFor)),
+      nodes
+        .map(({ samples }) => itemsDuring(samples, widenPeriod(gap, -1)))
+        .some((inside) => inside.length > 0 && inside.every(isWaitedFor)),
     );
   return episodesOf([...sorted, ...bridges], 0);
 }
@@ -260,19 +265,35 @@ function slowness(facts: IndexedIncidentFacts, counts: (effect: ClientEffect) =>
   const slow = (what: string, metric: 'commitP99Ms' | 'callP99Ms', reach: EffectReach) => {
     const tookMs = (sample: TimedSample) => sample[metric];
     const limitMs = anomalyThreshold(typicalValueIn(facts, tookMs), SLOW_COMMIT_THRESHOLD_MS);
+    const isSlow = (sample: TimedSample) => (tookMs(sample) ?? 0) >= limitMs;
     return (
-      episodesOf(facts.samples.filter((sample) => (tookMs(sample) ?? 0) >= limitMs))
+      // A stop records no latency, but does not end a slowdown.
+      untilServed(facts, episodesOf(facts.samples.filter(isSlow)), limitMs)
         .filter((episode) => periodsOverlap(episode, facts.asked))
+        .map((episode) => ({ ...toPeriod(episode), parts: samplesIn(facts, episode).filter(isSlow) }))
         .sort((a, b) => total(b.parts, tookMs) - total(a.parts, tookMs))
         .map(({ parts, ...period }): ClientEffect => {
           const text = `${what} took up to ${durationText(highest(parts, tookMs))}`;
-          const isSlowdown = reach === 'latency' && (median(parts, ({ commitP50Ms }) => commitP50Ms) ?? 0) >= limitMs;
-          return { ...period, text, reach, isSlowness: true, isSlowdown, link: chart(facts, metric) };
+          const areMostWritesSlow = reach === 'latency' && isSlowdown(facts, period);
+          return { ...period, text, reach, isSlowness: true, areMostWritesSlow, link: chart(facts, metric) };
         })
         .find(counts) ?? []
     );
   };
   return [slow('Commits', 'commitP99Ms', 'latency'), slow('Requests', 'callP99Ms', 'unattributed')].flat();
+}
+
+/** Whether most writes became much slower than before. A slowdown that predates the incident is another problem. */
+function isSlowdown(facts: IndexedIncidentFacts, period: Period): boolean {
+  if (facts.asked.fromUnixMs - period.fromUnixMs > DETECTION_MS) return false;
+  const tookMs = (sample: TimedSample) => sample.commitP50Ms;
+  const beforeMs = median(samplesIn(facts, baselinePeriodBefore(period)), tookMs) ?? 0;
+  const limitMs = Math.max(SLOW_COMMIT_THRESHOLD_MS.atMost, SLOWDOWN_RATIO * beforeMs);
+  // The samples at the edges include healthy time, which has many more writes.
+  const inner = widenPeriod(period, -SAMPLE_SKEW_MS);
+  const samples = samplesIn(facts, inner).filter((sample) => periodContains(inner, sample));
+  const writesOf = (some: readonly TimedSample[]) => total(some, ({ writes }) => writes);
+  return writesOf(samples.filter((sample) => (tookMs(sample) ?? 0) >= limitMs)) > writesOf(samples) / 2;
 }
 
 export const commitP99MsOf = (sample: TimedSample) => sample.commitP99Ms;

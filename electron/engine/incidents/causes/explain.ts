@@ -215,13 +215,14 @@ const ordinaryFields = (facts: IndexedIncidentFacts, one: NamedCause & ReportedC
   text: `${causeClauseOf(facts, one)}${one.cause.isRoutine ? '' : ', which is within normal variation'}`,
 });
 
-/** The worst effects that the main effect does not cover. A slowdown covers none, because it implies no failure. */
+/** The worst effects that the main effect does not cover. A slowdown does not hide the stops and failures within it. */
 function beyond(main: ClientEffect, lesser: readonly ClientEffect[]): ClientEffect[] {
   const shown = [main];
   for (const one of lesser) {
     const covers = (other: ClientEffect) =>
-      other.text === one.text || (!other.isSlowdown && periodContains(widenPeriod(other, SAME_TIME_MS), one));
-    const isWorthTelling = !one.isSlowness || (one.isSlowdown && main.impact && periodContains(main.impact, one));
+      other.text === one.text || (!other.areMostWritesSlow && periodContains(widenPeriod(other, SAME_TIME_MS), one));
+    const isWorthTelling =
+      !one.isSlowness || (one.areMostWritesSlow && main.impact && periodContains(main.impact, one));
     if (isWorthTelling && !shown.some(covers) && shown.length <= MAX_OTHER_EFFECTS) shown.push(one);
   }
   return shown.slice(1);

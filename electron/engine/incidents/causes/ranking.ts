@@ -5,7 +5,7 @@ import { type ClientEffect, effectReaches } from './cause.ts';
 import { type IndexedIncidentFacts, SAMPLE_SKEW_MS } from './facts.ts';
 import { hasOpenedIncident } from './opening.ts';
 
-/** An outage shorter than this is a hiccup, if a slowdown around it or a problem with another beginning lasts much longer. */
+/** An outage shorter than this is a hiccup, if a problem with another beginning lasts much longer. */
 const HICCUP_MS = 5000;
 const MUCH_LONGER_RATIO = 3;
 /** A consequence, such as an expired lease, begins at most this long after its cause. */
@@ -29,14 +29,13 @@ export function rankEffects(facts: IndexedIncidentFacts, effects: readonly Clien
   const totalMs = ({ text }: ClientEffect) => Math.max(SAMPLE_SKEW_MS / 2, totals.get(text) ?? 0);
   // What was already there when the records begin is not news.
   const news = effects.filter((one) => !facts.isCut(periodEndingAt(one.fromUnixMs, 0)));
-  const lasting = news.filter((one) => ownMs(one) >= MUCH_LONGER_RATIO * HICCUP_MS);
+  const lasting = news.filter((one) => !one.isSlowness && ownMs(one) >= MUCH_LONGER_RATIO * HICCUP_MS);
   const longestMs = Math.max(0, ...news.filter(({ reach }) => reach !== 'unattributed').map(totalMs));
   const disruptions = news.filter((one) => isOutage(one) || one.reach === 'clients');
-  const outweighs = (long: ClientEffect, one: ClientEffect) =>
-    long.isSlowness
-      ? long.isSlowdown && periodsOverlap(long, one) && facts.asked.fromUnixMs - long.fromUnixMs < HICCUP_MS
-      : facts.focus === null && Math.abs(long.fromUnixMs - one.fromUnixMs) > 1.5 * SAMPLE_SKEW_MS;
-  const isHiccup = (one: ClientEffect) => totalMs(one) < HICCUP_MS && lasting.some((long) => outweighs(long, one));
+  const isHiccup = (one: ClientEffect) =>
+    facts.focus === null &&
+    totalMs(one) < HICCUP_MS &&
+    lasting.some(({ fromUnixMs }) => Math.abs(fromUnixMs - one.fromUnixMs) > 1.5 * SAMPLE_SKEW_MS);
   const criteriaOf = (one: ClientEffect) => {
     const isLesser = !isOutage(one) && !hasOpenedIncident(facts, one.cause, one);
     return [
@@ -49,8 +48,17 @@ export function rankEffects(facts: IndexedIncidentFacts, effects: readonly Clien
       -ownMs(one),
     ];
   };
-  return effects
+  const ranked = effects
     .map((effect) => ({ effect, criteria: criteriaOf(effect) }))
     .sort((a, b) => a.criteria.map((value, at) => value - (b.criteria[at] ?? 0)).find(Boolean) ?? 0)
     .map(({ effect }) => effect);
+  const [first] = ranked;
+  if (first === undefined || first.cause || totalMs(first) >= HICCUP_MS) return ranked;
+  // A slow disk can cause an election. Clients feel the long slowdown more than that hiccup.
+  const failures = effects.filter(({ isSlowness }) => !isSlowness);
+  const failingMs = total(episodesOf(failures, 0), (one) => overlapMs(one, facts.asked));
+  const slowdown = ranked.find(
+    (one) => one.areMostWritesSlow && periodsOverlap(one, first) && ownMs(one) >= MUCH_LONGER_RATIO * failingMs,
+  );
+  return slowdown ? [slowdown, ...ranked.filter((one) => one !== slowdown)] : ranked;
 }
