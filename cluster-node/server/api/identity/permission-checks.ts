@@ -1,7 +1,8 @@
 /**
  * Checks permissions before every method, whether it is called by gRPC or through the gateway. A method needs root
- * unless it is listed here, so a new method is restricted by default. A call whose token is newer than this node's
- * state waits until the node has caught up. A node that may not serve answers only what its operator needs.
+ * unless it or its service is listed here. A new method of a `SELF_CHECKING` service must check permissions itself.
+ * A call whose token is newer than this node's state waits until the node has caught up. A node that may not serve
+ * answers only what its operator needs.
  */
 import { rootOnly } from '../../../kv/admin/rights.ts';
 import { LOCAL_SNAPSHOT_METHOD } from '../../../shared/contract/cluster/snapshot-preamble.ts';

@@ -1,6 +1,6 @@
 /**
- * Every method of the client API. A new call goes into its service's file, and a new service into this table. It needs
- * root unless identity/permission-checks.ts lists it, and has a JSON form if transport/http/gateway-calls.ts does.
+ * Every method of the client API. A new call goes into its service's file, and a new service into this table.
+ * identity/permission-checks.ts says who checks its permissions, and transport/http/gateway-calls.ts gives it a JSON form.
  */
 import type { ClientApiBackend } from '../backend/backend.ts';
 import type { GrpcMethods } from '../identity/identified-call.ts';
