@@ -49,6 +49,9 @@ interface ConsoleDeps {
 /** Longer than any interval or retry delay of the engine. */
 const WATCHED_AFTER_CLOSE_MS = 35_000;
 
+/** Longer than a real agent's retry delay, so that the engine cannot rely on a quick return. */
+const RECONNECT_MS = 60_000;
+
 export class ConsoleKilled extends Error {}
 
 /** One run of a console. The next one of the same name opens what it has stored. */
@@ -151,7 +154,11 @@ function startEngine({ name, world, watcher, release }: ConsoleDeps, process: Vi
   });
   const open: OpenAgentChannel = async (target, signal) => {
     await link.open(target, signal);
-    return world.agentChannel(target, process, watcher.onScript);
+    const channel = world.agentChannel(target, process, watcher.onScript);
+    // A real agent ends with the host's connection, and its retry reconnects. This one survives a lost answer.
+    const reconnecting = setInterval(() => void link.open(target, signal).catch(() => undefined), RECONNECT_MS);
+    channel.stdout.once('close', () => clearInterval(reconnecting));
+    return channel;
   };
   const control = composeControlPlane({
     folder,
