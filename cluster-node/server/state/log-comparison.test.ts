@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { ballotOf } from '../../shared/contract/cluster/ballot.ts';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import type { LogChecksumReport } from '../../shared/contract/cluster/log-report.ts';
 import { exampleMember } from '../../programs/simulator/example-member.ts';
@@ -43,6 +44,29 @@ function connectedNode({ oddAt = null as number | null, isEarlier = false } = {}
   const askedDuring = (act: () => void) => sentDuring(act).flatMap(({ to, asks }) => (asks ? [to] : []));
   return { logs, hear, apply, sentDuring, askedDuring };
 }
+
+describe('a read slot of a leader that this node does not follow', () => {
+  const reply = { kind: 'readIndexReply', request: { origin: 1, boot: 1, sequence: 1 }, readSlot: 3 } as const;
+  const servesUnder = ballotOf(2, 3);
+
+  it('is taken from a relay only if the relay has what this node had applied', () => {
+    const { logs, hear, apply } = connectedNode();
+    hear(2, 3, { servesUnder });
+    expect(logs.admits(2, reply)).toBe(false);
+    expect(logs.admits(2, { ...reply, readSlot: null })).toBe(true);
+    apply(6);
+    hear(2, 5, { servesUnder });
+    expect(logs.admits(2, reply)).toBe(true);
+  });
+
+  it('is taken from that leader itself, and from any peer once this node follows it', () => {
+    const { logs, hear } = connectedNode();
+    for (const member of [2, 3]) hear(member, 3, { servesUnder });
+    expect([logs.admits(2, reply), logs.admits(3, reply)]).toEqual([false, true]);
+    logs.follow(servesUnder);
+    expect(logs.admits(2, reply)).toBe(true);
+  });
+});
 
 describe('a peer that has decided another value than this node accepted', () => {
   it('is excluded at once, and puts this node in doubt', () => {

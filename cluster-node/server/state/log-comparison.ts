@@ -63,6 +63,8 @@ export class LogComparison {
   readonly #deps: LogComparisonDeps;
   readonly #peers = new Map<MemberSlot, PeerLogComparison>();
   #ballot: Ballot = 0;
+  /** The newest ballot that any peer serves under, and what this node had applied when it heard of that ballot. */
+  #newest: { readonly ballot: Ballot; readonly slot: Slot } = { ballot: 0, slot: 0 };
   /** The slot that others must confirm; null: they have. */
   #unconfirmed: Slot | null;
   /** The lowest slot that a peer has reported and this node has yet to apply. */
@@ -115,8 +117,18 @@ export class LogComparison {
     if (message.kind === 'catchUpEntries') return peer.isCompared && this.#isOnLeadersSide(peer);
     // Take a read slot only from a compared peer, because a slot of a diverged log is meaningless here. The origin retries
     // the read.
-    if (message.kind === 'readIndexReply') return peer.isCompared || message.readSlot === null;
+    if (message.kind === 'readIndexReply') return message.readSlot === null || this.#mayGiveReadSlot(peer);
     return peer.isCompared || !('entries' in message) || (message.kind === 'accept' && message.entries.length === 0);
+  }
+
+  /**
+   * A node that cannot hear a new leader reads through a relay, and `follow` does not confirm its log. That leader may
+   * have been elected without the writes that this node has, so the relay must have them.
+   */
+  #mayGiveReadSlot(peer: PeerLogComparison): boolean {
+    const { ballot, slot } = this.#newest;
+    const isRelayed = this.#ballot < ballot && peer.member !== ballotMemberSlot(ballot);
+    return peer.isCompared && (!isRelayed || peer.isEarlier || peer.agreesAt(slot));
   }
 
   /**
@@ -132,6 +144,8 @@ export class LogComparison {
     const peer = this.#peers.get(from);
     if (peer === undefined) return;
     peer.onReport(report, this.#deps.checksums);
+    const ballot = report.servesUnder ?? 0;
+    if (ballot > this.#newest.ballot) this.#newest = { ballot, slot: this.#deps.checksums.lastSlot };
     if (report.outvotes && peer.differsAt !== null) this.oddAt ??= peer.differsAt;
     this.#judge();
     if (report.asks) this.#report(peer, false);
