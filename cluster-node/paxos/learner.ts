@@ -6,7 +6,7 @@
  * floods its peers nor is flooded.
  */
 import { reportInvariantViolation } from '../shared/basics/invariant.ts';
-import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
+import { ballotMemberSlot, type Ballot, type MemberSlot, type Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Barrier } from '../shared/contract/cluster/barrier.ts';
 import type { CatchUpEntries, PaxosEntry } from '../shared/contract/cluster/peer.ts';
 import type { Acceptor } from './acceptor.ts';
@@ -79,6 +79,8 @@ export class Learner {
   /** The leader of `ballot` says that everything up to `upTo` is decided. */
   onNotice(ballot: Ballot, upTo: Slot): void {
     if (ballot < this.#noticeBallot) return;
+    // Answers may have been refused because their sender did not follow the previous leader.
+    if (ballot > this.#noticeBallot) this.#unanswered = 0;
     this.#noticeUpTo = ballot > this.#noticeBallot ? upTo : Math.max(this.#noticeUpTo, upTo);
     this.#noticeBallot = ballot;
     this.advance();
@@ -252,7 +254,10 @@ export class Learner {
     if (best === undefined || best.decidedUpTo <= log.decidedUpTo) return undefined;
     if (best.member !== this.#failedFrom) return best;
     const isOther = (peer: PeerState) => peer !== best && peer.decidedUpTo > log.decidedUpTo;
-    return peers.all.find((peer) => isOther(peer) && peers.isConnected(peer, out.nowMs)) ?? best;
+    const others = peers.all.filter((peer) => isOther(peer) && peers.isConnected(peer, out.nowMs));
+    // Two peers whose answers are refused would otherwise take turns for ever.
+    const leader = others.find(({ member }) => member === ballotMemberSlot(this.#noticeBallot));
+    return (this.#unanswered > 1 ? leader : undefined) ?? others[0] ?? best;
   }
 
   #decide(entry: PaxosEntry): void {

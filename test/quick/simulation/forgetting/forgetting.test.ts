@@ -9,8 +9,12 @@ const FIRST_SEEDS: Partial<Record<string, number>> = {
   'does not confirm under a new leader': 148,
   'does not compare when idle': 84,
 };
-/** A node has accepted what another's decided log contradicts; one against one; a read just as a partition heals. */
-const RARE_SEEDS = [101, 294, 5243];
+/**
+ * A node has accepted what another's decided log contradicts; one against one; a read just as a partition heals; a
+ * read through a relay, because the node refuses the leader's disk; a catch-up after many refused answers; a catch-up
+ * while the two most advanced peers do not follow the leader.
+ */
+const RARE_SEEDS = [101, 294, 5243, 536_303_320, 536_303_476, 702_003];
 
 describe('simulated disks that forget', () => {
   it('let no replica serve that differs, are named, and raise no false alarm', async () => {
