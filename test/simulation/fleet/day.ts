@@ -180,6 +180,7 @@ export class Day {
     if (isAlone && given.replacesDataOnce && this.#checks.generationsServed > servedBefore + 1)
       story.fail('run again ends like one run', `"${given.title}" has replaced the data twice`);
     if (!isAlone || !wasHealthy || this.#operators.length > 1) return;
+    if (result.failureKind === 'lockedByOther' && operator.mayMeetLostLock(fromMs)) return;
     await sleep(SETTLE_MS);
     const { found: now } = await operator.look();
     if (!this.#world.wasCalm({ fromMs: fromMs - CALM_MS, toMs: scheduler.nowMs })) return;

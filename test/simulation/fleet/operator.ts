@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ORPCError } from '@orpc/server';
 import { type Failure, failureSchema } from '../../../electron/contract/model/model.ts';
+import { OPERATION_LOCK_TTL_SECONDS } from '../../../electron/engine/changes/cluster-record/lock-file.ts';
 import type { Remedy } from '../../../electron/contract/model/remedies.ts';
 import type { Checks } from './checks.ts';
 import { type Calls, ConsoleKilled, SimulatedConsole, type Watcher } from './console.ts';
@@ -29,6 +30,7 @@ interface Result {
   readonly state: 'succeeded' | 'refused' | 'declined' | 'failed' | 'killed';
   readonly text: string;
   readonly remedies?: readonly Remedy[] | undefined;
+  readonly failureKind?: Failure['kind'];
 }
 
 interface UnderWay {
@@ -50,6 +52,7 @@ export class Operator {
   readonly #underWay = new Set<UnderWay>();
   #release: number;
   #computers = 1;
+  #lostComputerAtMs = Number.NEGATIVE_INFINITY;
   /** Counts the commands that have not ended, also those that still ask. */
   #giving = 0;
   #console: SimulatedConsole | null = null;
@@ -116,7 +119,13 @@ export class Operator {
     this.#world.story.tell(`${this.name}'s computer is lost`);
     this.close();
     this.#computers += 1;
+    this.#lostComputerAtMs = this.#world.scheduler.nowMs;
     await this.addHosts();
+  }
+
+  /** A lost computer's lock stays on the hosts until it expires. */
+  mayMeetLostLock(atMs: number): boolean {
+    return atMs - this.#lostComputerAtMs < OPERATION_LOCK_TTL_SECONDS * 1000;
   }
 
   close(): void {
@@ -180,7 +189,7 @@ export class Operator {
   #failed({ kind, message, remedies }: Failure, cause?: unknown): Result {
     if (kind === 'internal' || kind === 'badInput')
       this.#world.story.fail('no internal error', cause instanceof Error ? stackOf(cause) : message);
-    return { state: 'failed', text: `(${kind}) ${message}`, remedies };
+    return { state: 'failed', text: `(${kind}) ${message}`, remedies, failureKind: kind };
   }
 
   async #open(): Promise<SimulatedConsole> {
