@@ -10,8 +10,7 @@ import type { FleetStore } from '../../state/store/store.ts';
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
 import type { ClusterRecord } from '../cluster-record/cluster-record.ts';
 import { clusterRecordDifferences } from './found-cluster.ts';
-import type { HostScanResult } from './found-on-host.ts';
-import { hostOfMember, hostOfNode, movedHost, type ClusterRecordMember } from './recorded-hosts.ts';
+import { hostOfMember, hostOfNode, type MemberSearch, movedHost, type ClusterRecordMember } from './recorded-hosts.ts';
 import { type ClusterRecordSearchResult, searchForClusterRecord } from './search.ts';
 import { refuseWhileBusy, importClusterRecord } from './take-record.ts';
 
@@ -58,7 +57,7 @@ async function inspect(
   const isKnown = known?.digest === digest && newest.rivals.every((one) => known.rivals?.includes(one));
   const { title, who, startedAtUnixMs, result } = record.lastOperation;
   const members = record.members.map((member) =>
-    memberView(store, member, { found, unreached: unreached.map(({ host }) => host.hostId) }),
+    memberView(store, member, { found, record, unreached: unreached.map(({ host }) => host.hostId) }),
   );
   const view: ClusterAdoption = {
     clusterId,
@@ -92,11 +91,11 @@ async function inspect(
 function memberView(
   store: FleetStore,
   member: ClusterRecordMember,
-  { found, unreached }: { found: readonly HostScanResult[]; unreached: readonly string[] },
+  { found, record, unreached }: MemberSearch & { readonly unreached: readonly string[] },
 ): ClusterAdoption['members'][number] {
   const { nodeId, name, address } = member;
   const seenOn = hostOfNode(found, nodeId);
-  const host = hostOfMember(store, found, member);
+  const host = hostOfMember(store, { found, record }, member);
   const isUnknown = host === null || unreached.includes(host.hostId);
   return {
     nodeId,

@@ -97,7 +97,7 @@ function obstacleIn(
   if (here.pair !== null && !trusted.includes(here.pair.certificate))
     return { cause: 'the nodes do not trust the CA whose key is on this computer', effect: 'delete that key' };
   const hosts = remainingMembers(store, record).flatMap((member) =>
-    hostOfMember(store, found, member) === null
+    hostOfMember(store, { found, record }, member) === null
       ? `${member.name} is on ${member.host.name} (${member.host.address})`
       : [],
   );

@@ -10,13 +10,18 @@ import type { HostScanResult } from './found-on-host.ts';
 
 export type ClusterRecordMember = ClusterRecord['members'][number];
 
+export interface MemberSearch {
+  readonly found: readonly HostScanResult[];
+  readonly record: Pick<ClusterRecord, 'members'>;
+}
+
 /**
  * Prefers the host on which the node was found, then the node's previous host at its current address, then a host with
  * the address in the record.
  */
 export function hostOfMember(
   store: FleetStore,
-  found: readonly HostScanResult[],
+  { found, record }: MemberSearch,
   member: ClusterRecordMember,
 ): StoredHost | null {
   const { address, port, user } = member.host;
@@ -26,8 +31,15 @@ export function hostOfMember(
     hostOfNode(found, member.nodeId) ??
     (before ? store.getHost(before.hostId) : null) ??
     store.listHosts().find(isThere) ??
+    sharedHost({ found, record }, member) ??
     emptiedHost(store, found, member)
   );
+}
+
+/** A replacement that is not installed yet is on the host of the node that it replaces, however this console reaches that. */
+function sharedHost({ found, record }: MemberSearch, member: ClusterRecordMember): StoredHost | null {
+  const neighbours = record.members.filter(({ host }) => isDeepStrictEqual(host, member.host));
+  return neighbours.map(({ nodeId }) => hostOfNode(found, nodeId)).find((host) => host !== null) ?? null;
 }
 
 /**
@@ -45,12 +57,8 @@ function emptiedHost(
 }
 
 /** The hosts on which to look for the node. This console may log in to its host at another address or as another user. */
-export function candidateHostsFor(
-  store: FleetStore,
-  found: readonly HostScanResult[],
-  member: ClusterRecordMember,
-): StoredHost[] {
-  const host = hostOfMember(store, found, member);
+export function candidateHostsFor(store: FleetStore, search: MemberSearch, member: ClusterRecordMember): StoredHost[] {
+  const host = hostOfMember(store, search, member);
   if (host !== null) return [host];
   const addresses = new Set([member.address, member.host.address]);
   return store.listHosts().filter((one) => addresses.has(nodeAddressesOf(one).address));
@@ -103,7 +111,8 @@ export async function resolveMemberHosts(
     const moved = movedHost(store, found, member);
     if (moved) await hosts.move(moved.hostId, { ...moved, address: host.address, port: host.port });
     const { hostId } =
-      hostOfMember(store, found, member) ?? (await hosts.add({ ...host, auth, name: freeName(store, host.name) }));
+      hostOfMember(store, { found, record }, member) ??
+      (await hosts.add({ ...host, auth, name: freeName(store, host.name) }));
     // Import changed labels: they decide which nodes are in the leader's site, so all consoles must plan with the same
     // labels.
     const isUnchanged = nodeId in before && isDeepStrictEqual(before[nodeId]?.labels, host.labels);

@@ -66,9 +66,8 @@ export async function searchForClusterRecord(
     const belief = { clusterId, here: here.certificates, fingerprint: request.authority };
     const { authorities, isKnown: isAuthorityKnown } = acceptedAuthorities(found, belief);
     const newest = newestClusterRecord(found, clusterId, authorities);
-    const named = new Set(
-      newest.signed.record.members.flatMap((member) => candidateHostsFor(deps.store, found, member)),
-    );
+    const { record } = newest.signed;
+    const named = new Set(record.members.flatMap((member) => candidateHostsFor(deps.store, { found, record }, member)));
     const more = [...named].filter(({ hostId }) => !asked.has(hostId) && !silent.includes(hostId));
     if (more.length > 0) {
       // These hosts may have an even newer record, which names further hosts.
