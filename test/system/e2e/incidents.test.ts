@@ -157,14 +157,22 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     page.setDefaultTimeout(PATIENCE.timeout);
     const link = (name: string | RegExp) => page.getByRole('link', { name, exact: true });
     const setting = (name: string) => new URLSearchParams(page.url().split('?')[1]).get(name);
-    await link(/^Incidents( \d+ unread)?$/).click();
     const row = screen.at('incident-list').getByRole('row').filter({ hasText: outage.title }).last();
-    await row.waitFor();
-    const [when = '', duration = ''] = await row.getByRole('cell').allInnerTexts();
-    const began = /\d\d:\d\d:\d\d/.exec(when)?.[0];
-    await row.getByRole('link').click();
     const effect = page.getByLabel('Effect', { exact: true });
-    await screen.shown(effect, new RegExp(`Duration\\s*${duration}\\s*from ${began}`, 'i'));
+    // The incident can still grow while the flight records are searched, so each attempt reads both places anew.
+    const began = await until(
+      'the list and the page give the same times',
+      async () => {
+        await link(/^Incidents( \d+ unread)?$/).click();
+        await row.waitFor();
+        const [when = '', duration = ''] = await row.getByRole('cell').allInnerTexts();
+        const clock = /\d\d:\d\d:\d\d/.exec(when)?.[0];
+        await row.getByRole('link').click();
+        await effect.getByText('Duration', { exact: true }).waitFor();
+        return new RegExp(`Duration\\s*${duration}\\s*from ${clock}`, 'i').test(await effect.innerText()) && clock;
+      },
+      PATIENCE.timeout,
+    );
     const title = await screen.at('incident-title').innerText();
     await screen.button('Zoom in').click();
     await link('Explain the shown period').waitFor();
