@@ -255,7 +255,7 @@ export class Learner {
     if (best.member !== this.#failedFrom) return best;
     const isOther = (peer: PeerState) => peer !== best && peer.decidedUpTo > log.decidedUpTo;
     const others = peers.all.filter((peer) => isOther(peer) && peers.isConnected(peer, out.nowMs));
-    // Two peers whose answers are refused would otherwise take turns for ever.
+    // Fall back to the leader, or this node could alternate for ever between two peers whose answers it refuses.
     const leader = others.find(({ member }) => member === ballotMemberSlot(this.#noticeBallot));
     return (this.#unanswered > 1 ? leader : undefined) ?? others[0] ?? best;
   }

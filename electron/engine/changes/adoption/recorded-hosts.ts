@@ -36,7 +36,7 @@ export function hostOfMember(
   );
 }
 
-/** A replacement that is not installed yet is on the host of the node that it replaces, however this console reaches that. */
+/** The host on which another node with the same recorded host was found. A replacement may not be installed yet. */
 function sharedHost({ found, record }: MemberSearch, member: ClusterRecordMember): StoredHost | null {
   const neighbours = record.members.filter(({ host }) => isDeepStrictEqual(host, member.host));
   return neighbours.map(({ nodeId }) => hostOfNode(found, nodeId)).find((host) => host !== null) ?? null;

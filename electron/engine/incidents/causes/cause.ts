@@ -31,7 +31,7 @@ export interface ClientEffect extends CauseEvidence {
   readonly impact?: Period;
   /** Requests succeeded, but late. */
   readonly isSlowness?: true;
-  /** Not only the slowest writes were late. Such a slowdown counts as time in which clients were affected. */
+  /** Most writes were late, not just a few. Such a slowdown counts as time in which clients were affected. */
   readonly areMostWritesSlow?: boolean;
 }
 
