@@ -207,6 +207,7 @@ export class Clients {
       try {
         if (!isUsable(process)) throw new NodeUnavailableError('stopping', false);
         const answer = await ask(process);
+        process.servedAtMs = performance.now();
         if (reaches(session.location, process.machine)) return answer;
         throw new NodeUnavailableError('timeout', true);
       } catch (error) {

@@ -58,6 +58,8 @@ export class NodeProcess implements Peer {
   readonly deps: Wiring;
   certificates: Certificates;
   isAlive = true;
+  /** When this node last answered a client, by `performance.now()`. null: never. */
+  servedAtMs: number | null = null;
   readonly #given: ProcessDeps;
   /** Rejects the calls that wait for an answer. */
   readonly #waiting = new Set<() => void>();
@@ -150,7 +152,7 @@ export class NodeProcess implements Peer {
       faults: [],
       serving: {
         probes: [],
-        servedMsAgo: null,
+        servedMsAgo: this.servedAtMs === null ? null : performance.now() - this.servedAtMs,
         refusal: null,
         refusesPuts: isStoppedByAlarm(alarms.list(), 'puts'),
         stalledMs: this.#stall.stalledMs,

@@ -65,6 +65,7 @@ test.for([
   ['a former member is stopped although the answer to the first attempt is lost', 992_633_783],
   ["a new console is refused until a lost computer's lock expires", 536_303_975],
   ['other consoles find the host of an unfinished replacement after its SSH port has changed', 46_764_093],
+  ['a killed recovery does not excuse an outage of a cluster that has clients', 575_460_217],
 ] as const)('%s', options, async ([, seed]) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
