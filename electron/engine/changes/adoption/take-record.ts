@@ -124,12 +124,13 @@ export async function importUnreadNodeFiles(
   attachAgents(deps, clusterId, isChanging);
 }
 
+/** Includes members without a configuration, because an interrupted installation may have written only their certificates. */
 function nodesIn({ found, newest }: ClusterRecordSearchResult): ScannedNode[] {
   const { cluster, members } = newest.signed.record;
   const isMember = ({ nodeId }: ScannedNode) => members.some((member) => member.nodeId === nodeId);
   return found
     .flatMap(({ nodes }) => nodes)
-    .filter((node) => node.config?.clusterId === cluster.clusterId && isMember(node));
+    .filter((node) => isMember(node) && (node.config === null || node.config.clusterId === cluster.clusterId));
 }
 
 /** Imports the nodes' duties, unless this console has stored newer duties that have not reached any node. */

@@ -66,6 +66,7 @@ test.for([
   ["a new console is refused until a lost computer's lock expires", 536_303_975],
   ['other consoles find the host of an unfinished replacement after its SSH port has changed', 46_764_093],
   ['a killed recovery does not excuse an outage of a cluster that has clients', 575_460_217],
+  ['an adoption takes the certificates of a node whose installation was interrupted', 200_546_231],
 ] as const)('%s', options, async ([, seed]) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
