@@ -54,7 +54,7 @@ export class ClusterRecordSyncer {
         onSample: ({ hostId, sample }) => {
           for (const clusterId of clustersOn(hostId)) {
             const followed = this.#of(clusterId);
-            if (followed.readings.takeSample(hostId, sample.records)) followed.dueAtUnixMs = 0;
+            if (followed.readings.takeSample(hostId, sample)) followed.dueAtUnixMs = 0;
             this.#refreshIfDue(clusterId);
           }
         },
@@ -102,8 +102,7 @@ export class ClusterRecordSyncer {
       if (cluster === null || background.signal.aborted || runningOperationOn(this.#deps, cluster)) return true;
       const followed = this.#of(clusterId);
       const { readings } = followed;
-      if (isForced && (followed.behind || known?.unread?.length || readings.hasMajorityLeft()))
-        followed.dueAtUnixMs = 0;
+      if (isForced && (followed.behind || known?.unread?.length || readings.mayHaveMoved())) followed.dueAtUnixMs = 0;
       const begun = readings.read(cluster, { isForced, onNews: () => (followed.dueAtUnixMs = 0) });
       await Promise.all([this.#wait(readings, begun), auditCopies.read(clusterId, { isForced })]);
       followed.judging = followed.judging.then(() => this.#judge(clusterId, followed));
@@ -197,7 +196,7 @@ export class ClusterRecordSyncer {
     const hostIds = readings.answering();
     const isChanging = readings.lockOwner() !== undefined;
     const canRead = (nodeId: string) => hostIds.includes(store.getMember(nodeId)?.hostId ?? '');
-    const isLeft = judging.known !== null && cluster.lifecycle !== 'destroying' && readings.hasMajorityLeft();
+    const isLeft = judging.known !== null && cluster.lifecycle !== 'destroying' && readings.mayHaveMoved();
     const failure = staleClusterRecordFailure(readings.seen(), judging);
     if (failure === null && !isLeft && !judging.known?.unread?.some(canRead)) return null;
     const silent = store.listNodes(cluster.clusterId).flatMap(({ hostId }) => (hostIds.includes(hostId) ? [] : hostId));

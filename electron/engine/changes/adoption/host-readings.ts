@@ -1,4 +1,5 @@
 /** What each host of a cluster has shown of its record and lock, and whether it must be read again. */
+import { isDeepStrictEqual } from 'node:util';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { AgentSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { MAX_OBSERVATION_AGE_MS } from '../../monitoring/status/observed-cluster.ts';
@@ -27,6 +28,8 @@ interface Sampled {
   readonly isLocked: boolean;
   /** The ids of all clusters on the host. */
   readonly clusterIds: string;
+  /** The certificate digests of this cluster's running nodes on the host. Empty: none runs. */
+  readonly running: readonly (string | undefined)[];
   readonly atUnixMs: number;
 }
 
@@ -57,13 +60,20 @@ export class HostRecordCache {
     return this.#hostIds.length;
   }
 
-  /** true: the host has no record of this cluster, and has gained or lost another cluster. */
-  takeSample(hostId: string, records: AgentSample['records']): boolean {
+  /**
+   * true: the readings must be judged again. Either the host's nodes or their certificates have changed, or it has no
+   * record of this cluster and has gained or lost another cluster.
+   */
+  takeSample(hostId: string, { records, nodes }: AgentSample): boolean {
     if (records === undefined) return false;
     const { digest = null, isLocked = false } = records.find(({ clusterId }) => clusterId === this.#clusterId) ?? {};
     const [before, clusterIds] = [this.#samples.get(hostId), records.map(({ clusterId }) => clusterId).join()];
-    this.#samples.set(hostId, { digest, isLocked, clusterIds, atUnixMs: this.#deps.clock() });
-    return digest === null && before !== undefined && clusterIds !== before.clusterIds;
+    const running = nodes
+      .filter(({ service, node }) => node && this.#deps.store.getMember(service.nodeId)?.clusterId === this.#clusterId)
+      .map(({ node }) => node?.certificates?.digest);
+    this.#samples.set(hostId, { digest, isLocked, clusterIds, running, atUnixMs: this.#deps.clock() });
+    if (before === undefined) return this.mayHaveMoved();
+    return !isDeepStrictEqual(running, before.running) || (digest === null && clusterIds !== before.clusterIds);
   }
 
   isDue(): boolean {
@@ -134,9 +144,16 @@ export class HostRecordCache {
     return this.#answers();
   }
 
-  /** Whether most hosts have no record of the cluster any more. */
-  hasMajorityLeft(): boolean {
-    return isMajority(this.#answers().filter(({ digest }) => digest === null).length, this.hostCount);
+  /**
+   * Whether the cluster may be on other hosts now: most hosts have no record of it, or one has none and no node runs. The
+   * hosts that a recovery has left out keep their old record.
+   */
+  mayHaveMoved(): boolean {
+    const answers = this.#answers();
+    const keeping = answers.filter(({ digest }) => digest !== null);
+    const left = answers.length - keeping.length;
+    const isDown = keeping.every(({ hostId }) => this.#samples.get(hostId)?.running.length === 0);
+    return isMajority(left, this.hostCount) || (left > 0 && keeping.length > 0 && isDown);
   }
 
   hasNoRecord(): boolean {

@@ -70,8 +70,10 @@ export async function importClusterRecord(
   if (record.progress && known?.digest !== digest) await keys.noteLeftOut(record.progress.leftOut);
   if ((await keys.authorityHere()).pair !== null) await keys.ensure();
   const hostIds = await resolveMemberHosts(deps, record, search.found);
+  // The record may be newer than the reading of the lock.
+  const mayChange = isChanging || record.lastOperation.result === 'inProgress';
   const unread = [...hostIds].flatMap(([nodeId, hostId]) =>
-    isChanging || !search.answered.includes(hostId) ? nodeId : [],
+    mayChange || !search.answered.includes(hostId) ? nodeId : [],
   );
   await withDuties(
     deps,

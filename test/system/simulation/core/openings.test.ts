@@ -67,6 +67,8 @@ test.for([
   ['other consoles find the host of an unfinished replacement after its SSH port has changed', 46_764_093],
   ['a killed recovery does not excuse an outage of a cluster that has clients', 575_460_217],
   ['an adoption takes the certificates of a node whose installation was interrupted', 200_546_231],
+  ['a console finds a recovered cluster that has left all the hosts that it knows', 935_969_084],
+  ['a watching console notices a new CA that arrives after the last change of the record', 935_969_635],
 ] as const)('%s', options, async ([, seed]) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
