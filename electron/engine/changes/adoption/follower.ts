@@ -102,7 +102,8 @@ export class ClusterRecordSyncer {
       if (cluster === null || background.signal.aborted || runningOperationOn(this.#deps, cluster)) return true;
       const followed = this.#of(clusterId);
       const { readings } = followed;
-      if (isForced && (followed.behind || known?.unread?.length || readings.mayHaveMoved())) followed.dueAtUnixMs = 0;
+      if (isForced && (followed.behind || known?.unread?.length || readings.hasMajorityLeft()))
+        followed.dueAtUnixMs = 0;
       const begun = readings.read(cluster, { isForced, onNews: () => (followed.dueAtUnixMs = 0) });
       await Promise.all([this.#wait(readings, begun), auditCopies.read(clusterId, { isForced })]);
       followed.judging = followed.judging.then(() => this.#judge(clusterId, followed));

@@ -1,5 +1,4 @@
 /** What each host of a cluster has shown of its record and lock, and whether it must be read again. */
-import { isDeepStrictEqual } from 'node:util';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { AgentSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { MAX_OBSERVATION_AGE_MS } from '../../monitoring/status/observed-cluster.ts';
@@ -28,8 +27,9 @@ interface Sampled {
   readonly isLocked: boolean;
   /** The ids of all clusters on the host. */
   readonly clusterIds: string;
-  /** The certificate digests of this cluster's running nodes on the host. Empty: none runs. */
-  readonly running: readonly (string | undefined)[];
+  readonly hasAnsweringNode: boolean;
+  /** The last digests that this cluster's nodes on the host have reported of their certificates. */
+  readonly certificates: string | undefined;
   readonly atUnixMs: number;
 }
 
@@ -61,19 +61,24 @@ export class HostRecordCache {
   }
 
   /**
-   * true: the readings must be judged again. Either the host's nodes or their certificates have changed, or it has no
-   * record of this cluster and has gained or lost another cluster.
+   * true: the readings must be judged again, because a node has other certificates, the cluster may have moved, or the
+   * host has no record of it and has gained or lost another cluster.
    */
   takeSample(hostId: string, { records, nodes }: AgentSample): boolean {
     if (records === undefined) return false;
+    const { store, clock } = this.#deps;
     const { digest = null, isLocked = false } = records.find(({ clusterId }) => clusterId === this.#clusterId) ?? {};
     const [before, clusterIds] = [this.#samples.get(hostId), records.map(({ clusterId }) => clusterId).join()];
-    const running = nodes
-      .filter(({ service, node }) => node && this.#deps.store.getMember(service.nodeId)?.clusterId === this.#clusterId)
-      .map(({ node }) => node?.certificates?.digest);
-    this.#samples.set(hostId, { digest, isLocked, clusterIds, running, atUnixMs: this.#deps.clock() });
-    if (before === undefined) return this.mayHaveMoved();
-    return !isDeepStrictEqual(running, before.running) || (digest === null && clusterIds !== before.clusterIds);
+    const own = nodes.filter(
+      ({ service, node }) => node && store.getMember(service.nodeId)?.clusterId === this.#clusterId,
+    );
+    const hasAnsweringNode = own.length > 0;
+    const certificates = own.map(({ node }) => node?.certificates?.digest).join() || before?.certificates;
+    const mayStartSearch = !hasAnsweringNode && before?.hasAnsweringNode !== false && !this.mayHaveMoved();
+    this.#samples.set(hostId, { digest, isLocked, clusterIds, hasAnsweringNode, certificates, atUnixMs: clock() });
+    if (mayStartSearch && this.mayHaveMoved()) return true;
+    if (before === undefined) return false;
+    return certificates !== before.certificates || (digest === null && clusterIds !== before.clusterIds);
   }
 
   isDue(): boolean {
@@ -144,16 +149,20 @@ export class HostRecordCache {
     return this.#answers();
   }
 
+  /** Whether most hosts have no record of the cluster any more. */
+  hasMajorityLeft(): boolean {
+    return isMajority(this.#answers().filter(({ digest }) => digest === null).length, this.hostCount);
+  }
+
   /**
-   * Whether the cluster may be on other hosts now: most hosts have no record of it, or one has none and no node runs. The
-   * hosts that a recovery has left out keep their old record.
+   * Whether the cluster may be on other hosts now. Hosts that a recovery has left out keep their old record, so one host
+   * without a record is enough if no node answers on the others.
    */
   mayHaveMoved(): boolean {
     const answers = this.#answers();
-    const keeping = answers.filter(({ digest }) => digest !== null);
-    const left = answers.length - keeping.length;
-    const isDown = keeping.every(({ hostId }) => this.#samples.get(hostId)?.running.length === 0);
-    return isMajority(left, this.hostCount) || (left > 0 && keeping.length > 0 && isDown);
+    const withRecord = answers.filter(({ digest }) => digest !== null);
+    const isDown = withRecord.every(({ hostId }) => this.#samples.get(hostId)?.hasAnsweringNode === false);
+    return this.hasMajorityLeft() || (isDown && withRecord.length > 0 && withRecord.length < answers.length);
   }
 
   hasNoRecord(): boolean {

@@ -17,7 +17,7 @@ export interface MemberSearch {
 
 /**
  * Prefers the host on which the node was found, then the node's previous host at its current address, then a host with
- * the address in the record.
+ * the address in the record, then the host of a node with the same recorded host, then an emptied host.
  */
 export function hostOfMember(
   store: FleetStore,

@@ -126,7 +126,7 @@ export async function importUnreadNodeFiles(
   attachAgents(deps, clusterId, isChanging);
 }
 
-/** Includes members without a configuration, because an interrupted installation may have written only their certificates. */
+/** Includes members without a readable configuration: an interrupted installation may have written only certificates. */
 function nodesIn({ found, newest }: ClusterRecordSearchResult): ScannedNode[] {
   const { cluster, members } = newest.signed.record;
   const isMember = ({ nodeId }: ScannedNode) => members.some((member) => member.nodeId === nodeId);
