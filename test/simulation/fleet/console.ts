@@ -51,6 +51,7 @@ const WATCHED_AFTER_CLOSE_MS = 35_000;
 
 /** Longer than a real agent's retry delay, so that the engine cannot rely on a quick return. */
 const RECONNECT_MS = 60_000;
+const RESEND_MS = 2000;
 
 export class ConsoleKilled extends Error {}
 
@@ -154,6 +155,11 @@ function startEngine({ name, world, watcher, release }: ConsoleDeps, process: Vi
   });
   const open: OpenAgentChannel = async (target, signal) => {
     await link.open(target, signal);
+    // TCP resends the request for a channel until the host returns or the connection is given up.
+    while (!world.isReachedByConsoles(target.host)) {
+      await sleep(RESEND_MS, undefined, { signal });
+      await link.open(target, signal);
+    }
     const channel = world.agentChannel(target, process, watcher.onScript);
     // A real agent ends with the host's connection, and its retry reconnects. This one survives a lost answer.
     const reconnecting = setInterval(() => void link.open(target, signal).catch(() => undefined), RECONNECT_MS);

@@ -98,13 +98,17 @@ export class World {
   }
 
   /** The console has connected to the host. */
+  isReachedByConsoles(host: string): boolean {
+    return reaches({ isReachable: true }, this.#host(host));
+  }
+
   agentChannel({ host, asRoot }: AgentTarget, process: VirtualProcess, onCall: OnCall): AgentChannel {
     const machine = this.#host(host);
     return inWorld(() =>
       this.nodes.agentChannel(machine, {
         place: asRoot ? 'system' : 'home',
         isAlive: () => process.isAlive,
-        carries: () => reaches({ isReachable: true }, machine),
+        carries: () => this.isReachedByConsoles(host),
         asConsole: (receive) => process.run(receive),
         onCall: (name) => mutatingAgentCalls.has(name) && inWorld(() => onCall({ name, host, effect: 'changes' })),
         delayMs: (name) =>

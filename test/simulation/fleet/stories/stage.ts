@@ -78,6 +78,10 @@ export class Stage extends World {
     return super.agentChannel({ ...target, host: `host-${target.host.at(-1)}` }, ...rest);
   }
 
+  override isReachedByConsoles(host: string): boolean {
+    return super.isReachedByConsoles(`host-${host.at(-1)}`);
+  }
+
   host(number: number): SimulatedHost {
     return this.hosts.all[number - 1] ?? assert.fail(`there is no host ${number}`);
   }
