@@ -112,6 +112,14 @@ describe('a recovery beside an interrupted one', () => {
     expect(routesOf({ cluster: { ...begun, ...changed }, answer: [1, 2, 3] })).toBeNull();
   });
 
+  it('is refused if a node that it has stopped has writes that the seed lacks, unless that node was left out', () => {
+    const stopped = { ...order, fenced: [...fenced, { nodeId: 'n-3' }] };
+    const back = { answer: [1, 2, 3], formerUpTo: 41 };
+    expect(routesOf({ ...back, cluster: { ...begun, order: stopped } })).toEqual(['abandonChange']);
+    const cluster = { ...begun, order: { ...stopped, command: { kind: 'recover', without: ['n-3'] } } };
+    expect(routesOf({ ...back, cluster, without: ['n-3'] })).toBeNull();
+  });
+
   it('is not held up by a former member that has stood down', () => {
     expect(routesOf({ answer: [1, 2, 3], hasStoodDown: true })).toBeNull();
   });

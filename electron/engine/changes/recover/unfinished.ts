@@ -45,14 +45,17 @@ export function unfinishedReseedRefusals(facts: Facts, continues: boolean): Advi
  * since, or that could still be recovered from them.
  */
 function returned(facts: Facts): Advice[] {
-  const { cluster, nodes, serving } = facts;
+  const { cluster, nodes, serving, without } = facts;
   const { name, order, beginnings } = cluster;
   const seedSlot = beginnings?.at(-1)?.seed.slot ?? 0;
   const back = nodes.filter(({ member, trouble, disks }) => {
     if (member.former?.hasStoodDown !== false) return false;
     if (serving.includes(member.name)) return true;
-    if (order === undefined) return disks.some(({ survey }) => survey.chosenUpTo > seedSlot);
-    const wasAway = !order.fenced.some(({ nodeId }) => nodeId === member.nodeId);
+    const hasMore = disks.some(({ survey }) => survey.chosenUpTo > seedSlot);
+    if (order === undefined) return hasMore;
+    const isFenced = order.fenced.some(({ nodeId }) => nodeId === member.nodeId);
+    // An earlier attempt may have fenced a node whose host was away when the seed was built.
+    const wasAway = !isFenced || (hasMore && !without.includes(member.nodeId));
     const wasMember = order.before.nodes.some(({ nodeId, isLeaving }) => nodeId === member.nodeId && !isLeaving);
     return wasMember && wasAway && trouble?.kind !== 'away';
   });
