@@ -40,8 +40,8 @@ export class Checks {
   readonly #losses: AcceptedLoss[] = [];
   /** When each generation was first seen to have served. */
   readonly #servedAtMs = new Map<string, { generation: number; atMs: number }>();
-  /** The ids of the generations of which a node has run. */
-  readonly #started = new Set<string>();
+  /** When a node of each generation was first seen to run, by the generation's id. */
+  readonly #startedAtMs = new Map<string, number>();
   #outagesAccepted = 0;
   /** Since then, nothing has kept clients from writing. */
   #ableSinceMs = 0;
@@ -227,7 +227,8 @@ export class Checks {
   /** A process that has just ended may have been the only one to know. */
   #noteServed(): void {
     const { nodes, scheduler } = this.#world;
-    for (const { node } of nodes.running()) this.#started.add(node.generationId);
+    for (const { node } of nodes.running())
+      if (!this.#startedAtMs.has(node.generationId)) this.#startedAtMs.set(node.generationId, scheduler.nowMs);
     for (const { node, deps, generation } of [...this.#seen.running, ...nodes.running()])
       if (
         !this.#servedAtMs.has(node.generationId) &&
@@ -259,11 +260,15 @@ export class Checks {
     });
   }
 
-  /** A recovery that ended without a generation of its own excuses nothing. */
+  /**
+   * A recovery that ended without a generation of its own excuses nothing. It takes over the generation's id from an
+   * interrupted attempt.
+   */
   #hasBegunGeneration({ shownAtMs, untilMs }: AcceptedLoss): boolean {
-    return [...this.#started]
-      .map((id) => parseGenerationId(id).startedAtUnixMs - BEGIN_UNIX_MS)
-      .some((atMs) => atMs >= Math.floor(shownAtMs) && atMs <= untilMs);
+    return [...this.#startedAtMs].some(([id, startedAtMs]) => {
+      const { number, startedAtUnixMs } = parseGenerationId(id);
+      return number > 1 && startedAtUnixMs - BEGIN_UNIX_MS <= untilMs && startedAtMs >= shownAtMs;
+    });
   }
 
   /** The lost majority served again, within the consoles' reach, well before the recovered data did. */

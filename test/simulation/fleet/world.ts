@@ -236,8 +236,9 @@ export class World {
     return new Set(running.filter(hasQuorum).map(({ node }) => node.generationId));
   }
 
+  /** A console adds "-2" to the name of a host that it knows already under another address. */
   #host(name: string): SimulatedHost {
-    const host = this.hosts.all.find((one) => one.name === name);
+    const host = this.hosts.all.find((one) => one.name === name || `${one.name}-2` === name);
     if (host === undefined) throw new Error(`there is no host ${name}`);
     return host;
   }

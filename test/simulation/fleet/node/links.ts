@@ -20,6 +20,8 @@ import type { Machine } from './machine.ts';
 import { type Listener, type Network, reaches } from './network.ts';
 
 const RETRY_MS = 1000;
+/** A real node's retry delay starts at 20 ms and doubles, so it tries about five times within this time. */
+const QUICK_RETRIES_MS = 700;
 const SILENCE_MS = 2000;
 
 export interface Peer extends Listener {
@@ -128,7 +130,9 @@ export class Links {
       const { to, heardAtMs } = link;
       if (this.#state !== 'open') return;
       if (to === null) {
-        if (nowMs >= link.retryAtMs) this.#connect(link, nowMs);
+        const isDue = nowMs >= link.retryAtMs;
+        if (isDue) link.retryAtMs = nowMs + RETRY_MS;
+        if (isDue || nowMs - heardAtMs < QUICK_RETRIES_MS) this.#connect(link, nowMs);
       } else if (this.#carries(to)) link.heardAtMs = nowMs;
       else if (
         nowMs - heardAtMs > SILENCE_MS ||
@@ -178,7 +182,6 @@ export class Links {
   #connect(link: Link, nowMs: number): void {
     const { network, machine, onLink } = this.#deps;
     const { peer } = link;
-    link.retryAtMs = nowMs + RETRY_MS;
     for (const { address, peerPort: port } of peer.before ? [peer, peer.before] : [peer]) {
       const found = network.connect(machine, 'peer', { address, port });
       if (typeof found === 'string' || !this.#greets(found.links, peer)) continue;

@@ -70,7 +70,9 @@ test.for([
   ['a console finds a recovered cluster that has left all the hosts that it knows', 935_969_084],
   ['a watching console notices a new CA that arrives after the last change of the record', 935_969_635],
   ['a host reports again soon after a cut during which its agent was restarted', 40_912_932],
-  ['an empty recovery is not finished once the only disk with data is back', 956_904_894],
+  ['a new console watches a wiped host that it knows under two addresses', 812_423_533],
+  ['writes go on while the leader returns to its first address', 812_423_659],
+  ['the loss that a second attempt at a recovery has shown counts as accepted', 812_424_118],
 ] as const)('%s', options, async ([, seed]) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
