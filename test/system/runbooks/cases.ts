@@ -252,7 +252,9 @@ export const cases: Readonly<Record<Exclude<Runbook, 'host-reinstalled'>, Runboo
           ['node-3', 'db3'],
           ['node-4', 'db1'],
         ]);
-        await site.succeeds('synod node stop node-4 --yes');
+        // node-3 is restarted, because it would still count node-4 on its side for a moment, and outvote node-2.
+        for (const node of ['node-4', 'node-3']) await site.succeeds(`synod node stop ${node} --yes`);
+        await site.run('synod node start node-3');
         // The node cannot catch up, and the command would wait a minute for that.
         const starting = site.runInShell('synod node start node-2');
         await until('the finding', async () => /no majority agrees/.test(await site.succeeds('synod status')));
