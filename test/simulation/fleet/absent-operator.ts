@@ -89,6 +89,10 @@ export class AbsentOperator {
       const [{ found, hosts }, { found: adopted }] = await Promise.all([returned.look(), newcomer.look()]);
       // A destroyed cluster may have been created again under its name.
       if (found === null || found.clusterId !== adopted?.clusterId) return null;
+      if (this.#sawLostDestruction(found)) {
+        this.#world.story.count('answers not compared: a destruction that no host has recorded any more');
+        return null;
+      }
       const remedy = found.remedies?.find(({ kind }) => kind === 'adoptCluster');
       const hasNewCa = this.#authorities !== this.#trustedNow();
       // A node that was added, and whose host then got another address, is on no host that she knows.
@@ -133,6 +137,15 @@ export class AbsentOperator {
     // An interrupted restore or recovery has served, and its nodes were stopped before that was recorded.
     const sawWrites = this.#keepsWatching && lifecycle === 'incomplete' && generationNumber > 1 && running.size === 0;
     return { sawMove, sawWrites };
+  }
+
+  /** She watched a destruction, which has deleted its record from all hosts that it reached. */
+  #sawLostDestruction({ lifecycle, clusterId }: ClusterView): boolean {
+    const records = this.#world.hosts.all.map(({ files, services }) =>
+      files.text(services.place('home').clusterRecord(clusterId)),
+    );
+    const isRecorded = records.some((text) => text?.includes('"clusterDestroy"'));
+    return this.#keepsWatching && lifecycle === 'destroying' && !isRecorded;
   }
 
   async #adopt(authority: string | null): Promise<void> {

@@ -73,6 +73,7 @@ test.for([
   ['a new console watches a wiped host that it knows under two addresses', 812_423_533],
   ['writes go on while the leader returns to its first address', 812_423_659],
   ['the loss that a second attempt at a recovery has shown counts as accepted', 812_424_118],
+  ['only a watching console knows of a destruction that missed one host', 619_208_449],
 ] as const)('%s', options, async ([, seed]) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
