@@ -22,6 +22,8 @@ const STOP_WITHIN_MS = 2000;
 /** What a killed console has sent may still be carried out. */
 const AFTERMATH_MS = 5000;
 const LOOK_EVERY_MS = 500;
+/** From the console's last look until a stop takes effect. */
+const ON_ITS_WAY_MS = 100;
 /** Links are connected again, and a leader is elected, well within this time. */
 const SERVED_WITHIN_MS = 20_000;
 
@@ -139,10 +141,10 @@ export class Checks {
     const isExcused = hasCrashed || this.#outagesAccepted > 0 || nowMs < hostFailedAtMs + STOP_WITHIN_MS;
     const hasClients = this.#world.clients.acknowledged.at(-1)?.generationId === newest;
     if (!before.has(newest)) this.#quorumSinceMs = nowMs;
-    // A node started while the stop of another was on its way, and no client saw the earlier outage end.
+    // A node returned, and no client saw the earlier outage end before the stop of another node was on its way.
     const isSameOutage =
-      nowMs < this.#quorumSinceMs + LOOK_EVERY_MS &&
-      (this.#world.clients.acknowledged.at(-1)?.atMs ?? 0) < this.#quorumSinceMs;
+      nowMs < this.#quorumSinceMs + STOP_WITHIN_MS &&
+      !this.#world.clients.acknowledged.some(({ atMs }) => atMs >= this.#quorumSinceMs && atMs < nowMs - ON_ITS_WAY_MS);
     if (before.has(newest) && !this.#withQuorum.has(newest) && hasClients && !isExcused && !isSameOutage)
       story.fail('no outage without consent', 'too few voters run for a quorum, and no preview said so');
     const { isWhole, hasLostDisk, hasOutgrownQuota, clients } = this.#world;
