@@ -1,7 +1,7 @@
 /** What the steps of all changes of members share. */
 import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { DEFAULT_ETCD_TIMEOUTS, EtcdClient } from '../../hosts/etcd/client.ts';
-import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, leaderMember } from '../../monitoring/status/cluster-status.ts';
 import { loggedAddressOf, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
 import { QUORUM_STEP, WRITE_AND_READ_STEP } from '../install/cluster/phases.ts';
 import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../install/cluster/rollout.ts';
@@ -77,9 +77,17 @@ async function atPresentAddress(work: ClusterStepContext, member: StoredMember):
   return member;
 }
 
+/**
+ * True if all voters work with a leader of the newest configuration. A new configuration begins with an election, and
+ * samples from before or during it do not show who follows afterwards.
+ */
+function isWhole(status: ClusterStatus): boolean {
+  const { configId, voters, working } = status;
+  return leaderMember(status)?.sample?.configuration.configId === configId && working.length === voters.length;
+}
+
 /** Waits for a while until all voters work, then reports how many more may fail. */
 export async function reportFaultTolerance({ deps: { nodes }, cluster, run }: ClusterStepContext): Promise<string> {
-  const isWhole = (now: ClusterStatus) => now.working.length === now.voters.length;
   const { voters, working, quorumSize } = await awaitHostReports(nodes, { ...cluster, signal: run.signal }, isWhole);
   const spare = Math.max(0, working.length - quorumSize);
   const failures = spare === 0 ? 'no failure' : pluralize(spare, 'failure');
