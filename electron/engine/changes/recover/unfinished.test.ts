@@ -24,15 +24,24 @@ interface Situation {
   readonly without?: readonly string[];
   readonly hasStoodDown?: boolean;
   readonly formerUpTo?: number;
+  /** A slot that the former members have accepted, but do not know as chosen. */
+  readonly formerAccepted?: number;
   /** The samples show that a client has written to the new generation. */
   readonly isWritten?: boolean;
 }
 
-function nodesIn({ answer, emptied, formerUpTo = 40, hasStoodDown = false }: Situation): SurveyedNode[] {
+function nodesIn({
+  answer,
+  emptied,
+  formerUpTo = 40,
+  formerAccepted,
+  hasStoodDown = false,
+}: Situation): SurveyedNode[] {
   return [1, 2, 3, 4, 5].map((slot) => {
     const former = slot > 2 ? { hasStoodDown } : undefined;
     const isThere = answer.includes(slot);
-    const survey = { generationId: 'c-1', chosenUpTo: former ? formerUpTo : 40, accepted: [] };
+    const accepted = former && formerAccepted ? [{ from: formerAccepted, upTo: formerAccepted }] : [];
+    const survey = { generationId: 'c-1', chosenUpTo: former ? formerUpTo : 40, accepted };
     return {
       member: { nodeId: `n-${slot}`, name: `node-${slot}`, isLeaving: slot > 2, former },
       trouble: isThere ? null : { kind: 'away' },
@@ -118,6 +127,12 @@ describe('a recovery beside an interrupted one', () => {
     expect(routesOf({ ...back, cluster: { ...begun, order: stopped } })).toEqual(['abandonChange']);
     const cluster = { ...begun, order: { ...stopped, command: { kind: 'recover', without: ['n-3'] } } };
     expect(routesOf({ ...back, cluster, without: ['n-3'] })).toBeNull();
+  });
+
+  it('is refused if a node that it has stopped has accepted a write after the seed, which may have been acknowledged', () => {
+    const cluster = { ...begun, order: { ...order, fenced: [...fenced, { nodeId: 'n-3' }] } };
+    expect(routesOf({ cluster, answer: [1, 2, 3], formerAccepted: 41 })).toEqual(['abandonChange']);
+    expect(routesOf({ cluster, answer: [1, 2, 3], formerUpTo: 39, formerAccepted: 40 })).toBeNull();
   });
 
   it('is not held up by a former member that has stood down', () => {

@@ -51,13 +51,15 @@ function returned(facts: Facts): Advice[] {
   const back = nodes.filter(({ member, trouble, disks }) => {
     if (member.former?.hasStoodDown !== false) return false;
     if (serving.includes(member.name)) return true;
-    const hasMore = disks.some(({ survey }) => survey.chosenUpTo > seedSlot);
-    if (order === undefined) return hasMore;
+    const hasChosenMore = disks.some(({ survey }) => survey.chosenUpTo > seedSlot);
+    if (order === undefined) return hasChosenMore;
+    // A leader acknowledges a write before its followers learn that it was chosen.
+    const hasAcceptedMore = disks.some(({ survey }) => survey.accepted.some(({ upTo }) => upTo > seedSlot));
     const isFenced = order.fenced.some(({ nodeId }) => nodeId === member.nodeId);
     // An earlier attempt may have fenced a node whose host was away when the seed was built.
-    const wasAway = !isFenced || (hasMore && !without.includes(member.nodeId));
+    const mayBeUnread = !isFenced || ((hasChosenMore || hasAcceptedMore) && !without.includes(member.nodeId));
     const wasMember = order.before.nodes.some(({ nodeId, isLeaving }) => nodeId === member.nodeId && !isLeaving);
-    return wasMember && wasAway && trouble?.kind !== 'away';
+    return wasMember && mayBeUnread && trouble?.kind !== 'away';
   });
   if (back.length === 0) return [];
   if (order === undefined) return [joinAdvice([describeBack(back), withoutMembers(facts)])];
