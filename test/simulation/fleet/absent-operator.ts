@@ -4,6 +4,7 @@ import { ORPCError } from '@orpc/server';
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { Action } from '../../../electron/contract/changes/actions.ts';
 import { type ClusterView, failureSchema } from '../../../electron/contract/model/model.ts';
+import { unverifiedRecordSequence } from '../../../electron/engine/changes/cluster-record/cluster-record.ts';
 import { splitPemCertificates } from '../../../electron/engine/state/certificates/certificates.ts';
 import type { Checks } from './checks.ts';
 import { Operator, shareKey } from './operator.ts';
@@ -89,8 +90,8 @@ export class AbsentOperator {
       const [{ found, hosts }, { found: adopted }] = await Promise.all([returned.look(), newcomer.look()]);
       // A destroyed cluster may have been created again under its name.
       if (found === null || found.clusterId !== adopted?.clusterId) return null;
-      if (this.#sawLostDestruction(found)) {
-        this.#world.story.count('answers not compared: a destruction that no host has recorded any more');
+      if (await this.#knowsDestroyedRecord(found)) {
+        this.#world.story.count('answers not compared: a destruction has deleted the newest record');
         return null;
       }
       const remedy = found.remedies?.find(({ kind }) => kind === 'adoptCluster');
@@ -139,13 +140,14 @@ export class AbsentOperator {
     return { sawMove, sawWrites };
   }
 
-  /** She watched a destruction, which has deleted its record from all hosts that it reached. */
-  #sawLostDestruction({ lifecycle, clusterId }: ClusterView): boolean {
-    const records = this.#world.hosts.all.map(({ files, services }) =>
-      files.text(services.place('home').clusterRecord(clusterId)),
-    );
-    const isRecorded = records.some((text) => text?.includes('"clusterDestroy"'));
-    return this.#keepsWatching && lifecycle === 'destroying' && !isRecorded;
+  /** She has read a record that a destruction has since deleted. The hosts that it missed have older ones. */
+  async #knowsDestroyedRecord({ clusterId }: ClusterView): Promise<boolean> {
+    if (!this.#checks.wasDestructionAccepted(clusterId)) return false;
+    const known = await this.#operator.knownSequenceOf(clusterId);
+    return this.#world.hosts.all.every(({ files, services }) => {
+      const text = files.text(services.place('home').clusterRecord(clusterId));
+      return (unverifiedRecordSequence(text ?? '') ?? 0) < known;
+    });
   }
 
   async #adopt(authority: string | null): Promise<void> {

@@ -102,6 +102,10 @@ export class Checks {
       });
   }
 
+  wasDestructionAccepted(clusterId: string): boolean {
+    return this.#destroyed.has(clusterId);
+  }
+
   get generationsServed(): number {
     this.#noteServed();
     return this.#servedAtMs.size;

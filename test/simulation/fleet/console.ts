@@ -22,6 +22,7 @@ import { MetricHistory } from '../../../electron/engine/monitoring/telemetry/his
 import { trackCalls } from '../../../electron/engine/routes.ts';
 import type { EngineResources } from '../../../electron/engine/state/computer/resources.ts';
 import { failureMiddleware } from '../../../electron/engine/state/failures/failed-calls.ts';
+import { knownClusterRecord } from '../../../electron/engine/state/store/known-records.ts';
 import { FleetStore } from '../../../electron/engine/state/store/store.ts';
 import { inWorld, VirtualProcess } from './virtual/virtual-time.ts';
 import type { OnCall, World } from './world.ts';
@@ -77,6 +78,11 @@ export class SimulatedConsole {
     const { store, observations } = this.#engine;
     const members = store.listClusters().flatMap(({ clusterId }) => store.listMembers(clusterId));
     return members.every(({ nodeId }) => observations.node(nodeId) !== null);
+  }
+
+  /** The number of the newest record that it has seen. 0: none. */
+  knownSequenceOf(clusterId: string): number {
+    return knownClusterRecord(this.#engine.store, clusterId)?.sequence ?? 0;
   }
 
   get isAlive(): boolean {

@@ -82,6 +82,10 @@ export class Operator {
     return this.#console?.isAlive ? this.#console.fleet : null;
   }
 
+  async knownSequenceOf(clusterId: string): Promise<number> {
+    return (await this.#open()).knownSequenceOf(clusterId);
+  }
+
   /** Asks again if another command has restarted the console meanwhile, to upgrade it. */
   async look(): Promise<Seat> {
     const release = this.#release;

@@ -74,6 +74,7 @@ test.for([
   ['writes go on while the leader returns to its first address', 812_423_659],
   ['the loss that a second attempt at a recovery has shown counts as accepted', 812_424_118],
   ['only a watching console knows of a destruction that missed one host', 619_208_449],
+  ['only an earlier console knows of a recovery whose record a partial destruction has deleted', 998_635_438],
   ['a stop that leaves as the first write ends an outage begins no new one', 321_737_906],
 ] as const)('%s', options, async ([, seed]) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
