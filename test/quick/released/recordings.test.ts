@@ -89,5 +89,14 @@ describe('the comparison', () => {
     expect([breaks(change), breaks(change, ['measured'])]).toEqual([[found], []]);
   });
 
+  test('requires a count since the start, but no count of the last seconds, in a measurement', () => {
+    const call: Call = { name: 'status', words: [], stdin: null, marks: ['measured'] };
+    const outcome = (calls: object) => {
+      const stdout = JSON.stringify({ clients: { total: { calls }, recent: { calls } } });
+      return outcomeOf({ call, exitCode: 0, stdout, stderr: '' });
+    };
+    expect(breaksOf(outcome({ ok: 1 }), outcome({}), call)).toEqual(['clients.total.calls.ok is missing']);
+  });
+
   test('finds another exit code', () => expect(breaks({}, ['measured'], 1)).toEqual(['exit code 0 is 1']));
 });
