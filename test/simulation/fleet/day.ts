@@ -135,9 +135,10 @@ export class Day {
     const [operator, fromMs] = [random.pick(this.#operators), scheduler.nowMs];
     const earlier = first.running;
     const { state } = await operator.give(given);
-    if (given.stops === undefined || state !== 'succeeded' || operator !== first || earlier.length === 0) return;
-    // What was accepted before the stop must not undo it.
-    await Promise.allSettled(earlier);
+    if (given.stops === undefined || state !== 'succeeded' || operator !== first) return;
+    if (!earlier.some(({ isAdmitted }) => isAdmitted)) return;
+    // A command that was admitted before the stop ended must not undo it.
+    await Promise.allSettled(earlier.map(({ ended }) => ended));
     const started = nodes.running().find(({ node }) => node.self.nodeId === given.stops);
     if (started !== undefined && this.#world.wasCalm({ fromMs, toMs: scheduler.nowMs }))
       story.fail('a stopped node stays stopped', `${started.node.self.name} runs`);

@@ -38,6 +38,8 @@ interface UnderWay {
   /** Those that have begun. */
   readonly steps: string[];
   scripts: number;
+  /** The engine has admitted the command. Until then, another command may overtake it. */
+  isAdmitted: boolean;
   readonly ended: Promise<void>;
 }
 
@@ -72,9 +74,9 @@ export class Operator {
     return (await this.#open()).use(work);
   }
 
-  /** The ends of the commands that were accepted and still run. */
-  get running(): Promise<void>[] {
-    return [...this.#underWay].map(({ ended }) => ended);
+  /** The commands that were sent and have not ended. */
+  get running(): Pick<UnderWay, 'isAdmitted' | 'ended'>[] {
+    return [...this.#underWay];
   }
 
   /** What the console shows. null: none runs. */
@@ -168,11 +170,12 @@ export class Operator {
     if (mishaps.beforeAnswer || preview.outage)
       story.tell(`${this.name}:   yes${preview.outage ? ', to an outage' : ''}`);
     const { promise: ended, resolve } = Promise.withResolvers<void>();
-    const underWay = { mishaps, steps: [], scripts: 0, ended };
+    const underWay = { mishaps, steps: [], scripts: 0, isAdmitted: false, ended };
     const end = this.#checks.accept(preview, { shownAtMs, held, clusterId: seat.found?.clusterId });
     this.#underWay.add(underWay);
     try {
       const started = await console.use(preview.run);
+      underWay.isAdmitted = true;
       if (started === null) return { state: 'succeeded', text: '' };
       const { failure, outcome, remedies } = await console.follow(started.operationId);
       // The operator hands out no files while the result advises a recovery first.

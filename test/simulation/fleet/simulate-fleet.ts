@@ -11,7 +11,7 @@
  * - looking changes nothing: A host is modified without an operator's request, except to fence a former member.
  * - run again ends like one run: A command that is killed and repeated leaves a healthy cluster in a different state
  *   than an uninterrupted command does.
- * - a stopped node stays stopped: A command that was issued before the stop starts the node.
+ * - a stopped node stays stopped: A command that was admitted before the stop ended starts the node.
  * - the remedies lead to a serving cluster: The cluster is down or has an unfinished change after 32 remedies, or after
  *   16 failed or repeated remedies. The check also fails if the status recommends abandoning a change and that is
  *   refused.
