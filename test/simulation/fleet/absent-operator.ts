@@ -90,8 +90,8 @@ export class AbsentOperator {
       const [{ found, hosts }, { found: adopted }] = await Promise.all([returned.look(), newcomer.look()]);
       // A destroyed cluster may have been created again under its name.
       if (found === null || found.clusterId !== adopted?.clusterId) return null;
-      if (await this.#knowsDestroyedRecord(found)) {
-        this.#world.story.count('answers not compared: a destruction has deleted the newest record');
+      if (await this.#knowsLostRecord(found)) {
+        this.#world.story.count('answers not compared: no host has the newest record');
         return null;
       }
       const remedy = found.remedies?.find(({ kind }) => kind === 'adoptCluster');
@@ -140,9 +140,9 @@ export class AbsentOperator {
     return { sawMove, sawWrites };
   }
 
-  /** She has read a record that a destruction has since deleted. The hosts that it missed have older ones. */
-  async #knowsDestroyedRecord({ clusterId }: ClusterView): Promise<boolean> {
-    if (!this.#checks.wasDestructionAccepted(clusterId)) return false;
+  /** She has read a record that a destruction or a lost disk has since deleted. The other hosts have older ones. */
+  async #knowsLostRecord({ clusterId }: ClusterView): Promise<boolean> {
+    if (!this.#checks.wasDestructionAccepted(clusterId) && !this.#world.hasLostDisk) return false;
     const known = await this.#operator.knownSequenceOf(clusterId);
     return this.#world.hosts.all.every(({ files, services }) => {
       const text = files.text(services.place('home').clusterRecord(clusterId));

@@ -76,6 +76,8 @@ test.for([
   ['only a watching console knows of a destruction that missed one host', 619_208_449],
   ['only an earlier console knows of a recovery whose record a partial destruction has deleted', 998_635_438],
   ['a stop that leaves as the first write ends an outage begins no new one', 321_737_906],
+  ['a stop ends before an earlier restore is admitted, which then starts all nodes', 769_629_457],
+  ['only an earlier console knows of a recovery whose record was on a lost disk', 769_629_667],
 ] as const)('%s', options, async ([, seed]) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
