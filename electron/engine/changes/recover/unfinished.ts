@@ -57,9 +57,9 @@ function returned(facts: Facts): Advice[] {
     const hasAcceptedMore = disks.some(({ survey }) => survey.accepted.some(({ upTo }) => upTo > seedSlot));
     const isFenced = order.fenced.some(({ nodeId }) => nodeId === member.nodeId);
     // An earlier attempt may have fenced a node whose host was away when the seed was built.
-    const mayBeUnread = !isFenced || ((hasChosenMore || hasAcceptedMore) && !without.includes(member.nodeId));
+    const mayBeLeftOut = !isFenced || ((hasChosenMore || hasAcceptedMore) && !without.includes(member.nodeId));
     const wasMember = order.before.nodes.some(({ nodeId, isLeaving }) => nodeId === member.nodeId && !isLeaving);
-    return wasMember && mayBeUnread && trouble?.kind !== 'away';
+    return wasMember && mayBeLeftOut && trouble?.kind !== 'away';
   });
   if (back.length === 0) return [];
   if (order === undefined) return [joinAdvice([describeBack(back), withoutMembers(facts)])];
