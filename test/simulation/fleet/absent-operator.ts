@@ -7,6 +7,7 @@ import { type ClusterView, failureSchema } from '../../../electron/contract/mode
 import { unverifiedRecordSequence } from '../../../electron/engine/changes/cluster-record/cluster-record.ts';
 import { splitPemCertificates } from '../../../electron/engine/state/certificates/certificates.ts';
 import type { Checks } from './checks.ts';
+import type { SimulatedHost } from './host/host.ts';
 import { Operator, shareKey } from './operator.ts';
 import type { Seat } from './order.ts';
 import { adopt } from './orders.ts';
@@ -142,12 +143,15 @@ export class AbsentOperator {
 
   /** She has read a record that a destruction or a lost disk has since deleted. The other hosts have older ones. */
   async #knowsLostRecord({ clusterId }: ClusterView): Promise<boolean> {
-    if (!this.#checks.wasDestructionAccepted(clusterId) && !this.#world.hasLostDisk) return false;
+    const hosts = this.#world.hosts.all;
     const known = await this.#operator.knownSequenceOf(clusterId);
-    return this.#world.hosts.all.every(({ files, services }) => {
-      const text = files.text(services.place('home').clusterRecord(clusterId));
-      return (unverifiedRecordSequence(text ?? '') ?? 0) < known;
-    });
+    const pathOn = ({ services }: SimulatedHost) => services.place('home').clusterRecord(clusterId);
+    const isNewest = (text = '') => (unverifiedRecordSequence(text) ?? 0) >= known;
+    if (hosts.some((host) => isNewest(host.files.text(pathOn(host))))) return false;
+    return (
+      this.#checks.wasDestructionAccepted(clusterId) ||
+      hosts.some((host) => host.lostRecords.some(({ path, text }) => path === pathOn(host) && isNewest(text)))
+    );
   }
 
   async #adopt(authority: string | null): Promise<void> {

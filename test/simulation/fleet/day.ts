@@ -136,8 +136,8 @@ export class Day {
     const earlier = first.running;
     const { state } = await operator.give(given);
     if (given.stops === undefined || state !== 'succeeded' || operator !== first) return;
-    if (!earlier.some(({ isAdmitted }) => isAdmitted)) return;
-    // A command that was admitted before the stop ended must not undo it.
+    // A replacement of the data starts all nodes, so it may undo a stop that has ended before its admission.
+    if (earlier.every((one) => one.order.replacesDataOnce && !one.isAdmitted)) return;
     await Promise.allSettled(earlier.map(({ ended }) => ended));
     const started = nodes.running().find(({ node }) => node.self.nodeId === given.stops);
     if (started !== undefined && this.#world.wasCalm({ fromMs, toMs: scheduler.nowMs }))

@@ -34,11 +34,12 @@ interface Result {
 }
 
 interface UnderWay {
+  readonly order: Order;
   readonly mishaps: Mishaps;
   /** Those that have begun. */
   readonly steps: string[];
   scripts: number;
-  /** The engine has admitted the command. Until then, another command may overtake it. */
+  /** Whether the engine has admitted the command. Until then, another command may overtake it. */
   isAdmitted: boolean;
   readonly ended: Promise<void>;
 }
@@ -75,7 +76,7 @@ export class Operator {
   }
 
   /** The commands that were sent and have not ended. */
-  get running(): Pick<UnderWay, 'isAdmitted' | 'ended'>[] {
+  get running(): Pick<UnderWay, 'order' | 'isAdmitted' | 'ended'>[] {
     return [...this.#underWay];
   }
 
@@ -170,7 +171,7 @@ export class Operator {
     if (mishaps.beforeAnswer || preview.outage)
       story.tell(`${this.name}:   yes${preview.outage ? ', to an outage' : ''}`);
     const { promise: ended, resolve } = Promise.withResolvers<void>();
-    const underWay = { mishaps, steps: [], scripts: 0, isAdmitted: false, ended };
+    const underWay = { order, mishaps, steps: [], scripts: 0, isAdmitted: false, ended };
     const end = this.#checks.accept(preview, { shownAtMs, held, clusterId: seat.found?.clusterId });
     this.#underWay.add(underWay);
     try {

@@ -11,7 +11,8 @@
  * - looking changes nothing: A host is modified without an operator's request, except to fence a former member.
  * - run again ends like one run: A command that is killed and repeated leaves a healthy cluster in a different state
  *   than an uninterrupted command does.
- * - a stopped node stays stopped: A command that was admitted before the stop ended starts the node.
+ * - a stopped node stays stopped: A command that was issued before the stop starts the node, unless it replaces the
+ *   data and was admitted only after the stop had ended.
  * - the remedies lead to a serving cluster: The cluster is down or has an unfinished change after 32 remedies, or after
  *   16 failed or repeated remedies. The check also fails if the status recommends abandoning a change and that is
  *   refused.
@@ -23,7 +24,8 @@
  * - every console gives the same answers: In half of the runs, a third console adopts the cluster early and is then
  *   closed, or only watches. At random points when all hosts are up, it differs for 20 s from a newly adopted console
  *   in the status, the plan or the refusals of four commands. It may adopt again only if the nodes trust other CAs than
- *   before, or a new node is at an address that it does not know.
+ *   before, or a new node is at an address that it does not know. The consoles are not compared if a destruction or a
+ *   lost disk has deleted the last copy of a record that the third console has read.
  * - no command fails for slowness: A command fails in a slow run, although it succeeded at normal speed after the same
  *   preceding commands.
  * - every command ends, no internal error: A command takes 30 minutes, or the engine crashes.

@@ -1,4 +1,5 @@
 /** One simulated host: files, power, network, and the service manager of its nodes. */
+import { posix } from 'node:path';
 import type { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import type { GatheredHostFacts } from '../../../../electron/engine/hosts/registry/facts.ts';
 import type { Keeper } from '../node/keeper.ts';
@@ -27,6 +28,8 @@ export class SimulatedHost implements Machine {
   /** The system's users by name, with their comments. */
   readonly users = new Map<string, string>();
   readonly activeTimers = new Set<string>();
+  /** The cluster records that were on its lost disks. */
+  readonly lostRecords: { readonly path: string; readonly text: string }[] = [];
   freeBytes = 50 * GIB;
   isUp = true;
   /** Only those of one zone reach each other. */
@@ -107,6 +110,8 @@ export class SimulatedHost implements Machine {
   /** It is off afterwards, and comes back freshly installed, with the same login. */
   loseDisk(): void {
     this.powerOff();
+    const records = this.files.find(posix.dirname(this.services.place('home').clusterRecord('any')), 1).slice(1);
+    this.lostRecords.push(...records.map((path) => ({ path, text: this.files.text(path) ?? '' })));
     this.files.wipe();
     this.users.clear();
     this.activeTimers.clear();
