@@ -110,7 +110,8 @@ export class SimulatedHost implements Machine {
   /** It is off afterwards, and comes back freshly installed, with the same login. */
   loseDisk(): void {
     this.powerOff();
-    const records = this.files.find(posix.dirname(this.services.place('home').clusterRecord('any')), 1).slice(1);
+    const folder = posix.dirname(this.services.place('home').clusterRecord('any'));
+    const records = this.files.list(folder).map((name) => posix.join(folder, name));
     this.lostRecords.push(...records.map((path) => ({ path, text: this.files.text(path) ?? '' })));
     this.files.wipe();
     this.users.clear();
