@@ -176,6 +176,19 @@ describe('the verdict on a recovery', () => {
     expect(recoveryPreviewOf(facts).warnings.join()).toContain(warning);
   });
 
+  it("warns of a former member's later writes only if it uses an interrupted recovery's seed", () => {
+    const beginnings = [
+      { kind: 'recover', generation: 2, hasServed: false, beganAtUnixMs: NOW, seed: { slot: 101 } },
+    ] as StoredCluster['beginnings'];
+    const former = { hasStoodDown: false } as SurveyedNode['member']['former'];
+    const facts = withFirst(withCluster({ generation, beginnings }), {}, { isLeaving: true, former });
+    const isWarned = (used: number) =>
+      recoveryPreviewOf({ ...facts, generation: used })
+        .warnings.join()
+        .includes('later writes on node-1');
+    expect([isWarned(2), isWarned(1)]).toEqual([true, false]);
+  });
+
   it('says that a recovery may be needless only if a quorum of the disks is intact', () => {
     expect(recoveryPreviewOf(all).warnings).toEqual([expect.stringContaining('no recovery is needed')]);
     expect(recoveryPreviewOf(alone).warnings.join()).not.toContain('no recovery is needed');

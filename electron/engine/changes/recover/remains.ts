@@ -8,6 +8,7 @@ import {
   parseGenerationId,
   isLaterGeneration,
 } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import type { SalvageSurvey } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { isUnprovenGeneration } from '../../monitoring/status/unfinished-order.ts';
@@ -126,9 +127,24 @@ export function isGenerationUnused(cluster: StoredCluster, nodes: readonly Surve
   return isUnprovenGeneration(cluster) && !disksOf(nodes, generationIdOf(cluster)).some(isUsed);
 }
 
+/** Accepted values count too: a leader acknowledges a write before its followers learn that it was chosen. */
+export function hasWritesAfterSeed(cluster: StoredCluster, { chosenUpTo, accepted }: SalvageSurvey): boolean {
+  return Math.max(chosenUpTo, accepted.at(-1)?.upTo ?? 0) > seedSlotOf(cluster);
+}
+
+/** True if a log can replace the seed without loss. Otherwise, its later values may be a deposed leader's leftovers. */
+export function extendsSeed(cluster: StoredCluster, survey: SalvageSurvey): boolean {
+  return survey.chosenUpTo >= seedSlotOf(cluster) && hasWritesAfterSeed(cluster, survey);
+}
+
+export function seedSlotOf({ beginnings }: StoredCluster): number {
+  return beginnings?.at(-1)?.seed.slot ?? 0;
+}
+
 /** True if an interrupted recovery's former members have more data than its seed, or are a quorum with all writes. */
-function hasFormerGoneOn({ beginnings, generation }: StoredCluster, nodes: readonly SurveyedNode[]): boolean {
-  const { seed, membersBefore = 0 } = beginnings?.at(-1) ?? {};
+function hasFormerGoneOn(cluster: StoredCluster, nodes: readonly SurveyedNode[]): boolean {
+  const { beginnings, generation } = cluster;
+  const { membersBefore = 0 } = beginnings?.at(-1) ?? {};
   const former = nodes
     .filter(({ member }) => member.former?.hasStoodDown === false)
     .flatMap(({ disks }) => disks.map(({ survey }) => survey))
@@ -136,7 +152,7 @@ function hasFormerGoneOn({ beginnings, generation }: StoredCluster, nodes: reado
       ({ generationId }) => generationId !== null && parseGenerationId(generationId).number + 1 === generation?.number,
     );
   return (
-    former.some(({ chosenUpTo }) => generationHasServed(chosenUpTo, seed)) ||
+    former.some((survey) => extendsSeed(cluster, survey)) ||
     isMajority(former.filter(({ isWhole }) => isWhole).length, membersBefore)
   );
 }

@@ -143,15 +143,21 @@ describe('a recovery beside an interrupted one', () => {
     const cluster = { ...begun, order: undefined };
     expect(routesOf({ cluster, answer: [1, 2, 3] })).toBeNull();
     expect(routesOf({ cluster, answer: [1, 2, 3], formerUpTo: 41 })).toEqual([['n-1', 'n-2']]);
+    expect(routesOf({ cluster, answer: [1, 2, 3], formerAccepted: 41 })).toEqual([['n-1', 'n-2']]);
+    expect(routesOf({ cluster, answer: [1, 2, 3], formerUpTo: 39, formerAccepted: 41 })).toBeNull();
   });
 
   it('names later writes that finishing gives up', () => {
-    const said = (formerUpTo: number) =>
-      laterWritesWarnings({
-        cluster: begun as unknown as StoredCluster,
-        nodes: nodesIn({ answer: [1, 2, 3], formerUpTo }),
-      }).map(adviceText);
-    expect([said(40), said(41)]).toEqual([[], [expect.stringContaining('later writes on node-3')]]);
+    const said = (formerUpTo: number, formerAccepted = 0) =>
+      laterWritesWarnings(
+        {
+          cluster: begun as unknown as StoredCluster,
+          nodes: nodesIn({ answer: [1, 2, 3], formerUpTo, formerAccepted }),
+        },
+        true,
+      ).map(adviceText);
+    const warned = [expect.stringContaining('later writes on node-3')];
+    expect([said(40), said(41), said(39, 40), said(39, 41)]).toEqual([[], warned, [], warned]);
   });
 
   it('doubts only those of its nodes that cannot be read', () => {

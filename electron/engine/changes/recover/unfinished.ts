@@ -11,7 +11,7 @@ import { type Advice, advice, joinAdvice } from '../../state/failures/pure/advic
 import type { PortProbeResults } from './ask-ports.ts';
 import type { SurveyedNode } from './find-disks.ts';
 import { abandonRecoveryAdvice } from './majority-lost.ts';
-import { isGenerationUnused, type SurvivingData } from './remains.ts';
+import { extendsSeed, hasWritesAfterSeed, isGenerationUnused, seedSlotOf, type SurvivingData } from './remains.ts';
 
 type Facts = Pick<SurvivingData, 'cluster' | 'nodes' | 'status'> &
   Pick<PortProbeResults, 'serving'> & { readonly without: readonly string[] };
@@ -46,18 +46,15 @@ export function unfinishedReseedRefusals(facts: Facts, continues: boolean): Advi
  */
 function returned(facts: Facts): Advice[] {
   const { cluster, nodes, serving, without } = facts;
-  const { name, order, beginnings } = cluster;
-  const seedSlot = beginnings?.at(-1)?.seed.slot ?? 0;
+  const { name, order } = cluster;
   const back = nodes.filter(({ member, trouble, disks }) => {
     if (member.former?.hasStoodDown !== false) return false;
     if (serving.includes(member.name)) return true;
-    const hasChosenMore = disks.some(({ survey }) => survey.chosenUpTo > seedSlot);
-    if (order === undefined) return hasChosenMore;
-    // A leader acknowledges a write before its followers learn that it was chosen.
-    const hasAcceptedMore = disks.some(({ survey }) => survey.accepted.some(({ upTo }) => upTo > seedSlot));
+    if (order === undefined) return disks.some(({ survey }) => extendsSeed(cluster, survey));
+    const hasMore = disks.some(({ survey }) => hasWritesAfterSeed(cluster, survey));
     const isFenced = order.fenced.some(({ nodeId }) => nodeId === member.nodeId);
     // An earlier attempt may have fenced a node whose host was away when the seed was built.
-    const mayBeLeftOut = !isFenced || ((hasChosenMore || hasAcceptedMore) && !without.includes(member.nodeId));
+    const mayBeLeftOut = !isFenced || (hasMore && !without.includes(member.nodeId));
     const wasMember = order.before.nodes.some(({ nodeId, isLeaving }) => nodeId === member.nodeId && !isLeaving);
     return wasMember && mayBeLeftOut && trouble?.kind !== 'away';
   });
@@ -91,18 +88,20 @@ function withoutMembers({ cluster, nodes }: Facts): Advice {
   );
 }
 
-/** Warns of writes that finishing discards on deliberately excluded nodes, whose logs may have grown since. */
-export function laterWritesWarnings({ cluster, nodes }: Pick<Facts, 'cluster' | 'nodes'>): Advice[] {
+/** Warns of writes on former members that are lost if an interrupted recovery's seed is used. */
+export function laterWritesWarnings(
+  { cluster, nodes }: Pick<Facts, 'cluster' | 'nodes'>,
+  continues: boolean,
+): Advice[] {
   if (!isGenerationUnused(cluster, nodes)) return [];
-  const seedSlot = cluster.beginnings?.at(-1)?.seed.slot ?? 0;
   const further = nodes.filter(
     ({ member, disks }) =>
-      member.former?.hasStoodDown === false && disks.some(({ survey }) => survey.chosenUpTo > seedSlot),
+      member.former?.hasStoodDown === false && disks.some(({ survey }) => hasWritesAfterSeed(cluster, survey)),
   );
   if (further.length === 0) return [];
   const names = formatList(further.map(({ member }) => member.name));
-  const text = `The recovered data ends at slot ${seedSlot}, and there are later writes on ${names}. Finishing the recovery loses these writes.`;
-  return [joinAdvice([text, abandonRecoveryAdvice(cluster.name)])];
+  const text = `The recovered data ends at slot ${seedSlotOf(cluster)}, and there are later writes on ${names}. This recovery loses these writes.`;
+  return [continues ? joinAdvice([text, abandonRecoveryAdvice(cluster.name)]) : text];
 }
 
 /** Names of the present generation's nodes whose disks cannot show whether it has served. */

@@ -41,7 +41,8 @@ export function recoveryVerdictOf(facts: RecoveryFacts): RecoveryVerdict {
   const behind = facts.behind ? [facts.behind] : [];
   if (continues) {
     const former = nodes.filter((_, at) => facts.nodes[at]?.member.isLeaving);
-    const warnings = ofOrder.length === 0 ? [...laterWritesWarnings(facts), ...formerWarnings(facts, former)] : [];
+    const warnings =
+      ofOrder.length === 0 ? [...laterWritesWarnings(facts, continues), ...formerWarnings(facts, former)] : [];
     const shown = nodes.map((node, at) => {
       const isLeftOut = !former.includes(node) && (!node.survives || facts.nodes[at]?.isEmptied);
       return isLeftOut ? { ...node, survives: false, staysMember: true } : node;
@@ -57,6 +58,7 @@ export function recoveryVerdictOf(facts: RecoveryFacts): RecoveryVerdict {
     ...restoreWarnings(facts),
     ...reinstalledWarnings(facts),
     ...lossWarnings(facts, losesAll),
+    ...(generation === generationOf(cluster) ? laterWritesWarnings(facts, continues) : []),
     ...formerWarnings(facts, nodes),
     ...otherWarnings(facts, survivors),
     ...(hasExpired(facts, survivors) ? [renewal(facts, 'afterwards')] : []),

@@ -124,6 +124,26 @@ describe('a recovered node that is lost too', () => {
       expect(await stage.get(1, 'third')).toBe('new');
     },
   );
+
+  story('does not cost the last write that a returned follower has accepted', async (ann, stage) => {
+    const { nodeId: target } = await ann.nodeOn(3);
+    await ann.done(ann.calls.actions.run({ kind: 'failover', clusterId: ann.clusterId, target }));
+    await stage.put(3, 'first');
+    await ann.whole();
+    stage.powerOff(1);
+    await stage.put(3, 'last');
+    stage.powerOff(2, 3);
+    stage.powerOn(1);
+    await ann.reopen();
+    await ann.killedAt('Start node', ann.recover());
+    stage.powerOff(1);
+    stage.powerOn(2);
+    await ann.reopen();
+    const { account } = await ann.calls.recoveries.preview({ clusterId: ann.clusterId });
+    expect(account).toMatchObject({ generation: 1, acceptedSlots: 1 });
+    await ann.done(ann.recover({ acceptLoss: true }));
+    expect(await stage.get(2, 'last')).toBe('new');
+  });
 });
 
 describe('an interrupted recovery on emptied hosts', () => {
