@@ -74,7 +74,7 @@ export async function findSurvivingData(
           : unreadableNode(deps, member, { kind: 'away', text: 'no response' }),
       ),
     );
-  let nodes = await search(look.asks, false);
+  const nodes = await search(look.asks, false);
   const answered = new Set(nodes.filter(({ trouble }) => trouble?.kind !== 'away').map(({ member }) => member.nodeId));
   const isHeard = ({ members }: ClusterStatus) => members.every(({ nodeId, fresh }) => fresh || !answered.has(nodeId));
   const status = await awaitHostReports(deps.nodes, { ...cluster, signal: look.signal }, isHeard);
@@ -83,25 +83,37 @@ export async function findSurvivingData(
   const without = nodes.flatMap(({ member }) => (look.without?.includes(member.nodeId) ? member.memberSlot : []));
   const choice = { without, seedSlot: deps.seeds.of(cluster)?.slot ?? 0 };
   const present = await withMemory(deps, { cluster, running, disks: own, choice });
-  const isOvertaken = isGenerationUnused(cluster, nodes) && hasFormerGoneOn(cluster, nodes);
+  const foundOn = (surveyed: readonly SurveyedNode[]): SurvivingData => {
+    const ids = [...generationIdsOn(surveyed), ...surveyed.flatMap(({ unread }) => unread?.generationId ?? [])];
+    const isBehind = ids.some((id) => isLaterGeneration(id, generationIdOf(cluster)));
+    return { cluster, nodes: surveyed, status, isBehind, generation: generationOf(cluster), ...present };
+  };
   const hasData =
-    !isOvertaken &&
-    (present.plan.upTo > 0 || generationOf(cluster) === 1 || unreadCurrentNodes({ cluster, nodes }).length > 0);
-  if (!hasData) {
-    const again = await search(({ nodeId }) => answered.has(nodeId), true);
-    nodes = nodes.map((node, at) => (answered.has(node.member.nodeId) ? (again[at] ?? node) : node));
-  }
-  const ids = [...new Set(nodes.flatMap(({ disks }) => disks.flatMap(({ survey }) => survey.generationId ?? [])))];
-  const unreadIds = nodes.flatMap(({ unread }) => unread?.generationId ?? []);
-  const isBehind = [...ids, ...unreadIds].some((id) => isLaterGeneration(id, generationIdOf(cluster)));
-  const found = { cluster, nodes, status, isBehind, generation: generationOf(cluster), ...present };
-  const others = ids.filter((id) => !isOvertaken || id !== generationIdOf(cluster));
-  for (const id of hasData ? [] : others.toSorted((a, b) => (isLaterGeneration(a, b) ? -1 : 1))) {
-    const disks = disksOf(nodes, id);
-    const plan = { ...salvagePlanOf(deps, cluster, disks, { without }), isComplete: false };
-    if (plan.upTo > 0) return { ...found, generation: parseGenerationId(id).number, disks, plan, isOvertaken };
-  }
-  return found;
+    present.plan.upTo > 0 || generationOf(cluster) === 1 || unreadCurrentNodes({ cluster, nodes }).length > 0;
+  const former = isGenerationUnused(cluster, nodes) ? formerSurveysOf(cluster, nodes) : [];
+  const hasFormerQuorum = isFormerQuorum(cluster, former);
+  const mayBeOvertaken = hasFormerQuorum || former.some((survey) => hasWritesAfterSeed(cluster, survey));
+  if (hasData && !mayBeOvertaken) return foundOn(nodes);
+
+  const again = await search(({ nodeId }) => answered.has(nodeId), true);
+  const withSetAside = nodes.map((node, at) => (answered.has(node.member.nodeId) ? (again[at] ?? node) : node));
+  const newestOf = (ids: readonly string[]) => {
+    for (const id of ids.toSorted((a, b) => (isLaterGeneration(a, b) ? -1 : 1))) {
+      const disks = disksOf(withSetAside, id);
+      const plan = { ...salvagePlanOf(deps, cluster, disks, { without }), isComplete: false };
+      if (plan.upTo > 0) return { generation: parseGenerationId(id).number, disks, plan };
+    }
+    return null;
+  };
+  const ids = generationIdsOn(withSetAside);
+  const earlier = mayBeOvertaken ? newestOf(ids.filter((id) => id !== generationIdOf(cluster))) : null;
+  if (earlier !== null && (hasFormerQuorum || extendsSeed(cluster, earlier.plan)))
+    return { ...foundOn(withSetAside), ...earlier, isOvertaken: true };
+  return hasData ? foundOn(nodes) : { ...foundOn(withSetAside), ...newestOf(ids) };
+}
+
+function generationIdsOn(nodes: readonly SurveyedNode[]): string[] {
+  return [...new Set(nodes.flatMap(({ disks }) => disks.flatMap(({ survey }) => survey.generationId ?? [])))];
 }
 
 /** The nodes whose data is of the present generation according to its superblock, and was not read yet. */
@@ -122,9 +134,12 @@ export function rivalGenerationSince({ cluster, nodes }: Pick<SurvivingData, 'cl
 /** True if the present generation is not known to have served, and no disk that was read has a write of it. */
 export function isGenerationUnused(cluster: StoredCluster, nodes: readonly SurveyedNode[]): boolean {
   const seed = cluster.beginnings?.at(-1)?.seed;
-  const isUsed = ({ survey }: SurveyedDisk) =>
-    generationHasServed(survey.chosenUpTo, seed) || survey.accepted.length > 0;
-  return isUnprovenGeneration(cluster) && !disksOf(nodes, generationIdOf(cluster)).some(isUsed);
+  const disks = disksOf(nodes, generationIdOf(cluster));
+  return isUnprovenGeneration(cluster) && !disks.some(({ survey }) => isUsed(survey, seed));
+}
+
+function isUsed({ chosenUpTo, accepted }: SalvageSurvey, seed: { readonly slot: number } | undefined): boolean {
+  return generationHasServed(chosenUpTo, seed) || accepted.length > 0;
 }
 
 /** Accepted values count too: a leader acknowledges a write before its followers learn that it was chosen. */
@@ -132,28 +147,33 @@ export function hasWritesAfterSeed(cluster: StoredCluster, { chosenUpTo, accepte
   return Math.max(chosenUpTo, accepted.at(-1)?.upTo ?? 0) > seedSlotOf(cluster);
 }
 
-/** True if a log can replace the seed without loss. Otherwise, its later values may be a deposed leader's leftovers. */
-export function extendsSeed(cluster: StoredCluster, survey: SalvageSurvey): boolean {
-  return survey.chosenUpTo >= seedSlotOf(cluster) && hasWritesAfterSeed(cluster, survey);
+/** True if a combined log has the chosen value of every slot in the seed, and later values. */
+export function extendsSeed(cluster: StoredCluster, log: Pick<SalvagePlan<unknown>, 'chosenUpTo' | 'upTo'>): boolean {
+  return log.chosenUpTo >= seedSlotOf(cluster) && log.upTo > seedSlotOf(cluster);
 }
 
 export function seedSlotOf({ beginnings }: StoredCluster): number {
   return beginnings?.at(-1)?.seed.slot ?? 0;
 }
 
-/** True if an interrupted recovery's former members have more data than its seed, or are a quorum with all writes. */
-function hasFormerGoneOn(cluster: StoredCluster, nodes: readonly SurveyedNode[]): boolean {
-  const { beginnings, generation } = cluster;
-  const { membersBefore = 0 } = beginnings?.at(-1) ?? {};
-  const former = nodes
+/** The previous generation's logs on the former members that have not stood down. */
+function formerSurveysOf({ generation }: StoredCluster, nodes: readonly SurveyedNode[]): SalvageSurvey[] {
+  return nodes
     .filter(({ member }) => member.former?.hasStoodDown === false)
     .flatMap(({ disks }) => disks.map(({ survey }) => survey))
     .filter(
       ({ generationId }) => generationId !== null && parseGenerationId(generationId).number + 1 === generation?.number,
     );
+}
+
+/**
+ * True if an intact quorum of the previous generation is left, which has every acknowledged write. An unused generation
+ * does not count: it has only its own seed, which may be older than the present one.
+ */
+function isFormerQuorum({ beginnings = [] }: StoredCluster, former: readonly SalvageSurvey[]): boolean {
   return (
-    former.some((survey) => extendsSeed(cluster, survey)) ||
-    isMajority(former.filter(({ isWhole }) => isWhole).length, membersBefore)
+    former.some((survey) => isUsed(survey, beginnings.at(-2)?.seed)) &&
+    isMajority(former.filter(({ isWhole }) => isWhole).length, beginnings.at(-1)?.membersBefore ?? 0)
   );
 }
 

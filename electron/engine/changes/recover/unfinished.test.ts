@@ -28,6 +28,7 @@ interface Situation {
   readonly formerAccepted?: number;
   /** The samples show that a client has written to the new generation. */
   readonly isWritten?: boolean;
+  readonly isOvertaken?: boolean;
 }
 
 function nodesIn({
@@ -53,7 +54,7 @@ function nodesIn({
 
 /** The ways on that the refusal names. null: it may run. */
 function routesOf(situation: Situation) {
-  const { cluster = begun, answer, serving = [], without = [] } = situation;
+  const { cluster = begun, answer, serving = [], without = [], isOvertaken = false } = situation;
   const nodes = nodesIn(situation);
   const continues = [1, 2].every((slot) => answer.includes(slot) && !without.includes(`n-${slot}`));
   const whole = clusterStatusOf(observedExample({ voters: 3 }));
@@ -63,7 +64,7 @@ function routesOf(situation: Situation) {
   }));
   const status = { ...whole, members: situation.isWritten ? members : [] };
   const refusals = unfinishedReseedRefusals(
-    { cluster: cluster as StoredCluster, nodes, status, serving, without },
+    { cluster: cluster as StoredCluster, nodes, status, serving, without, isOvertaken },
     continues,
   );
   return (
@@ -139,25 +140,35 @@ describe('a recovery beside an interrupted one', () => {
     expect(routesOf({ answer: [1, 2, 3], hasStoodDown: true })).toBeNull();
   });
 
-  it('of an earlier release is not finished over later writes of former members', () => {
-    const cluster = { ...begun, order: undefined };
-    expect(routesOf({ cluster, answer: [1, 2, 3] })).toBeNull();
-    expect(routesOf({ cluster, answer: [1, 2, 3], formerUpTo: 41 })).toEqual([['n-1', 'n-2']]);
-    expect(routesOf({ cluster, answer: [1, 2, 3], formerAccepted: 41 })).toEqual([['n-1', 'n-2']]);
-    expect(routesOf({ cluster, answer: [1, 2, 3], formerUpTo: 39, formerAccepted: 41 })).toBeNull();
+  it('of an earlier release is not finished over later writes of former members that can be kept', () => {
+    const back = { cluster: { ...begun, order: undefined }, answer: [1, 2, 3], isOvertaken: true };
+    expect(routesOf(back)).toBeNull();
+    expect(routesOf({ ...back, formerUpTo: 41 })).toEqual([['n-1', 'n-2']]);
+    expect(routesOf({ ...back, formerAccepted: 41 })).toEqual([['n-1', 'n-2']]);
+    expect(routesOf({ ...back, formerAccepted: 41, isOvertaken: false })).toBeNull();
   });
 
-  it('names later writes that finishing gives up', () => {
-    const said = (formerUpTo: number, formerAccepted = 0) =>
-      laterWritesWarnings(
-        {
-          cluster: begun as unknown as StoredCluster,
-          nodes: nodesIn({ answer: [1, 2, 3], formerUpTo, formerAccepted }),
-        },
-        true,
-      ).map(adviceText);
+  const warningsOf = (situation: Partial<Situation>, continues = true) => {
+    const cluster = (situation.cluster ?? begun) as StoredCluster;
+    return laterWritesWarnings({ cluster, nodes: nodesIn({ answer: [1, 2, 3], ...situation }) }, continues);
+  };
+
+  it('warns of chosen or accepted writes after the seed', () => {
+    const said = (formerUpTo: number, formerAccepted = 0) => warningsOf({ formerUpTo, formerAccepted }).map(adviceText);
     const warned = [expect.stringContaining('later writes on node-3')];
     expect([said(40), said(41), said(39, 40), said(39, 41)]).toEqual([[], warned, [], warned]);
+  });
+
+  it('does not warn of the later writes that a restore discards', () => {
+    const cluster = { ...begun, beginnings: [{ ...beginnings[0], kind: 'restore' }] };
+    expect(warningsOf({ cluster, formerUpTo: 41 })).toEqual([]);
+  });
+
+  it('advises abandoning to keep later writes only if it can be abandoned', () => {
+    const remedies = (cluster: object, continues: boolean) =>
+      remediesOf(warningsOf({ cluster, formerUpTo: 41 }, continues)).remedies?.map(({ kind }) => kind) ?? [];
+    expect(remedies(begun, true)).toEqual(['abandonChange']);
+    expect([remedies(begun, false), remedies({ ...begun, order: undefined }, true)]).toEqual([[], []]);
   });
 
   it('doubts only those of its nodes that cannot be read', () => {

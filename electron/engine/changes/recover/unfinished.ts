@@ -11,9 +11,9 @@ import { type Advice, advice, joinAdvice } from '../../state/failures/pure/advic
 import type { PortProbeResults } from './ask-ports.ts';
 import type { SurveyedNode } from './find-disks.ts';
 import { abandonRecoveryAdvice } from './majority-lost.ts';
-import { extendsSeed, hasWritesAfterSeed, isGenerationUnused, seedSlotOf, type SurvivingData } from './remains.ts';
+import { hasWritesAfterSeed, isGenerationUnused, seedSlotOf, type SurvivingData } from './remains.ts';
 
-type Facts = Pick<SurvivingData, 'cluster' | 'nodes' | 'status'> &
+type Facts = Pick<SurvivingData, 'cluster' | 'nodes' | 'status' | 'isOvertaken'> &
   Pick<PortProbeResults, 'serving'> & { readonly without: readonly string[] };
 
 /** `continues`: the recovery would only finish an interrupted recovery. Empty: it may run. */
@@ -50,8 +50,8 @@ function returned(facts: Facts): Advice[] {
   const back = nodes.filter(({ member, trouble, disks }) => {
     if (member.former?.hasStoodDown !== false) return false;
     if (serving.includes(member.name)) return true;
-    if (order === undefined) return disks.some(({ survey }) => extendsSeed(cluster, survey));
     const hasMore = disks.some(({ survey }) => hasWritesAfterSeed(cluster, survey));
+    if (order === undefined) return hasMore && facts.isOvertaken === true;
     const isFenced = order.fenced.some(({ nodeId }) => nodeId === member.nodeId);
     // An earlier attempt may have fenced a node whose host was away when the seed was built.
     const mayBeLeftOut = !isFenced || (hasMore && !without.includes(member.nodeId));
@@ -76,16 +76,14 @@ function describeBack(back: readonly SurveyedNode[]): string {
   return `${names} ${back.length === 1 ? 'is' : 'are'} back, and may have writes that this recovery would lose.`;
 }
 
-function withoutMembers({ cluster, nodes }: Facts): Advice {
+function withoutMembers({ cluster, nodes, isOvertaken }: Facts): Advice {
   const members = nodes.filter(({ member }) => !member.isLeaving).map(({ member }) => member);
-  return advice(
-    `Recover again without ${formatList(members.map(({ name }) => name))}: this uses the data of the nodes that are back.`,
-    {
-      kind: 'continueChange',
-      cluster: cluster.name,
-      command: { kind: 'recover', without: members.map(({ nodeId }) => nodeId) },
-    },
-  );
+  const effect = isOvertaken ? ': this uses the data of the nodes that are back' : '';
+  return advice(`Recover again without ${formatList(members.map(({ name }) => name))}${effect}.`, {
+    kind: 'continueChange',
+    cluster: cluster.name,
+    command: { kind: 'recover', without: members.map(({ nodeId }) => nodeId) },
+  });
 }
 
 /** Warns of writes on former members that are lost if an interrupted recovery's seed is used. */
@@ -93,15 +91,19 @@ export function laterWritesWarnings(
   { cluster, nodes }: Pick<Facts, 'cluster' | 'nodes'>,
   continues: boolean,
 ): Advice[] {
-  if (!isGenerationUnused(cluster, nodes)) return [];
+  if (cluster.beginnings?.at(-1)?.kind !== 'recover' || !isGenerationUnused(cluster, nodes)) return [];
   const further = nodes.filter(
     ({ member, disks }) =>
       member.former?.hasStoodDown === false && disks.some(({ survey }) => hasWritesAfterSeed(cluster, survey)),
   );
   if (further.length === 0) return [];
   const names = formatList(further.map(({ member }) => member.name));
-  const text = `The recovered data ends at slot ${seedSlotOf(cluster)}, and there are later writes on ${names}. This recovery loses these writes.`;
-  return [continues ? joinAdvice([text, abandonRecoveryAdvice(cluster.name)]) : text];
+  const text = `The recovered data ends at slot ${seedSlotOf(cluster)}, and there are later writes on ${names}. They may have been acknowledged, and this recovery does not keep them.`;
+  const canBeAbandoned = continues && cluster.order !== undefined;
+  const nextStep = canBeAbandoned
+    ? abandonRecoveryAdvice(cluster.name)
+    : 'If you can, bring back the other hosts first, whose logs may allow these writes to be kept.';
+  return [joinAdvice([text, nextStep])];
 }
 
 /** Names of the present generation's nodes whose disks cannot show whether it has served. */

@@ -1,4 +1,5 @@
 import { describe, expect } from 'vitest';
+import { LOG_FILE } from '../../../../simulation/fleet/node/log-file.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
 import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
@@ -125,7 +126,8 @@ describe('a recovered node that is lost too', () => {
     },
   );
 
-  story('does not cost the last write that a returned follower has accepted', async (ann, stage) => {
+  /** Node 1 recovers without the write "last", which node 2 has accepted, and is lost during its start. */
+  async function interruptWithoutLastWrite(ann: Desk, stage: Stage): Promise<void> {
     const { nodeId: target } = await ann.nodeOn(3);
     await ann.done(ann.calls.actions.run({ kind: 'failover', clusterId: ann.clusterId, target }));
     await stage.put(3, 'first');
@@ -137,12 +139,43 @@ describe('a recovered node that is lost too', () => {
     await ann.reopen();
     await ann.killedAt('Start node', ann.recover());
     stage.powerOff(1);
+  }
+
+  story('does not cost the last write that a returned follower has accepted', async (ann, stage) => {
+    await interruptWithoutLastWrite(ann, stage);
     stage.powerOn(2);
     await ann.reopen();
     const { account } = await ann.calls.recoveries.preview({ clusterId: ann.clusterId });
     expect(account).toMatchObject({ generation: 1, acceptedSlots: 1 });
     await ann.done(ann.recover({ acceptLoss: true }));
     expect(await stage.get(2, 'last')).toBe('new');
+  });
+
+  story('does not cost recovered writes if the node of an earlier interrupted recovery returns', async (ann, stage) => {
+    await interruptWithoutLastWrite(ann, stage);
+    stage.powerOn(2);
+    await ann.reopen();
+    await ann.killedAt('Start node', ann.recover({ acceptLoss: true }));
+    stage.powerOff(2);
+    stage.powerOn(1);
+    await ann.reopen();
+    await ann.done(ann.recover({ acceptLoss: true }));
+    expect(await stage.get(1, 'last')).toBe('new');
+  });
+
+  story('does not cost recovered writes that a returned follower has lost', async (ann, stage) => {
+    const log = `${stage.place.node((await ann.nodeOn(2)).nodeId).dataDir}/${LOG_FILE}`;
+    await interruptWithoutLastWrite(ann, stage);
+    stage.powerOn(2);
+    const { files, services } = stage.host(2);
+    services.powerOff();
+    files.write(log, (files.text(log) ?? '').replace(/^accepted 2 .*\n/gm, ''));
+    await ann.reopen();
+    const { account, warnings } = await ann.calls.recoveries.preview({ clusterId: ann.clusterId });
+    expect(account).toMatchObject({ generation: 2 });
+    expect(warnings).toContainEqual(expect.stringContaining('later writes on node-2'));
+    await ann.done(ann.recover({ acceptLoss: true }));
+    expect(await stage.get(2, 'first')).toBe('new');
   });
 });
 
