@@ -11,7 +11,7 @@ import { alertHandlers } from './changes/alerts/alert-calls.ts';
 import { FetchedBackups } from './changes/backup/fetched.ts';
 import { clusterHandlers } from './changes/clusters/cluster-calls.ts';
 import { abandonChanges, createProvisioningDeps, monitorReturningHosts } from './changes/clusters/clusters.ts';
-import { previewAbandonGeneration } from './changes/generations/abandon.ts';
+import { previewAbandonGeneration } from './changes/generations/steps/abandon.ts';
 import type { HostChangeDeps } from './changes/host-address/host-change.ts';
 import { storedDuties } from './changes/install/cluster/duties.ts';
 import { destroyClusterChange, forgetCluster, previewClusterDestruction } from './changes/install/cluster/removal.ts';
@@ -27,9 +27,9 @@ import { previewHostRemoval } from './changes/maintenance/host-removal.ts';
 import { forgetNodesOn } from './changes/members/gone-host.ts';
 import { blockedPathsTo } from './changes/preflight/new-address.ts';
 import { AuditLogReplicator } from './changes/cluster-record/audit-copies.ts';
-import { FormerMemberMonitor } from './changes/recover/former-member-monitor.ts';
-import { PointInTimeRestores } from './changes/restore/point-in-time/restores.ts';
-import { restoreHandlers } from './changes/restore/restore-calls.ts';
+import { FormerMemberMonitor } from './changes/generations/recover/former-member-monitor.ts';
+import { PointInTimeRestores } from './changes/generations/restore/point-in-time/restores.ts';
+import { restoreHandlers } from './changes/generations/restore/restore-calls.ts';
 import {
   actionHandlers,
   backupHandlers,

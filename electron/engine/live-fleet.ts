@@ -5,7 +5,7 @@
  */
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import type { ClusterView, Failure, HostView, Operation } from '../contract/model/model.ts';
-import { backupDamageFoundAt } from './changes/restore/point-in-time/last-rehearsals.ts';
+import { backupDamageFoundAt } from './changes/generations/restore/point-in-time/last-rehearsals.ts';
 import { agentTarget } from './hosts/agents/agents.ts';
 import { isPlannedOperationKind } from './incidents/tracking/pure/planned.ts';
 import type { HostHealthMonitor } from './monitoring/health/host-health.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterAll, expect, test } from 'vitest';
 import type { PostMortem } from '../../../electron/contract/incidents/causes.ts';
-import { lastRehearsals } from '../../../electron/engine/changes/restore/point-in-time/last-rehearsals.ts';
+import { lastRehearsals } from '../../../electron/engine/changes/generations/restore/point-in-time/last-rehearsals.ts';
 import { IncidentStore } from '../../../electron/engine/incidents/tracking/incident-store.ts';
 import { PostMortems } from '../../../electron/engine/incidents/tracking/post-mortems.ts';
 import { IncidentSearchProgress } from '../../../electron/engine/incidents/tracking/search-progress.ts';

@@ -14,17 +14,20 @@ import { NodeClientApiBackend } from '../../../cluster-node/server/clients/clien
 import { FormerQuorumDetector } from '../../../cluster-node/server/members/former-quorum.ts';
 import { checkSupersededMarker } from '../../../cluster-node/storage/superseded.ts';
 import { syncClusterRecord } from '../../../electron/engine/changes/adoption/follow-record.ts';
-import { fenceNodeData } from '../../../electron/engine/changes/generations/fence.ts';
+import { fenceNodeData } from '../../../electron/engine/changes/generations/steps/fence.ts';
 import { settingRefusals } from '../../../electron/engine/changes/install/cluster/new-settings.ts';
 import { destroyClusterChange } from '../../../electron/engine/changes/install/cluster/removal.ts';
 import type { ProvisioningDeps } from '../../../electron/engine/changes/install/cluster/rollout.ts';
 import { wipedMembers } from '../../../electron/engine/changes/install/plan/wiped-hosts.ts';
-import { dataLossReportOf } from '../../../electron/engine/changes/recover/account.ts';
-import { findNodeDisks } from '../../../electron/engine/changes/recover/find-disks.ts';
-import { refuseIfMajorityReturned } from '../../../electron/engine/changes/recover/majority-lost.ts';
-import { findSurvivingData } from '../../../electron/engine/changes/recover/remains.ts';
-import { unfinishedReseedRefusals } from '../../../electron/engine/changes/recover/unfinished.ts';
-import { judgeRestoreCommand, pendingUndoGeneration } from '../../../electron/engine/changes/restore/consent.ts';
+import { dataLossReportOf } from '../../../electron/engine/changes/generations/recover/account.ts';
+import { findNodeDisks } from '../../../electron/engine/changes/generations/recover/find-disks.ts';
+import { refuseIfMajorityReturned } from '../../../electron/engine/changes/generations/recover/majority-lost.ts';
+import { findSurvivingData } from '../../../electron/engine/changes/generations/recover/remains.ts';
+import { unfinishedReseedRefusals } from '../../../electron/engine/changes/generations/recover/unfinished.ts';
+import {
+  judgeRestoreCommand,
+  pendingUndoGeneration,
+} from '../../../electron/engine/changes/generations/restore/consent.ts';
 import { conflictsWithOperation } from '../../../electron/engine/changes/runner/conflicts.ts';
 import { refuseOutdatedConsent } from '../../../electron/engine/changes/runner/consent.ts';
 import { beginChange } from '../../../electron/engine/changes/runner/runner.ts';
@@ -37,7 +40,7 @@ import {
 import { NodeProgressMonitor } from '../../../electron/engine/changes/runner/progress-monitor.ts';
 import { newestServedGeneration } from '../../../electron/engine/monitoring/status/generations.ts';
 import { blockingChangeAdvice } from '../../../electron/engine/monitoring/status/unfinished.ts';
-import { unfinishedReseed } from '../../../electron/engine/monitoring/status/unfinished-order.ts';
+import { unfinishedReseed } from '../../../electron/engine/state/store/pure/reseed-states.ts';
 import { exclusive } from './host/script-run.ts';
 import { simulatedScripts } from './host/scripts.ts';
 import { swap, swapProperty } from './virtual/swap.ts';

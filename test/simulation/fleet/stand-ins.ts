@@ -2,8 +2,8 @@
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { replayArchive } from '../../../cluster-node/programs/inspect/replay/replay.ts';
-import { buildSalvagedSnapshot } from '../../../electron/engine/changes/data-folders/salvage.ts';
-import { runReplay } from '../../../electron/engine/changes/restore/point-in-time/replay-process.ts';
+import { buildSalvagedSnapshot } from '../../../electron/engine/changes/generations/data-folders/salvage.ts';
+import { runReplay } from '../../../electron/engine/changes/generations/restore/point-in-time/replay-process.ts';
 import { localUserAtHost } from '../../../electron/engine/state/audit/this-console.ts';
 import { loadX509 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { findIssuer, whyCannotSign } from '../../../electron/engine/state/certificates/issuer.ts';

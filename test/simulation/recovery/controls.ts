@@ -1,6 +1,6 @@
 /** Known bugs of a recovery and of the fence around it, each of which the simulation must catch. */
 import { isLaterGeneration } from '../../../cluster-node/shared/contract/cluster/generation.ts';
-import type { SalvagedDisk } from '../../../electron/engine/changes/install/plan/salvage-plan.ts';
+import type { SalvagedDisk } from '../../../electron/engine/changes/generations/data-folders/pure/salvage-plan.ts';
 
 type Survey = SalvagedDisk['survey'];
 

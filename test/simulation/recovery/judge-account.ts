@@ -1,6 +1,9 @@
 /** Compares what a recovery keeps, and what its account says, with what the lost generation really chose. */
 import { Violation } from '../../../cluster-node/programs/simulator/violation.ts';
-import type { SalvagedDisk, SalvagePlan } from '../../../electron/engine/changes/install/plan/salvage-plan.ts';
+import type {
+  SalvagedDisk,
+  SalvagePlan,
+} from '../../../electron/engine/changes/generations/data-folders/pure/salvage-plan.ts';
 import { isSame, type SimulatedGeneration } from './generation.ts';
 import type { GenerationNode } from './node.ts';
 

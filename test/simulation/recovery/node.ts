@@ -12,7 +12,7 @@ import { MemoryDisk } from '../../../cluster-node/programs/simulator/memory-disk
 import { SIMULATED_APPLY_MS, SimulatedRuntime } from '../../../cluster-node/programs/simulator/runtime.ts';
 import type { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import { SimulatedSlowdown } from '../../../cluster-node/programs/simulator/strain.ts';
-import type { SalvagedDisk } from '../../../electron/engine/changes/install/plan/salvage-plan.ts';
+import type { SalvagedDisk } from '../../../electron/engine/changes/generations/data-folders/pure/salvage-plan.ts';
 import type { SimulatedGeneration } from './generation.ts';
 
 const TIMEOUTS = { heartbeatMs: 50, electionTimeoutMs: 300 };

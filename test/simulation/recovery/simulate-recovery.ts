@@ -9,7 +9,7 @@ import { generationIdOf, nextGeneration } from '../../../cluster-node/shared/con
 import type { PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
 import { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import { Violation } from '../../../cluster-node/programs/simulator/violation.ts';
-import { planSalvage } from '../../../electron/engine/changes/install/plan/salvage-plan.ts';
+import { planSalvage } from '../../../electron/engine/changes/generations/data-folders/pure/salvage-plan.ts';
 import { CORRECT_RECOVERY, type RecoveryControl } from './controls.ts';
 import { SimulatedGeneration } from './generation.ts';
 import { judgeAccount } from './judge-account.ts';

@@ -9,7 +9,7 @@ import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { workToAbandon, unfinishedWorkOf } from '../../monitoring/status/unfinished.ts';
-import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
+import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import type { ConsequenceDraft } from './draft.ts';

@@ -4,7 +4,7 @@ import type { HostContext } from '../../hosts/registry/context.ts';
 import type { UnfinishedWork } from '../../monitoring/status/unfinished.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { abandonGenerationChange } from '../generations/abandon.ts';
+import { abandonGenerationChange } from '../generations/steps/abandon.ts';
 import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { ApplyContext } from '../install/host/context.ts';
 import { restoreOrphanedNodes } from '../members/returned-host.ts';

@@ -11,11 +11,11 @@ import { hasRestarts } from '../../../contract/changes/plan.ts';
 import { describeSettingChanges, titleWithChanges } from '../../../contract/model/settings.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
-import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
+import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
 import { failureAsAdvice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
-import { refuseOutdatedNodeData } from '../data-folders/older-copies.ts';
-import { setClusterLifecycle } from '../generations/phases.ts';
+import { refuseOutdatedNodeData } from '../generations/data-folders/older-copies.ts';
+import { setClusterLifecycle } from '../generations/steps/phases.ts';
 import { refuseWipedHosts } from '../install/cluster/wiped.ts';
 import {
   checkHostsStep,

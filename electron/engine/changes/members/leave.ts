@@ -8,7 +8,7 @@ import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import { type Advice, advice, asNextStep, joinAdvice, nextStepOf } from '../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import { leaderSuccessorOf, runFailover } from '../actions/hand-over.ts';
-import { fenceOutdatedNode } from '../generations/fence-outdated.ts';
+import { fenceOutdatedNode } from '../generations/steps/fence-outdated.ts';
 import { describeCleanHosts, desiredHostAfterRemoval, verifyHostClean } from '../install/cluster/removal.ts';
 import {
   type ClusterStep,

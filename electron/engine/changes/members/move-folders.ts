@@ -13,10 +13,10 @@ import { stepNameOnHost } from '../install/host/host-apply.ts';
 import type { DesiredHost } from '../install/host/desired-host.ts';
 import { hostPathsOf } from '../install/host/inspect-host.ts';
 import { dataDirOf } from '../install/plan/desired.ts';
+import { configuredDataDir } from '../install/host/configured-data-dir.ts';
 import {
   DATA_COPY_LIMITS,
   checkFreeSpace,
-  configuredDataDir,
   type DataMoveAction,
   type DataMoveFolders,
   moveDataFolder,

@@ -4,8 +4,8 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { configuredDataDirScript } from '../install/host/configured-data-dir.ts';
 import {
-  configuredDataDirScript,
   copyDataFolderScript,
   deleteOldDataFolderScript,
   NO_SPACE_EXIT_CODE,

@@ -15,6 +15,7 @@ import { ignoreScriptOutput, type ReadOnlyShellScript, type HostShellScript } fr
 import { diskShellFunction } from '../../hosts/registry/disk.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
 import { progressTimeoutsMs } from '../../state/failures/limits.ts';
+import { configuredDataDirScript } from '../install/host/configured-data-dir.ts';
 import { lockFenceScript, type LockFence } from '../install/host/lock-fence.ts';
 import { parentPathOf } from '../install/plan/observed-host.ts';
 
@@ -42,13 +43,6 @@ export const DATA_COPY_LIMITS = { patienceMs: 6 * 3_600_000 };
 const lastLine = (stdout: string) => stdout.trim().split('\n').at(-1) ?? '';
 
 /** Takes the path of the node's configuration. Returns "" if it has none. */
-export const configuredDataDir: ReadOnlyShellScript<string, string> = {
-  name: 'configuredDataDir',
-  effect: 'reads',
-  shell: configuredDataDirScript,
-  read: (stdout) => stdout.trim(),
-};
-
 /** Returns the sizes, as text. */
 export const checkFreeSpace: ReadOnlyShellScript<DataMoveFolders, string> = {
   name: 'checkRoom',
@@ -79,15 +73,6 @@ export const removeEmptyFolders: HostShellScript<readonly string[]> = {
 function scriptOf(action: DataMoveAction, folders: DataMoveFolders): string {
   if (action.kind === 'copy') return copyDataFolderScript(folders);
   return action.kind === 'undo' ? undoDataMoveScript(folders, action) : deleteOldDataFolderScript(folders, action);
-}
-
-/** Prints the data folder that the node is configured for, or nothing if it has no configuration. Changes nothing. */
-export function configuredDataDirScript(config: string): string {
-  return `config=${shellQuote(config)}
-named=
-[ ! -e "$config" ] || named=$(sed -n 's/.*"dataDir" *: *"\\([^"]*\\)".*/\\1/p' "$config") || exit 1
-case $named in /* | '') echo "$named" ;; *) echo "$(dirname "$config")/$named" ;; esac
-`;
 }
 
 function head({ old, new: wanted, config }: Omit<DataMoveFolders, 'isBegun'>): string {

@@ -16,7 +16,8 @@ import type { MemberStatus } from './member-status.ts';
 import { isBlockingFailure } from './observed-cluster.ts';
 import { type RefusedDataNames, refusedDataAdvice } from './refused-data.ts';
 import { adviceOnNodeError } from './system-errors.ts';
-import { assessUnfinishedReseed, unfinishedGenerationAdvice, unfinishedReseed } from './unfinished-order.ts';
+import { assessUnfinishedReseed, unfinishedGenerationAdvice } from './unfinished-order.ts';
+import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
 import { undoRemedies } from './undo-remedies.ts';
 
 /** These failures do not indicate a problem with the host's power or network. */

@@ -5,7 +5,6 @@
  */
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { ConsoleProbePath } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
-import type { Generation } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { NodeAddresses } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { HealthEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import type { NodeStop } from '../../../contract/model/authors.ts';
@@ -13,10 +12,10 @@ import type { HostFacts } from '../../../contract/model/host-facts.ts';
 import type { HostNetwork } from '../../../contract/model/host-network.ts';
 import type { Labelled } from '../../../contract/model/labels.ts';
 import { type Failure, type FaultView, mayBeActiveFault } from '../../../contract/model/model.ts';
-import type { ReseedCommand } from '../../../contract/model/reseed-command.ts';
 import type { LoggedOperation } from '../../state/audit/pure/cluster-log.ts';
 import type { ClusterTlsKeysState } from '../../state/certificates/pure/keys-state.ts';
 import type { StoredCluster, StoredHost, StoredMember, UnfinishedChange } from '../../state/store/records.ts';
+import type { ReseededCluster } from '../../state/store/pure/reseed-states.ts';
 
 /** Maximum age of a current observation, in milliseconds. Samples arrive once a second. */
 export const MAX_OBSERVATION_AGE_MS = 3000;
@@ -31,28 +30,9 @@ export interface DesiredMember extends NodeAddresses, Named, Pick<StoredMember, 
   readonly moving?: { readonly to: string | null } | null;
 }
 
-export interface GenerationBeginning {
-  readonly kind: 'restore' | 'undoRestore' | 'recover';
-  readonly beganAtUnixMs: number;
-  readonly hasServed: boolean;
-  readonly seed?: { readonly isPlanted: boolean };
-}
-
 /** The desired state of a cluster. A `StoredCluster` fits. */
-export interface DesiredCluster
-  extends Omit<StoredCluster, 'runtimeVersion' | 'releaseVersion' | 'founders' | 'beginnings' | 'order'> {
-  /** How each generation after the first began. */
-  readonly beginnings?: readonly GenerationBeginning[] | undefined;
-  /** A restore or recovery that has not finished. */
-  readonly order?:
-    | {
-        readonly command: ReseedCommand;
-        readonly generation: Generation;
-        readonly fenced: readonly { readonly nodeId: string; readonly didRun: boolean }[];
-        readonly abandon?: 'abandoning' | 'abandoned' | undefined;
-      }
-    | undefined;
-}
+export type DesiredCluster = ReseededCluster &
+  Omit<StoredCluster, 'runtimeVersion' | 'releaseVersion' | 'founders' | keyof ReseededCluster>;
 
 /** Named as in the history. */
 export type ClientRates = Readonly<

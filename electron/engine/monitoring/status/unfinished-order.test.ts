@@ -6,7 +6,7 @@ import { newestServedGeneration } from './generations.ts';
 import type { DesiredCluster } from './observed-cluster.ts';
 import { type Change, NOW, observedExample } from './observed-under-test.ts';
 import { blockingChangeAdvice } from './unfinished.ts';
-import { unfinishedReseed } from './unfinished-order.ts';
+import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
 
 const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
 const command = { kind: 'restore', file: '/night.backup', sha256: 'a', revisionBump: 1 } as const;

@@ -1,55 +1,12 @@
-/**
- * Restores and recoveries that did not finish. Each keeps its request: only the same command continues it, and until it
- * is finished or abandoned, other changes are refused. Pure.
- */
+/** What the status says about a restore or recovery that did not finish. Pure. */
 import type { Remedy } from '../../../contract/model/remedies.ts';
 import type { ReseedCommand } from '../../../contract/model/reseed-command.ts';
 import { formatZonedTime } from '../../../shared/times.ts';
 import { type Advice, advice, joinAdvice } from '../../state/failures/pure/advice.ts';
+import { type ReseededCluster, unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
 import type { ClusterStatus } from './cluster-status.ts';
-import type { DesiredCluster } from './observed-cluster.ts';
 
-type Cluster = Pick<DesiredCluster, 'name' | 'lifecycle' | 'generation' | 'beginnings' | 'order' | 'wasProvisioned'>;
-
-/**
- * `stopping`: nodes may be stopped and fenced, and no data was touched. `begun`: the new generation is the desired
- * state. `served`: it may have acknowledged writes, so it cannot be abandoned. `abandoning`: the old data is being put
- * back. `abandoned`: that is done, except on hosts that did not answer.
- */
-export type ReseedStage = 'stopping' | 'begun' | 'served' | 'abandoning' | 'abandoned';
-
-export interface UnfinishedReseed {
-  readonly kind: ReseedCommand['kind'];
-  readonly stage: ReseedStage;
-  readonly sinceUnixMs: number;
-  /** null: an earlier release began the restore or recovery, and stored no request. */
-  readonly command: ReseedCommand | null;
-}
-
-export function unfinishedReseed(cluster: Cluster): UnfinishedReseed | null {
-  const { order, generation, beginnings } = cluster;
-  if (order === undefined) return leftByEarlierRelease(cluster);
-  const last = beginnings?.at(-1);
-  const begun = generation?.number !== order.generation.number ? 'stopping' : last?.hasServed ? 'served' : 'begun';
-  const { command, abandon } = order;
-  return { kind: command.kind, stage: abandon ?? begun, sinceUnixMs: order.generation.startedAtUnixMs, command };
-}
-
-/** Earlier releases stored no request and no `takenBackTo`. Their restores stay unfinished even after serving. */
-function leftByEarlierRelease({ lifecycle, wasProvisioned, generation, beginnings }: Cluster): UnfinishedReseed | null {
-  const last = beginnings?.at(-1);
-  if (last === undefined) return null;
-  const found = { kind: last.kind, sinceUnixMs: last.beganAtUnixMs, command: null };
-  if (!last.hasServed) return { ...found, stage: 'begun' };
-  const isCutOff = lifecycle === 'incomplete' && !wasProvisioned && last.seed?.isPlanted === false;
-  const isEarlierRestore = last.kind !== 'recover' && generation?.takenBackTo === undefined;
-  return isCutOff && isEarlierRestore ? { ...found, stage: 'served' } : null;
-}
-
-/** True while the present generation is not known to have served. Until then, it supersedes no generation. */
-export function isUnprovenGeneration({ beginnings }: Pick<Cluster, 'beginnings'>): boolean {
-  return beginnings?.at(-1)?.hasServed === false;
-}
+type Cluster = ReseededCluster & { readonly name: string };
 
 const words: Readonly<Record<ReseedCommand['kind'], readonly [what: string, effect: string]>> = {
   restore: ['A restore', 'replaces all keys with the keys in the backup'],
@@ -147,9 +104,4 @@ export function assessUnfinishedReseed(
 export function unfinishedGenerationAdvice(cluster: Cluster): Advice | null {
   const stage = unfinishedReseed(cluster)?.stage;
   return stage === 'served' || stage === 'abandoned' ? null : describeUnfinishedReseed(cluster);
-}
-
-/** The nodes whose data an abandoned restore or recovery has not put back. Their current data is still set aside. */
-export function nodesAwaitingDataRollback({ order }: Pick<Cluster, 'order'>): string[] {
-  return order?.abandon === undefined ? [] : order.fenced.map(({ nodeId }) => nodeId);
 }

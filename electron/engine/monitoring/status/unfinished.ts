@@ -25,13 +25,12 @@ import { isMissingVoter } from './lost-quorum.ts';
 import type { MemberStatus } from './member-status.ts';
 import { adviceWhileMissing, nextStepsOf } from './next-steps.ts';
 import type { DesiredMember } from './observed-cluster.ts';
+import { assessUnfinishedReseed, unfinishedGenerationAdvice } from './unfinished-order.ts';
 import {
-  assessUnfinishedReseed,
   isUnprovenGeneration,
-  unfinishedGenerationAdvice,
   unfinishedReseed,
   nodesAwaitingDataRollback,
-} from './unfinished-order.ts';
+} from '../../state/store/pure/reseed-states.ts';
 
 export interface UnfinishedWork {
   /** `reseed`: a restore or recovery. `waiting`: an abandoned one that waits for a host. `steps`: a change that only the runner knows of. */

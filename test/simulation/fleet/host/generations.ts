@@ -14,13 +14,13 @@ import {
   lostDiskStartRecord,
   revertConfigAndStopNode,
   rollBackNodeGeneration,
-} from '../../../../electron/engine/changes/generations/fence.ts';
+} from '../../../../electron/engine/changes/generations/steps/fence.ts';
 import { seedPath } from '../../../../electron/engine/changes/install/plan/desired.ts';
 import { generationInConfig } from '../../../../electron/engine/changes/install/plan/set-aside.ts';
 import {
   listOldGenerations,
   removeOldGenerations,
-} from '../../../../electron/engine/changes/restore/set-aside-data.ts';
+} from '../../../../electron/engine/changes/generations/restore/set-aside-data.ts';
 import type { HostFiles } from './files.ts';
 import { checkFence, exclusive, type ScriptRun, simulated } from './script-run.ts';
 import { doSteps, outlastsGenerations } from './steps.ts';

@@ -27,12 +27,13 @@ import {
   type SalvageInput,
   snapshotRevisions,
   surveyNodeData,
-} from '../../../../electron/engine/changes/data-folders/salvage-scripts.ts';
+} from '../../../../electron/engine/changes/generations/data-folders/salvage-scripts.ts';
 import { checkFolderAccess } from '../../../../electron/engine/changes/install/host/folder-access.ts';
 import { applyHostSteps } from '../../../../electron/engine/changes/install/host/step-script.ts';
 import { rebootOnce, runOperatorCommand } from '../../../../electron/engine/changes/maintenance/reboot-host.ts';
 import { probeDisks } from '../../../../electron/engine/changes/members/check-in-place.ts';
-import { configuredDataDir, removeEmptyFolders } from '../../../../electron/engine/changes/members/move-scripts.ts';
+import { configuredDataDir } from '../../../../electron/engine/changes/install/host/configured-data-dir.ts';
+import { removeEmptyFolders } from '../../../../electron/engine/changes/members/move-scripts.ts';
 import { pingHostScript, hasFolderScript } from '../../../../electron/engine/hosts/port/probes.ts';
 import type { HostScriptName } from '../../../../electron/engine/hosts/port/script.ts';
 import { textAt } from '../node/machine.ts';

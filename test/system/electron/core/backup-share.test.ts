@@ -12,8 +12,8 @@ import {
   type ScheduledBackupDeps,
   withArchivedSegments,
 } from '../../../../electron/engine/changes/backup/scheduled.ts';
-import { findStoredArchive } from '../../../../electron/engine/changes/restore/point-in-time/find-store.ts';
-import { replayToTarget } from '../../../../electron/engine/changes/restore/point-in-time/replay-to-target.ts';
+import { findStoredArchive } from '../../../../electron/engine/changes/generations/restore/point-in-time/find-store.ts';
+import { replayToTarget } from '../../../../electron/engine/changes/generations/restore/point-in-time/replay-to-target.ts';
 import type { ReadOnlyShellScript } from '../../../../electron/engine/hosts/port/script.ts';
 import type { StoredCluster } from '../../../../electron/engine/state/store/records.ts';
 import { nodeBundle } from '../../../fixtures/built.ts';

@@ -6,14 +6,14 @@ import {
   fenceNodeData,
   revertConfigAndStopNode,
   rollBackNodeGeneration,
-} from '../../../../electron/engine/changes/generations/fence.ts';
+} from '../../../../electron/engine/changes/generations/steps/fence.ts';
 import { sha256 } from '../../../../electron/engine/changes/install/host/inspect-host.ts';
 import { applyHostSteps } from '../../../../electron/engine/changes/install/host/step-script.ts';
 import { seedPath } from '../../../../electron/engine/changes/install/plan/desired.ts';
 import type { HostResource } from '../../../../electron/engine/changes/install/plan/resources.ts';
 import { type DataMoveAction, moveDataFolder } from '../../../../electron/engine/changes/members/move-scripts.ts';
 import { diskSyncScript } from '../../../../electron/engine/changes/preflight/probes/disk-sync.ts';
-import { removeOldGenerations } from '../../../../electron/engine/changes/restore/set-aside-data.ts';
+import { removeOldGenerations } from '../../../../electron/engine/changes/generations/restore/set-aside-data.ts';
 import { canMakeHost, nodeId, type SystemHost, systemHost } from '../system-host.ts';
 
 function stepsOn({ top, place, paths, dataDir, fence, session, shell }: SystemHost) {

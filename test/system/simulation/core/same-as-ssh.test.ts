@@ -17,12 +17,12 @@ import {
   listDataFolders,
   readHostFile,
   surveyNodeData,
-} from '../../../../electron/engine/changes/data-folders/salvage-scripts.ts';
+} from '../../../../electron/engine/changes/generations/data-folders/salvage-scripts.ts';
 import {
   fenceNodeData,
   revertConfigAndStopNode,
   rollBackNodeGeneration,
-} from '../../../../electron/engine/changes/generations/fence.ts';
+} from '../../../../electron/engine/changes/generations/steps/fence.ts';
 import { listHostBaseline } from '../../../../electron/engine/changes/install/host/baseline.ts';
 import { LOCK_LOST_EXIT_CODE } from '../../../../electron/engine/changes/install/host/lock-fence.ts';
 import { sha256 } from '../../../../electron/engine/changes/install/host/inspect-host.ts';
@@ -35,9 +35,9 @@ import type { HostStep } from '../../../../electron/engine/changes/install/plan/
 import type { HostResource } from '../../../../electron/engine/changes/install/plan/resources.ts';
 import { runOperatorCommand } from '../../../../electron/engine/changes/maintenance/reboot-host.ts';
 import { probeDisks } from '../../../../electron/engine/changes/members/check-in-place.ts';
+import { configuredDataDir } from '../../../../electron/engine/changes/install/host/configured-data-dir.ts';
 import {
   checkFreeSpace,
-  configuredDataDir,
   moveDataFolder,
   removeEmptyFolders,
   TARGET_EXISTS_EXIT_CODE,
@@ -57,7 +57,7 @@ import { lockFileLines } from '../../../../electron/engine/changes/cluster-recor
 import {
   listOldGenerations,
   removeOldGenerations,
-} from '../../../../electron/engine/changes/restore/set-aside-data.ts';
+} from '../../../../electron/engine/changes/generations/restore/set-aside-data.ts';
 import { pingHostScript, hasFolderScript } from '../../../../electron/engine/hosts/port/probes.ts';
 import { sshSession } from '../../../../electron/engine/hosts/port/ssh-transport.ts';
 import type { HostSession } from '../../../../electron/engine/hosts/port/transport.ts';

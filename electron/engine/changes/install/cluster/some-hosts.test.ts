@@ -3,14 +3,14 @@ import { expect, it } from 'vitest';
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { NodeAccess } from '../../../monitoring/live/node-port.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
-import type { GenerationBeginning } from '../../../monitoring/status/observed-cluster.ts';
+import type { ReseededCluster } from '../../../state/store/pure/reseed-states.ts';
 import { type Change, NOW, observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { hasStoppedWriting } from './some-hosts.ts';
 
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
 
 /** No node has reported, so nothing tells that the cluster ever worked, except these. */
-function afterBeginnings(beginnings: GenerationBeginning[]): Promise<boolean> {
+function afterBeginnings(beginnings: ReseededCluster['beginnings']): Promise<boolean> {
   const observed = observedExample({ voters: 3, change: { 1: stopped, 2: stopped, 3: stopped } });
   const status = clusterStatusOf({ ...observed, cluster: { ...observed.cluster, beginnings } });
   const port = { observations: { waitFor: async () => null }, status: () => status } as unknown as NodeAccess;

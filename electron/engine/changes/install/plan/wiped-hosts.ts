@@ -8,7 +8,7 @@ import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { tryParseJson } from '../../../../../cluster-node/shared/contract/common/parse-json.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { isUnprovenGeneration } from '../../../monitoring/status/unfinished-order.ts';
+import { isUnprovenGeneration } from '../../../state/store/pure/reseed-states.ts';
 import { type Advice, advice, joinAdvice } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
 

@@ -15,20 +15,20 @@ import {
   fetchSnapshot,
   type ArchiveFetchProgress,
   type ArchiveFetchContext,
-} from '../../restore/point-in-time/fetch.ts';
+} from '../../generations/restore/point-in-time/fetch.ts';
 import {
   findStoredArchive,
   unreadableLocationError,
   type StoredArchive,
-} from '../../restore/point-in-time/find-store.ts';
-import type { PointInTimeDeps } from '../../restore/point-in-time/restores.ts';
+} from '../../generations/restore/point-in-time/find-store.ts';
+import type { PointInTimeDeps } from '../../generations/restore/point-in-time/restores.ts';
 import {
   archiveFileDefectOf,
   runReplayPlan,
   type StoredArchiveFile,
-} from '../../restore/point-in-time/replay-to-target.ts';
-import type { ArchiveFileDefect } from '../../restore/point-in-time/refusals.ts';
-import type { ReplayProgram } from '../../restore/point-in-time/replay-process.ts';
+} from '../../generations/restore/point-in-time/replay-to-target.ts';
+import type { ArchiveFileDefect } from '../../generations/restore/point-in-time/refusals.ts';
+import type { ReplayProgram } from '../../generations/restore/point-in-time/replay-process.ts';
 import {
   type ArchivedFiles,
   ArchiveGap,

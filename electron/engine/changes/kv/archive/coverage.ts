@@ -2,14 +2,14 @@
 import { segmentChainAfter } from '../../../../../cluster-node/shared/contract/services/periods.ts';
 import { formatZonedTime } from '../../../../shared/times.ts';
 import { FailureError, type FailureFacts } from '../../../state/failures/failure.ts';
-import type { StoredArchive } from '../../restore/point-in-time/find-store.ts';
+import type { StoredArchive } from '../../generations/restore/point-in-time/find-store.ts';
 import {
   type ArchivePosition,
   positionOfBackup,
   positionOfSegment,
   archivePositionsOf,
-} from '../../restore/point-in-time/pure/replay-plan.ts';
-import { type ArchiveFileDefect, describeArchiveFileDefect } from '../../restore/point-in-time/refusals.ts';
+} from '../../generations/restore/point-in-time/pure/replay-plan.ts';
+import { type ArchiveFileDefect, describeArchiveFileDefect } from '../../generations/restore/point-in-time/refusals.ts';
 
 /** The keys must be readable at these revisions, both inclusive. */
 export interface RevisionRange {

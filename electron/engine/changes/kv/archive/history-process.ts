@@ -14,7 +14,7 @@ import {
   type ReplayProgram,
   type ReplayObserver,
   spawnReplayProcess,
-} from '../../restore/point-in-time/replay-process.ts';
+} from '../../generations/restore/point-in-time/replay-process.ts';
 
 type Child = ReturnType<typeof spawnReplayProcess>;
 

@@ -8,7 +8,10 @@ import type {
 import type { KeyVersions, KeyVersionsRequest } from '../../../../contract/changes/kv/key-history.ts';
 import type { MissingHistory } from '../../../../contract/changes/kv/kv.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { MAX_WRITE_IN_FLIGHT_MS, archivePositionsOf } from '../../restore/point-in-time/pure/replay-plan.ts';
+import {
+  MAX_WRITE_IN_FLIGHT_MS,
+  archivePositionsOf,
+} from '../../generations/restore/point-in-time/pure/replay-plan.ts';
 import { writeActivityOf, mergeActivityBuckets, fetchKeyChangeList } from '../change-list.ts';
 import { versionsOfKey } from '../key-history.ts';
 import type { NodeSelector } from '../nodes-to-ask.ts';

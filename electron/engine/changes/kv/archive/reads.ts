@@ -4,7 +4,7 @@ import { RangeRequest } from '../../../../../cluster-node/shared/contract/etcd/r
 import type { RevisionAtTimeRequest } from '../../../../contract/changes/kv/change-list.ts';
 import { ARCHIVE_SOURCE_NAME } from '../../../../contract/changes/kv/kv.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
-import { archivePositionsOf } from '../../restore/point-in-time/pure/replay-plan.ts';
+import { archivePositionsOf } from '../../generations/restore/point-in-time/pure/replay-plan.ts';
 import { revisionAt } from '../change-list.ts';
 import type { KvDeps } from '../nodes-to-ask.ts';
 import {

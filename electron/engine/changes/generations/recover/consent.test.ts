@@ -1,0 +1,55 @@
+import { expect, it } from 'vitest';
+import {
+  asRecoveryConsent,
+  fromRecoveryConsent,
+  fromRestoreConsent,
+  type RecoveryConsent,
+} from '../../../../contract/changes/consent.ts';
+import { dataChangeSinceConsent } from '../../runner/data-consent.ts';
+
+const accepted: RecoveryConsent = {
+  generation: 2,
+  keptUpTo: 80,
+  lostSlots: 3,
+  isComplete: true,
+  away: ['db3'],
+  continues: false,
+};
+const recoveryChangedSince = (given: RecoveryConsent, now: RecoveryConsent) =>
+  dataChangeSinceConsent(fromRecoveryConsent('c', given), fromRecoveryConsent('c', now));
+const said = (change: Partial<RecoveryConsent>) => recoveryChangedSince(accepted, { ...accepted, ...change });
+
+it('does not hold for a restore or a change without data, nor theirs for a recovery', () => {
+  const recovery = fromRecoveryConsent('c', accepted);
+  const restore = fromRestoreConsent('c', { generation: 2, source: 'a', nodeIds: [], away: ['db3'], continues: false });
+  for (const other of [restore, { ...recovery, data: undefined }])
+    for (const change of [dataChangeSinceConsent(recovery, other), dataChangeSinceConsent(other, recovery)])
+      expect(change).toBe('the confirmation is for another kind of change');
+});
+
+it('comes back from the engine as it was sent', () => {
+  const sent = { ...accepted, unused: [2] };
+  expect(asRecoveryConsent(fromRecoveryConsent('c', sent))).toEqual(sent);
+});
+
+it('holds while the loss is no greater', () => {
+  expect([said({}), said({ keptUpTo: 83, lostSlots: 0 })]).toEqual([null, null]);
+});
+
+it.each([
+  [{ away: [] }, 'db3 is responding again'],
+  [{ away: ['db2', 'db3'] }, 'db2 no longer responds'],
+  [{ generation: 1 }, 'from generation 1, not 2'],
+  [{ keptUpTo: 79 }, 'reach slot 79, not 80'],
+  [{ lostSlots: 4 }, '4 slots are lost, not 3'],
+  [{ isComplete: false }, 'no longer form a quorum'],
+  [{ unused: [2] }, 'logs that are known to differ has changed'],
+  [{ continues: true }, 'another recovery has started'],
+])('ends with %j', (change, words) => {
+  expect(said(change)).toContain(words);
+});
+
+it('holds for the rest of an interrupted recovery, whatever the disks have by now', () => {
+  const continued = { ...accepted, continues: true };
+  expect(recoveryChangedSince(continued, { ...continued, generation: 3 })).toBeNull();
+});

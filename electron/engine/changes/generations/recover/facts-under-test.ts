@@ -1,0 +1,80 @@
+/** The facts of a recovery, for tests. */
+import { firstConfiguration } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { SalvageSurvey } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
+import { type Change, NOW, nodeIdOf, observedExample } from '../../../monitoring/status/observed-under-test.ts';
+import { storedClusterSchema, storedMemberSchema } from '../../../state/store/records.ts';
+import { planSalvage } from '../data-folders/pure/salvage-plan.ts';
+import type { RecoveryFacts } from './facts.ts';
+import type { SurveyedNode } from './find-disks.ts';
+import { recoveryPreviewOf } from './recovery.ts';
+
+const text = (word: string) => ({ text: word, form: 'text', byteCount: word.length }) as const;
+const operation = { kind: 'put', key: text('jobs/7'), value: text('a secret') } as const;
+const request = { origin: 1, boot: 1, sequence: 1 };
+
+export const survey: SalvageSurvey = {
+  generationId: 'c-00000001',
+  nodeId: nodeIdOf(1),
+  snapshot: null,
+  chosenUpTo: 100,
+  chosen: [{ from: 1, upTo: 100 }],
+  accepted: [{ from: 101, upTo: 102, ballot: 1025 }],
+  damaged: [],
+  isWhole: true,
+  configurations: [],
+  shown: [
+    {
+      slot: 101,
+      ballot: 1025,
+      value: {
+        kind: 'command',
+        request,
+        condition: null,
+        operations: [{ branch: 'always', operation }],
+        operationCount: 1,
+      },
+    },
+  ],
+  caughtUp: [
+    { atUnixMs: NOW - 60_000, decidedUpTo: 100 },
+    { atUnixMs: NOW - 120_000, decidedUpTo: 40 },
+  ],
+  nowUnixMs: NOW,
+  troubles: [],
+};
+
+/** `surveys`: what each member's disk holds; null: its host does not answer. */
+export function factsOf(
+  surveys: readonly (Partial<SalvageSurvey> | null)[],
+  last: Change = { never: true },
+): RecoveryFacts {
+  const failed: Change = { sample: false, service: { state: 'failed' } };
+  const change = Object.fromEntries(surveys.map((one, at) => [at + 1, one === null ? last : failed]));
+  const status = clusterStatusOf(observedExample({ voters: surveys.length, change }));
+  const cluster = storedClusterSchema.parse({ ...status.cluster, runtimeVersion: '24', releaseVersion: 'now' });
+  const nodes = status.members.map((desired, at): SurveyedNode => {
+    const member = storedMemberSchema.parse({ ...desired, clusterId: cluster.clusterId });
+    const own = surveys[at];
+    const disks = own ? [{ memberSlot: at + 1, survey: { ...survey, ...own }, source: { backup: '' } }] : [];
+    return { member, host: `db${at + 1}`, trouble: own ? null : { kind: 'away', text: '' }, isWritable: true, disks };
+  });
+  const disks = nodes.flatMap((node) => node.disks);
+  const plan = planSalvage(disks, firstConfiguration(status.members));
+  const nothingSpecial = { toRescue: null, isBehind: false, isBegun: false, without: [], serving: [] };
+  const certificates = { expired: [], unasked: [] };
+  return {
+    cluster,
+    status,
+    nodes,
+    disks,
+    plan,
+    generation: 1,
+    releaseVersion: 'now',
+    ...nothingSpecial,
+    ...certificates,
+  };
+}
+
+export const said = (facts: RecoveryFacts) =>
+  recoveryPreviewOf(facts).account?.entries.map(({ label, text: words }) => `${label}: ${words}`);

@@ -1,0 +1,42 @@
+import { expect, it } from 'vitest';
+import { hasFolderScript } from '../../../hosts/port/probes.ts';
+import { cluster, nodes } from '../../install/cluster/nodes-under-test.ts';
+import type { ClusterContext } from '../../install/host/context.ts';
+import { findNodeDisks, type DiskSearchOptions } from './find-disks.ts';
+
+it.for([
+  ['/srv', false, 'unreadable'],
+  ['/srv', true, undefined],
+  [null, false, undefined],
+] as const)(
+  'a node without data whose chosen folder %s exists (%s) has the trouble %s',
+  async ([dataFolder, exists, trouble]) => {
+    const { member, host } = nodes[0]!;
+    const read = async (script: unknown) => (script === hasFolderScript ? exists : { paths: [], isWritable: true });
+    const facts = { home: '/home/ops' };
+    const port = { connect() {}, read, gather: async () => ({ facts }) };
+    const deps = { hosts: { get: () => ({ ...host, facts }) }, port };
+    const search = { cluster, signal: new AbortController().signal, withSetAside: false } as DiskSearchOptions;
+    const found = await findNodeDisks(deps as unknown as ClusterContext, { ...member, dataFolder }, search);
+    expect(found.trouble?.kind).toBe(trouble);
+  },
+);
+
+it('finds the data in a home folder that has moved since the console last asked', async () => {
+  const { member, host } = nodes[0]!;
+  let facts = { home: '/home/ops' };
+  const withoutRuntime = { owner: { clusterId: member.clusterId, nodeId: member.nodeId } };
+  const port = {
+    connect() {},
+    gather: async () => ({ facts: (facts = { home: '/srv/ops' }) }),
+    read: async (_: unknown, { dataDir = '' }) => ({
+      paths: dataDir.startsWith('/srv/') ? [dataDir] : [],
+      withoutRuntime,
+    }),
+  };
+  const deps = { hosts: { get: () => ({ ...host, facts }) }, port } as unknown as ClusterContext;
+  const search = { cluster, signal: new AbortController().signal, withSetAside: false } as DiskSearchOptions;
+  expect((await findNodeDisks(deps, { ...member, dataFolder: null }, search)).unread).toEqual({
+    generationId: member.clusterId,
+  });
+});

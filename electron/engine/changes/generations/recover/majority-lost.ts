@@ -1,0 +1,64 @@
+/** The operator accepts a recovery because the majority is lost. It may return at any time, so each step rechecks. */
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { loginForInstallMode } from '../../../hosts/port/host-port.ts';
+import { pingHostScript } from '../../../hosts/port/probes.ts';
+import { isServing } from '../../../monitoring/status/cluster-status.ts';
+import { isUnprovenGeneration, unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
+import { FailureError } from '../../../state/failures/failure.ts';
+import { type Advice, advice, asNextStep } from '../../../state/failures/pure/advice.ts';
+import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
+import type { ClusterStepContext } from '../../install/cluster/rollout.ts';
+import type { ClusterContext } from '../../install/host/context.ts';
+import { previewAgainAdvice } from '../../runner/data-consent.ts';
+import { probeClientPorts } from './ask-ports.ts';
+
+/** A slower host is still detected by probing its client port. */
+const ANSWERS_WITHIN_MS = 3000;
+
+/** `lost`: the nodes whose hosts did not answer when the operator consented. Throws FailureError `consentOutdated`. */
+export async function refuseIfMajorityReturned(
+  { deps, cluster: { clusterId }, run }: ClusterStepContext,
+  lost: readonly StoredMember[],
+): Promise<void> {
+  const cluster = deps.store.cluster(clusterId);
+  const stage = unfinishedReseed(cluster)?.stage;
+  const isBegun = cluster.lifecycle === 'provisioning' && stage !== 'stopping';
+  const { members } = deps.nodes.status(clusterId);
+  if (isBegun && (!isUnprovenGeneration(cluster) || members.some(({ sample }) => sample?.hasServed))) return;
+  const signs = await signsOfLife(deps, cluster, { lost, signal: run.signal });
+  const isRunning = cluster.lifecycle !== 'provisioning';
+  if (isRunning && isServing(deps.nodes.status(clusterId)) === true) signs.push(`${cluster.name} has a quorum again`);
+  if (signs.length === 0) return;
+  throw new FailureError({
+    kind: 'consentOutdated',
+    message: `The recovery was accepted without ${formatList(lost.map(({ name }) => name)) || 'a quorum'}, but ${formatList(signs)}. ${isBegun ? 'The recovered data has received no writes.' : 'No data was changed.'}`,
+    ...asNextStep(isBegun ? abandonRecoveryAdvice(cluster.name) : previewAgainAdvice(cluster.name)),
+  });
+}
+
+export const abandonRecoveryAdvice = (cluster: string): Advice =>
+  advice('Abandon the recovery, which keeps all writes. If there is no quorum then, recover again.', {
+    kind: 'abandonChange',
+    cluster,
+  });
+
+async function signsOfLife(
+  deps: ClusterContext,
+  cluster: StoredCluster,
+  { lost, signal }: { lost: readonly StoredMember[]; signal: AbortSignal },
+): Promise<string[]> {
+  const { hosts, keysOf } = deps;
+  const within = AbortSignal.any([signal, AbortSignal.timeout(ANSWERS_WITHIN_MS)]);
+  const ask = (member: StoredMember) =>
+    deps.port.read(pingHostScript, null, { login: loginForInstallMode(cluster, member), signal: within });
+  const [connections, { serving }] = await Promise.all([
+    Promise.allSettled(lost.map(ask)),
+    probeClientPorts(lost, await keysOf(cluster.clusterId).consoleTls()),
+  ]);
+  signal.throwIfAborted();
+  const back = lost.filter((_, at) => connections[at]?.status === 'fulfilled');
+  return [
+    ...back.map(({ hostId }) => `${hosts.get(hostId).name} is responding again`),
+    ...serving.map((node) => `${node} serves clients`),
+  ];
+}

@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest';
+import { NOW } from '../../../monitoring/status/observed-under-test.ts';
+import {
+  createCertificateAuthority,
+  issueCertificate,
+  type KeyPair,
+  operatorLeafRequest,
+} from '../../../state/certificates/certificates.ts';
+import { describeAccessAfterRecovery } from './recovery-steps.ts';
+
+it('names the nodes that clients cannot verify with their old files', async () => {
+  const [old, next] = [
+    await createCertificateAuthority('c-00000001', NOW),
+    await createCertificateAuthority('c-00000001', NOW),
+  ];
+  const node = async (name: string, signer: KeyPair) => ({
+    member: { name },
+    keys: {
+      authority: old.certificate + next.certificate,
+      client: await issueCertificate(signer, operatorLeafRequest(), NOW),
+    },
+  });
+  const kept = await node('node-1', old);
+  expect(describeAccessAfterRecovery([kept])).toBe('with the same endpoints and certificates.');
+  expect(describeAccessAfterRecovery([kept, await node('node-2', next)])).toContain('of node-2 are from the new CA');
+});

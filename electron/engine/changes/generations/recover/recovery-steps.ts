@@ -1,0 +1,305 @@
+/**
+ * The steps of a recovery. Until its generation begins, no data is touched, and running it again begins anew. After
+ * that, running it again does what is left.
+ */
+import { rm } from 'node:fs/promises';
+import type { SalvagedSnapshot } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { pluralize, formatBytes, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { DEFAULT_REVISION_BUMP } from '../../../../contract/changes/backup.ts';
+import { describeRivalGeneration } from '../../../monitoring/status/generations.ts';
+import { splitPemCertificates } from '../../../state/certificates/certificates.ts';
+import type { NodeTlsKeys } from '../../../state/certificates/node-keys.ts';
+import { isSignedBy } from '../../../state/certificates/validity.ts';
+import { FailureError, failureOf } from '../../../state/failures/failure.ts';
+import type { StepProgressReporter, OperationStepResult } from '../../../state/operations/operations.ts';
+import { generationOf, type StoredMember } from '../../../state/store/records.ts';
+import { takeBackup } from '../../backup/take-backup.ts';
+import { writeSalvagedSnapshot } from '../data-folders/salvage.ts';
+import { describeSkippedRolloutHosts } from '../steps/left-out.ts';
+import {
+  continueGenerationSteps,
+  prepareGenerationSteps,
+  setClusterLifecycleStep,
+  type NextGeneration,
+  nextSeedPath,
+  startGenerationSteps,
+} from '../steps/phases.ts';
+import { bumpSeedRevision } from '../steps/revision.ts';
+import { fenceOutdatedNode } from '../steps/fence-outdated.ts';
+import { withThisBuildVersions } from '../../install/cluster/planning.ts';
+import {
+  type ClusterStep,
+  type ClusterStepContext,
+  createRolloutSteps,
+  type ProvisioningDeps,
+  type Rollout,
+  type RolloutStep,
+  CLUSTER_WIDE_STEP,
+} from '../../install/cluster/rollout.ts';
+import { stepNameOnHost } from '../../install/host/host-apply.ts';
+import { LEASES_END_WARNING } from '../steps/lease-words.ts';
+import { sharedStepValue, type ChangePlan } from '../../runner/change.ts';
+import { dataChangeSinceConsent, outdatedPreviewError } from '../../runner/data-consent.ts';
+import { dataLossReportOf, summarizeDataLoss } from './account.ts';
+import { recoveryConsentOf } from './consent.ts';
+import type { RecoveryFacts } from './facts.ts';
+import type { SurveyedNode } from './find-disks.ts';
+import { findSurvivingData, type SurvivingData, rescuedStatePath } from './remains.ts';
+
+const READ_AGAIN = { ...CLUSTER_WIDE_STEP, step: 'Read the disks again' };
+const BUILD = { ...CLUSTER_WIDE_STEP, step: 'Build the snapshot' };
+
+type Steps = Pick<ChangePlan<ProvisioningDeps>, 'steps' | 'outcome'>;
+
+/** A placeholder, so that hosts can be checked and get their programs before the seed exists. It is never stored. */
+const NO_SEED = { slot: 0, sha256: '0'.repeat(64), bytes: 0, revisionBump: 0, isPlanted: true };
+
+/** `facts`: as found while the nodes still ran. */
+export function newRecoverySteps(
+  facts: RecoveryFacts,
+  { survivors, acceptLoss }: { survivors: readonly SurveyedNode[]; acceptLoss: boolean },
+): Steps {
+  const { cluster, toRescue } = facts;
+  const names = namesOf(survivors);
+  const nodeIds = survivors.map(({ member }) => member.nodeId);
+  let next: NextGeneration = { nodeIds, seed: NO_SEED, revision: 0 };
+  let isAllSaved = true;
+  const [remains, setRemains] = sharedStepValue<SurvivingData>();
+  const [kept, setKept] = sharedStepValue<string>();
+  const { aim, check, upload, fence, begin } = prepareGenerationSteps({
+    command: { kind: 'recover', without: [...facts.without] },
+    hosts: survivors.map(({ member, host }) => ({ hostId: member.hostId, name: host })),
+    place: cluster.place,
+    needs: 'all',
+    next: () => next,
+    leftOut: facts.nodes.filter((node) => !survivors.includes(node) && mayRun(node)).map(({ member }) => member),
+  });
+  const rescue = (member: StoredMember): ClusterStep => ({
+    title: 'Save the data that exists only in memory',
+    risk: 'none',
+    says: `Save the state of ${member.name}, which has data in memory that is not on any disk.`,
+    run: async (work) => (isAllSaved = await rescueMemory({ ...work, cluster }, member, acceptLoss)),
+  });
+  const { steps, rollout } = workOn(survivors, [
+    aim,
+    check,
+    upload,
+    ...(toRescue === null ? [] : [rescue(toRescue)]),
+    { ...fence, says: `Stop ${names}, read the disks again, and build one snapshot from them on this computer.` },
+    {
+      title: 'Read the disks again',
+      rows: [READ_AGAIN],
+      risk: 'none',
+      run: async (work) => setRemains(await readAgain(work, facts, isAllSaved)),
+    },
+    {
+      title: 'Create the initial snapshot from the disks',
+      rows: [BUILD],
+      risk: 'none',
+      async run(work) {
+        const salvaged = await buildSeed(work, remains());
+        next = { nodeIds, isComplete: remains().plan.isComplete, ...recoverySeedOf(salvaged, facts) };
+        setKept(
+          ` It has ${pluralize(salvaged.keys, 'key')} as of revision ${salvaged.revision}, and continues from revision ${next.revision}.`,
+        );
+      },
+    },
+    begin,
+    ...startGenerationSteps({
+      setAside: 'Set the current data aside on the hosts. Nothing is deleted.',
+      start: `Start ${names} as the whole cluster, with the same endpoints and certificates.`,
+      serve: `The revision increases by ${DEFAULT_REVISION_BUMP.toLocaleString('en-US')}, so that watchers resynchronize. ${describeLeases(facts)}`,
+    }),
+    ...lastSteps(generationOf(cluster)),
+  ]);
+  return { steps, outcome: () => outcomeOf(rollout(), kept()) };
+}
+
+export function resumedRecoverySteps({ cluster, nodes }: RecoveryFacts, survivors: readonly SurveyedNode[]): Steps {
+  const members = nodes.filter(({ member }) => !member.isLeaving);
+  const says = `Set the old data aside and start ${namesOf(survivors)} with the recovered data, on the hosts where this has not been done yet.`;
+  const { steps, rollout } = workOn(members, [
+    ...continueGenerationSteps(says),
+    ...lastSteps(generationOf(cluster) - 1),
+  ]);
+  return { steps, outcome: () => outcomeOf(rollout(), '') };
+}
+
+function describeLeases({ plan, nodes }: RecoveryFacts): string {
+  if (plan.isComplete) return 'Lease TTLs restart.';
+  const doubt = nodes.some(({ unread }) => unread) ? 'If the disks form a quorum, lease TTLs restart. Otherwise: ' : '';
+  return `${doubt}${LEASES_END_WARNING}`;
+}
+
+function namesOf(nodes: readonly SurveyedNode[]): string {
+  return formatList(nodes.map(({ member }) => member.name));
+}
+
+/** True if the node's host answers and the node may still run in this cluster. */
+function mayRun({ member: { former }, trouble }: SurveyedNode): boolean {
+  return trouble?.kind !== 'away' && !former?.hasStoodDown && !former?.isRival;
+}
+
+function workOn(survivors: readonly SurveyedNode[], steps: readonly RolloutStep[]) {
+  const members = survivors.map(({ member }) => member);
+  return createRolloutSteps(steps, ({ deps, cluster }) => ({
+    cluster: withThisBuildVersions(deps, cluster),
+    members,
+  }));
+}
+
+/** `replaced`: the number of the generation that was recovered from. */
+function lastSteps(replaced: number): ClusterStep[] {
+  return [
+    { title: 'Stop the former members whose hosts respond', risk: 'changesHost', run: stopFormer },
+    setClusterLifecycleStep('provisioned'),
+    {
+      title: "Delete the copy of a node's memory",
+      risk: 'none',
+      run: ({ deps, cluster }) => rm(rescuedStatePath(deps, cluster, replaced), { force: true }),
+    },
+  ];
+}
+
+/** Returns false if saving the node's in-memory data failed and the loss is accepted. */
+async function rescueMemory({ deps, cluster, run }: ClusterStepContext, toRescue: StoredMember, acceptLoss: boolean) {
+  const save = async (report: StepProgressReporter) => {
+    const routes = await deps.routes.asConsole(cluster, [toRescue]);
+    const request = { cluster, routes, path: rescuedStatePath(deps, cluster), nowUnixMs: deps.clock() };
+    return takeBackup({ ...request, force: true, isKnownOnly: true }, { signal: run.signal, report });
+  };
+  const { state } = await run.step(
+    stepNameOnHost(deps.hosts.get(toRescue.hostId), 'Save the state in memory'),
+    (report) =>
+      save(report).then(
+        ({ slot }): OperationStepResult => ({ state: 'succeeded', detail: `up to slot ${slot}` }),
+        (cause: unknown): OperationStepResult => {
+          run.signal.throwIfAborted();
+          const { message } = failureOf(cause);
+          if (acceptLoss) return { state: 'skipped', detail: message };
+          throw new FailureError(
+            {
+              kind: 'lossNotAccepted',
+              message: `${toRescue.name} has writes in its memory that no disk has, and they could not be saved, so it was not stopped. ${message}`,
+              nextStep: `Fix the problem, or copy the keys from ${toRescue.name} with serializable reads. Or accept the loss, and continue with only the data on disk.`,
+            },
+            { cause },
+          );
+        },
+      ),
+  );
+  return state === 'succeeded';
+}
+
+/** The stopped nodes accept nothing more, so this reading is final. */
+async function readAgain(
+  { deps, run, log }: ClusterStepContext,
+  before: RecoveryFacts,
+  isAllSaved: boolean,
+): Promise<SurvivingData> {
+  const { without } = before;
+  const read = new Set(before.nodes.filter(({ trouble }) => trouble === null).map(({ member }) => member.nodeId));
+  const scan = { signal: run.signal, log, isStopped: true, asks: ({ nodeId }: StoredMember) => read.has(nodeId) };
+  const { remains } = await run.step(READ_AGAIN, async () => {
+    const found = await findSurvivingData(deps, before.cluster, { ...scan, without });
+    // Keep `supersededBy` from the first reading, because stopping the nodes has overwritten their earlier fence files.
+    const now = {
+      ...found,
+      nodes: found.nodes.map((node, at) => ({ ...node, supersededBy: before.nodes[at]?.supersededBy })),
+    };
+    const [accepted, left] = [recoveryConsentOf(before, false), recoveryConsentOf(now, false)];
+    // Keep the accepted list of unreachable hosts, because those hosts were not asked again.
+    const change = dataChangeSinceConsent(accepted, { ...left, data: { ...left.data, away: accepted.data.away } });
+    if (isAllSaved && change !== null) throw outdatedPreviewError('recovery', before.cluster.name, change);
+    return { state: 'succeeded', detail: summarizeDataLoss(dataLossReportOf(now)), remains: now };
+  });
+  return remains;
+}
+
+async function buildSeed(work: ClusterStepContext, { plan }: SurvivingData): Promise<SalvagedSnapshot> {
+  const { deps, run, log } = work;
+  const { salvaged } = await run.step(BUILD, async (report) => {
+    const made = await writeSalvagedSnapshot(
+      deps,
+      { plan, to: nextSeedPath(work) },
+      { signal: run.signal, log, report },
+    );
+    return { state: 'succeeded', detail: `up to slot ${made.slot}, ${formatBytes(made.bytes)}`, salvaged: made };
+  });
+  return salvaged;
+}
+
+/** Starts above the highest revision that clients are known to have seen. The bump covers unknown revisions. */
+export function recoverySeedOf(
+  { slot, sha256, bytes, revision }: Pick<SalvagedSnapshot, 'slot' | 'sha256' | 'bytes' | 'revision'>,
+  { cluster, status }: SurvivingData,
+): Pick<NextGeneration, 'seed' | 'revision'> {
+  const seen = status.members.map(({ observation }) => observation?.sample?.revision ?? 0);
+  const highest = Math.max(cluster.beginnings?.at(-1)?.revision ?? 0, ...seen);
+  return bumpSeedRevision(
+    { seed: { slot, sha256, bytes, isPlanted: false }, revision },
+    { highest, bump: DEFAULT_REVISION_BUMP },
+  );
+}
+
+/**
+ * Stops the former members once the new generation has served. If a stop fails, the survivors reject that node and
+ * `FormerMemberMonitor` retries.
+ */
+async function stopFormer({ deps, run, log, cluster: { clusterId } }: ClusterStepContext): Promise<void> {
+  const cluster = deps.store.cluster(clusterId);
+  const reached = deps.store
+    .listLeaving(clusterId)
+    .filter(({ former, hostId }) => former && deps.hosts.isReachable(hostId));
+  const stop = (member: StoredMember) =>
+    run.step(stepNameOnHost(deps.hosts.get(member.hostId), 'Stop former member'), () =>
+      fenceOutdatedNode(deps, { cluster, member, generation: generationOf(cluster) }, { signal: run.signal, log }).then(
+        (done): OperationStepResult =>
+          done === 'stopped'
+            ? { state: 'succeeded', detail: `${member.name} is permanently stopped` }
+            : { state: 'skipped', detail: `${member.name} ${describeRivalGeneration(cluster.name)}` },
+        (error: unknown): OperationStepResult => ({ state: 'skipped', detail: failureOf(error).message }),
+      ),
+    );
+  await Promise.all(reached.map(stop));
+}
+
+function outcomeOf(rollout: Rollout, kept: string): string {
+  const {
+    deps: { store },
+    cluster: { name, clusterId },
+    hosts,
+    run,
+  } = rollout;
+  const isSmall = store.listMembers(clusterId).length < 3;
+  const unreached = store.listLeaving(clusterId).filter(({ former }) => former?.hasStoodDown === false);
+  const former =
+    unreached.length === 0
+      ? ''
+      : ` ${formatList(unreached.map((member) => member.name))} could not be stopped: block client access there until the status shows "permanently stopped".`;
+  if (isSmall) run.recommend([{ kind: 'addNode', cluster: name }]);
+  const margin = isSmall ? ' It tolerates no failure until you add nodes.' : '';
+  const nodes = formatList(hosts.map(({ desired }) => desired.member.name));
+  return `${name} is serving again on ${nodes}, ${describeAccessAfterRecovery(hosts.map(({ desired }) => desired))}${kept}${margin}${former}${describeSkippedRolloutHosts(rollout)}`;
+}
+
+interface Recovered {
+  readonly member: { readonly name: string };
+  readonly keys: Pick<NodeTlsKeys, 'authority' | 'client'> | null;
+}
+
+/**
+ * Returns the end of a sentence that says whether clients can keep their certificates after a recovery. If the CA key
+ * was lost, a node on a wiped host gets certificates from the new CA. Pure.
+ */
+export function describeAccessAfterRecovery(nodes: readonly Recovered[]): string {
+  const names = nodes.filter(isUnderNewAuthority).map(({ member }) => member.name);
+  if (names.length === 0) return 'with the same endpoints and certificates.';
+  return `with the same endpoints. The certificates of ${formatList(names)} are from the new CA: clients need their new files to connect there.`;
+}
+
+function isUnderNewAuthority({ keys }: Recovered): boolean {
+  if (keys === null) return false;
+  const [, ...later] = splitPemCertificates(keys.authority);
+  return later.some((authority) => isSignedBy(keys.client.certificate, authority));
+}

@@ -1,0 +1,379 @@
+import { describe, expect, it } from 'vitest';
+import { firstConfiguration } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { fromRecoveryConsent, type RecoveryConsent } from '../../../../contract/changes/consent.ts';
+import type { RecoveryRequest } from '../../../../contract/changes/recovery.ts';
+import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
+import { type Change, NOW, nodeIdOf, observedExample } from '../../../monitoring/status/observed-under-test.ts';
+import { type StoredCluster } from '../../../state/store/records.ts';
+import { ScriptedCluster } from '../../actions/cluster-under-test.ts';
+import type { ClusterStepContext } from '../../install/cluster/rollout.ts';
+import { planSalvage } from '../data-folders/pure/salvage-plan.ts';
+import { DATA_REPLACEMENT_SCOPE } from '../../runner/conflicts.ts';
+import { callFailure } from '../../runner/fleet-under-test.ts';
+import type { RecoveryFacts } from './facts.ts';
+import { factsOf, said } from './facts-under-test.ts';
+import type { SurveyedNode } from './find-disks.ts';
+import { recoveryPreviewOf, recoveryChange } from './recovery.ts';
+import { recoverySeedOf } from './recovery-steps.ts';
+
+describe('the preview of a recovery', () => {
+  it('warns of a second cluster only if the hosts that do not answer are a quorum', () => {
+    const warnings = (facts: RecoveryFacts) => recoveryPreviewOf(facts).warnings.join(' ');
+    expect(warnings(factsOf([{}, null, null]))).toMatch(/can form a quorum.*also stops automatically/);
+    expect(warnings(factsOf([{}, {}, null]))).toMatch(/can serve serializable reads/);
+    expect(warnings({ ...factsOf([{}, null, null]), releaseVersion: 'later' })).toMatch(/does not stop automatically/);
+  });
+
+  it('says that leases end, unless no write is lost', () => {
+    expect(recoveryPreviewOf(factsOf([{}, null, null])).runs.join()).toContain('Existing leases cannot be renewed');
+    expect(recoveryPreviewOf(factsOf([{}, {}, null])).runs.join()).toContain('Lease TTLs restart');
+  });
+
+  it('reads the disk of a node that is left out', () => {
+    const { nodes, account } = recoveryPreviewOf({
+      ...factsOf([{}, { chosenUpTo: 200, chosen: [{ from: 1, upTo: 200 }] }, null]),
+      without: [nodeIdOf(2)],
+    });
+    expect([nodes.map(({ survives }) => survives), account?.chosenUpTo]).toEqual([[true, false, false], 200]);
+  });
+
+  it('refuses while a node serves clients, after another console, and without a survivor', () => {
+    const facts = factsOf([{}, null, null]);
+    const refusal = (more: Partial<RecoveryFacts>) => recoveryPreviewOf({ ...facts, ...more }).refusals.join();
+    expect(refusal({})).toBe('');
+    expect(refusal({ serving: ['node-2'] })).toMatch(/not lost.*node-2 serves clients/);
+    expect(refusal({ isBehind: true })).toMatch(/^Another console/);
+    expect(refusal({ without: [nodeIdOf(1)] })).toMatch(/^No node of orders can be recovered/);
+  });
+
+  it('refuses if a survivor has expired certificates, or a lost node runs and cannot be asked', () => {
+    const facts = factsOf([{}, null, null]);
+    const refusal = (more: Partial<RecoveryFacts>) => recoveryPreviewOf({ ...facts, ...more }).refusals.join();
+    expect(refusal({ expired: [nodeIdOf(1)] })).toMatch(/have expired.*Renew them first/);
+    expect(refusal({ unasked: ['node-1', 'node-2'] })).toMatch(/may not be lost: the client port on db2 is open/);
+    expect(refusal({ expired: [nodeIdOf(2)], unasked: ['node-1'] })).toBe('');
+  });
+
+  it('does not demand a renewal that would reach no member', () => {
+    const facts = factsOf([{}, null, null]);
+    const nodes = facts.nodes.map((node, at) => ({ ...node, member: { ...node.member, isLeaving: at === 0 } }));
+    const { refusals, warnings } = recoveryPreviewOf({ ...facts, nodes, expired: [nodeIdOf(1)] });
+    expect([refusals, warnings.at(-1)]).toEqual([[], expect.stringContaining('Renew them afterwards')]);
+  });
+
+  it('asks for more than the name if a generation has served and only its seed is left', () => {
+    const facts = factsOf([{}, null, null]);
+    const disks = facts.disks.map((disk) => ({ ...disk, source: { seed: '', revisionBump: 0 } }));
+    const seed = { slot: 100, sha256: '', bytes: 1, revisionBump: 0, isPlanted: false };
+    const beginning = {
+      generation: 2,
+      kind: 'restore',
+      beganAtUnixMs: 0,
+      seed,
+      revision: 1,
+      membersBefore: 3,
+    } as const;
+    const losesAll = (hasServed: boolean, more: RecoveryFacts['disks'] = []) =>
+      recoveryPreviewOf({
+        ...facts,
+        disks: [...disks, ...more],
+        cluster: { ...facts.cluster, beginnings: [{ ...beginning, hasServed }] },
+      }).losesAll;
+    expect([losesAll(false), losesAll(true), losesAll(true, facts.disks)]).toEqual([false, true, false]);
+  });
+
+  it('names the loss if another console has fenced the disks for a later generation', () => {
+    const facts = factsOf([{}, {}, null]);
+    const fencedFor = (supersededBy: string) =>
+      recoveryPreviewOf({ ...facts, nodes: facts.nodes.map((node) => ({ ...node, supersededBy })) });
+    const later = fencedFor(
+      generationIdOf({ ...facts.cluster, generation: { number: 2, startedAtUnixMs: 5, nextMemberSlot: 4 } }),
+    );
+    expect(later).toMatchObject({ refusals: [], losesAll: true, account: { isComplete: false } });
+    expect(later.warnings[0]).toMatch(/^Another console has started/);
+    expect(fencedFor(generationIdOf(facts.cluster))).toMatchObject({ losesAll: false, account: { isComplete: true } });
+  });
+
+  it('asks for more than the name if nothing is left', () => {
+    expect(recoveryPreviewOf(factsOf([{}, null, null])).losesAll).toBe(false);
+    expect(recoveryPreviewOf(factsOf([{ chosen: [] }, null, null])).losesAll).toBe(true);
+  });
+});
+
+describe('the verdict on a recovery', () => {
+  const [alone, two, all] = [factsOf([{}, null, null]), factsOf([{}, {}, null]), factsOf([{}, {}, {}])];
+  const withCluster = (more: Partial<StoredCluster>) => ({ ...alone, cluster: { ...alone.cluster, ...more } });
+  const withFirst = (
+    facts: RecoveryFacts,
+    more: Partial<SurveyedNode>,
+    member: Partial<SurveyedNode['member']> = {},
+  ) => ({
+    ...facts,
+    nodes: facts.nodes.map((node, at) =>
+      at === 0 ? { ...node, ...more, member: { ...node.member, ...member } } : node,
+    ),
+  });
+  const seenAs = (change: Record<number, Change>) => ({
+    ...alone,
+    status: clusterStatusOf(observedExample({ voters: 3, change })),
+  });
+  const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
+  const restoring = { command: { kind: 'restore' }, generation, fenced: [] } as unknown as StoredCluster['order'];
+  const unreadable = withFirst(two, { trouble: { kind: 'unreadable', text: 'EIO' } });
+  const silent = { never: true };
+
+  it.each<[RegExp, RecoveryFacts]>([
+    [/has a quorum, so there is nothing to recover\.$/, seenAs({})],
+    [/has a quorum.*Replace the nodes/, seenAs({ 3: silent })],
+    [/node-1 follows a leader/, seenAs({ 2: silent, 3: silent })],
+    [/node-1 serves clients/, { ...alone, serving: ['node-1'] }],
+    [/node-1 serves clients/, { ...withFirst(two, {}, { isLeaving: true }), serving: ['node-1'] }],
+    [/partly destroyed/, withCluster({ lifecycle: 'destroying' })],
+    [/A restore/, withCluster({ lifecycle: 'incomplete', order: restoring })],
+    [/have expired/, { ...two, expired: [nodeIdOf(2)] }],
+  ])('refuses: %s (%#)', (why, facts) => {
+    expect(recoveryPreviewOf(facts)).toMatchObject({
+      refusals: [expect.stringMatching(why)],
+      warnings: [],
+      account: null,
+    });
+  });
+
+  it('goes on with a former member that serves, if no member is left', () => {
+    expect(recoveryPreviewOf({ ...withFirst(alone, {}, { isLeaving: true }), serving: ['node-1'] }).refusals).toEqual(
+      [],
+    );
+  });
+
+  it.each<[string, RecoveryFacts]>([
+    ['cannot be read: EIO', unreadable],
+    ['no data; its disk is read-only', withFirst(two, { isWritable: false, disks: [] })],
+    [
+      'no data; its data is only partly moved',
+      withFirst(two, { disks: [] }, { moving: { from: null, to: '/srv', isCopied: false } }),
+    ],
+    ['chosen up to slot 100, accepted up to 102', withFirst(two, {}, { isLeaving: true })],
+  ])('leaves out a node that is unfit or no member: %s', (found, facts) => {
+    expect(recoveryPreviewOf(facts).nodes).toMatchObject([
+      { survives: false, found },
+      { survives: true, disk: 'read' },
+      { survives: false, found: 'its host does not respond' },
+    ]);
+  });
+
+  it.each<[string, RecoveryFacts]>([
+    ['would start empty', factsOf([{ chosen: [] }, null, null])],
+    ['would start with the data of generation 1', withCluster({ generation })],
+    ['If node-2 and node-3 accepted writes', { ...alone, isOvertaken: true }],
+    ['node-1 cannot be read', unreadable],
+    ['node-2 and node-3 will be former members', alone],
+    ['whether db3 is dead', unreadable],
+    ['node-1 will be a former member', { ...withFirst(all, {}, { isLeaving: true }), isBegun: true }],
+    ['also upgraded', { ...alone, releaseVersion: 'later' }],
+    ['tolerates no failure', two],
+  ])('warns: %s', (warning, facts) => {
+    expect(recoveryPreviewOf(facts).warnings.join()).toContain(warning);
+  });
+
+  it("warns of a former member's later writes only if it uses an interrupted recovery's seed", () => {
+    const beginnings = [
+      { kind: 'recover', generation: 2, hasServed: false, beganAtUnixMs: NOW, seed: { slot: 101 } },
+    ] as StoredCluster['beginnings'];
+    const former = { hasStoodDown: false } as SurveyedNode['member']['former'];
+    const facts = withFirst(withCluster({ generation, beginnings }), {}, { isLeaving: true, former });
+    const isWarned = (used: number) =>
+      recoveryPreviewOf({ ...facts, generation: used })
+        .warnings.join()
+        .includes('later writes on node-1');
+    expect([isWarned(2), isWarned(1)]).toEqual([true, false]);
+  });
+
+  it('says that a recovery may be needless only if a quorum of the disks is intact', () => {
+    expect(recoveryPreviewOf(all).warnings).toEqual([expect.stringContaining('no recovery is needed')]);
+    expect(recoveryPreviewOf(alone).warnings.join()).not.toContain('no recovery is needed');
+  });
+
+  it('counts it as a total loss if an interrupted recovery may have taken writes that nobody can read', () => {
+    expect([two, all].map((facts) => recoveryPreviewOf({ ...facts, isOvertaken: true }).losesAll)).toEqual([
+      true,
+      false,
+    ]);
+  });
+
+  it('finishes an interrupted recovery only if all its nodes can go on', () => {
+    const previews = [{ ...all, isBegun: true }, { ...two, isBegun: true }, all].map(recoveryPreviewOf);
+    expect(previews.map(({ consent }) => consent?.continues)).toEqual([true, false, false]);
+    expect(previews[0]).toMatchObject({
+      title: 'Finish the recovery of orders',
+      losesAll: false,
+      account: null,
+      warnings: [],
+    });
+  });
+});
+
+describe('logs that differ', () => {
+  it('names the disk that is not used, and does not say that nothing is lost', () => {
+    const facts = factsOf([{ differsAt: 40 }, {}, null]);
+    const { nodes, warnings, account, consent } = recoveryPreviewOf(facts);
+    expect(nodes[0]?.found).toMatch(/not used: its log differs from the majority's$/);
+    expect(warnings[0]).toMatch(/^The disk of node-1 is not used/);
+    expect(account).toMatchObject({ isComplete: false, knownUntilUnixMs: null });
+    expect(said(facts)?.at(-1)).toMatch(/only one side is kept/);
+    expect(consent?.unused).toEqual([1]);
+  });
+
+  it('refuses while no side is chosen, and goes on as the refusal says', () => {
+    const facts = factsOf([{ differsFrom: [2] }, { differsFrom: [1] }, null]);
+    expect(recoveryPreviewOf(facts).refusals).toEqual([
+      expect.stringMatching(/^The logs of node-1 and node-2 .*--without/),
+    ]);
+    const plan = planSalvage(facts.disks, firstConfiguration(facts.status.members), { without: [1] });
+    const { refusals, nodes } = recoveryPreviewOf({ ...facts, plan, without: [nodeIdOf(1)] });
+    expect([refusals, nodes[0]?.found]).toEqual([[], expect.stringContaining('not used')]);
+  });
+});
+
+describe('the plan of a recovery', () => {
+  const alone = factsOf([{}, null, null]);
+  const planOf = (facts: RecoveryFacts, agreed: Partial<RecoveryRequest> = {}) =>
+    recoveryChange.plan(
+      {
+        clusterId: facts.cluster.clusterId,
+        without: [],
+        agreed: { survivors: [nodeIdOf(1)], acceptLoss: false, ...agreed },
+      },
+      facts,
+    );
+  const sent = (consent?: RecoveryConsent) => consent && fromRecoveryConsent('c', consent);
+  const obstacleOf = (...given: Parameters<typeof planOf>) =>
+    callFailure(planOf(...given), sent(given[1]?.consent))?.kind ?? null;
+  const riskyIn = (facts: RecoveryFacts) =>
+    planOf(facts).steps.flatMap(({ checkConsent, title }) => (checkConsent ? title : []));
+
+  it('asks for the name, locks the survivors, and ends the stored order', () => {
+    expect(planOf(alone)).toMatchObject({
+      refusals: [],
+      confirms: { name: 'orders' },
+      lock: { nodeIds: [nodeIdOf(1)] },
+      unfinished: 'ends',
+      touches: DATA_REPLACEMENT_SCOPE,
+    });
+  });
+
+  it('gives up all data only if that loss is accepted', () => {
+    const empty = factsOf([{ chosen: [] }, null, null]);
+    expect([obstacleOf(empty), obstacleOf(empty, { acceptLoss: true })]).toEqual(['lossNotAccepted', null]);
+  });
+
+  it('goes on only with the survivors of the preview', () => {
+    const others = [[2], [1, 2]].map((slots) => obstacleOf(alone, { survivors: slots.map(nodeIdOf) }));
+    expect([...others, obstacleOf(factsOf([{}, {}, null]))]).toEqual(['stale', 'stale', 'stale']);
+    expect(obstacleOf(factsOf([{}, {}, null]), { survivors: [1, 3].map(nodeIdOf) })).toBe('stale');
+  });
+
+  it('stops if the loss is greater than in the preview, even with any loss accepted', () => {
+    const agreed = { consent: recoveryPreviewOf(alone).consent, acceptLoss: true };
+    const less = factsOf([{ chosen: [{ from: 1, upTo: 50 }] }, null, null]);
+    expect([obstacleOf(alone, agreed), obstacleOf(less, agreed)]).toEqual([null, 'consentOutdated']);
+    expect(obstacleOf(factsOf([{ chosen: [] }, null, null]), { consent: agreed.consent })).toBe('consentOutdated');
+  });
+
+  it('stops if a lost host answers again, even if its node is left out', () => {
+    const back = { ...factsOf([{}, {}, null]), without: [nodeIdOf(2)] };
+    expect(callFailure(planOf(back), sent(recoveryPreviewOf(alone).consent))?.message).toContain(
+      'host-2 is responding again',
+    );
+  });
+
+  it('is admitted with the name and the lock of the survivors, before the disks are read', () => {
+    const deps = { store: { cluster: () => alone.cluster } } as unknown as ClusterStepContext['deps'];
+    const agreed = { survivors: [nodeIdOf(1)], acceptLoss: false };
+    expect(recoveryChange.planLater?.outline(deps, { clusterId: 'c-00000001', without: [], agreed })).toMatchObject({
+      confirms: { name: 'orders' },
+      lock: { nodeIds: agreed.survivors },
+      steps: [{ title: expect.stringContaining('CA key') }, { title: expect.stringContaining('runtime') }],
+    });
+  });
+
+  it('checks the consent before the stop, the decision, the move of the data, the start and the first write', () => {
+    const afterDecision = ['Install the files', expect.stringMatching(/^Start/), expect.stringMatching(/^Write a key/)];
+    expect(riskyIn(alone)).toEqual([
+      'Store the order, stop the nodes and fence their data',
+      'Store and record the next generation',
+      ...afterDecision,
+    ]);
+    expect(riskyIn({ ...alone, isBegun: true, nodes: alone.nodes.slice(0, 1) })).toEqual(afterDecision);
+  });
+
+  it('has lost its consent when the cluster has a quorum again', async () => {
+    const facts = factsOf([{}, {}, {}]);
+    const { checkConsent } = planOf(facts).steps.find((step) => step.checkConsent)!;
+    const check = (status: RecoveryFacts['status']) => {
+      const keysOf = () => ({ consoleTls: () => Promise.resolve({}) });
+      const deps = { store: { cluster: () => facts.cluster }, nodes: { status: () => status }, keysOf };
+      const work = { deps, cluster: facts.cluster, run: { signal: new AbortController().signal } };
+      return checkConsent?.(work as unknown as ClusterStepContext);
+    };
+    await expect(check(facts.status)).resolves.toBeUndefined();
+    await expect(check(clusterStatusOf(observedExample({ voters: 3 })))).rejects.toMatchObject({
+      failure: { kind: 'consentOutdated' },
+    });
+  });
+
+  it('asks the lost hosts again when it checks the consent', async () => {
+    const { cluster, status } = alone;
+    const asked: string[] = [];
+    const read = async (_script: unknown, _input: unknown, { login }: { login: { hostId: string } }) =>
+      asked.push(login.hostId);
+    // Without a certificate the check ends before it connects to a client port.
+    const keysOf = () => ({ consoleTls: () => Promise.reject(new Error('no certificate')) });
+    const deps = { store: { cluster: () => cluster }, nodes: { status: () => status }, port: { read }, keysOf };
+    const work = { deps, cluster, run: { signal: new AbortController().signal } } as unknown as ClusterStepContext;
+    const { checkConsent } = planOf(alone).steps.find((step) => step.checkConsent)!;
+    await expect(checkConsent?.(work)).rejects.toThrow('no certificate');
+    expect(asked).toEqual(['h-00000002', 'h-00000003']);
+  });
+
+  it('saves the memory of a node before it stops that node', () => {
+    const { runs, savesMemory } = recoveryPreviewOf({ ...alone, toRescue: alone.nodes[0]?.member ?? null });
+    expect([savesMemory, recoveryPreviewOf(alone).savesMemory]).toEqual([true, false]);
+    expect(runs.slice(0, 2)).toEqual([
+      expect.stringMatching(/^Save the state of node-1/),
+      expect.stringMatching(/^Stop node-1/),
+    ]);
+  });
+
+  it('goes on without that memory only if the loss is accepted', async () => {
+    const step: ClusterStepContext['run']['step'] = (_, action) => action({ progress: () => undefined });
+    const deps = { hosts: { get: () => ({}) }, routes: { asConsole: () => Promise.reject(new Error('no answer')) } };
+    const hosts = {
+      resources: {},
+      store: { listMembers: () => [] },
+      seeds: { of: () => null },
+      keysOf: () => ({ dir: '/nonexistent', known: () => null }),
+      nodes: new ScriptedCluster({ voters: 3 }),
+    };
+    const work = {
+      deps: { ...deps, ...hosts },
+      cluster: alone.cluster,
+      claim: {},
+      run: { step, signal: new AbortController().signal },
+    } as unknown as ClusterStepContext;
+    const save = async (acceptLoss: boolean) => {
+      const { steps } = planOf({ ...alone, toRescue: alone.nodes[0]?.member ?? null }, { acceptLoss });
+      await steps[0]?.run(work);
+      return steps.find(({ title }) => title.startsWith('Save'))?.run(work);
+    };
+    await expect(save(false)).rejects.toMatchObject({ failure: { kind: 'lossNotAccepted' } });
+    await expect(save(true)).resolves.toBe(false);
+  });
+
+  it('goes on above the revision that a lost node was last seen at', () => {
+    const facts = factsOf([{}, null, null], { ageMs: 60_000, sample: { revision: 900 } });
+    const made = (revision: number) => recoverySeedOf({ slot: 100, sha256: '', bytes: 1, revision }, facts);
+    expect(made(70)).toMatchObject({ revision: 1_000_000_900, seed: { revisionBump: 1_000_000_830 } });
+    expect(made(2000).revision).toBe(1_000_002_000);
+  });
+});

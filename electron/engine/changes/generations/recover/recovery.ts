@@ -1,0 +1,219 @@
+/** Recovers a cluster from a lost majority, with the nodes and disks that are left. */
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { asRecoveryConsent } from '../../../../contract/changes/consent.ts';
+import { downgradeTo } from '../../../../contract/changes/downgrade.ts';
+import type {
+  RecoveryPreviewRequest,
+  RecoveryRequest,
+  RecoveryPreview,
+} from '../../../../contract/changes/recovery.ts';
+import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
+import { FailureError, failureOf } from '../../../state/failures/failure.ts';
+import { asNextStep } from '../../../state/failures/pure/advice.ts';
+import { generationOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
+import { installRuntime } from '../data-folders/install-runtime.ts';
+import { connectToNodeHost } from '../data-folders/read-folder.ts';
+import { listDataFolders } from '../data-folders/salvage-scripts.ts';
+import { abandonReseedUnderLock, reseedPlanDefaults } from '../steps/stored-order.ts';
+import { mapHostsInParallel } from '../../install/cluster/all-hosts.ts';
+import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../../install/cluster/rollout.ts';
+import { staleClusterRecordAdvice } from '../../cluster-record/shared-record.ts';
+import { previewOfPlan } from '../../runner/admission.ts';
+import type { Change } from '../../runner/change.ts';
+import { previewAgainAdvice } from '../../runner/data-consent.ts';
+import { dataLossReportOf } from './account.ts';
+import { recoveryConsentOf } from './consent.ts';
+import { findRecoveryFacts, type RecoveryFacts, refuseWithoutCaKey } from './facts.ts';
+import { refuseIfMajorityReturned } from './majority-lost.ts';
+import { newRecoverySteps, resumedRecoverySteps } from './recovery-steps.ts';
+import { recoveryCandidatesOf } from './remains.ts';
+import { describeSupersededRecovery } from './unfinished.ts';
+import { type RecoveryVerdict, recoveryVerdictOf } from './verdict.ts';
+
+type Agreed = Pick<RecoveryRequest, 'survivors' | 'acceptLoss'>;
+
+interface Order extends RecoveryPreviewRequest {
+  /** Omitted for a preview. */
+  readonly agreed?: Agreed;
+  /** Ends the reading for a preview. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningDeps> = {
+  name: 'recover',
+  planLater: {
+    outline: ({ store }, { clusterId, agreed }) => ({
+      ...headOf(store.cluster(clusterId), agreed?.survivors ?? []),
+      // These steps precede the reading of the disks, which is slow.
+      steps: [
+        { title: 'Check that this console has the CA key', risk: 'none', run: refuseWithoutCaKey },
+        installMissingRuntimes(agreed?.survivors ?? []),
+      ],
+    }),
+    row: {
+      step: 'Read the disks',
+      detail({ nodes }) {
+        const read = nodes.filter(({ disks }) => disks.length > 0).map(({ member }) => member.name);
+        return read.length === 0 ? 'no disk has data' : `read from ${formatList(read)}`;
+      },
+    },
+  },
+  async observe(deps, { clusterId, without, agreed, signal = new AbortController().signal }, work) {
+    // The preview already waited for the other hosts. Any host that has returned since is connected by now.
+    const asks = ({ nodeId, hostId }: StoredMember) =>
+      agreed === undefined || agreed.survivors.includes(nodeId) || deps.hosts.isReachable(hostId);
+    const scan = { signal: work?.run.signal ?? signal, log: work?.log, asks, without };
+    const facts = await findRecoveryFacts(deps, deps.store.cluster(clusterId), scan);
+    if (agreed !== undefined) return facts;
+    // Check for a newer record. If another console has moved or replaced the data, the disks would seem to have lost it.
+    const nodeIds = recoveryVerdictOf(facts).nodes.flatMap(({ nodeId, survives }) => (survives ? nodeId : []));
+    return { ...facts, behind: await staleClusterRecordAdvice(deps, facts.cluster, { signal, nodeIds }) };
+  },
+  plan({ agreed }, facts) {
+    const verdict = recoveryVerdictOf(facts);
+    const { continues, refusals, warnings } = verdict;
+    const survivors = facts.nodes.filter((_, at) => verdict.nodes[at]?.survives);
+    const lost = facts.nodes
+      .filter(({ trouble, member }) => trouble?.kind === 'away' && (member.isLeaving || !continues))
+      .map(({ member }) => member);
+    const acceptLoss = agreed?.acceptLoss === true;
+    const { steps, outcome } = continues
+      ? resumedRecoverySteps(facts, survivors)
+      : newRecoverySteps(facts, { survivors, acceptLoss });
+    const checkConsent = (work: ClusterStepContext) => refuseIfMajorityReturned(work, lost);
+    const command = { kind: 'recover' as const, without: [...facts.without] };
+    const obstacle = facts.missingKey ?? (agreed && refusals.length === 0 && whatIsNotAgreed(facts, verdict, agreed));
+    return {
+      ...headOf(
+        facts.cluster,
+        survivors.map(({ member }) => member.nodeId),
+      ),
+      ...(continues && { title: `Finish the recovery of ${facts.cluster.name}` }),
+      refusals: [...refusals, ...(obstacle ? [obstacle] : [])],
+      warnings: facts.missingKey ? [] : warnings,
+      resume: { order: { kind: 'continueChange', cluster: facts.cluster.name, command } },
+      consent: recoveryConsentOf(facts, continues),
+      downgrade: downgradeTo(facts.releaseVersion, [facts.cluster.releaseVersion]),
+      steps: steps.map((step) =>
+        ['stopsVoter', 'touchesData'].includes(step.risk) ? { ...step, checkConsent } : step,
+      ),
+      outcome,
+      onFailure: async (work, error) => abandonIfReturned(work, await reseedPlanDefaults.onFailure(work, error)),
+    };
+  },
+};
+
+export function recoveryPreviewOf(facts: RecoveryFacts): RecoveryPreview {
+  const { continues, nodes, refusals, losesAll } = recoveryVerdictOf(facts);
+  const order = { clusterId: facts.cluster.clusterId, without: [...facts.without] };
+  return {
+    ...previewOfPlan(recoveryChange.plan(order, facts)),
+    nodes,
+    account: continues || refusals.length > 0 ? null : dataLossReportOf(facts),
+    losesAll,
+    savesMemory: !continues && facts.toRescue !== null,
+    consent: asRecoveryConsent(recoveryConsentOf(facts, continues)),
+  };
+}
+
+function headOf(cluster: StoredCluster, survivors: readonly string[]) {
+  const { name } = cluster;
+  return {
+    kind: 'clusterRecover',
+    title: `Recover ${name}`,
+    cluster,
+    confirms: {
+      name,
+      refusal: `Recovering ${name} may lose acknowledged writes. The cluster name was not entered as confirmation.`,
+    },
+    lock: { nodeIds: survivors },
+    unfinished: reseedPlanDefaults.unfinished,
+    touches: reseedPlanDefaults.touches,
+  } as const;
+}
+
+/** Returns a refusal unless this is the recovery that the operator has accepted. */
+function whatIsNotAgreed(
+  facts: RecoveryFacts,
+  { nodes, losesAll }: RecoveryVerdict,
+  { survivors, acceptLoss }: Agreed,
+): FailureError | null {
+  const cluster = facts.cluster.name;
+  const now = nodes.filter(({ survives }) => survives);
+  if (now.length !== new Set(survivors).size || now.some(({ nodeId }) => !survivors.includes(nodeId)))
+    return new FailureError({
+      kind: 'stale',
+      message: `The nodes that can be recovered are now ${formatList(now.map(({ name }) => name))}, which differs from the preview. Nothing was changed.`,
+      nextStep: 'Review the data loss report again.',
+      remedies: [{ kind: 'recoverCluster', cluster }],
+    });
+  const unread = facts.nodes.filter((node) => node.unread).map(({ host }) => host);
+  if (unread.length > 0)
+    return new FailureError({
+      kind: 'stale',
+      message: `The data on ${formatList(unread)} could not be read, because there is no runtime. No data was changed.`,
+      nextStep: 'Run this again, which installs the runtime.',
+      remedies: [{ kind: 'recoverCluster', cluster }],
+    });
+  if (losesAll && !acceptLoss)
+    return new FailureError({
+      kind: 'lossNotAccepted',
+      message: `${facts.isOvertaken ? describeSupersededRecovery(facts) : `Nothing is left of the current data of ${cluster}.`} Nothing was changed.`,
+      nextStep: `Bring back a disk that has the data, or accept the loss${facts.isOvertaken ? '' : ' and restore a backup afterwards'}.`,
+    });
+  return null;
+}
+
+/**
+ * Abandons the recovery if the lost majority has returned, because a single write to the recovered nodes would
+ * supersede that majority.
+ */
+async function abandonIfReturned(work: ClusterStepContext, cause: unknown): Promise<unknown> {
+  const cluster = work.deps.store.cluster(work.cluster.clusterId);
+  const failure = failureOf(cause);
+  if (failure.kind !== 'consentOutdated' || !cluster.order || unfinishedReseed(cluster)?.stage !== 'begun')
+    return cause;
+  const outcome = await abandonReseedUnderLock(work, cluster.order).catch(() => null);
+  if (outcome === null) return cause;
+  const message = `${failure.message} ${outcome}`;
+  return new FailureError({ ...failure, message, ...asNextStep(previewAgainAdvice(cluster.name)) }, { cause });
+}
+
+/**
+ * A preview changes no host, so it cannot read the data on a reinstalled host, which has no runtime. The recovery
+ * therefore installs missing runtimes first. `survivors`: the surviving nodes' ids, as in the preview.
+ */
+const installMissingRuntimes = (survivors: readonly string[]): ClusterStep => ({
+  title: 'Install the runtime where it is needed to read data',
+  // The step takes the lock itself, because most recoveries change nothing here.
+  risk: 'none',
+  async run(work) {
+    const { deps, cluster, claim } = work;
+    const { members } = deps.nodes.status(cluster.clusterId);
+    const reporting = new Set(members.flatMap(({ fresh, nodeId }) => (fresh ? nodeId : [])));
+    const reached = recoveryCandidatesOf(deps, cluster).filter(
+      ({ nodeId, hostId }) => !reporting.has(nodeId) && (survivors.includes(nodeId) || deps.hosts.isReachable(hostId)),
+    );
+    const needs = await Promise.all(reached.map((member) => needsRuntime(work, member)));
+    const waiting = reached.filter((_, at) => needs[at]);
+    if (waiting.length === 0) return;
+    await claim.take();
+    await mapHostsInParallel(waiting, async (member) => void (await installRuntime(work, member)));
+  },
+});
+
+/** A failure is reported when the disks are read. */
+async function needsRuntime(
+  { deps, cluster, run: { signal } }: ClusterStepContext,
+  member: StoredMember,
+): Promise<boolean> {
+  try {
+    const { place, dataDir, login } = await connectToNodeHost(deps, { cluster, member }, signal);
+    const input = { place, dataDir, generation: generationOf(cluster), withSetAside: true };
+    const { paths, withoutRuntime } = await deps.port.read(listDataFolders, input, { login, signal });
+    return paths.length > 0 && withoutRuntime !== null;
+  } catch {
+    signal.throwIfAborted();
+    return false;
+  }
+}

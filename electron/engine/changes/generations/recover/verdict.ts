@@ -1,0 +1,316 @@
+/** Judges whether a recovery may run, which nodes go on, and what it cannot prevent. Pure. */
+
+import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { certificateRenewalRemedy } from '../../../../contract/model/certificates.ts';
+import type { RecoveredNode } from '../../../../contract/changes/recovery.ts';
+import { isServing } from '../../../monitoring/status/cluster-status.ts';
+import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
+import { type Advice, advice, joinAdvice } from '../../../state/failures/pure/advice.ts';
+import { generationOf, sharesPort } from '../../../state/store/records.ts';
+import { settingLossWarnings } from '../../install/cluster/new-settings.ts';
+import { logsDiffer, describeUnusedDisk } from '../data-folders/pure/compatible-disks.ts';
+import { releaseChangeWarnings } from '../../runner/downgrade.ts';
+import type { RecoveryFacts } from './facts.ts';
+import type { SurveyedNode } from './find-disks.ts';
+import { rivalGenerationSince, unreadCurrentNodes } from './remains.ts';
+import {
+  laterWritesWarnings,
+  unfinishedReseedRefusals,
+  describeSupersededRecovery,
+  unreadMembers,
+} from './unfinished.ts';
+
+export interface RecoveryVerdict {
+  /** The run only finishes an interrupted recovery. */
+  readonly continues: boolean;
+  readonly nodes: RecoveredNode[];
+  readonly refusals: readonly Advice[];
+  readonly warnings: readonly Advice[];
+  /** Nothing is left of the present generation, so the loss must be accepted. */
+  readonly losesAll: boolean;
+}
+
+export function recoveryVerdictOf(facts: RecoveryFacts): RecoveryVerdict {
+  const { cluster, plan, generation } = facts;
+  const continues = isContinued(facts);
+  const nodes = facts.nodes.map((node) => nodeOf(node, facts));
+  const survivors = nodes.filter(({ survives }) => survives);
+  const ofOrder = unfinishedReseedRefusals(facts, continues);
+  const behind = facts.behind ? [facts.behind] : [];
+  if (continues) {
+    const former = nodes.filter((_, at) => facts.nodes[at]?.member.isLeaving);
+    const warnings =
+      ofOrder.length === 0 ? [...laterWritesWarnings(facts, continues), ...formerWarnings(facts, former)] : [];
+    const shown = nodes.map((node, at) => {
+      const isLeftOut = !former.includes(node) && (!node.survives || facts.nodes[at]?.isEmptied);
+      return isLeftOut ? { ...node, survives: false, staysMember: true } : node;
+    });
+    return { continues, nodes: shown, refusals: [...behind, ...ofOrder], warnings, losesAll: false };
+  }
+  const refusals = [ofOrder, refusalsOf(facts, survivors), behind].find(({ length }) => length > 0) ?? [];
+  const hasNothing = (plan.upTo === 0 || hasOnlyItsSeed(facts)) && unreadCurrentNodes(facts).length === 0;
+  const losesAll = facts.isOvertaken
+    ? unreadMembers(facts).length > 0
+    : generation < generationOf(cluster) || hasNothing || rivalGenerationSince(facts) !== null;
+  const warnings = [
+    ...restoreWarnings(facts),
+    ...reinstalledWarnings(facts),
+    ...lossWarnings(facts, losesAll),
+    ...(generation === generationOf(cluster) ? laterWritesWarnings(facts, continues) : []),
+    ...formerWarnings(facts, nodes),
+    ...otherWarnings(facts, survivors),
+    ...(hasExpired(facts, survivors) ? [renewal(facts, 'afterwards')] : []),
+  ];
+  return { continues, nodes, refusals, warnings: refusals.length === 0 ? warnings : [], losesAll };
+}
+
+/**
+ * True if an interrupted recovery can resume rather than restart. It can resume without a minority of nodes that are
+ * wiped, or that are unreachable while the others serve.
+ */
+function isContinued({ isBegun, nodes, without, status }: RecoveryFacts): boolean {
+  const members = nodes.filter(({ member }) => !member.isLeaving);
+  const isSpared = ({ trouble }: SurveyedNode) => trouble?.kind === 'away' && isServing(status) === true;
+  if (!isBegun || !members.every((node) => isFit(node, without) || isSpared(node))) return false;
+  return isMajority(members.filter(({ trouble, isEmptied }) => trouble === null && !isEmptied).length, members.length);
+}
+
+/** The generation has served, and nothing is left of what it wrote. */
+function hasOnlyItsSeed({ cluster, disks }: RecoveryFacts): boolean {
+  const hasServed = cluster.beginnings?.at(-1)?.hasServed === true;
+  return hasServed && disks.every(({ source, survey }) => 'seed' in source || survey.chosenUpTo === 0);
+}
+
+function isFit({ member, trouble, isWritable }: SurveyedNode, without: readonly string[]): boolean {
+  return trouble === null && isWritable && member.moving === null && !without.includes(member.nodeId);
+}
+
+function mayGoOn(node: SurveyedNode, { nodes, without, status }: RecoveryFacts): boolean {
+  // An interrupted replacement has not yet deleted the removed node whose ports this node is meant to take.
+  const lacksPorts = status.leaving.some((old) => !old.former && sharesPort(old, node.member));
+  if (lacksPorts && node.disks.length === 0 && nodes.some((one) => one !== node && isFit(one, without))) return false;
+  // A former member may hold the only copy of some writes. It rejoins only if no current member survives.
+  const isNeeded = !node.member.isLeaving || nodes.every((one) => one.member.isLeaving || !isFit(one, without));
+  return isNeeded && isFit(node, without);
+}
+
+function nodeOf(node: SurveyedNode, facts: RecoveryFacts): RecoveredNode {
+  const { member, host, trouble, disks, unread } = node;
+  const disk = trouble?.kind ?? (unread ? 'unreadable' : disks.length === 0 ? 'empty' : 'read');
+  // A node and the one that was to replace it on its host cannot both run.
+  const survives = facts.nodes.find((one) => sharesPort(one.member, member) && mayGoOn(one, facts)) === node;
+  return { nodeId: member.nodeId, name: member.name, host, disk, found: describeFound(node, facts), survives };
+}
+
+function describeFound(
+  { member, trouble, disks, isWritable, unread }: SurveyedNode,
+  { cluster, plan }: RecoveryFacts,
+): string {
+  if (trouble !== null)
+    return trouble.kind === 'away' ? 'its host does not respond' : `cannot be read: ${trouble.text}`;
+  const held = disks.map(({ survey: { generationId, chosenUpTo, accepted, troubles } }) => {
+    const { number } = parseGenerationId(generationId ?? '');
+    const of = number === generationOf(cluster) ? '' : `generation ${number}, `;
+    const more = accepted.length === 0 ? '' : `, accepted up to ${accepted.at(-1)?.upTo}`;
+    return [`${of}chosen up to slot ${chosenUpTo}${more}`, ...troubles].join('; ');
+  });
+  const unfit = [
+    ...plan.unused
+      .filter(({ disk, why }) => why !== 'undecided' && disks.includes(disk))
+      .map(({ why }) => `not used: ${describeUnusedDisk(why)}`),
+    ...(isWritable ? [] : ['its disk is read-only']),
+    ...(member.moving ? ['its data is only partly moved'] : []),
+  ];
+  return [...(held.length === 0 ? [unread ? describeUnread(unread.generationId) : 'no data'] : held), ...unfit].join(
+    '; ',
+  );
+}
+
+function describeUnread(generationId: string | null): string {
+  const what =
+    generationId === null
+      ? 'data without a superblock'
+      : `its data of generation ${parseGenerationId(generationId).number}`;
+  return `has ${what}; not read yet, because its host has no runtime`;
+}
+
+function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): Advice[] {
+  const { cluster, status, serving, nodes } = facts;
+  const { name } = cluster;
+  if (cluster.lifecycle === 'destroying') return [`${name} is partly destroyed.`];
+  if (facts.isBehind) {
+    const host = nodes.find(({ trouble }) => trouble === null)?.host;
+    return [
+      advice(`Another console has recovered or restored ${name}. Adopt it again.`, { kind: 'adoptCluster', host }),
+    ];
+  }
+  if (isServing(status) === true) {
+    const replace = advice('Replace the nodes that are lost.', { kind: 'replaceNode', cluster: name });
+    const isWhole = status.working.length === status.voters.length;
+    return [joinAdvice([`${name} has a quorum, so there is nothing to recover.`, ...(isWhole ? [] : [replace])])];
+  }
+  const isReturning = (node: string) =>
+    survivors.some((one) => one.name === node) && nodes.some(({ member }) => member.name === node && member.isLeaving);
+  const following = status.members.filter(({ sample }) => isServing(status) === null && sample?.believedLeader);
+  const signs = [
+    ...following.map((member) => `${member.name} follows a leader`),
+    // Former members that take the place of an interrupted recovery's nodes are stopped and read first.
+    ...serving.filter((node) => !isReturning(node)).map((node) => `${node} serves clients`),
+  ];
+  if (signs.length > 0)
+    return [
+      advice(
+        `The majority of ${name} is not lost, although this console cannot reach it: ${formatList(signs)}. A recovery would create a second cluster alongside it. Restore connectivity to the hosts.`,
+        { kind: 'checkHosts', hosts: nodes.filter(({ trouble }) => trouble !== null).map(({ host }) => host) },
+      ),
+    ];
+  if (survivors.length > 0) return [...splitRefusals(facts), ...certificateRefusals(facts, survivors)];
+  const why = nodes.map(
+    (node) =>
+      `${node.member.name}: ${facts.without.includes(node.member.nodeId) ? 'left out' : describeFound(node, facts)}`,
+  );
+  const remedy = nodes.some(({ trouble }) => trouble?.kind === 'unreadable')
+    ? 'Make the data readable, then run this again. If it is lost,'
+    : 'Bring back a host with a writable disk, or';
+  return [
+    advice(`No node of ${name} can be recovered (${why.join('; ')}). ${remedy} restore a backup as a new cluster.`, {
+      kind: 'restoreBackup',
+    }),
+  ];
+}
+
+/** Only the operator can say which of the divergent logs to keep. */
+function splitRefusals({ nodes, plan }: RecoveryFacts): Advice[] {
+  const undecided = plan.unused.filter(({ why }) => why === 'undecided');
+  if (undecided.length === 0) return [];
+  const isParty = ({ disks }: SurveyedNode) =>
+    disks.some((own) => undecided.some(({ disk }) => disk === own || logsDiffer(disk, own)));
+  const names = formatList(nodes.filter(isParty).map(({ member }) => member.name));
+  const text = `The logs of ${names} differ, and neither side has a majority, so they cannot be combined. Back up each side. Then choose the side to discard, and specify only its nodes with --without: their disks are not used.`;
+  return [advice(text, { kind: 'readRunbook', runbook: 'replicas-differ' })];
+}
+
+function certificateRefusals(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): Advice[] {
+  const { cluster, nodes, unasked } = facts;
+  // A certificate renewal reaches only members that are still installed. Former members get new certificates when they
+  // rejoin.
+  const canRenew = nodes.some(({ member, disks }) => !member.isLeaving && disks.length > 0);
+  const refusals = canRenew && hasExpired(facts, survivors) ? [renewal(facts, 'first')] : [];
+  const running = nodes.filter(({ member, trouble }) => trouble?.kind === 'away' && unasked.includes(member.name));
+  if (running.length === 0) return refusals;
+  const hosts = running.map(({ host }) => host);
+  const text = `The majority of ${cluster.name} may not be lost: the client port on ${formatList(hosts)} is open, but presents a certificate that has expired or is not trusted. Clients that are still connected may be served. Restore connectivity to the hosts, turn them off, or block that port.`;
+  return [...refusals, advice(text, { kind: 'checkHosts', hosts })];
+}
+
+function hasExpired({ expired }: RecoveryFacts, survivors: readonly RecoveredNode[]): boolean {
+  return survivors.some(({ nodeId }) => expired.includes(nodeId));
+}
+
+function renewal({ cluster: { name }, status }: RecoveryFacts, when: 'first' | 'afterwards'): Advice {
+  const text = `Certificates of ${name} have expired, so the recovered nodes could not serve any client. Renew them ${when}; renewal does not need a majority.`;
+  return advice(text, certificateRenewalRemedy(name, status.keys));
+}
+
+function restoreWarnings({ cluster, generation }: RecoveryFacts): Advice[] {
+  const { kind, stage } = unfinishedReseed(cluster) ?? {};
+  if (kind === 'recover' || stage !== 'begun' || generation < generationOf(cluster)) return [];
+  const text = `This continues with the data of the interrupted restore. The earlier data on the disks is set aside, and you can roll back to it afterwards.`;
+  return [advice(text, { kind: 'showSetAside', cluster: cluster.name })];
+}
+
+/** An apply keeps the members, the revision and the leases, so it is preferable if it can bring a quorum back. */
+function reinstalledWarnings(facts: RecoveryFacts): Advice[] {
+  const { cluster, nodes, status } = facts;
+  const unread = unreadCurrentNodes(facts);
+  const withData = nodes.filter((node) => !node.member.isLeaving && (unread.includes(node) || node.disks.length > 0));
+  if (unread.length === 0 || withData.length < status.quorumSize || nodes.some(({ isEmptied }) => isEmptied)) return [];
+  const text = `A quorum of the nodes still has its data, so a recovery may not be needed. Apply the plan first, which reinstalls ${formatList(unread.map(({ member }) => member.name))} with that data.`;
+  return [advice(text, { kind: 'applyPlan', cluster: cluster.name })];
+}
+
+function lossWarnings(facts: RecoveryFacts, losesAll: boolean): Advice[] {
+  const { cluster, generation, plan, nodes, status } = facts;
+  const { name } = cluster;
+  const unread = nodes.filter(({ trouble }) => trouble?.kind === 'unreadable').map(({ member }) => member.name);
+  const stopped = status.members.filter(({ service }) => service?.state === 'stopped');
+  const warnings: Advice[] = [];
+  if (facts.isOvertaken) warnings.push(describeSupersededRecovery(facts));
+  else if (rivalGenerationSince(facts) !== null) {
+    const text = `Another console has started to recover or restore ${name}, and these disks have only the earlier data. All writes since then would be lost. If the host of one of its nodes can be reached, adopt ${name} from that host instead.`;
+    warnings.push(advice(text, { kind: 'adoptCluster' }));
+  } else if (losesAll && nodes.some((node) => node.unread))
+    warnings.push(
+      `No data of the current generation was found. The data that was not read yet may be all that is left of ${name}.`,
+    );
+  else if (losesAll) {
+    const data = generation < generationOf(cluster) ? `of generation ${generation}, from before` : 'that it had after';
+    const begins = plan.upTo === 0 ? 'empty' : `with the data ${data} the last restore or recovery`;
+    const text = `Nothing is left of the current data, so ${name} would start ${begins}. Stop its clients first, and restore a backup afterwards. If another console has moved it to other hosts, adopt it from those hosts instead.`;
+    warnings.push(advice(text, { kind: 'restoreInPlace', cluster: name }));
+  }
+  if (unread.length > 0)
+    warnings.push(
+      `The data of ${formatList(unread)} cannot be read, and may have later writes. If you can repair that, do so first.`,
+    );
+  for (const { member, disks } of nodes) {
+    const why = plan.unused.find(({ disk }) => disks.includes(disk))?.why;
+    if (why === 'odd' || why === 'leftOut')
+      warnings.push(
+        advice(
+          `The disk of ${member.name} is not used: ${describeUnusedDisk(why)}. It may have the only copy of acknowledged writes. Its data is kept on its host.`,
+          { kind: 'readRunbook', runbook: 'replicas-differ' },
+        ),
+      );
+  }
+  if (plan.isComplete && rivalGenerationSince(facts) === null)
+    warnings.push(
+      advice(
+        'A quorum of the disks is intact. If their nodes can be started and reach each other, no recovery is needed.',
+        ...stopped.map((member) => ({ kind: 'startNode', cluster: name, node: member.name }) as const),
+      ),
+    );
+  return warnings;
+}
+
+function formerWarnings(
+  { cluster, releaseVersion, status, isBegun }: RecoveryFacts,
+  nodes: readonly RecoveredNode[],
+): Advice[] {
+  const former = nodes.filter(({ survives }) => !survives);
+  if (former.length === 0) return [];
+  const names = formatList(former.map(({ name }) => name));
+  const warnings: Advice[] = [
+    `${names} will be ${former.length === 1 ? 'a former member' : 'former members'}: rejected by the recovered nodes, and permanently stopped once the recovered nodes have served clients and this console reaches ${former.length === 1 ? 'its host' : 'their hosts'}. The data there is kept.`,
+  ];
+  const away = former.filter(({ disk }) => disk === 'away');
+  if (away.length === 0) return warnings;
+  const hosts = formatList(away.map(({ host }) => host));
+  const [is, its] = away.length === 1 ? ['is', 'its node'] : ['are', 'their nodes'];
+  const can =
+    isBegun || away.length >= status.quorumSize
+      ? 'can form a quorum and acknowledge writes that the recovered cluster never gets, and grant the same locks a second time'
+      : 'can serve serializable reads from the old data';
+  const learns =
+    cluster.releaseVersion === releaseVersion && !isBegun
+      ? 'A former member also stops automatically when it reaches a recovered node.'
+      : 'A former member that runs an earlier release does not stop automatically: only a console can stop it.';
+  return [
+    ...warnings,
+    `Synod cannot tell whether ${hosts} ${is} dead or only cut off. Until ${away.length === 1 ? 'it' : 'they'} can be reached, ${its} ${can}. Make sure that ${hosts} ${is} powered off, or that no client can reach ${away.length === 1 ? 'it' : 'them'}. ${learns}`,
+  ];
+}
+
+function otherWarnings({ cluster, releaseVersion }: RecoveryFacts, survivors: readonly RecoveredNode[]): Advice[] {
+  const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
+  const warnings = settingLossWarnings(cluster);
+  if (unmanaged.length > 0)
+    warnings.push(
+      `No console has installed ${formatList(unmanaged)}: stop each such node manually. Its disk is not read.`,
+    );
+  warnings.push(...releaseChangeWarnings(cluster, releaseVersion));
+  if (survivors.length < 3) warnings.push(`Afterwards ${cluster.name} tolerates no failure until you add nodes.`);
+  return warnings;
+}

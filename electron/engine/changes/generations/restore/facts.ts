@@ -1,0 +1,146 @@
+/** Reads what a restore in place depends on: its source, the hosts that answer, and any unfinished request. */
+
+import type { ClusterKeysView } from '../../../../contract/model/certificates.ts';
+import type { KeyChangeCounts, InPlaceRestoreRequest } from '../../../../contract/changes/restore.ts';
+import { blockingReseedAdvice } from '../../../monitoring/status/unfinished.ts';
+import { describeUnfinishedReseed } from '../../../monitoring/status/unfinished-order.ts';
+import { unfinishedReseed, nodesAwaitingDataRollback } from '../../../state/store/pure/reseed-states.ts';
+import { FailureError } from '../../../state/failures/failure.ts';
+import type { Advice } from '../../../state/failures/pure/advice.ts';
+import { generationOf, type StoredCluster, type StoredHost, type StoredMember } from '../../../state/store/records.ts';
+import type { ClusterContext } from '../../install/host/context.ts';
+import { staleClusterRecordAdvice } from '../../cluster-record/shared-record.ts';
+import { catchRefusal } from '../../runner/admission.ts';
+import { refuseIfUnfinished, unfinishedChangeError } from '../../runner/conflicts.ts';
+import { awaitHostReports } from '../../runner/follow.ts';
+import { nodesStoppedOnPurpose } from '../../runner/stopped-nodes.ts';
+import { judgeRestoreCommand, pendingUndoGeneration } from './consent.ts';
+import { restoreSourceFromBackup } from './from-backup.ts';
+import { restoreSourceFromOldGeneration } from './from-set-aside.ts';
+import { answeringNodes, fetchRestoreImpact } from './present-data.ts';
+import type { ResolvedRestoreSource } from './source.ts';
+
+export interface RestoreInput extends InPlaceRestoreRequest {
+  /** Only a preview reads all keys to compare them. */
+  readonly isPreview?: true;
+}
+
+export interface RestoreFacts {
+  readonly cluster: StoredCluster;
+  /** The present generation when the source was read. */
+  readonly generation: number;
+  readonly members: readonly Pick<StoredMember, 'nodeId' | 'name' | 'moving'>[];
+  readonly hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[];
+  /** Names of the hosts that do not answer. */
+  readonly away: readonly string[];
+  /** Names of the nodes that were stopped on purpose. */
+  readonly stopped: readonly string[];
+  /** One of the cluster's certificates has expired. */
+  readonly isExpired: boolean;
+  readonly certificates?: ClusterKeysView | null;
+  readonly source: ResolvedRestoreSource;
+  readonly keys: KeyChangeCounts | null;
+  /** The data is from a cluster that has recorded changes. */
+  readonly hasStamps?: boolean;
+  /** Whether authentication is on. null: unknown. */
+  readonly auth: Readonly<Record<'now' | 'after', boolean | null>>;
+  /** The release that this console installs. */
+  readonly releaseVersion: string;
+  /** Why this console's record is outdated. null: it is current, or the run has not checked yet. */
+  readonly behind: Advice | null;
+  /** The CA key is missing, or another restore or recovery is unfinished. */
+  readonly refusal?: FailureError | null;
+}
+
+const NOT_COMPARED = { keys: null, auth: { now: null, after: null } };
+
+/**
+ * Throws FailureError `notFound`, `badBackup`, `nothingSetAside`, or `unfinishedChange` if an unfinished change keeps
+ * the source from being found.
+ */
+export async function observeRestore(deps: ClusterContext, order: RestoreInput): Promise<RestoreFacts> {
+  const before = deps.store.cluster(order.clusterId);
+  const [source, found] = await Promise.all([sourceOf(deps, before, order), circumstancesOf(deps, before)]);
+  // Reread the cluster, because its nodes may have reported in the meantime that they are serving.
+  const cluster = deps.store.cluster(order.clusterId);
+  const { continues, isAnother } = judgeRestoreCommand(cluster, source.command(order.revisionBump));
+  const other = isAnother ? blockingReseedAdvice(deps.nodes.status(cluster.clusterId)) : null;
+  const missingKey = await catchRefusal(deps.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name));
+  const refusal =
+    missingKey ?? (other === null ? unfinishedAbandonError(deps, cluster, found.away) : unfinishedChangeError(other));
+  const [compared, behind] =
+    order.isPreview && refusal === null
+      ? await Promise.all([
+          continues ? NOT_COMPARED : compare(deps, cluster, source),
+          staleClusterRecordAdvice(deps, cluster),
+        ])
+      : [NOT_COMPARED, null];
+  const releaseVersion = deps.resources.nodeBundleVersion;
+  return { ...found, ...compared, cluster, generation: generationOf(before), source, behind, refusal, releaseVersion };
+}
+
+/**
+ * Returns an error if an interrupted abandonment is still pending on a reachable host. Unreachable hosts do not count,
+ * because the restore skips them anyway.
+ */
+export function unfinishedAbandonError(
+  { store, hosts }: ClusterContext,
+  cluster: StoredCluster,
+  away: readonly string[],
+) {
+  const waiting = store
+    .listMembers(cluster.clusterId)
+    .filter(({ nodeId }) => nodesAwaitingDataRollback(cluster).includes(nodeId));
+  const said =
+    waiting.some(({ hostId }) => !away.includes(hosts.get(hostId).name)) && describeUnfinishedReseed(cluster);
+  return said ? unfinishedChangeError(said) : null;
+}
+
+async function sourceOf(
+  deps: ClusterContext,
+  cluster: StoredCluster,
+  { source }: InPlaceRestoreRequest,
+): Promise<ResolvedRestoreSource> {
+  if (source.kind === 'backup') return restoreSourceFromBackup(deps, cluster, source);
+  // Report an unfinished change first. Otherwise the error would only say that no data is set aside, and hide the cause.
+  if (unfinishedReseed(cluster)?.kind !== 'undoRestore') refuseIfUnfinished(await stillUnfinished(deps, cluster));
+  return restoreSourceFromOldGeneration(
+    deps,
+    deps.store.cluster(cluster.clusterId),
+    source.generation ?? pendingUndoGeneration(cluster),
+  ).catch((error: unknown) => {
+    // The data may be on hosts that an outdated console does not know.
+    const { behind } = deps.nodes.status(cluster.clusterId);
+    throw behind?.kind === 'behind' ? new FailureError(behind) : error;
+  });
+}
+
+/** A newly started engine must wait for samples first, because the nodes may have served while it was down. */
+async function stillUnfinished({ nodes }: ClusterContext, cluster: StoredCluster): Promise<Advice | null> {
+  const blocking = () => blockingReseedAdvice(nodes.status(cluster.clusterId));
+  if (blocking() !== null) await awaitHostReports(nodes, cluster, ({ members }) => members.every(({ fresh }) => fresh));
+  return blocking();
+}
+
+async function circumstancesOf({ store, audit, hosts, dates, clock, port }: ClusterContext, cluster: StoredCluster) {
+  const members = store.listMembers(cluster.clusterId);
+  const ends = await Promise.allSettled(members.map(({ hostId }) => port.connect({ hostId, asRoot: false })));
+  const away = members.filter((_, at) => ends[at]?.status === 'rejected').map(({ hostId }) => hosts.get(hostId).name);
+  const isExpired = (dates.expireAtUnixMs(cluster.clusterId) ?? Number.POSITIVE_INFINITY) < clock();
+  const stopped = nodesStoppedOnPurpose({ store, audit }, cluster.clusterId);
+  return {
+    members,
+    hosts: members.map(({ hostId }) => hosts.get(hostId)),
+    away,
+    stopped: members.filter(({ nodeId }) => stopped.has(nodeId)).map(({ name }) => name),
+    isExpired,
+    certificates: dates.keysState(cluster.clusterId),
+  };
+}
+
+async function compare(deps: ClusterContext, cluster: StoredCluster, source: ResolvedRestoreSource) {
+  const [wanted, nodes] = await Promise.all([source.keys(), answeringNodes(deps, cluster)]);
+  const present = wanted && (await fetchRestoreImpact(nodes, wanted));
+  const auth = { now: present?.isAuthEnabled ?? null, after: wanted?.isAuthEnabled ?? null };
+  return { keys: present?.changes ?? null, auth, hasStamps: wanted?.hasStamps ?? false };
+}

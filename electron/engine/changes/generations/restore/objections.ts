@@ -1,0 +1,89 @@
+/** Finds the objections to an in-place restore. Pure. */
+import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { formatList, formatDistinctByteSizes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { certificateRenewalRemedy } from '../../../../contract/model/certificates.ts';
+import { type Advice, advice, asLossWarning } from '../../../state/failures/pure/advice.ts';
+import { settingLossWarnings } from '../../install/cluster/new-settings.ts';
+import { releaseChangeWarnings } from '../../runner/downgrade.ts';
+import type { RestoreFacts } from './facts.ts';
+
+export function restoreRefusals({ cluster, members, away, isExpired, certificates, behind }: RestoreFacts): Advice[] {
+  const { name, lifecycle } = cluster;
+  const refusals = members.flatMap(({ name: node, moving }) =>
+    moving === null
+      ? []
+      : advice(`The data of ${node} is only partly moved. Finish the move first.`, {
+          kind: 'moveNode',
+          cluster: name,
+          node,
+          folder: moving.to ?? undefined,
+        }),
+  );
+  if (isExpired)
+    refusals.push(
+      advice(
+        `Certificates of ${name} have expired, so its nodes would be unable to reconnect to each other. Renew them first.`,
+        certificateRenewalRemedy(name, certificates),
+      ),
+    );
+  if (lifecycle === 'destroying')
+    refusals.push(
+      advice(`${name} is partly destroyed. Restore the backup as a new cluster.`, { kind: 'restoreBackup' }),
+    );
+  if (!isMajority(members.length - away.length, members.length))
+    refusals.push(
+      advice(
+        `${formatList(away)} ${away.length === 1 ? 'does' : 'do'} not respond, so the nodes there could keep running with the old data. Bring a majority of the hosts back. If they are permanently lost, recover ${name} first.`,
+        { kind: 'recoverCluster', cluster: name },
+        { kind: 'readRunbook', runbook: 'majority-lost' },
+      ),
+    );
+  return behind === null ? refusals : [behind, ...refusals];
+}
+
+function describeAuth({ now, after }: RestoreFacts['auth']): string[] {
+  if (after === true && now !== true)
+    return [
+      `Authentication is on in the backup${now === null ? '' : ', but is currently off'}. After the restore, clients that do not match a user in the backup are refused.`,
+    ];
+  return after === false && now === true
+    ? [
+        'Authentication is off in the backup, but is currently on. After the restore, every client with a certificate has full access.',
+      ]
+    : [];
+}
+
+export function restoreWarnings({
+  cluster,
+  source,
+  auth,
+  hasStamps,
+  away,
+  stopped,
+  releaseVersion,
+}: RestoreFacts): Advice[] {
+  const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
+  const [bytes, quota] = [source.backup?.snapshotBytes ?? 0, cluster.settings?.quotaBytes ?? Infinity];
+  const [size, limit] = formatDistinctByteSizes(bytes, quota);
+  const tooLarge = `The backup holds ${size}, so every put would be refused until you raise the quota of ${limit}.`;
+  return [
+    ...(bytes > quota ? [asLossWarning(tooLarge)] : []),
+    ...settingLossWarnings(cluster),
+    ...(hasStamps && !cluster.settings?.recordChanges
+      ? [
+          asLossWarning(
+            'This data has recorded changes, so the cluster can then no longer be downgraded to Synod 0.3.0.',
+          ),
+        ]
+      : []),
+    ...source.warnings,
+    ...describeAuth(auth),
+    ...away.map(
+      (host) =>
+        `${host} does not respond. Its node gets the data when you apply the plan. Until it contacts another node, it may serve serializable reads from the old data.`,
+    ),
+    ...stopped.map((node) => `${node} was stopped on purpose, but will also be started.`),
+    ...(unmanaged.length === 0 ? [] : [`Members that an etcd client has added are removed: ${formatList(unmanaged)}.`]),
+    ...releaseChangeWarnings(cluster, releaseVersion),
+  ];
+}

@@ -1,0 +1,189 @@
+import { describe, expect, it } from 'vitest';
+import { fromRestoreConsent } from '../../../../contract/changes/consent.ts';
+import type { OperationRun } from '../../../state/operations/operations.ts';
+import { foundingMemberFields, type StoredCluster } from '../../../state/store/records.ts';
+import { type ClusterStepContext, type Rollout } from '../../install/cluster/rollout.ts';
+import { DATA_REPLACEMENT_SCOPE } from '../../runner/conflicts.ts';
+import { callFailure } from '../../runner/fleet-under-test.ts';
+import type { RestoreFacts } from './facts.ts';
+import { makeRestoreSeed, restorePreviewOf, restoreChange } from './restore.ts';
+import type { ResolvedRestoreSource } from './source.ts';
+
+const backup = { format: 'etcd', slot: 1, revision: 7, auth: null, snapshotBytes: 512, snapshotSha256: '' } as const;
+const members = [1, 2, 3].map((slot) => ({ nodeId: `n-${slot}`, name: `node-${slot}`, moving: null }));
+const cluster = { clusterId: 'c-1', name: 'orders', lifecycle: 'provisioned', releaseVersion: '1' } as StoredCluster;
+const order = { clusterId: 'c-1', source: { kind: 'backup', path: '/night.backup' }, revisionBump: 1e9 } as const;
+const seed = { slot: 1, sha256: 'a', bytes: 512, revisionBump: 0, isPlanted: false };
+const source: ResolvedRestoreSource = {
+  command: (revisionBump) => ({ kind: 'restore', file: '/night.backup', sha256: 'a', revisionBump }),
+  title: 'Restore',
+  name: 'the backup',
+  about: 'It is old.',
+  ageMs: 1,
+  backup,
+  warnings: [],
+  keys: () => Promise.resolve(null),
+  makeSeed: () => Promise.resolve({ seed, revision: 7 }),
+};
+const facts: RestoreFacts = {
+  cluster,
+  generation: 1,
+  members,
+  hosts: [1, 2, 3].map((slot) => ({ hostId: `h-${slot}`, name: `db${slot}` })),
+  away: [],
+  stopped: [],
+  isExpired: false,
+  source,
+  keys: { added: 3, changed: 2, removed: 1, unchanged: 40 },
+  auth: { now: false, after: false },
+  releaseVersion: '1',
+  behind: null,
+};
+const preview = (change: Partial<RestoreFacts>) => restorePreviewOf(order, { ...facts, ...change });
+
+it('counts every key that would change, and says so if that is unknown', () => {
+  expect(preview({})).toMatchObject({ refusals: [], warnings: [] });
+  expect(preview({}).facts[1]).toBe(
+    '6 keys would change: 3 added back, 2 with a different value, 1 removed; 40 unchanged.',
+  );
+  expect(preview({ keys: null }).facts[1]).toContain('unknown');
+});
+
+it('goes on without a minority of the hosts, but not without a majority, which could serve the old data', () => {
+  expect(preview({ away: ['db3'] })).toMatchObject({ refusals: [], warnings: [expect.stringContaining('db3')] });
+  expect(preview({ away: ['db2', 'db3'] }).refusals).toEqual([expect.stringContaining('db2 and db3 do not respond')]);
+  expect(preview({ members: members.slice(1), away: ['db3'] }).refusals).toHaveLength(1);
+});
+
+it('refuses while data is half moved, because it would set aside the wrong folder', () => {
+  const moving = { from: null, to: '/srv', isCopied: false };
+  expect(preview({ members: [{ nodeId: 'n-1', name: 'node-1', moving }] }).remedies).toMatchObject([
+    { kind: 'moveNode', folder: '/srv' },
+  ]);
+});
+
+it('says what becomes of leases and locks', () => {
+  expect(preview({}).facts.join()).toMatch(/Existing leases cannot be renewed.*lock.*second holder/);
+});
+
+it('says that the nodes are upgraded on the way', () => {
+  expect(preview({ releaseVersion: '2' }).warnings).toEqual(['The nodes are also upgraded, from 1 to 2.']);
+});
+
+it('refuses to stop nodes that could not form a quorum again with their certificates', () => {
+  const paused = { authorityKey: 'copied', replacement: 'paused' } as const;
+  expect(preview({ isExpired: true, certificates: paused }).remedies).toMatchObject([{ kind: 'replaceAuthority' }]);
+  expect(preview({ isExpired: true })).toMatchObject({
+    refusals: { length: 1 },
+    remedies: [{ kind: 'rotateCertificates' }],
+  });
+});
+
+it.for([
+  [false, true, /clients that do not match a user in the backup are refused/],
+  [null, true, /^Authentication is on in the backup\./],
+  [true, false, /has full access/],
+  [true, true, /^$/],
+  [true, null, /^$/],
+] as const)('warns if authentication goes from %s to %s', ([now, after, warning]) => {
+  expect(preview({ auth: { now, after } }).warnings.join()).toMatch(warning);
+});
+
+it('refuses after another console has changed the cluster, and a cluster that is partly destroyed', () => {
+  expect(preview({ behind: 'Adopt it again.' }).refusals).toEqual(['Adopt it again.']);
+  expect(preview({ cluster: { ...cluster, lifecycle: 'destroying' } }).remedies).toEqual([{ kind: 'restoreBackup' }]);
+});
+
+describe('the plan of a restore', () => {
+  const planOf = (change: Partial<RestoreFacts>) => restoreChange.plan(order, { ...facts, ...change });
+  const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 };
+  const interrupted = {
+    ...cluster,
+    lifecycle: 'incomplete',
+    generation,
+    beginnings: [{ kind: 'restore', hasServed: true }],
+    order: { command: source.command(1e9), generation },
+  } as StoredCluster;
+
+  it('asks for the name, locks a majority, and ends the stored order', () => {
+    expect(planOf({})).toMatchObject({
+      refusals: [],
+      confirms: { name: 'orders' },
+      lock: 'majority',
+      unfinished: 'ends',
+      touches: DATA_REPLACEMENT_SCOPE,
+    });
+  });
+
+  it('uploads before it stops the nodes, and names the step at which they start', () => {
+    const { runs } = preview({ away: ['db3'] });
+    expect(runs.map((line) => line.split(' ', 2).join(' '))).toEqual(['Send the', 'Stop 2', 'Set the', 'Start 2']);
+    expect(runs[1]).toContain(`until step ${runs.length}`);
+  });
+
+  it('stops if the facts are not those of the preview, or the data was replaced while the source was read', () => {
+    const shown = preview({}).consent;
+    const consent = shown && fromRestoreConsent(cluster.clusterId, shown);
+    const failures = [
+      callFailure(planOf({}), consent),
+      callFailure(planOf({ away: ['db3'] }), consent),
+      callFailure(planOf({ cluster: { ...cluster, generation } })),
+    ];
+    expect(failures.map((failure) => failure?.kind)).toEqual([undefined, 'consentOutdated', 'consentOutdated']);
+  });
+
+  it('is accepted for one backup or generation, and for these members', () => {
+    const undo: ResolvedRestoreSource = {
+      ...source,
+      command: (revisionBump) => ({ kind: 'undoRestore', generation: 4, revisionBump }),
+    };
+    expect(preview({}).consent).toMatchObject({ source: 'a', nodeIds: ['n-1', 'n-2', 'n-3'] });
+    expect(preview({ source: undo }).consent).toMatchObject({ source: '4' });
+  });
+
+  it('checks before the stop that no quorum would keep the old data', async () => {
+    const check = async (risk: string, stopped: number[]) => {
+      const deps = {
+        nodes: { status: () => ({ voters: [1, 2, 3], quorumSize: 2 }) },
+        store: { listMembers: () => stopped.map((memberSlot) => ({ ...foundingMemberFields, memberSlot })) },
+        keysOf: () => ({ dir: '/nonexistent', known: () => null }),
+        hosts: { get: () => ({}) },
+        seeds: { of: () => null },
+      };
+      const work = { deps, cluster, claim: {} } as unknown as ClusterStepContext;
+      const [open, ...steps] = planOf({}).steps;
+      await open?.run(work);
+      for (const step of steps) if (step.risk === risk) step.checkConsent?.(work);
+    };
+    await expect(check('stopsVoter', [1])).rejects.toThrow('2 voters cannot be stopped');
+    await expect(check('stopsVoter', [1, 2])).resolves.toBeUndefined();
+    await expect(check('touchesData', [1])).resolves.toBeUndefined();
+  });
+
+  it('does not begin another generation when it is run again', () => {
+    const titles = (change: Partial<RestoreFacts>) => planOf(change).steps.map(({ title }) => title);
+    const again = { cluster: interrupted, generation: 2 };
+    expect(titles({})).toContain('Store and record the next generation');
+    expect(titles(again)).not.toContain('Store and record the next generation');
+    expect(preview(again)).toMatchObject({
+      title: 'Finish: Restore',
+      runs: { length: 1 },
+      consent: { continues: true },
+    });
+  });
+});
+
+it.for([
+  { seen: 900, first: 0, highest: 900 },
+  { seen: 900, first: 5000, highest: 5000 },
+  { seen: 3, first: 0, highest: 7 },
+])('goes on above revision $highest, whatever the backup ends at', async ({ seen, first, highest }) => {
+  const step: OperationRun['step'] = (_, action) => action({ progress: () => undefined });
+  const status = () => ({ members: [{ observation: { sample: { revision: seen } } }] });
+  const deps = { store: { listMembers: () => [] }, nodes: { status } };
+  const rollout = { deps, cluster: { ...cluster, beginnings: [{ revision: first }] }, run: { step } };
+  expect(await makeRestoreSeed(rollout as unknown as Rollout, source, 1e9)).toEqual({
+    revision: highest + 1e9,
+    seed: { ...seed, revisionBump: highest + 1e9 - 7 },
+  });
+});

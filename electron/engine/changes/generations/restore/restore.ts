@@ -1,0 +1,248 @@
+/**
+ * Restores a cluster in place, from a backup or from data that was set aside. Everything that can fail without harm
+ * comes before the nodes are stopped.
+ */
+import { pluralize } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatKeyCount } from '../../../../contract/changes/kv/change-list.ts';
+import { asRestoreConsent, consentToDataLoss, type DataLossConsent } from '../../../../contract/changes/consent.ts';
+import { downgradeTo } from '../../../../contract/changes/downgrade.ts';
+import type { KeyChangeCounts, RestorePreview } from '../../../../contract/changes/restore.ts';
+import { generationOf, type StoredMember } from '../../../state/store/records.ts';
+import { connectToNodeHost } from '../data-folders/read-folder.ts';
+import { snapshotRevisions } from '../data-folders/salvage-scripts.ts';
+import { describeSkippedRolloutHosts } from '../steps/left-out.ts';
+import {
+  continueGenerationSteps,
+  prepareGenerationSteps,
+  setClusterLifecycleStep,
+  type NextGeneration,
+  startGenerationSteps,
+} from '../steps/phases.ts';
+import { bumpSeedRevision } from '../steps/revision.ts';
+import { reseedPlanDefaults } from '../steps/stored-order.ts';
+import { readClusterRecordStep } from '../../install/cluster/phases.ts';
+import { withThisBuildVersions } from '../../install/cluster/planning.ts';
+import {
+  createRolloutSteps,
+  type ProvisioningDeps,
+  type Rollout,
+  type RolloutStep,
+  CLUSTER_WIDE_STEP,
+} from '../../install/cluster/rollout.ts';
+import { LEASES_END_WARNING } from '../steps/lease-words.ts';
+import { previewOfPlan } from '../../runner/admission.ts';
+import { type Change, sharedStepValue } from '../../runner/change.ts';
+import { dataChangeSinceConsent, outdatedPreviewError } from '../../runner/data-consent.ts';
+import { judgeRestoreCommand, describeNodesKeepingOldData } from './consent.ts';
+import { observeRestore, type RestoreFacts, type RestoreInput } from './facts.ts';
+import { restoreRefusals, restoreWarnings } from './objections.ts';
+import { answeringNodes } from './present-data.ts';
+import type { ResolvedRestoreSource } from './source.ts';
+
+const READ = { ...CLUSTER_WIDE_STEP, step: 'Read the data to restore' };
+const FIND_HIGHEST = { ...CLUSTER_WIDE_STEP, step: 'Find the highest revision' };
+/** An upper bound on plausible revisions, because a damaged header may contain any value. */
+const MAX_BELIEVED = 2 ** 51;
+
+export const restoreChange: Change<RestoreInput, RestoreFacts, ProvisioningDeps> = {
+  name: 'restore',
+  observe: observeRestore,
+  plan(order, facts) {
+    const { cluster, source } = facts;
+    const found = consentOf(order, facts);
+    const change = dataChangeSinceConsent(found, { ...found, generation: generationOf(cluster) });
+    const { steps, rollout } = found.data.continues ? continuing(facts) : beginning(order, facts, found);
+    return {
+      kind: 'clusterRestore',
+      title: source.title,
+      cluster,
+      refusals: [
+        ...(facts.refusal ? [facts.refusal] : restoreRefusals(facts)),
+        ...(change === null ? [] : [outdatedPreviewError('restore', cluster.name, change)]),
+      ],
+      warnings: restoreWarnings(facts),
+      consent: found,
+      downgrade: downgradeTo(facts.releaseVersion, [cluster.releaseVersion]),
+      confirms: {
+        name: cluster.name,
+        refusal: `This replaces the data of ${cluster.name}, and the cluster name was not entered as confirmation. Nothing was changed.`,
+      },
+      lock: 'majority',
+      ...reseedPlanDefaults,
+      resume: { order: { kind: 'continueChange', cluster: cluster.name, command: source.command(order.revisionBump) } },
+      steps,
+      outcome: () => outcomeOf(rollout(), source),
+    };
+  },
+};
+
+export function restorePreviewOf(order: RestoreInput, facts: RestoreFacts): RestorePreview {
+  const { source, keys } = facts;
+  const { about, backup, ageMs } = source;
+  const { title, ...planned } = previewOfPlan(restoreChange.plan(order, facts));
+  const consent = consentOf(order, facts);
+  const effects = [
+    ...(backup === null ? [] : [describeKeys(keys)]),
+    'Users and roles are restored too. The name, endpoints, certificates and settings do not change.',
+    LEASES_END_WARNING,
+  ];
+  const said = consent.data.continues
+    ? {
+        title: `Finish: ${title}`,
+        facts: [
+          about,
+          'This restore was started earlier. Writes that the cluster has acknowledged since then are kept.',
+        ],
+      }
+    : { title, facts: [about, ...effects] };
+  return { ...said, ...planned, backup, ageMs, keys, consent: asRestoreConsent(consent) };
+}
+
+function consentOf(
+  { revisionBump }: RestoreInput,
+  { cluster, generation, source, members, away }: RestoreFacts,
+): DataLossConsent {
+  const command = source.command(revisionBump);
+  const { continues } = judgeRestoreCommand(cluster, command);
+  const data = {
+    away: [...away],
+    continues,
+    source: command.kind === 'restore' ? command.sha256 : String(command.generation),
+  };
+  return consentToDataLoss({
+    clusterId: cluster.clusterId,
+    generation,
+    members: members.map(({ nodeId }) => nodeId),
+    data,
+  });
+}
+
+function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted: DataLossConsent) {
+  const { cluster, source, hosts } = facts;
+  const nodes = startedNodes(facts);
+  const [next, handOn] = sharedStepValue<NextGeneration>();
+  const command = source.command(revisionBump);
+  const { aim, check, upload, fence, begin } = prepareGenerationSteps({
+    command,
+    hosts,
+    place: cluster.place,
+    needs: 'majority',
+    next,
+  });
+  const stop: RolloutStep = {
+    ...fence,
+    says: `Stop ${nodes}. Clients get no responses until step 4.`,
+    // Check the consent here, because this step determines which nodes keep the old data.
+    checkConsent: (rollout) => refuseOthersLeft(rollout, accepted),
+  };
+  return createRolloutSteps([
+    readClusterRecordStep,
+    {
+      title: 'Create the initial snapshot',
+      risk: 'none',
+      rows: [READ, FIND_HIGHEST],
+      run: async (rollout) => handOn(await makeRestoreSeed(rollout, source, revisionBump)),
+    },
+    aim,
+    check,
+    { ...upload, says: `Send ${source.name} to the hosts, while ${cluster.name} is still running.` },
+    stop,
+    begin,
+    ...startGenerationSteps({
+      setAside: 'Set the current data aside on each host. It is not deleted, and you can roll back to it.',
+      start: `Start ${nodes} at a revision ${revisionBump.toLocaleString('en-US')} above the highest so far, so that watchers resynchronize.`,
+    }),
+    setClusterLifecycleStep('provisioned'),
+  ]);
+}
+
+/** Resuming keeps the writes that the nodes have acknowledged since the restore was interrupted. */
+function continuing(facts: RestoreFacts) {
+  const says = `Set the old data aside and start ${startedNodes(facts)} with ${facts.source.name}, on the hosts where this has not been done yet.`;
+  const steps = [readClusterRecordStep, ...continueGenerationSteps(says), setClusterLifecycleStep('provisioned')];
+  return createRolloutSteps(steps, ({ deps, cluster }) => ({ cluster: withThisBuildVersions(deps, cluster) }));
+}
+
+function startedNodes({ members, away }: RestoreFacts): string {
+  return pluralize(members.length - away.length, 'node');
+}
+
+export async function makeRestoreSeed(
+  rollout: Rollout,
+  source: ResolvedRestoreSource,
+  bump: number,
+): Promise<NextGeneration> {
+  const { run, log } = rollout;
+  const made = await run.step(READ, async (report) => {
+    const { seed, revision } = await source.makeSeed(rollout, { log, report });
+    return { state: 'succeeded', detail: `up to revision ${revision}`, seed, revision };
+  });
+  const highest = await run.step(FIND_HIGHEST, async () => {
+    const { revision, from } = await highestRevision(rollout);
+    return { state: 'succeeded', detail: `${revision}, ${from}`, revision };
+  });
+  return bumpSeedRevision(made, { highest: highest.revision, bump });
+}
+
+function refuseOthersLeft({ deps, cluster, hosts, away }: Rollout, accepted: DataLossConsent): void {
+  const { voters, quorumSize } = deps.nodes.status(cluster.clusterId);
+  const stopped = hosts.map(({ desired }) => desired.member.memberSlot);
+  const change = describeNodesKeepingOldData(accepted, {
+    away: away.map(({ desired }) => desired.host.name),
+    stopped,
+    voters,
+    quorumSize,
+  });
+  if (change !== null) throw outdatedPreviewError('restore', cluster.name, change);
+}
+
+function describeKeys(keys: KeyChangeCounts | null): string {
+  if (keys === null) return 'The number of keys that would change is unknown: no node responds.';
+  const { added, changed, removed, unchanged } = keys;
+  const figure = (count: number) => count.toLocaleString('en-US');
+  return `${formatKeyCount(added + changed + removed)} would change: ${figure(added)} added back, ${figure(changed)} with a different value, ${figure(removed)} removed; ${figure(unchanged)} unchanged.`;
+}
+
+function outcomeOf(rollout: Rollout, source: ResolvedRestoreSource): string {
+  const { name, beginnings } = rollout.deps.store.cluster(rollout.cluster.clusterId);
+  rollout.run.recommend([{ kind: 'undoRestore', cluster: name }]);
+  const nodes = pluralize(rollout.hosts.length, 'node');
+  return `${name} serves ${source.name} on ${nodes}, from revision ${beginnings?.at(-1)?.revision}. Clients keep their endpoints and certificates. The previous data is set aside on the hosts.${describeSkippedRolloutHosts(rollout)}`;
+}
+
+interface Found {
+  readonly revision: number;
+  /** The source from which the revision is known. */
+  readonly from: string;
+}
+
+/**
+ * The highest revision that clients can have seen, according to the running nodes and the other nodes' disks. The
+ * revision bump covers what this misses: writes made before the nodes stop, and writes in a log after its last
+ * snapshot.
+ */
+async function highestRevision(rollout: Rollout): Promise<Found> {
+  const { deps, cluster } = rollout;
+  const answering = await answeringNodes(deps, cluster);
+  const silent = deps.store
+    .listMembers(cluster.clusterId)
+    .filter(({ nodeId }) => !answering.some(({ route }) => route.member.nodeId === nodeId));
+  const disks = await Promise.all(silent.map((member) => onDisk(rollout, member).catch(() => [])));
+  const observed = deps.nodes.status(cluster.clusterId).members.map((one) => one.observation?.sample?.revision ?? 0);
+  const first = cluster.beginnings?.at(-1)?.revision ?? deps.seeds.of(cluster)?.revisionBump ?? 0;
+  const all = [
+    ...answering.map(({ route, revision }) => ({ revision, from: `reported by ${route.member.name}` })),
+    ...disks.flat(),
+    { revision: Math.max(first, ...observed), from: 'as far as this console knows' },
+  ];
+  return all.reduce((highest, one) => (one.revision > highest.revision ? one : highest));
+}
+
+async function onDisk({ deps, cluster, run }: Rollout, member: StoredMember): Promise<Found[]> {
+  const { signal } = run;
+  const { login, dataDir } = await connectToNodeHost(deps, { cluster, member }, signal);
+  const revisions = await deps.port.read(snapshotRevisions, dataDir, { login, signal });
+  return revisions
+    .filter((revision) => revision <= MAX_BELIEVED)
+    .map((revision) => ({ revision, from: `in a snapshot of ${member.name}` }));
+}

@@ -1,0 +1,29 @@
+/** Where the data of a restore in place comes from: `from-backup.ts` or `from-set-aside.ts`. */
+import type { BackupContent } from '../../../../contract/changes/backup.ts';
+import type { CommandLog } from '../../../state/audit/command-log.ts';
+import type { Advice } from '../../../state/failures/pure/advice.ts';
+import type { StepProgressReporter } from '../../../state/operations/operations.ts';
+import type { RestoredContent } from '../../backup/backup-keys.ts';
+import type { Rollout } from '../../install/cluster/rollout.ts';
+import type { SeedFile } from '../../install/plan/desired.ts';
+import type { RestoreCommand } from './consent.ts';
+
+export interface ResolvedRestoreSource {
+  /** Builds the request that restores this source. */
+  readonly command: (revisionBump: number) => RestoreCommand;
+  readonly title: string;
+  /** For the middle of a sentence: "the backup /tmp/orders.backup". */
+  readonly name: string;
+  /** Describes the source and its age. */
+  readonly about: string;
+  readonly ageMs: number | null;
+  readonly backup: BackupContent | null;
+  readonly warnings: readonly Advice[];
+  /** null: the keys are unknown until the seed is built. */
+  readonly keys: () => Promise<RestoredContent | null>;
+  /** Writes the seed to `nextSeedPath`. Its revision is not raised yet. */
+  readonly makeSeed: (
+    rollout: Rollout,
+    at: { log: CommandLog; report: StepProgressReporter },
+  ) => Promise<{ seed: SeedFile; revision: number }>;
+}

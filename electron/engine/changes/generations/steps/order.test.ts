@@ -1,0 +1,29 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { observedExample } from '../../../monitoring/status/observed-under-test.ts';
+import { storedClusterSchema } from '../../../state/store/records.ts';
+import { FleetStore } from '../../../state/store/store.ts';
+import { reseedOrderOf, replacedReseedRequest } from './order.ts';
+
+it('returns to the order that a second recovery has replaced, and takes up one that had not begun', () => {
+  const dir = mkdtempSync(join(tmpdir(), 'synod-order-'));
+  const store = new FleetStore({ path: join(dir, 'fleet.db'), clock: () => 1 });
+  onTestFinished(() => {
+    store.close();
+    rmSync(dir, { recursive: true });
+  });
+  const example = observedExample({ voters: 3 }).cluster;
+  const cluster = storedClusterSchema.parse({ ...example, runtimeVersion: '24', releaseVersion: 'now' });
+  const order = (nowUnixMs: number) =>
+    reseedOrderOf(store, cluster.clusterId, { command: { kind: 'recover', without: [] }, nowUnixMs });
+  store.putCluster(cluster);
+  const first = order(1);
+  store.putCluster({ ...cluster, order: first });
+  expect(order(2)).toEqual(first);
+  store.putCluster({ ...cluster, order: first, generation: first.generation });
+  const second = order(3);
+  expect([second.generation.number, replacedReseedRequest(first)]).toEqual([3, undefined]);
+  expect(replacedReseedRequest(second)).toEqual({ ...first, replaced: [] });
+});

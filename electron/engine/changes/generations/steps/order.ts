@@ -1,0 +1,57 @@
+/** The stored request of a restore or recovery: what the operator asked for, and the state that abandoning restores. */
+import { generationIdOf, nextGeneration } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { nodeAddressesOf } from '../../../../contract/model/host-network.ts';
+import type { ReseedCommand } from '../../../../contract/model/reseed-command.ts';
+import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
+import { withNewAddresses, type StoredReseedRequest, type StoredCluster } from '../../../state/store/records.ts';
+import type { FleetStore } from '../../../state/store/store.ts';
+
+/** Stores nothing. Reuses a request that was interrupted before its generation began, with its fenced nodes. */
+export function reseedOrderOf(
+  store: FleetStore,
+  clusterId: string,
+  at: { command: ReseedCommand; nowUnixMs: number },
+): StoredReseedRequest {
+  const cluster = store.cluster(clusterId);
+  const { command } = at;
+  if (cluster.order && unfinishedReseed(cluster)?.stage === 'stopping') return { ...cluster.order, command };
+  const nodes = store.listNodes(clusterId);
+  const { lifecycle, runtimeVersion, releaseVersion, founders, generation, unmanaged } = cluster;
+  return {
+    command,
+    generation: nextGeneration(cluster, nodes, at.nowUnixMs),
+    fenced: [],
+    ...(cluster.order && !cluster.order.abandon && { replaced: withReplaced(cluster.order) }),
+    before: { lifecycle, runtimeVersion, releaseVersion, founders, generation, unmanaged, nodes },
+  };
+}
+
+function withReplaced({ replaced = [], ...order }: StoredReseedRequest): NonNullable<StoredReseedRequest['replaced']> {
+  return [order, ...replaced];
+}
+
+/** The earlier request that becomes unfinished again when this request is abandoned. */
+export function replacedReseedRequest({ replaced = [] }: StoredReseedRequest): StoredReseedRequest | undefined {
+  const [newest, ...others] = replaced;
+  return newest && { ...newest, replaced: others };
+}
+
+export function generationIdOfOrder({ clusterId }: StoredCluster, { generation }: StoredReseedRequest): string {
+  return generationIdOf({ clusterId, generation });
+}
+
+/** The cluster and its nodes before the restore or recovery. Hosts that have moved since keep their new addresses. */
+export function clusterBeforeReseed(store: FleetStore, cluster: StoredCluster, order: StoredReseedRequest) {
+  const { nodes, ...fields } = order.before;
+  const beginnings = cluster.beginnings?.filter(({ generation }) => generation < order.generation.number);
+  const { generation, unmanaged } = fields;
+  return {
+    cluster: { ...cluster, ...fields, generation, unmanaged, beginnings: beginnings?.length ? beginnings : undefined },
+    nodes: store.listNodes(cluster.clusterId).map((now) => {
+      const was = nodes.find(({ nodeId }) => nodeId === now.nodeId);
+      return was
+        ? withNewAddresses({ ...was, clusterId: now.clusterId, hostId: now.hostId }, nodeAddressesOf(now), false)
+        : now;
+    }),
+  };
+}

@@ -1,0 +1,75 @@
+/**
+ * Orders as 0.3.0 stores them, and unfinished changes as 0.4.0 does. Each release wrote its rows on a simulated fleet.
+ * Add rows of later releases, and never change one.
+ */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { expect, it, onTestFinished } from 'vitest';
+import { describeUnfinishedReseed } from '../../../monitoring/status/unfinished-order.ts';
+import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
+import { remediesOf } from '../../../state/failures/pure/advice.ts';
+import type { StoredCluster } from '../../../state/store/records.ts';
+import { FleetStore } from '../../../state/store/store.ts';
+import { generationIdOfOrder, reseedOrderOf, replacedReseedRequest } from './order.ts';
+
+const captured = (name: string) =>
+  readFileSync(join(import.meta.dirname, '../../../../test/fixtures/released/stored', name), 'utf8');
+const [stopping, begun, abandoning, served, recovering, destroying] = captured('a4a7e70e-clusters.jsonl').split('\n');
+
+/** Opens a fleet file of that release with this row, of which no field may get lost. */
+function open(row = '') {
+  const dir = mkdtempSync(join(tmpdir(), 'synod-order-'));
+  const path = join(dir, 'fleet.db');
+  const written = JSON.parse(row) as StoredCluster;
+  const database = new DatabaseSync(path);
+  database.exec(`PRAGMA synchronous = OFF; ${captured('a4a7e70e-tables.sql')}`);
+  database.prepare('INSERT INTO clusters VALUES (?, ?, ?)').run(written.clusterId, written.name, row);
+  database.close();
+  const store = new FleetStore({ path, clock: () => 1 });
+  onTestFinished(() => {
+    store.close();
+    rmSync(dir, { recursive: true });
+  });
+  const cluster = store.cluster(written.clusterId);
+  expect(cluster).toMatchObject(written);
+  return { store, cluster };
+}
+
+it.for([
+  ['restore', 'stopping', ['continueChange', 'abandonChange'], stopping],
+  ['restore', 'begun', ['continueChange', 'abandonChange'], begun],
+  ['restore', 'abandoning', ['abandonChange'], abandoning],
+  ['undoRestore', 'served', ['continueChange', 'applyPlan'], served],
+  ['recover', 'begun', ['continueChange', 'abandonChange'], recovering],
+] as const)('%s at the stage %s offers %j', ([kind, stage, offers, row]) => {
+  const { cluster } = open(row);
+  expect(unfinishedReseed(cluster)).toMatchObject({ kind, stage });
+  expect(remediesOf([describeUnfinishedReseed(cluster)]).remedies?.map((one) => one.kind)).toEqual(offers);
+});
+
+it('a restore continues with the generation for which it has fenced the nodes', () => {
+  const { store, cluster } = open(stopping);
+  const order = reseedOrderOf(store, cluster.clusterId, { command: cluster.order!.command, nowUnixMs: 2 });
+  expect(order.fenced).toHaveLength(3);
+  expect(generationIdOfOrder(cluster, order)).toBe('c-3b997416/2/1893456001456');
+});
+
+it('an abandoned recovery returns to the restore that it has replaced', () => {
+  expect(replacedReseedRequest(open(recovering).cluster.order!)?.command.kind).toBe('restore');
+});
+
+it('a destruction that has deleted nothing knows what to go back to', () => {
+  expect(open(destroying).cluster).toMatchObject({ lifecycle: 'destroying', beforeDestroy: 'provisioned' });
+});
+
+it.for(captured('00276c64-unfinished.jsonl').trimEnd().split('\n'))(
+  'reads unfinished change %# of 0.4.0 whole',
+  (row) => {
+    const { store, cluster } = open(served);
+    const written = JSON.parse(row) as object[];
+    store.putDocument('unfinishedChange', cluster.clusterId, written);
+    expect(store.listUnfinishedChanges(cluster.clusterId)).toMatchObject(written);
+  },
+);
