@@ -90,7 +90,7 @@ const nodeOrdersWithin = {
   'server/api/services': ['administration', 'health', 'watch', 'lock', 'lease', 'kv', 'inspection', 'basics'],
   'server/api/transport': ['http', 'grpc', 'http2'],
   monitoring: ['hardware', 'growth', 'recorder', 'metrics'],
-  shared: ['judgement', 'formats', 'contract', 'basics'],
+  shared: ['migrations', 'judgement', 'formats', 'contract', 'basics'],
   'shared/contract': ['calls', 'services', 'faults', 'clients', 'cluster', 'host', 'common', 'etcd'],
 };
 
