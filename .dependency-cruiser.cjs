@@ -2,7 +2,8 @@
 const forbid = (name, from, to, comment) => ({ name, severity: 'error', comment, from, to });
 const tests = '\\.test\\.tsx?$';
 /** Of the engine; computed from what is given, without input or output. */
-const pure = '^electron/engine/((monitoring/status|changes/install/plan|.+/pure)/|incidents/causes/(?!causes[.]ts))';
+const pure =
+  '^electron/engine/((monitoring/status|changes/install/plan|migrations|.+/pure)/|incidents/causes/(?!causes[.]ts))';
 
 /**
  * One order of the folders below `root`, from top to bottom, types included; above them all are the files that lie flat in `root` and put
@@ -236,7 +237,16 @@ module.exports = {
     ),
     ...strictOrder('cli-order', 'electron/cli', cliOrder),
     ...strictOrder('contract-order', 'electron/contract', [...engineOrder, 'model', 'basics']),
-    ...strictOrder('engine-order', 'electron/engine', engineOrder),
+    // `migrations` is at the bottom, but has its own rule, which allows types from above.
+    ...strictOrder('engine-order', 'electron/engine', [...engineOrder, 'migrations']).filter(
+      ({ name }) => name !== 'engine-order: migrations',
+    ),
+    forbid(
+      'migrations-import-types-only',
+      { path: '^electron/engine/migrations/', pathNot: tests },
+      { path: '^electron/(?!(contract|engine/migrations)/)', dependencyTypesNot: ['type-only'] },
+      "Every part may import a migration. A migration returns a part's type, but runs none of its code.",
+    ),
     ...Object.entries(ordersWithin).flatMap(([folder, order]) =>
       strictOrder(`${folder}-order`, `electron/engine/${folder}`, order),
     ),

@@ -5,7 +5,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { errorReason } from '../computer/error-text.ts';
 import { makePrivateFile } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
-import { migrateFleetFile } from './migrations.ts';
+import { migrateFleetFile } from './schema.ts';
 
 /** Files that the engine creates in the same folder after the store. */
 const MADE_LATER = ['clusters', 'history.db', 'known_hosts'];

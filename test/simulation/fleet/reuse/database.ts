@@ -2,7 +2,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { openFleetFile } from '../../../../electron/engine/state/store/fleet-file.ts';
-import { migrateFleetFile } from '../../../../electron/engine/state/store/migrations.ts';
+import { migrateFleetFile } from '../../../../electron/engine/state/store/schema.ts';
 import { remembered } from '../node/certificates.ts';
 import { swap } from '../virtual/swap.ts';
 import { currentRuntime, ofEachSeed } from '../virtual/virtual-time.ts';

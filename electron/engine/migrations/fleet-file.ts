@@ -1,11 +1,5 @@
-/**
- * The store's schema as a list of migrations: step i changes `user_version` from i to i + 1. Existing steps are never
- * edited.
- */
-import type { DatabaseSync } from 'node:sqlite';
-import { FailureError } from '../failures/failure.ts';
-
-const steps: readonly string[] = [
+/** The schema of fleet.db as a list of migrations: step i changes `user_version` from i to i + 1. Existing steps are never edited. */
+export const FLEET_FILE_STEPS: readonly string[] = [
   `CREATE TABLE hosts (host_id TEXT PRIMARY KEY, name TEXT NOT NULL UNIQUE, address TEXT NOT NULL, port INTEGER NOT NULL,
      user TEXT NOT NULL, doc TEXT NOT NULL, UNIQUE (address, port, user));
    CREATE TABLE clusters (cluster_id TEXT PRIMARY KEY, name TEXT NOT NULL UNIQUE, doc TEXT NOT NULL);
@@ -35,29 +29,3 @@ const steps: readonly string[] = [
   // No table changes. Documents have new optional fields, such as labels, which earlier releases would drop when they write.
   '',
 ];
-
-/** Limits the stored past. Runs whenever the store is opened. */
-const pruning = `
-  DELETE FROM operations WHERE state NOT IN ('pending', 'running')
-    AND rowid <= (SELECT max(rowid) FROM operations) - 500;
-  DELETE FROM documents WHERE kind = 'plan' AND rowid NOT IN
-    (SELECT rowid FROM documents WHERE kind = 'plan' ORDER BY rowid DESC LIMIT 50);
-  DELETE FROM events WHERE event_id <= (SELECT max(event_id) FROM events) - 100000;`;
-
-/** Updates the schema. Throws FailureError `storeTooNew` if a later version of Synod wrote the file. */
-export function migrateFleetFile(database: DatabaseSync, path: string): void {
-  const version = Number(database.prepare('PRAGMA user_version').get()?.['user_version']);
-  if (version > steps.length)
-    throw new FailureError({
-      kind: 'storeTooNew',
-      message: `The fleet file ${path} was written by a later version of Synod (schema ${version}; this version supports up to ${steps.length}).`,
-      nextStep: 'Start that version, or use another state directory. Nothing was changed.',
-    });
-  // A step may replace a table that others refer to. These settings allow it, and cannot be changed within a
-  // transaction.
-  database.exec('PRAGMA foreign_keys = OFF; PRAGMA legacy_alter_table = ON');
-  for (let at = version; at < steps.length; at++)
-    database.exec(`BEGIN IMMEDIATE; ${steps[at]} PRAGMA user_version = ${at + 1}; COMMIT`);
-  database.exec('PRAGMA legacy_alter_table = OFF; PRAGMA foreign_keys = ON');
-  database.exec(pruning);
-}
