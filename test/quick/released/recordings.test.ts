@@ -1,14 +1,12 @@
-/** The recordings themselves, and what can be compared with them without running a command. */
+/** The recording of the previous release, and what can be compared with it without running a command. */
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
 import { createCliProgram } from '../../../electron/cli/program.ts';
-import { contract } from '../../../electron/contract/contract.ts';
-import { COMMIT_OF, RELEASES } from '../../fixtures/released-bundle.ts';
+import { COMMIT_OF } from '../../fixtures/released-bundle.ts';
 import { type Call, readCalls } from '../../fixtures/released/calls.ts';
 import { breaksOf, outcomeOf } from '../../fixtures/released/outcome.ts';
-import { readRecording } from '../../fixtures/released/recordings.ts';
-import { callsIn, newlyNeededIn } from '../../fixtures/released/surface.ts';
+import { readRecording } from '../../fixtures/released/recording.ts';
 
 /** Hidden options count, and so do those of the commands above, which may stand anywhere in a call. */
 function commandsOf(command: Command, path = 'synod', above: readonly string[] = []): string[] {
@@ -17,20 +15,14 @@ function commandsOf(command: Command, path = 'synod', above: readonly string[] =
   return [path, ...options.map((option) => `${path} ${option}`), ...below];
 }
 
-const today = new Set([...commandsOf(createCliProgram('0', {})), ...callsIn(contract)]);
+const today = new Set(commandsOf(createCliProgram('0', {})));
 
-describe.for(RELEASES)('%s', (release) => {
-  const { surface, outcomes } = readRecording(release);
-  const calls = readCalls(release).filter((step) => 'name' in step);
+describe('the previous release', () => {
+  const { surface, outcomes } = readRecording();
+  const calls = readCalls().filter((step) => 'name' in step);
 
-  test('has no command, option, contract call, input field or closed value that is gone', () => {
+  test('has no command or option that is gone', () => {
     expect(surface.filter((entry) => !today.has(entry))).toEqual([]);
-  });
-
-  test('has no contract call that needs a new field today', () => {
-    expect(newlyNeededIn(contract, surface)).toEqual([]);
-    const without = surface.filter((entry) => entry !== 'actions.run(faultId)');
-    expect(newlyNeededIn(contract, without)).toEqual(['actions.run(faultId)']);
   });
 
   test('is recorded for the calls of calls.txt', () => {

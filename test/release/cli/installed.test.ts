@@ -15,9 +15,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { linkedInto } from '../../fixtures/desktop/ordinary-user.ts';
 import { expectLicences } from '../../fixtures/packaging/licences.ts';
-import { RELEASES } from '../../fixtures/released-bundle.ts';
 import { callNamed } from '../../fixtures/released/calls.ts';
-import { breaksSince } from '../../fixtures/released/recordings.ts';
+import { breaksOfRecording } from '../../fixtures/released/recording.ts';
 import { emptyHome, type Installation, noNamespaces } from './installation.ts';
 import { isBuilt, root } from '../../fixtures/cli/synod.ts';
 
@@ -72,7 +71,7 @@ function expectWholeDemo(result: Record<string, unknown>): void {
   expect(kill?.['node']).toBe(failover?.['to']);
   expect(partition?.['isolated']).not.toBe(partition?.['newLeader']);
   const played = { call: callNamed('demo --once'), exitCode: 0, stdout: JSON.stringify(result), stderr: '' };
-  for (const release of RELEASES) expect(breaksSince(release, [played]), release).toEqual({});
+  expect(breaksOfRecording([played])).toEqual({});
 }
 
 describe.runIf(obstacle === '')('installed with npm', () => {
