@@ -119,7 +119,7 @@ const moveBesideLostHost: Opening = {
   },
 };
 
-const rotateEarlierRelease: Opening = {
+const rotateBeforeUpgrade: Opening = {
   release: 0,
   async play({ play }) {
     await play({ ...order.rotate({ authority: true }), release: 1 }, KILLS);
@@ -199,7 +199,7 @@ export const OPENINGS: readonly Opening[] = [
   restartBesideLostHost,
   applyWithoutQuorum,
   moveBesideLostHost,
-  rotateEarlierRelease,
+  rotateBeforeUpgrade,
   newCaDuringRenewal,
   lostConsole,
   onlyMemoryIsLeft,

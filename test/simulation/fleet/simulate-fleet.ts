@@ -32,8 +32,7 @@
  *
  * The simulation has these limits:
  * - The `system` installation mode, expired certificates and injected faults are not simulated. All simulated releases
- *   run the current code, except that the first release loads certificates only at startup. Tests with real nodes cover
- *   these cases.
+ *   run the current code. Tests with real nodes cover these cases.
  * - Simulated nodes do not upload backups or archived segments. A test double (`log-store.ts`) writes these files
  *   instead, in the real formats.
  * - Slow links have high latency, but unlimited bandwidth.

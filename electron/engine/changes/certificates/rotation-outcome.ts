@@ -1,7 +1,6 @@
 /** Ends a replacement of certificates: connects as a client, then says what was done and what is left to do. */
 import { readFile } from 'node:fs/promises';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/model/certificates.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
@@ -200,14 +199,10 @@ async function describeIntermediate({ deps, cluster }: Done): Promise<Advice[]> 
 }
 
 function describeHosts({ cluster, hosts, ending }: Done): Advice[] {
-  const restarted = formatList([...hosts.restarted].map(({ member }) => member.name));
   const left = describeSkippedNodes(hosts);
   const again = advice('Run this again once the problem is fixed.', {
     kind: ending === 'paused' ? 'replaceAuthority' : 'rotateCertificates',
     cluster: cluster.name,
   });
-  return [
-    ...(restarted === '' ? [] : [`Nodes restarted because they run an earlier release: ${restarted}.`]),
-    ...(left.length === 0 ? [] : [...left, again]),
-  ];
+  return left.length === 0 ? [] : [...left, again];
 }

@@ -186,7 +186,7 @@ function install(course: Course, phase: HostPhase): ClusterStep[] {
   const note = onKeys(`${stage}: note the nodes that were left out`, (keys) =>
     keys.noteLeftOut([...hosts.leftOut.keys()].map(({ member }) => member.nodeId)),
   );
-  return [...installCertificates(hosts, { stage, says: lines[phase], renews, isExpired }), note].map((step) =>
+  return [installCertificates(hosts, { stage, says: lines[phase], renews }), note].map((step) =>
     inStage(course, phase, step),
   );
 }

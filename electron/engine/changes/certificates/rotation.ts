@@ -19,7 +19,7 @@ import {
 } from '../../state/certificates/next-round.ts';
 import { supersededCaAdvice } from '../../state/certificates/pure/keys-state.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { advice, asNextStep, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
+import { advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { saveNodeKeys } from '../adoption/adopted-keys.ts';
 import { scanHost } from '../adoption/found-on-host.ts';
@@ -33,7 +33,7 @@ import {
 import { readClusterRecordStep } from '../install/cluster/phases.ts';
 import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { catchRefusal, refusalError, previewStepsOf } from '../runner/admission.ts';
+import { catchRefusal, previewStepsOf } from '../runner/admission.ts';
 import type { Change } from '../runner/change.ts';
 import { unfinishedChangeError } from '../runner/conflicts.ts';
 import { runNestedChange } from '../runner/runner.ts';
@@ -43,7 +43,6 @@ import {
   describeCertificateRotation,
 } from './rotation-outcome.ts';
 import { type CertificateRotationProgress, certificateRotationRound } from './rotation-round.ts';
-import { oldReleaseRefusals } from './trust-change.ts';
 
 /** The reason and the consent come with the request. */
 type Order = Omit<CertificateRotationRequest, 'why'> & { readonly clusterId: string };
@@ -55,8 +54,6 @@ export interface CertificateRotationFacts extends ClusterNodesFacts {
   readonly isSuperseded: boolean;
   /** Certificates have expired, or the authority's key is missing. */
   readonly needsRepair: boolean;
-  /** Names of the nodes that are known to load certificates only at startup. */
-  readonly earlier?: readonly string[];
   /** The intermediate CA that signs after the rotation, or the reason why it cannot sign. */
   readonly next?: IntermediateIssuer | FailureError | null;
 }
@@ -83,13 +80,10 @@ export const certificateRotationChange: Change<Order, CertificateRotationFacts, 
     const keys = await keysOf(clusterId).condition(nodes.map(({ member }) => member));
     const hasExpired = (dates.expireAtUnixMs(clusterId) ?? Number.POSITIVE_INFINITY) < clock();
     const needsRepair = hasExpired || dates.keysState(clusterId)?.authorityKey === 'missing';
-    const earlier = deps.nodes
-      .status(clusterId)
-      .members.flatMap(({ name, sample }) => (sample !== null && sample.certificates === undefined ? name : []));
     const hasCertificates = certificates.length > 0;
     const issuer = nextIssuer({ deps, cluster }, { order, round: roundOf(order, keys), hasKey: keys.hasKey });
     const next = (await catchRefusal(issuer)) ?? (await issuer);
-    return { cluster, nodes, keys, earlier, hasCertificates, isSuperseded, needsRepair, next };
+    return { cluster, nodes, keys, hasCertificates, isSuperseded, needsRepair, next };
   },
   plan(order, facts) {
     const { cluster, nodes, keys, needsRepair } = facts;
@@ -196,7 +190,7 @@ function preparation(order: Order, keys: KeyRotationFacts, progress: Certificate
 
 function rounds(
   order: Order,
-  { cluster, keys, earlier = [] }: CertificateRotationFacts,
+  { cluster, keys }: CertificateRotationFacts,
   progress: CertificateRotationProgress,
 ): ClusterStep[] {
   const { hasKey } = keys;
@@ -206,12 +200,7 @@ function rounds(
   const first: ClusterStep = {
     title: 'Replace the certificates',
     risk: 'changesHost',
-    says: [
-      ...(hasKey ? previewStepsOf(certificateRotationRound.plan(round, { cluster, keys })) : afterLostKey(order)),
-      ...(earlier.length === 0
-        ? []
-        : [`at each of these stages, restart the nodes that run an earlier release: ${formatList(earlier)}`]),
-    ],
+    says: hasKey ? previewStepsOf(certificateRotationRound.plan(round, { cluster, keys })) : afterLostKey(order),
     run: (work) => runNestedChange(work, certificateRotationRound, { order: round, consent: work.consent }),
   };
   const second = {
@@ -309,7 +298,7 @@ async function nextIssuer(
   const hasExpired = present !== null && chainExpiry(present) <= nowUnixMs;
   if (!hasSameRootCa(present, wanted)) refuseOtherRoot(cluster.name, { ...asked, hasExpired });
   if (wanted === null) return null;
-  // An earlier release may have imported the intermediate. If it is already in use, renewals must still work.
+  // Check only a new intermediate, because the renewals of a cluster that already uses one must always work.
   if (wanted.chain.join() !== present?.chain.join()) checkChainGoCompatibility(wanted.chain);
   // Replacing the cluster's own CA does not need the intermediate's key. The nodes then keep the certificates that the
   // intermediate has signed.
@@ -319,8 +308,6 @@ async function nextIssuer(
     .flatMap((member) => clientFacingHostNames(member, activeTlsSans(cluster)));
   const failure = isKept ? null : await whyCannotSign(wanted, { hosts, cluster: cluster.name, nowUnixMs });
   if (failure !== null) throw failure;
-  const earlier = await oldReleaseRefusals(deps, cluster);
-  if (earlier.length > 0) throw refusalError(refusalAndWarningFields(earlier, []));
   return wanted;
 }
 

@@ -14,7 +14,7 @@ const meaning = {
 const revocation: TrustChange = { kind: 'revokeSerial', serial: 'AB' };
 
 function planOf(change: TrustChange, given: Partial<Parameters<typeof trustChange.plan>[1]> = {}) {
-  const facts = { cluster, nodes: [], meaning, authority: 'here', earlier: [], ...given } as const;
+  const facts = { cluster, nodes: [], meaning, authority: 'here', ...given } as const;
   return trustChange.plan({ clusterId: cluster.clusterId, change }, facts);
 }
 
@@ -28,10 +28,9 @@ it('shows what it does, and needs no majority', () => {
   expect(plan.lock).toBe('some');
 });
 
-it("is refused without the authority's key, and where a node would ignore it", () => {
+it("is refused without the authority's key", () => {
   const remedy = (authority: 'none' | 'withoutKey') => previewOfPlan(planOf(revocation, { authority })).remedies?.[0];
   expect([remedy('none'), remedy('withoutKey')]).toMatchObject([{ kind: 'applyPlan' }, { kind: 'exportKeys' }]);
-  expect(planOf(revocation, { earlier: ['node-2 is older.'] }).refusals).toEqual(['node-2 is older.']);
 });
 
 it('remembers who was left out, unless the nodes tell each other', () => {

@@ -3,7 +3,6 @@
  * apply delivers it to skipped hosts. Nodes also exchange revocations with each other.
  */
 
-import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { TrustChange, TrustChangeRequest } from '../../../contract/changes/cas.ts';
 import type { ChangePreview } from '../../../contract/changes/preview.ts';
 import { deleteRevokedCertificates, listClientCertificates } from '../../state/certificates/client-files.ts';
@@ -36,7 +35,6 @@ import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../insta
 import type { ClusterContext } from '../install/host/context.ts';
 import { planChange, previewOfPlan } from '../runner/admission.ts';
 import type { Change, ReadOnlyChangeContext } from '../runner/change.ts';
-import { awaitHostReports } from '../runner/follow.ts';
 import { mapStepErrors } from '../runner/outcomes.ts';
 
 const BRING = 'The nodes apply the change without a restart.';
@@ -44,8 +42,6 @@ const BRING = 'The nodes apply the change without a restart.';
 interface Facts extends ClusterNodesFacts {
   readonly meaning: ClientTrustPlan;
   readonly authority: 'here' | 'withoutKey' | 'none';
-  /** See `oldReleaseRefusals`. */
-  readonly earlier: readonly Advice[];
 }
 
 /** `observe` throws FailureError `badCa`, `notFound`. */
@@ -56,13 +52,7 @@ export const trustChange: Change<TrustChangeRequest, Facts, ProvisioningDeps> = 
     const meaning = await meaningOf(deps, cluster, change);
     const { pair, certificates } = await deps.keysOf(clusterId).authorityHere();
     const authority = pair !== null ? 'here' : certificates.length > 0 ? 'withoutKey' : 'none';
-    return {
-      cluster,
-      nodes,
-      meaning,
-      authority,
-      earlier: pair === null ? [] : await oldReleaseRefusals(deps, cluster),
-    };
+    return { cluster, nodes, meaning, authority };
   },
   plan({ change }, facts) {
     const { cluster, nodes, meaning } = facts;
@@ -77,8 +67,7 @@ export const trustChange: Change<TrustChangeRequest, Facts, ProvisioningDeps> = 
     const later = isRevocation
       ? 'A node that was left out receives the change as soon as it reaches another node. The next apply copies the file to its host.'
       : 'A node that was left out continues without the change. Apply the plan once its host responds.';
-    // A restart would not help a node of an earlier release, which ignores the file.
-    const [deliver] = installCertificates(hosts, { stage: 'Trust', says: BRING, renews: 'none', isExpired: false });
+    const deliver = installCertificates(hosts, { stage: 'Trust', says: BRING, renews: 'none' });
     return {
       kind: 'certificatesRotate',
       title: meaning.title,
@@ -118,24 +107,10 @@ export async function previewTrustChange(
   return previewOfPlan((await planChange(deps, trustChange, { order })).plan);
 }
 
-function refusalsOf({ cluster: { name }, authority, earlier }: Facts): readonly Advice[] {
-  if (authority === 'here') return earlier;
+function refusalsOf({ cluster: { name }, authority }: Facts): readonly Advice[] {
+  if (authority === 'here') return [];
   if (authority === 'withoutKey') return [failureAsAdvice(failureOf(noAuthorityKeyError(name)))];
   return [advice(`${name} has no certificates yet. Apply its plan first.`, { kind: 'applyPlan', cluster: name })];
-}
-
-/** Nodes of earlier releases would ignore the file, and go on admitting a revoked certificate. */
-export async function oldReleaseRefusals(deps: ClusterContext, cluster: StoredCluster): Promise<Advice[]> {
-  const { name, releaseVersion, lifecycle, trust } = cluster;
-  if (trust !== undefined) return [];
-  if (lifecycle === 'provisioned' && releaseVersion === deps.resources.nodeBundleVersion) return [];
-  const { members } = await awaitHostReports(deps.nodes, cluster, (now) => now.members.every(({ sample }) => sample));
-  const isEarlier = ({ sample }: (typeof members)[number]) =>
-    sample === null ? lifecycle !== 'provisioned' : sample.certificates?.revoked === undefined;
-  const earlier = members.every(({ sample }) => sample === null) ? members : members.filter(isEarlier);
-  if (earlier.length === 0) return [];
-  const text = `These nodes are not known to run a release that supports this change: ${formatList(earlier.map((one) => one.name))}. Apply the plan first, which upgrades the nodes.`;
-  return [advice(text, { kind: 'applyPlan', cluster: name })];
 }
 
 async function meaningOf(deps: ClusterContext, cluster: StoredCluster, change: TrustChange): Promise<ClientTrustPlan> {
@@ -143,8 +118,7 @@ async function meaningOf(deps: ClusterContext, cluster: StoredCluster, change: T
   const { certificates: authorities } = await keys.authorityHere();
   const [before, nowUnixMs] = [cluster.trust ?? EMPTY_CLIENT_TRUST, deps.clock()];
   const issued = await listClientCertificates(keys.dir, { authorities, revoked: before.revoked, nowUnixMs });
-  const needsUpgrade = cluster.releaseVersion !== deps.resources.nodeBundleVersion;
-  return planClientTrustChange(change, { cluster: cluster.name, needsUpgrade, before, authorities, issued, nowUnixMs });
+  return planClientTrustChange(change, { cluster: cluster.name, before, authorities, issued, nowUnixMs });
 }
 
 /** Rereads the store, because an adoption since the plan may have added revocations that must be kept. */

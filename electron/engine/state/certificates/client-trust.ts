@@ -34,8 +34,6 @@ export interface ClientTrustFacts {
   readonly authorities: readonly string[];
   readonly issued: readonly IssuedClientCertificate[];
   readonly nowUnixMs: number;
-  /** The cluster's nodes may be of an earlier release. */
-  readonly needsUpgrade?: boolean;
 }
 
 /** A change that was made before is planned again, for the hosts that missed it. Throws FailureError `badCa`. */
@@ -150,7 +148,7 @@ function revokeSerial(typed: string, facts: ClientTrustFacts): ClientTrustPlan {
     );
   const issued = facts.issued.find((one) => one.serial === serial);
   if (issued !== undefined) return revokeCertificate(issued.certificate, facts);
-  const { cluster, authorities, before, needsUpgrade } = facts;
+  const { cluster, authorities, before } = facts;
   const hasIt = (one: string) => normalizeCertificateSerial(new X509Certificate(one).serialNumber) === serial;
   if (authorities.some(hasIt))
     throw badCaError(`This is the serial number of the CA of ${cluster} itself.`, 'To block its key, replace the CA.');
@@ -160,9 +158,6 @@ function revokeSerial(typed: string, facts: ClientTrustFacts): ClientTrustPlan {
       ? `This is the serial number of the CA ${formatList(clientCas)}. All its clients will be refused.`
       : 'This console has not issued a certificate with this serial number, so a typo would go unnoticed. If the number belongs to a CA below a client CA, all clients of that CA will be refused. For a CA above a client CA, remove that client CA instead.',
     'The serial number is refused regardless of which CA issued it.',
-    ...(needsUpgrade
-      ? ["Older nodes ignore the revocation of a CA's serial number. Apply the plan to upgrade them."]
-      : []),
   ];
   return revoke({ serial, issuer: null, name: null }, { ...facts, doubts });
 }

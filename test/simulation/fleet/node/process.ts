@@ -37,8 +37,6 @@ interface ProcessDeps extends World {
   readonly node: Installed;
   readonly recovered: Recovered;
   readonly certificates: Certificates;
-  /** False in the first release, which does not report them either. */
-  readonly reloadsCertificates: boolean;
   readonly pid: number;
   /** The process has ended by itself. */
   readonly onExit: (reason: ExitReason) => void;
@@ -166,7 +164,6 @@ export class NodeProcess implements Peer {
       ...glance,
       clients: undefined,
       store: { bytes: this.#held.totalBytes, quotaBytes: this.deps.memory.quotaBytes },
-      certificates: this.#given.reloadsCertificates ? glance.certificates : undefined,
     };
   }
 
@@ -209,7 +206,7 @@ export class NodeProcess implements Peer {
     turns.tick(nowMs);
     if (nowMs >= this.#lookAtMs) {
       this.#lookAtMs = nowMs + LOOK_EVERY_MS;
-      if (this.#given.reloadsCertificates) this.#followCertificates();
+      this.#followCertificates();
       this.#followDuties();
       this.deps.memory.poll(this.#held, nowMs);
       this.#record();

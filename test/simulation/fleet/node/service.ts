@@ -154,8 +154,7 @@ export class Service {
     if (!Object.values(portsOf(node)).every((port) => network.isFree(machine, port)))
       return this.#onExit('portUnavailable', 'one of its ports or addresses is unavailable');
     this.#state = { state: 'running', restarts: this.#state.restarts, reason: null };
-    const reloadsCertificates = !/-0(\/|$)/.test(machine.files.target(place().versionLinks.release) ?? '');
-    const own = { reloadsCertificates, node, recovered, certificates, pid: random.integer(100, 4_000_000) };
+    const own = { node, recovered, certificates, pid: random.integer(100, 4_000_000) };
     const process = new NodeProcess({ ...this.#deps, ...own, onExit: (reason) => this.#onExit(reason, null) });
     if (!process.isAlive) return;
     this.process = process;

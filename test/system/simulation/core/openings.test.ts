@@ -16,7 +16,7 @@ test.for([
   [20, 'restart: Report the hosts that did not respond'],
   [25, 'apply: Report the hosts that did not respond'],
   [30, 'followHost: Report the hosts that did not respond'],
-  [35, 'rotationRound: New certificates: restart the nodes of earlier releases'],
+  [35, 'rotationRound: New certificates: bring the nodes their files'],
   [40, 'rotation: Replace the CA after a renewal'],
   [45, 'rotation: Create a CA to replace the lost CA'],
   [50, 'recover: Save the data that exists only in memory'],

@@ -4,21 +4,18 @@ import {
   formatList,
   roundDuration,
 } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { unfinishedGenerationAdvice } from '../../../monitoring/status/unfinished-order.ts';
 import type { NodeTlsKeys, CertificateRenewalPolicy } from '../../../state/certificates/node-keys.ts';
 import { validityOnHostClock } from '../../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { asNextStep, seeLogAdvice } from '../../../state/failures/pure/advice.ts';
-import type { OperationRun, OperationStepResult } from '../../../state/operations/operations.ts';
+import type { OperationStepResult } from '../../../state/operations/operations.ts';
 import { memberOf } from '../../runner/follow.ts';
 import { nodesStoppedOnPurpose } from '../../runner/stopped-nodes.ts';
-import { HostApplier, stepNameOnHost } from '../host/host-apply.ts';
+import { HostApplier } from '../host/host-apply.ts';
 import { sha256 } from '../host/inspect-host.ts';
 import { certificateResources } from '../plan/desired.ts';
-import { mapHostsInParallel } from './all-hosts.ts';
-import { deliverFiles, type FileLoadResult, type NodeOnHost, onEachHost, type FileRecipients } from './node-files.ts';
-import { runRollingRestart } from './rolling.ts';
+import { deliverFiles, type NodeOnHost, onEachHost, type FileRecipients } from './node-files.ts';
 import type { ClusterStep, ClusterStepContext } from './rollout.ts';
 
 /** What a node reports once it uses these files. */
@@ -27,14 +24,12 @@ export function nodeKeysDigestOf({ authority, peer, client, trust = '' }: NodeTl
 }
 
 export interface CertificateRecipients extends FileRecipients {
-  /** Nodes of earlier releases that were restarted. */
-  readonly restarted: Set<NodeOnHost>;
   /** Nodes that were down when they last got files. `failed`: they could not start, and are not tried again. */
   readonly down: Map<NodeOnHost, 'failed' | 'leftStopped'>;
 }
 
 export function certificateRecipientsOf(all: readonly NodeOnHost[]): CertificateRecipients {
-  return { all, leftOut: new Map(), restarted: new Set(), down: new Map() };
+  return { all, leftOut: new Map(), down: new Map() };
 }
 
 /**
@@ -78,55 +73,30 @@ interface Installation {
   /** The stage's line in the preview. */
   readonly says: string;
   readonly renews: CertificateRenewalPolicy;
-  /** The certificates have expired, so clients cannot connect anyway, and a restarted node would trust none of its peers. */
-  readonly isExpired: boolean;
 }
 
-/** After these steps, each node that is not left out uses its files, or will at its next start. */
-export function installCertificates(
-  to: CertificateRecipients,
-  installation: Installation,
-): [deliver: ClusterStep, restart: ClusterStep] {
-  const { stage, says, renews } = installation;
-  const earlier: NodeOnHost[] = [];
-  const judge = async (
-    work: ClusterStepContext,
-    one: NodeOnHost,
-    loading: FileLoadResult,
-  ): Promise<OperationStepResult> => {
-    if (loading === 'notSeen') throw notLoaded(work, one);
-    if (loading === 'down') return start(work, one, to.down);
-    to.down.delete(one);
-    if (loading === 'loaded') return { state: 'succeeded', detail: `${one.member.name} has loaded the certificates` };
-    earlier.push(one);
-    return { state: 'skipped', detail: `${one.member.name} runs an earlier release and needs a restart` };
-  };
-  return [
-    deliverFiles({
-      title: `${stage}: bring the nodes their files`,
-      says,
-      to,
-      rows: { write: `${stage}: Certificates`, load: `${stage}: Load` },
-      async filesOf({ deps, cluster }, member) {
-        const keys = await deps.keysOf(cluster.clusterId).ofNode(member, renews);
-        return {
-          resourcesIn: (place) => certificateResources({ place, member, keys, digest: sha256 }),
-          version: nodeKeysDigestOf(keys),
-        };
-      },
-      versionIn: ({ certificates }) => certificates?.digest,
-      judge,
-    }),
-    {
-      title: `${stage}: restart the nodes of earlier releases`,
-      risk: 'stopsVoter',
-      applies: () => earlier.length > 0,
-      async run(work) {
-        await restartAll(work, earlier, installation);
-        for (const one of earlier) to.restarted.add(one);
-      },
+/** After this step, each node that is not left out uses its files, or will at its next start. */
+export function installCertificates(to: CertificateRecipients, { stage, says, renews }: Installation): ClusterStep {
+  return deliverFiles({
+    title: `${stage}: bring the nodes their files`,
+    says,
+    to,
+    rows: { write: `${stage}: Certificates`, load: `${stage}: Load` },
+    async filesOf({ deps, cluster }, member) {
+      const keys = await deps.keysOf(cluster.clusterId).ofNode(member, renews);
+      return {
+        resourcesIn: (place) => certificateResources({ place, member, keys, digest: sha256 }),
+        version: nodeKeysDigestOf(keys),
+      };
     },
-  ];
+    versionIn: ({ certificates }) => certificates?.digest,
+    judge(work, one, loading) {
+      if (loading === 'notSeen') throw notLoaded(work, one);
+      if (loading === 'down') return start(work, one, to.down);
+      to.down.delete(one);
+      return { state: 'succeeded', detail: `${one.member.name} has loaded the certificates` };
+    },
+  });
 }
 
 function notLoaded({ deps, cluster }: ClusterStepContext, { member, host }: NodeOnHost): FailureError {
@@ -148,11 +118,11 @@ async function start(
   one: NodeOnHost,
   down: CertificateRecipients['down'],
 ): Promise<OperationStepResult> {
-  const { deps, cluster, run } = work;
+  const { deps, cluster, claim, run, log } = work;
   const { name, nodeId } = one.member;
   const { disabledBy } = memberOf(deps.nodes.status(cluster.clusterId), nodeId);
   const isStopped = disabledBy.length > 0 || nodesStoppedOnPurpose(deps, cluster.clusterId).has(nodeId);
-  // Start no node during an unfinished restore or recovery: if an earlier release began it, the old data has no fence.
+  // Start no node during an unfinished restore or recovery, which decides on which data the node starts.
   const isSuperseded = unfinishedGenerationAdvice(cluster) !== null;
   if (down.get(one) === 'failed' || isStopped || isSuperseded) {
     down.set(one, down.get(one) ?? 'leftStopped');
@@ -160,30 +130,12 @@ async function start(
   }
   try {
     down.delete(one);
-    return await ask(work, one, 'start');
+    const desired = { ...one, intent: 'present', cluster, members: [], moved: [], keys: null, seed: null } as const;
+    return await new HostApplier(deps, desired, { run, log, fence: claim.fence }).ask('start');
   } catch (error) {
     run.signal.throwIfAborted();
     down.set(one, 'failed');
     const [why] = failureOf(error).message.split('\n', 1);
     return { state: 'skipped', detail: `${name} received the certificate files, but cannot start: ${why}` };
   }
-}
-
-async function restartAll(work: ClusterStepContext, nodes: readonly NodeOnHost[], { stage, isExpired }: Installation) {
-  const { deps, cluster, run, consent } = work;
-  const { clusterId } = cluster;
-  const step: OperationRun['step'] = (named, action) => run.step({ ...named, step: `${stage}: ${named.step}` }, action);
-  const restart = async (one: NodeOnHost) =>
-    void (await step({ ...stepNameOnHost(one.host, 'Restart node'), verb: 'restart' }, () =>
-      ask(work, one, 'restart'),
-    ));
-  if (isExpired || isServing(deps.nodes.status(clusterId)) === false)
-    return void (await mapHostsInParallel(nodes, restart));
-  const restarts = nodes.map((one) => ({ ...one, restart: () => restart(one), goBack: () => Promise.resolve(null) }));
-  await runRollingRestart(deps.nodes, { clusterId, nodes: restarts, consent }, { ...run, step });
-}
-
-function ask({ deps, cluster, claim, run, log }: ClusterStepContext, one: NodeOnHost, call: 'start' | 'restart') {
-  const desired = { ...one, intent: 'present', cluster, members: [], moved: [], keys: null, seed: null } as const;
-  return new HostApplier(deps, desired, { run, log, fence: claim.fence }).ask(call);
 }

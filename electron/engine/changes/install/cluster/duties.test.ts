@@ -50,15 +50,14 @@ it('counts a node that is down as served', async () => {
   });
 });
 
-it.for<[Change, string]>([
-  [{ sample: { dutiesRevision: 7 } }, 'did not confirm loading them'],
-  [{ sample: false }, 'did not confirm loading them'],
-  [{}, 'runs an earlier release, which ignores them'],
-])('leaves out a node that does not report them (%#)', async ([third, why]) => {
-  const { outcome, details } = await deliver({ 1: loaded, 2: loaded, 3: third });
-  expect(outcome).toBe("Done. The change is not in effect on node-3 until the cluster's plan is applied.");
-  expect(details[2]).toBe(`node-3 received the settings, but ${why}.`);
-});
+it.for<Change>([{ sample: { dutiesRevision: 7 } }, { sample: false }])(
+  'leaves out a node that does not report them (%#)',
+  async (third) => {
+    const { outcome, details } = await deliver({ 1: loaded, 2: loaded, 3: third });
+    expect(outcome).toBe("Done. The change is not in effect on node-3 until the cluster's plan is applied.");
+    expect(details[2]).toBe('node-3 received the settings, but did not confirm loading them.');
+  },
+);
 
 it('goes on with one host, but not with none, and not without the lock', async () => {
   const [all, away] = [{ 1: loaded, 2: loaded, 3: loaded }, failing('unreachable')];

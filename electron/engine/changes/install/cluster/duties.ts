@@ -5,7 +5,6 @@
 
 import {
   type NodeDuties,
-  type DutiesFile,
   serializeDuties,
   type DutySecrets,
 } from '../../../../../cluster-node/shared/contract/services/duties.ts';
@@ -13,8 +12,6 @@ import { formatList } from '../../../../../cluster-node/shared/contract/common/w
 import { loadDuties, saveDutySecrets } from '../../../state/certificates/duty-secrets.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import type { OperationStepResult } from '../../../state/operations/operations.ts';
-import { newestDuties } from '../../adoption/adopted-keys.ts';
-import { scanHost } from '../../adoption/found-on-host.ts';
 import { catchRefusal } from '../../runner/admission.ts';
 import type { ChangePlan } from '../../runner/change.ts';
 import { mapStepErrors } from '../../runner/outcomes.ts';
@@ -96,7 +93,7 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
         risk: 'changesHost',
         says: 'store the settings on this computer',
         async run(work) {
-          const file = await store(work, edit, await newest(work, nodes));
+          const file = await store(work, edit);
           Object.assign(stored, { text: serializeDuties(file), revision: file.duties.revision });
           // Other consoles import the duties that the record names.
           await work.claim.recordProgress();
@@ -115,24 +112,8 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
   };
 }
 
-/**
- * The stored duties, or else those on the hosts. The hosts are ahead if a console of an earlier release has rewritten
- * this console's store.
- */
-async function newest(
-  { deps, cluster, run }: ClusterStepContext,
-  all: readonly NodeOnHost[],
-): Promise<DutiesFile | null> {
-  const { clusterId } = cluster;
-  const here = await storedDuties(deps, clusterId);
-  if (here !== null) return here;
-  const options = { withKeys: true, signal: run.signal };
-  const reached = all.filter(({ host }) => deps.port.isReachable(host.hostId));
-  const found = (await Promise.all(reached.map(({ host }) => scanHost(deps, host, options)))).flat();
-  return newestDuties(found.flatMap(({ nodes }) => nodes).filter(({ config }) => config?.clusterId === clusterId));
-}
-
-async function store({ deps, cluster }: ClusterStepContext, edit: DutiesEdit['edit'], before: DutiesFile | null) {
+async function store({ deps, cluster }: ClusterStepContext, edit: DutiesEdit['edit']) {
+  const before = await storedDuties(deps, cluster.clusterId);
   const { dir } = deps.keysOf(cluster.clusterId);
   const { duties, secrets } = edit(before ?? NO_DUTIES);
   const file = { duties: { ...duties, revision: (before?.duties.revision ?? 0) + 1 }, secrets };
@@ -149,11 +130,10 @@ function judge(
 ): OperationStepResult {
   if (loading === 'down') return { state: 'succeeded', detail: `${member.name} will load the settings when it starts` };
   if (loading === 'loaded') return { state: 'succeeded', detail: `${member.name} has loaded the settings` };
-  const why = loading === 'notSeen' ? 'did not confirm loading them' : 'runs an earlier release, which ignores them';
   throw new FailureError({
     kind: 'notAsWanted',
     host: host.name,
-    message: `${member.name} received the settings, but ${why}.`,
+    message: `${member.name} received the settings, but did not confirm loading them.`,
     nextStep: `Apply the plan of ${cluster.name}.`,
   });
 }

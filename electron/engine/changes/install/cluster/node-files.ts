@@ -89,8 +89,8 @@ interface NodeFiles {
   readonly version: string | number;
 }
 
-/** `earlierRelease`: the node cannot reload these files. `notSeen`: it did not report the new version in time. */
-export type FileLoadResult = 'loaded' | 'down' | 'earlierRelease' | 'notSeen';
+/** `notSeen`: the node did not report the new version in time. */
+export type FileLoadResult = 'loaded' | 'down' | 'notSeen';
 
 interface Delivery {
   readonly title: string;
@@ -99,7 +99,6 @@ interface Delivery {
   /** Without `write`, the `load` row covers both writing and loading. */
   readonly rows: { readonly write?: string; readonly load: string };
   readonly filesOf: (work: ClusterStepContext, member: StoredMember) => NodeFiles | Promise<NodeFiles>;
-  /** undefined: the node is of an earlier release. */
   readonly versionIn: (sample: Sample) => NodeFiles['version'] | undefined;
   /** If this throws, the node is skipped. */
   readonly judge: (
@@ -165,8 +164,7 @@ function loadingOf(
   { version, versionIn }: Pick<Delivery, 'versionIn'> & { version: NodeFiles['version'] | undefined },
 ): FileLoadResult | null {
   if (sample === null) return service === null || ['running', 'unknown'].includes(service.state) ? null : 'down';
-  const reported = versionIn(sample);
-  return reported === undefined ? 'earlierRelease' : reported === version ? 'loaded' : null;
+  return versionIn(sample) === version ? 'loaded' : null;
 }
 
 async function awaitLoading(
