@@ -60,7 +60,7 @@ export class NodeCertificates {
   /** null: clients speak plain HTTP/2. */
   readonly client: ReloadableTlsPems | null;
   readonly #files: Files;
-  #loaded: LoadedCertificates;
+  #loaded: Omit<LoadedCertificates, 'revoked'>;
   #texts: Found;
   #revoked: readonly RevokedCertificate[];
   #failedPolls = 0;
@@ -190,7 +190,7 @@ function tlsOf(files: NodeTlsFiles, found: Found): TlsPems {
   return { ca, cert, key };
 }
 
-function describe({ peer, client }: Both<TlsPems>, trustText: string): LoadedCertificates {
+function describe({ peer, client }: Both<TlsPems>, trustText: string) {
   const digest = createHash('sha256').update(`${peer.ca}${peer.cert}${client?.cert ?? ''}${trustText}`);
   return {
     digest: digest.digest('hex'),

@@ -276,7 +276,7 @@ test('many long alerts still fit the frame between nodes', async () => {
   );
   for (const { memberSlot } of site.members) site.extras.set(memberSlot, { host });
   await site.run(12);
-  const vitals = { believedLeader: 1, hears: [], alarms: [], writePendingMs: 0, host };
+  const vitals = { believedLeader: 1, hears: [], alarms: [], writePendingMs: 0, shortage: null, host };
   const alerts = site
     .alerter(1)
     .poll({ monotonicMs: site.nowMs, unixMs: START_UNIX_MS, vitals, members: site.members });

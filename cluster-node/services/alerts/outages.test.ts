@@ -208,8 +208,8 @@ test('an outage that flickered does not count towards the next, which gets the a
 });
 
 test.each([
-  ['CPU', { isHostBusy: true }],
-  ['memory', { slowSyncShortage: 'memory' }],
+  ['CPU', { isHostBusy: true, shortage: 'cpu' }],
+  ['memory', { shortage: 'memory' }],
 ] as const)('syncs that are slow because of a %s shortage are not paged as a slow disk', async (resource, shortage) => {
   const site = await calm();
   const serving = { ...quiet, writesTimeOutForMs: 9000 };

@@ -11,7 +11,7 @@ import {
   detectorVerdictsSchema,
 } from '../../shared/contract/calls/sample.ts';
 import { clientServiceReportSchema } from '../../shared/contract/clients/serving.ts';
-import { longSilentPeersOf, peerSilenceLimitMs } from '../../shared/judgement/detectors/links.ts';
+import { peerSilenceLimitMs } from '../../shared/judgement/detectors/links.ts';
 
 const vitalsSchema = z.object({
   believedLeader: z.number().int(),
@@ -57,9 +57,7 @@ const MAX_FINDINGS = 6;
 export const MAX_VITALS_TEXT_LENGTH = 600;
 
 export function nodeVitalsOf(glance: BriefNodeSample, electionTimeoutMs: number): NodeVitals {
-  const host = (glance.host?.findings ?? []).flatMap(({ level, ...rest }) =>
-    level === 'bad' ? { level, ...rest } : [],
-  );
+  const host = glance.host.findings.flatMap(({ level, ...rest }) => (level === 'bad' ? { level, ...rest } : []));
   const silenceMs = peerSilenceLimitMs(electionTimeoutMs);
   return {
     believedLeader: glance.believedLeader,
@@ -69,22 +67,21 @@ export function nodeVitalsOf(glance: BriefNodeSample, electionTimeoutMs: number)
     alarms: glance.activeAlarms.slice(0, MAX_FINDINGS).map(shortened),
     refusals: glance.refusals,
     pathFlaws: glance.pathFlaws,
-    longSilent: longSilentPeersOf(glance),
+    longSilent: glance.longSilent,
     lossyLinks: glance.lossyLinks,
     wasFrozen: glance.wasFrozen,
     crashes: glance.crashes,
-    writePendingMs: glance.writePendingMs ?? 0,
+    writePendingMs: glance.writePendingMs,
     slowSyncMs: glance.slowSyncMs,
     slowSyncPauseMs: glance.slowSyncPauseMs,
     shortage: glance.shortage,
-    slowSyncShortage: glance.slowSyncShortage,
-    isHostBusy: glance.host?.isBusy,
+    isHostBusy: glance.host.isBusy,
     holdsFault: glance.faults.length > 0 || undefined,
     inMaintenance: glance.maintenance?.nodeId,
     serving: glance.serving,
     store: glance.store,
     growth: glance.growth,
-    certificatesExpireAtUnixMs: glance.certificates?.expireAtUnixMs,
+    certificatesExpireAtUnixMs: glance.certificates.expireAtUnixMs,
     backups: glance.backups,
     host: host.slice(0, MAX_FINDINGS).map(shortened),
   };

@@ -107,6 +107,7 @@ export class Site {
         believedLeader,
         hears: heard,
         alarms: [],
+        shortage: null,
         writePendingMs: 0,
         host: [],
         ...this.extras.get(self),

@@ -53,7 +53,7 @@ export const mayWorkByAbsenceReason = {
   unreachable: true,
   /** The node's host responds, but cannot run the agent. */
   unreported: true,
-  /** The observer cannot query the node: its flight record is missing, or its release is too old to send reports. */
+  /** The observer cannot query the node: its flight record or its report is missing. */
   unrecorded: true,
   /** The observer is still connecting, or is itself too slow to tell. */
   awaited: true,
@@ -129,16 +129,14 @@ export interface HealthEvidence {
   readonly phase?: 'installing' | 'halfInstalled' | 'starting' | 'removing' | undefined;
 }
 
-interface StrainFigures extends DetectorVerdicts {
+interface StrainFigures extends Partial<DetectorVerdicts> {
   readonly writePendingMs?: number | undefined;
   readonly isHostBusy?: boolean | undefined;
 }
 
 /** What holds a node up, by its own figures. Writes also wait for a full disk, but then the node no longer `votes`. */
 export function nodeStrainOf(figures: StrainFigures, votes: boolean) {
-  const { writePendingMs: syncWaitMs = 0, slowSyncMs, slowSyncPauseMs: pauseMs, isHostBusy } = figures;
-  // Nodes of earlier releases do not run the detectors of a shortage.
-  const { shortage = figures.slowSyncShortage ?? (isHostBusy ? 'cpu' : null) } = figures;
+  const { writePendingMs: syncWaitMs = 0, slowSyncMs, slowSyncPauseMs: pauseMs, shortage, isHostBusy } = figures;
   const isDiskHanging = votes && isWriteHanging(syncWaitMs, slowSyncMs);
   return { isDiskHanging, syncWaitMs, slowSyncMs, pauseMs, shortage: shortage ?? undefined, isHostBusy };
 }

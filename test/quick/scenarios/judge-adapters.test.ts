@@ -27,6 +27,7 @@ import { recordedHealthEvidence } from '../../../electron/engine/incidents/track
 import { clusterStatusOf } from '../../../electron/engine/monitoring/status/cluster-status.ts';
 import type { NodeObservation, ObservedCluster } from '../../../electron/engine/monitoring/status/observed-cluster.ts';
 import {
+  certificatesUntil,
   type Change,
   faultExample,
   NOW,
@@ -79,7 +80,7 @@ const SILENT = 'To its peers it is `nodeSilent`.';
 const UNRECORDED = 'A node that does not run or cannot be asked has no record.';
 const ofConsole = { record: "It is about a console's own sight or work.", nodes: 'Likewise.' };
 const expiring = (expireAtUnixMs: number): Example => ({
-  nodes: [says({ certificates: { digest: '', expireAtUnixMs } })],
+  nodes: [says({ certificates: certificatesUntil(expireAtUnixMs) })],
   known: () => ({ certificatesExpireAtUnixMs: expireAtUnixMs }),
   gaps: { record: LASTS },
 });
@@ -163,6 +164,7 @@ const examples: Record<HealthConditionName, Example> = {
       slowSyncMs: 96,
       sample: {
         eventLoopLagMs: 700,
+        shortage: 'cpu',
         slowSyncMs: 96,
         slowSyncPauseMs: 700,
         fsyncLatency: { p50Ms: 96, p99Ms: 96, count: 1 },
@@ -273,6 +275,7 @@ function recorded(sample: NodeSample) {
     ...clientServiceMetrics(report, memberSlot),
     peers: sample.peers.map((peer) => ({
       ...peer,
+      isDiskFull: Number(peer.isDiskFull),
       silentMs: peer.heardMsAgo,
       probe: probeMetricValue(report.probes, peer.memberSlot),
     })),

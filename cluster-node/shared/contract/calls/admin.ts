@@ -8,7 +8,6 @@ import { alertTestOutcomeSchema, ALERT_SEND_TIMEOUT_MS } from '../services/alert
 import { missingBackupSettingSchema } from '../services/backup-jobs.ts';
 import { backupMetadataSchema } from '../services/backups.ts';
 import { memberChangeRefusalSchema, configurationChangeSchema, configurationSchema } from '../cluster/configuration.ts';
-import { withParsedEventFields, withParsedExitReason } from './earlier-releases.ts';
 import { exitReasonSchema } from '../common/exit-codes.ts';
 import { activeNodeFaultSchema, nodeFaultLeaseSchema } from '../faults/fault.ts';
 import { storedSlotsSchema, storedSlotValueSchema, slotWindowSchema } from '../cluster/stored-slots.ts';
@@ -26,7 +25,7 @@ import { systemErrorSchema } from '../common/system-error.ts';
 import { activeClientLimitSchema, clientLimitRequestSchema } from '../clients/client-limits.ts';
 
 const nothing = z.object({});
-export const nodeEventFields = z.object({
+export const nodeEventSchema = z.object({
   /** Consecutive from 1 within one run of the node. */
   sequence: z.number().int(),
   atUnixMs: z.number(),
@@ -59,7 +58,6 @@ export const nodeEventFields = z.object({
   /** Only for `steppedDown` after a stall of the process: how much earlier the node had stopped leading. */
   lateMs: z.number().optional(),
 });
-export const nodeEventSchema = nodeEventFields.overwrite(withParsedEventFields);
 export type NodeEvent = z.infer<typeof nodeEventSchema>;
 
 /** Every admin call with the schema of its parameters and of its result. */
@@ -178,18 +176,16 @@ export type AdminResult<C extends AdminCall> = z.infer<AdminCalls[C]['result']>;
 export const adminRequestSchema = z.object({ id: z.number().int(), call: z.string(), params: z.unknown() });
 export type AdminRequest = z.infer<typeof adminRequestSchema>;
 
-export const callErrorSchema = z
-  .object({
-    /** `starting`: the node reads its data folder and answers no call yet; the message reports its progress. */
-    kind: z.enum(['badRequest', 'notFound', 'notRunning', 'starting', 'refused', 'timeout', 'failed']),
-    message: z.string(),
-    nextStep: z.string().optional(),
-    /** How the node ended, if it did not start. */
-    exitReason: exitReasonSchema.optional(),
-    /** The node's progress, if `kind` is `starting`. */
-    work: reportedWorkProgressSchema,
-  })
-  .overwrite((error) => withParsedExitReason(error, error.message));
+export const callErrorSchema = z.object({
+  /** `starting`: the node reads its data folder and answers no call yet; the message reports its progress. */
+  kind: z.enum(['badRequest', 'notFound', 'notRunning', 'starting', 'refused', 'timeout', 'failed']),
+  message: z.string(),
+  nextStep: z.string().optional(),
+  /** How the node ended, if it did not start. */
+  exitReason: exitReasonSchema.optional(),
+  /** The node's progress, if `kind` is `starting`. */
+  work: reportedWorkProgressSchema,
+});
 export type CallError = z.infer<typeof callErrorSchema>;
 
 export const adminReplySchema = z.union([

@@ -7,7 +7,6 @@
  */
 import type { AlarmKind } from '../common/alarms.ts';
 import type { MemberChangeRefusal } from '../cluster/configuration.ts';
-import { type ExitReason, exitReasonOf } from '../common/exit-codes.ts';
 
 export function parseAlarmKind(text: string): AlarmKind {
   if (text.includes('votes for nothing')) return 'diskFull';
@@ -27,23 +26,6 @@ export function withParsedEventFields<Event extends EventFacts & { kind: string;
     return { ...event, alarm: { kind: parseAlarmKind(text), isOver: text.startsWith('over: ') } };
   if (kind !== 'faultInjected' && kind !== 'faultEnded') return event;
   return { ...event, faultId: faultId ?? /^fault (\S+) /.exec(text)?.[1] };
-}
-
-/** `text` says why a node is down or did not start. Only its first line counts, since the others quote the log. */
-export function withParsedExitReason<State extends { exitReason?: ExitReason | undefined }>(
-  state: State,
-  text: string,
-): State {
-  const code = state.exitReason === undefined ? /^.*the node exited with code (\d+)/.exec(text)?.[1] : undefined;
-  return code === undefined ? state : { ...state, exitReason: exitReasonOf({ code: Number(code), signal: null }) };
-}
-
-/** Derives the supervision status from the `reason` in a node's service state. */
-export function withParsedSupervision<State extends { reason: string | null; isUnsupervised?: boolean | undefined }>(
-  state: State,
-): State {
-  const isSaid = state.isUnsupervised === undefined && state.reason?.startsWith('its supervisor is gone');
-  return isSaid ? { ...state, isUnsupervised: true } : state;
 }
 
 /** Parses the leader's reason for refusing a forwarded membership change. */

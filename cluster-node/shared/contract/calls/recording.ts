@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import { linkProblemSchema } from '../cluster/link-problems.ts';
-import { nodeEventFields } from './admin.ts';
+import { nodeEventSchema } from './admin.ts';
 import {
   type CallCounts,
   type HandshakeCounts,
@@ -342,7 +342,7 @@ export const recordedEventFields = z.object({
   finding: hostFindingSchema.optional().catch(undefined),
   /** Fields of a `NodeEvent`, as the admin socket gives them. */
   boot: z.number().optional(),
-  ...nodeEventFields.omit({ atUnixMs: true, kind: true, text: true }).partial().shape,
+  ...nodeEventSchema.omit({ atUnixMs: true, kind: true, text: true }).partial().shape,
 });
 export const recordedEventSchema = recordedEventFields.overwrite(withParsedEventFields);
 export type RecordedEvent = z.infer<typeof recordedEventSchema>;

@@ -3,12 +3,11 @@
  */
 import * as z from 'zod';
 import { networkPathProblemsSchema, peerRefusalSchema } from '../cluster/link-problems.ts';
-import { alarmSchema, isStoppedByAlarm } from '../common/alarms.ts';
+import { alarmSchema } from '../common/alarms.ts';
 import { alertStatusSchema } from '../services/alerts.ts';
 import { backupReportSchema } from '../services/backups.ts';
 import { clientsSampleSchema } from '../clients/client-calls.ts';
 import { hostDevicesSchema } from '../host/devices.ts';
-import { parseAlarmKind, withParsedExitReason, withParsedSupervision } from './earlier-releases.ts';
 import { exitReasonSchema } from '../common/exit-codes.ts';
 import { storageGrowthSchema } from '../common/growth.ts';
 import { drivesSchema, hardwareReadingsSchema } from '../host/hardware.ts';
@@ -42,8 +41,8 @@ export const peerSampleSchema = z.object({
   /** Milliseconds since anything was received from this peer; null: never. */
   heardMsAgo: z.number().min(0).nullable(),
   decidedUpTo: z.number().int().min(0),
-  /** Whether the peer last reported a full disk. Nodes of earlier releases do not report this. */
-  isDiskFull: z.boolean().optional(),
+  /** Whether the peer last reported a full disk. */
+  isDiskFull: z.boolean(),
 });
 
 /** The certificates that a node uses, which it loads from its files while it runs. */
@@ -52,10 +51,10 @@ const loadedCertificatesSchema = z.object({
   digest: z.string(),
   /** The earliest expiry among these certificates and the CAs that signed them. */
   expireAtUnixMs: z.number(),
-  /** When the oldest CA that the node trusts became valid. Missing for earlier releases. */
-  trustsSinceUnixMs: z.number().optional(),
-  /** How many revoked certificates the node knows. Missing for earlier releases, which do not read `TRUST_STORE_FILE`. */
-  revoked: z.number().optional(),
+  /** When the oldest CA that the node trusts became valid. */
+  trustsSinceUnixMs: z.number(),
+  /** How many revoked certificates the node knows. */
+  revoked: z.number(),
 });
 export type LoadedCertificates = z.infer<typeof loadedCertificatesSchema>;
 
@@ -63,16 +62,14 @@ export type LoadedCertificates = z.infer<typeof loadedCertificatesSchema>;
 export const repeatedCrashesSchema = z.object({ count: z.number(), withinMs: z.number(), last: z.string() });
 export type RepeatedCrashes = z.infer<typeof repeatedCrashesSchema>;
 
-/** What a node's detectors have found; see judgement/detectors/. Nodes of earlier releases report only some of this. */
+/** What a node's detectors have found; see judgement/detectors/. */
 export const detectorVerdictsSchema = z.object({
   /** The duration of a sync. Present only while the node's syncs have been slow for some seconds. */
   slowSyncMs: z.number().min(0).optional(),
   /** The latest long pause of the event loop during slow syncs. */
   slowSyncPauseMs: z.number().min(0).optional(),
   /** The resource for which the node stalls. null: none. */
-  shortage: resourceShortageSchema.nullable().optional().catch(undefined),
-  /** The shortage during slow syncs, which is all that earlier releases report and read. */
-  slowSyncShortage: resourceShortageSchema.optional().catch(undefined),
+  shortage: resourceShortageSchema.nullable().catch(null),
   /** The members from which nothing has arrived for longer than packet loss would explain. */
   longSilent: z.array(z.number().int()).optional(),
   /** The members whose heartbeats keep being late. `isProven`: a stall of that member cannot be the reason. */
@@ -82,7 +79,8 @@ export const detectorVerdictsSchema = z.object({
 });
 export type DetectorVerdicts = z.infer<typeof detectorVerdictsSchema>;
 
-const nodeClaimsSchema = z.object({
+/** What a node reports about itself and the cluster at one point in time. */
+export const nodeSampleSchema = z.object({
   nodeId: z.string(),
   memberSlot: z.number().int(),
   version: z.string(),
@@ -98,7 +96,7 @@ const nodeClaimsSchema = z.object({
   appliedUpTo: z.number().int().min(0),
   quorumConnected: z.boolean(),
   /** Whether the node promises and accepts. false: its disk accepts no writes, which an alarm reports. */
-  votes: z.boolean().default(true),
+  votes: z.boolean(),
   /** The configuration in effect on this node. */
   configuration: z.object({
     configId: z.number().int().min(1),
@@ -107,7 +105,7 @@ const nodeClaimsSchema = z.object({
   }),
   /** Number of the cluster's generation that the node is in. Missing: the first. */
   generation: z.number().int().min(1).optional(),
-  /** See `hasServed` in generation.ts. Missing in the first generation, and from earlier releases. */
+  /** See `hasServed` in generation.ts. Missing in the first generation. */
   hasServed: z.boolean().optional(),
   /** Why this node does not keep up with what is decided, in words; null when it does. */
   behind: z.string().nullable(),
@@ -117,35 +115,34 @@ const nodeClaimsSchema = z.object({
   /** The newest snapshot on disk covers everything up to this slot; 0: there is none. */
   snapshotSlot: z.number().int().min(0),
   /** What is wrong with this node now; empty when nothing is. */
-  activeAlarms: z.array(alarmSchema).default([]),
-  /** The texts of `activeAlarms`. Nodes of earlier releases send only these. */
+  activeAlarms: z.array(alarmSchema),
+  /** The texts of `activeAlarms`. */
   alarms: z.array(z.string()),
   /** Revision of the key-value machine. */
   revision: z.number().int().min(0),
   keys: z.number().int().min(0),
-  /** Missing for nodes of earlier releases. */
-  leases: z.number().int().min(0).optional(),
+  leases: z.number().int().min(0),
   /** Time from request to answer, for writes received by this node. */
   commitLatency: latencyPercentilesSchema,
   /** Duration of a group commit: one synchronous write. */
   fsyncLatency: latencyPercentilesSchema,
-  /** How long the log's current write has taken so far; 0: there is none. Nodes of earlier releases do not report this. */
-  writePendingMs: z.number().min(0).optional(),
+  /** How long the log's current write has taken so far; 0: there is none. */
+  writePendingMs: z.number().min(0),
   ...detectorVerdictsSchema.shape,
   /**
    * The number of the last synced log record, the number of the last record found at startup, and the damaged places
-   * before that record. Nodes of earlier releases do not report this.
+   * before that record.
    */
-  log: z.object({ syncedUpTo: z.number(), foundUpTo: z.number(), damages: z.number() }).optional(),
+  log: z.object({ syncedUpTo: z.number(), foundUpTo: z.number(), damages: z.number() }),
   /** Writes that this node has acknowledged to clients since its start. */
   writesTotal: z.number().int().min(0),
   readsTotal: z.number().int().min(0),
-  /** Calls at the client port. Nodes of earlier releases do not report this. */
-  clients: clientsSampleSchema.optional(),
-  /** Time from the headers of a unary call to its end. Missing for nodes of earlier releases. */
-  callLatency: latencyPercentilesSchema.optional(),
-  /** Probes, and whether clients keep failing. Nodes of earlier releases do not report this. */
-  serving: clientServiceReportSchema.optional(),
+  /** Calls at the client port. */
+  clients: clientsSampleSchema,
+  /** Time from the headers of a unary call to its end. */
+  callLatency: latencyPercentilesSchema,
+  /** Probes, and whether clients keep failing. */
+  serving: clientServiceReportSchema,
   queues: z.object({
     undecidedSlots: z.number().int().min(0),
     pendingRequests: z.number().int().min(0),
@@ -154,51 +151,40 @@ const nodeClaimsSchema = z.object({
   eventLoopLagMs: z.number().min(0).nullable(),
   dataBytes: nullableCount,
   residentBytes: nullableCount,
-  /** Memory of keys, history and leases, and the size above which puts are refused. Missing for nodes of earlier releases. */
-  store: z.object({ bytes: z.number().min(0), quotaBytes: nullableCount }).optional(),
-  /** Missing for nodes of earlier releases, and in the first seconds after a start. */
+  /** Memory of keys, history and leases, and the size above which puts are refused. */
+  store: z.object({ bytes: z.number().min(0), quotaBytes: nullableCount }),
+  /** Missing in the first seconds after a start. */
   growth: storageGrowthSchema.optional(),
-  /** Missing for nodes of earlier releases, which load certificates only when they start. */
-  certificates: loadedCertificatesSchema.optional(),
-  /** Revision of the node's duties; 0: none. Missing for nodes of earlier releases, which have no duties. */
-  dutiesRevision: z.number().int().min(0).optional(),
-  /** Absent: the node's release ignores the proxy, and the tokens and formats of receivers. */
-  knowsProxy: z.boolean().optional(),
+  certificates: loadedCertificatesSchema,
+  /** Revision of the node's duties; 0: none. */
+  dutiesRevision: z.number().int().min(0),
   /** Missing: the node has no alert receivers. */
   alerts: alertStatusSchema.optional(),
   /** Missing: the node takes no backups. */
   backups: backupReportSchema.optional(),
-  /** The node's findings about its host. Missing for nodes of earlier releases. */
-  host: hostReportSchema.optional(),
-  /** The node knows of a write that earlier releases cannot read. Missing for nodes of those releases. */
-  hasLargeWrites: z.boolean().optional(),
+  /** The node's findings about its host. */
+  host: hostReportSchema,
   /** Missing: the node knows of no preferred site. */
   leaderSite: leaderSiteReportSchema.optional(),
-  /** The member in maintenance; null: none. Missing for nodes of earlier releases. */
-  maintenance: maintenanceLockSchema.nullable().optional(),
-  /** The node grants the maintenance lock for planned stops. Missing for nodes of earlier releases. */
-  guardsStops: z.boolean().optional(),
+  /** The member in maintenance; null: none. */
+  maintenance: maintenanceLockSchema.nullable(),
   peers: z.array(peerSampleSchema),
-  /** Missing for nodes of earlier releases. */
-  refusals: z.array(peerRefusalSchema).optional(),
+  refusals: z.array(peerRefusalSchema),
   pathFlaws: networkPathProblemsSchema,
   /** Only while the node keeps crashing. */
   crashes: repeatedCrashesSchema.optional(),
   faults: z.array(z.object({ faultId: z.string(), remainingMs: z.number().min(0) })),
-});
-
-/** What a node reports about itself and the cluster at one point in time. */
-export const nodeSampleSchema = nodeClaimsSchema.overwrite((sample) => {
-  if (sample.activeAlarms.length === sample.alarms.length) return sample;
-  const activeAlarms = sample.alarms.map((text) => ({ kind: parseAlarmKind(text), text }));
-  return { ...sample, activeAlarms, votes: sample.votes && !isStoppedByAlarm(activeAlarms, 'votes') };
+  // Only the console that downgrades a cluster reads these flags.
+  knowsProxy: z.boolean().optional(),
+  guardsStops: z.boolean().optional(),
+  hasLargeWrites: z.boolean().optional(),
 });
 export type NodeSample = z.infer<typeof nodeSampleSchema>;
 
 const percentiles = { commitLatency: true, fsyncLatency: true, callLatency: true, eventLoopLagMs: true } as const;
 /** The figures of a sample that cover the time since the previous one. */
 export type NodeSamplePercentiles = Pick<NodeSample, keyof typeof percentiles>;
-export const briefNodeSampleSchema = nodeClaimsSchema.omit(percentiles);
+export const briefNodeSampleSchema = nodeSampleSchema.omit(percentiles);
 export type BriefNodeSample = z.infer<typeof briefNodeSampleSchema>;
 
 export const diskSampleSchema = z.object({
@@ -246,37 +232,32 @@ export const hostSampleSchema = z.object({
   hardware: hardwareReadingsSchema.nullable().default(null),
   /** Read every ten minutes; null: no new reading since the last one was sent. */
   drives: drivesSchema.nullable().default(null),
-  /** One for each node. Missing: no new reading, or an agent of an earlier release. */
+  /** One for each node. Missing: no new reading. */
   devices: z.array(hostDevicesSchema).optional(),
 });
 export type HostSample = z.infer<typeof hostSampleSchema>;
 
 /** State of the process as the service manager on the host sees it. */
-export const serviceStateSchema = z
-  .object({
-    nodeId: z.string(),
-    state: z.enum(['running', 'stopped', 'restarting', 'failed', 'unknown']),
-    pid: z.number().int().nullable(),
-    /** How often the service manager has restarted the node since the last requested start. */
-    restarts: z.number().int().min(0),
-    /** Why the node is not running or not responding yet. null: it responds, or was stopped on request. */
-    reason: z.string().nullable(),
-    /** How the node's last run ended, if that is why the node is down. */
-    exitReason: exitReasonSchema.optional(),
-    systemError: systemErrorSchema,
-    /** Only in samples, while the process runs and gives no sample of its own. */
-    work: reportedWorkProgressSchema,
-    /** What the node's control group is waiting for. Only in samples, while the node stalls or does not answer. */
-    shortage: resourceShortageSchema.optional().catch(undefined),
-    /**
-     * The event that would stop the node and leave it down. Only in samples. Missing: there is none, or an earlier
-     * release sent the sample.
-     */
-    endsAt: z.enum(['logout', 'reboot']).optional().catch(undefined),
-    /** The node runs, but its supervisor has died, so nothing would start it after a crash. */
-    isUnsupervised: z.boolean().optional(),
-  })
-  .overwrite((service) => withParsedSupervision(withParsedExitReason(service, service.reason ?? '')));
+export const serviceStateSchema = z.object({
+  nodeId: z.string(),
+  state: z.enum(['running', 'stopped', 'restarting', 'failed', 'unknown']),
+  pid: z.number().int().nullable(),
+  /** How often the service manager has restarted the node since the last requested start. */
+  restarts: z.number().int().min(0),
+  /** Why the node is not running or not responding yet. null: it responds, or was stopped on request. */
+  reason: z.string().nullable(),
+  /** How the node's last run ended, if that is why the node is down. */
+  exitReason: exitReasonSchema.optional(),
+  systemError: systemErrorSchema,
+  /** Only in samples, while the process runs and gives no sample of its own. */
+  work: reportedWorkProgressSchema,
+  /** What the node's control group is waiting for. Only in samples, while the node stalls or does not answer. */
+  shortage: resourceShortageSchema.optional().catch(undefined),
+  /** The event that would stop the node and leave it down. Only in samples. Missing: there is none. */
+  endsAt: z.enum(['logout', 'reboot']).optional().catch(undefined),
+  /** The node runs, but its supervisor has died, so nothing would start it after a crash. */
+  isUnsupervised: z.boolean().optional(),
+});
 export type ServiceState = z.infer<typeof serviceStateSchema>;
 
 /** One second on one host. `capturedAtUnixMs` is the host's own clock. */
@@ -286,8 +267,8 @@ export const agentSampleSchema = z.object({
   nodes: z.array(
     z.object({
       service: serviceStateSchema,
-      /** null: the node did not answer on its admin socket. */
-      node: nodeSampleSchema.nullable(),
+      /** null: the node gave no valid answer on its admin socket. That must not hide the host's other nodes. */
+      node: nodeSampleSchema.nullable().catch(null),
       /** The node's admin socket accepted the call but sent no response, not even `starting`. */
       isMute: z.boolean().optional(),
       /** The size of the node's copy of the audit log, which tells a console when to read it. Missing: unknown. */

@@ -15,5 +15,5 @@ const nodeWorkProgressSchema = z.object({
 });
 export type NodeWorkProgress = z.infer<typeof nodeWorkProgressSchema>;
 
-/** null: there is none. Missing: the node or its agent is of a release that does not report it. */
+/** null: there is none. Missing: unknown. */
 export const reportedWorkProgressSchema = nodeWorkProgressSchema.nullable().optional().catch(undefined);

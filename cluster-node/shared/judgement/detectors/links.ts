@@ -3,7 +3,7 @@
  * whether the sender runs, so readers accept a verdict only as far as the sender's own state allows.
  */
 import { isCoarseSample, type UntimedSample } from '../../contract/calls/recording.ts';
-import type { BriefNodeSample } from '../../contract/calls/sample.ts';
+import type { DetectorVerdicts } from '../../contract/calls/sample.ts';
 
 /** TCP retransmits a lost segment after 200 ms at the earliest. */
 export const RESEND_MS = 150;
@@ -97,7 +97,7 @@ export class LinkInterruption {
 
 /** Follows the links to one node. It reports only interruptions that were long enough to cut the sender off. */
 export class LinkDetector {
-  report: Pick<BriefNodeSample, 'longSilent' | 'lossyLinks'> = {};
+  report: Pick<DetectorVerdicts, 'longSilent' | 'lossyLinks'> = {};
   #open = new Map<number, { readonly link: LinkInterruption; retransmits: number }>();
   #nowMs = 0;
   #usualRetransmits = 0;
@@ -136,8 +136,3 @@ export class LinkDetector {
     this.report = { longSilent, ...(lossyLinks.length > 0 && { lossyLinks }) };
   }
 }
-
-/** A node of an earlier release reports only when it last heard each peer. */
-export const longSilentPeersOf = ({ longSilent, peers }: BriefNodeSample) =>
-  longSilent ??
-  peers.flatMap(({ memberSlot, heardMsAgo }) => ((heardMsAgo ?? 0) > MAX_PEER_SILENCE_MS ? memberSlot : []));

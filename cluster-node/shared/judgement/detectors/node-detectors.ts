@@ -19,9 +19,7 @@ export class NodeDetectors {
   get verdicts(): DetectorVerdicts {
     // A node that waits for memory is also late for a CPU.
     const shortage = this.#memory.isShort ? 'memory' : this.#cpu.isShort ? 'cpu' : null;
-    const disk = this.#disk.report;
-    const slowSyncShortage = (disk.slowSyncMs !== undefined && shortage) || undefined;
-    return { ...disk, ...this.#links.report, ...this.#freeze.report, shortage, slowSyncShortage };
+    return { ...this.#disk.report, ...this.#links.report, ...this.#freeze.report, shortage };
   }
 
   /** Call it for each sample, in order. */

@@ -38,11 +38,6 @@ it('refuses if the old key is not here, and says how to finish', () => {
   });
 });
 
-it('refuses to skip stages for nodes that load certificates only at their start', () => {
-  const late = { replacement: 'interrupted', ifAbandoned: 'newAuthority' } as const;
-  expect(judged(late, 'provisioned')).toMatchObject({ instead: ['rotateCertificates'] });
-});
-
 it('abandons only the other change if there are two', () => {
   const warnings = [expect.stringContaining('certificate replacement is not affected')];
   expect(judged(paused, 'incomplete')).toEqual({ offers: 1, instead: [], warnings });

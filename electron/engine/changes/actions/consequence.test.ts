@@ -276,7 +276,14 @@ describe('what would happen', () => {
 
   it('healing brings back whom the fault cut off, and counts what is silent because of it as heard again', () => {
     const silent = (slots: number[]) =>
-      slots.map((memberSlot) => ({ memberSlot, connected: true, roundTripMs: null, heardMsAgo: 9000, decidedUpTo: 1 }));
+      slots.map((memberSlot) => ({
+        memberSlot,
+        connected: true,
+        roundTripMs: null,
+        heardMsAgo: 9000,
+        decidedUpTo: 1,
+        isDiskFull: false,
+      }));
     const example: Example = {
       voters: 3,
       partition: [[1, 2], [3]],

@@ -16,7 +16,6 @@ it.each<[string, NodeLogProgress | null, string | null, LogAfterStop | null, str
   ['a disk that is not mounted', null, 'new', null, 'unknown'],
   ['a host that stays off', null, null, null, 'unknown'],
   ['a boot that is not certain', next(100), null, null, 'unknown'],
-  ['an earlier release', { startedAtUnixMs: 2 }, 'new', null, 'unknown'],
   ['a restart without a boot', next(100), 'old', null, undefined],
 ])('judges %s', async (...[, after, bootId, files, lost]) => {
   const reports = [first(100), null, after, after];

@@ -69,8 +69,8 @@ export class DurabilityWitness {
 }
 
 function compared(before: NodeLogProgress['log'], after: LogAfterStop | null) {
-  const ends = { acknowledgedUpTo: before?.syncedUpTo ?? null, foundUpTo: after?.foundUpTo ?? null };
-  if (!before || !after) return { ...ends, damages: null, holds: null };
+  const ends = { acknowledgedUpTo: before.syncedUpTo, foundUpTo: after?.foundUpTo ?? null };
+  if (!after) return { ...ends, damages: null, holds: null };
   // Count only new damage, because a damaged region stays in the log after it is repaired.
   const damages = Math.max(0, after.damages - before.damages);
   return { ...ends, damages, holds: after.foundUpTo >= before.syncedUpTo && damages === 0 };

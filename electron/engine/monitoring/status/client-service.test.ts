@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { ClientServiceReport } from '../../../../cluster-node/shared/contract/clients/serving.ts';
-import { NOW, observedExample } from './observed-under-test.ts';
+import { certificatesUntil, NOW, observedExample } from './observed-under-test.ts';
 import { clusterView } from './views.ts';
 
 const SLOTS = [1, 2, 3];
@@ -66,7 +66,7 @@ describe('health', () => {
   test('warns from 30 days before the first certificate ends, by the word of console or node', () => {
     const inDays = (days: number) => NOW + days * 86_400_000;
     const healthAt = (onConsole: number, onNode: number) => {
-      const change = { 1: { sample: { certificates: { digest: '', expireAtUnixMs: inDays(onNode) } } } };
+      const change = { 1: { sample: { certificates: certificatesUntil(inDays(onNode)) } } };
       return clusterView({ ...observedExample({ voters: 1, change }), certificatesExpireAtUnixMs: inDays(onConsole) })
         .health;
     };

@@ -335,6 +335,7 @@ describe('is it fine?', () => {
       roundTripMs: 1,
       heardMsAgo: memberSlot === 3 ? 5000 : 20,
       decidedUpTo: 1000,
+      isDiskFull: false,
     }));
     expect(clusterStatusOf(observedExample({ voters: 3, change: { 1: { sample: { peers } } } })).working).toEqual([
       1, 2,

@@ -5,7 +5,15 @@ import { clientsViewOf, remediesForClients } from './clients-view.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import { diagnosesOf } from './diagnoses.ts';
 import type { ObservedCluster } from './observed-cluster.ts';
-import { type Change, type Example, faultExample, NOW, nodeIdOf, observedExample } from './observed-under-test.ts';
+import {
+  certificatesUntil,
+  type Change,
+  type Example,
+  faultExample,
+  NOW,
+  nodeIdOf,
+  observedExample,
+} from './observed-under-test.ts';
 
 function diagnosed(example: Partial<Example>, also: Partial<ObservedCluster> = {}) {
   return diagnosesOf(clusterStatusOf({ ...observedExample({ voters: 3, ...example }), ...also }));
@@ -109,7 +117,7 @@ it.each([
 
 it('puts expired certificates first, and those that expire soon last', () => {
   const ending = (expireAtUnixMs: number) => ({
-    change: { 1: { sample: { certificates: { digest: '', expireAtUnixMs } } }, 3: { ageMs: 9000 } },
+    change: { 1: { sample: { certificates: certificatesUntil(expireAtUnixMs) } }, 3: { ageMs: 9000 } },
   });
   expect(inShort(ending(NOW - 1))).toEqual(['certificatesExpired 1 rotateCertificates', 'notReporting 3 showHost']);
   expect(inShort(ending(NOW + 1))).toEqual(['notReporting 3 showHost', 'certificatesExpiring  rotateCertificates']);
@@ -140,6 +148,7 @@ it('blames a firewall only for a long silence between running nodes that found n
       roundTripMs: null,
       heardMsAgo: silentMs,
       decidedUpTo: 0,
+      isDiskFull: false,
     });
     const peers = [peer(1, heardMsAgo), peer(2, heardMsAgo)];
     const other = (slot: number, ms: number) => ({ sample: { pathFlaws: [], peers: [peer(slot, 0), peer(3, ms)] } });

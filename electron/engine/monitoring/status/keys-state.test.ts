@@ -14,8 +14,8 @@ it.for([
   expect(remedies.map(({ kind }) => kind)).toEqual(kinds);
 });
 
-function viewWith(trustsSinceUnixMs: number | undefined, more: Partial<ClusterTlsKeysState> = {}) {
-  const certificates = { digest: '', expireAtUnixMs: 2 * NOW, trustsSinceUnixMs };
+function viewWith(trustsSinceUnixMs: number, more: Partial<ClusterTlsKeysState> = {}) {
+  const certificates = { digest: '', expireAtUnixMs: 2 * NOW, trustsSinceUnixMs, revoked: 0 };
   return clusterView({
     ...observedExample({ voters: 3, change: { 2: { sample: { certificates } } } }),
     keys: { authorityKey: 'onlyHere', replacement: null, leftOut: [], newestSinceUnixMs: NOW, ...more },
@@ -34,7 +34,6 @@ it('tells a console that another one has replaced the authority, and does not bl
 it.for([
   ['a node still trusts its CA', NOW, {}],
   ['a node was left out of a replacement', NOW - 1000, {}],
-  ['a node is of an earlier release', undefined, {}],
   ['it replaces the CA itself', NOW + 1000, { ifAbandoned: 'newAuthority' }],
 ] as const)('does not take a console to be behind if %s', ([, since, more]) => {
   const view = viewWith(since, more);

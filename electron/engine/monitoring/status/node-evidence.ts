@@ -1,9 +1,6 @@
 /** Makes the judge's evidence of a node from the console's observation of it. */
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { isStoppedByAlarm } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { legacyClientServiceReport } from '../../../../cluster-node/shared/judgement/client-service.ts';
-import { longSilentPeersOf } from '../../../../cluster-node/shared/judgement/detectors/links.ts';
 import {
   type AbsenceReason,
   type NodeEvidence,
@@ -19,7 +16,7 @@ const LOOP_RESTARTS = 3;
 export function nodeEvidenceOf(member: MemberStatus, observed: ObservedCluster): NodeEvidence {
   const { memberSlot, nodeId, name, hostId, sample, isDiskHanging } = member;
   const absence = sample ? null : absenceOf(member, observed);
-  const strain = sample && nodeStrainOf({ ...sample, isHostBusy: sample.host?.isBusy }, sample.votes);
+  const strain = sample && nodeStrainOf({ ...sample, isHostBusy: sample.host.isBusy }, sample.votes);
   const failure = member.fresh ? null : observed.hosts.get(hostId)?.failure;
   return {
     memberSlot,
@@ -36,7 +33,7 @@ export function nodeEvidenceOf(member: MemberStatus, observed: ObservedCluster):
     isDiskHanging,
     isHostBusy: member.fresh ? member.observation?.isHostBusy : undefined,
     // The kernel's figures stand in only for a node that gives no verdict.
-    shortage: (sample?.shortage === undefined ? member.service?.shortage : undefined) ?? strain?.shortage,
+    shortage: strain ? strain.shortage : member.service?.shortage,
     pauseMs: strain?.pauseMs ?? sample?.eventLoopLagMs ?? undefined,
     isUnsupervised: member.service?.isUnsupervised,
     isDisabled: member.pausedBy !== null || member.disabledBy.length > 0,
@@ -52,14 +49,7 @@ function reportOf(sample: NodeSample, member: MemberStatus, { cluster }: Observe
     doubts: slotsOf(sample.peers.filter(({ connected, isDiskFull }) => !connected || isDiskFull)),
     votes: isVotingMember(member),
     alarms: sample.activeAlarms,
-    longSilent: longSilentPeersOf(sample),
-    serving:
-      sample.serving ??
-      legacyClientServiceReport(
-        isStoppedByAlarm(sample.activeAlarms, 'puts'),
-        member.observation?.writesPerSecond ?? null,
-      ),
-    host: sample.host?.findings,
+    host: sample.host.findings,
   };
 }
 

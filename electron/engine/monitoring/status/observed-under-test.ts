@@ -1,7 +1,10 @@
 /** Observed clusters for tests: a healthy cluster with some differences. */
 
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { idleNodeSample } from '../../../../cluster-node/shared/contract/calls/sample-under-test.ts';
 import { ballotOf } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
+import { isStoppedByAlarm } from '../../../../cluster-node/shared/contract/common/alarms.ts';
+import { MAX_PEER_SILENCE_MS } from '../../../../cluster-node/shared/judgement/detectors/links.ts';
 import type { FaultView } from '../../../contract/model/model.ts';
 import { linksBetweenGroups } from '../../../shared/partitions.ts';
 import { MAX_OBSERVATION_AGE_MS, type NodeObservation, type ObservedCluster } from './observed-cluster.ts';
@@ -40,6 +43,8 @@ interface Peers {
   readonly leader: number;
   readonly unheard: readonly number[];
 }
+
+export const certificatesUntil = (expireAtUnixMs: number) => ({ ...idleNodeSample.certificates, expireAtUnixMs });
 
 export function nodeIdOf(memberSlot: number): string {
   return `n-0000000${memberSlot}`;
@@ -123,7 +128,7 @@ function observationExample(slot: number, slots: readonly number[], change: Chan
   };
   return {
     service,
-    sample: change.sample === false ? null : { ...sampleExample(slot, slots, change), ...disk, ...change.sample },
+    sample: change.sample === false ? null : withVerdicts({ ...sampleExample(slot, slots, change), ...disk }, change),
     answeredPid: change.answeredPid ?? null,
     ...(change.isHostBusy && { isHostBusy: true }),
     observedAtUnixMs: NOW - (change.ageMs ?? 200),
@@ -131,12 +136,27 @@ function observationExample(slot: number, slots: readonly number[], change: Chan
   };
 }
 
+/** Applies the change, and adds what a real node would conclude from it. */
+function withVerdicts(usual: NodeSample, { sample: changed, service, writesPerSecond = 100 }: Change): NodeSample {
+  const { activeAlarms, peers } = { ...usual, ...changed };
+  const refusesPuts = isStoppedByAlarm(activeAlarms, 'puts');
+  return {
+    ...usual,
+    serving: { ...usual.serving, refusesPuts, servedMsAgo: writesPerSecond && !refusesPuts ? 0 : null },
+    longSilent: peers
+      .filter(({ heardMsAgo }) => (heardMsAgo ?? 0) > MAX_PEER_SILENCE_MS)
+      .map(({ memberSlot }) => memberSlot),
+    shortage: service?.shortage ?? null,
+    ...changed,
+  };
+}
+
 function sampleExample(slot: number, slots: readonly number[], { leader, unheard }: Peers): NodeSample {
   const latency = { p50Ms: 1, p99Ms: 2 + slot, count: slot };
   return {
+    ...idleNodeSample,
     nodeId: nodeIdOf(slot),
     memberSlot: slot,
-    version: '0.1.0',
     pid: 100 + slot,
     startedAtUnixMs: NOW - 60_000,
     role: slot === leader ? 'leader' : 'follower',
@@ -147,20 +167,13 @@ function sampleExample(slot: number, slots: readonly number[], { leader, unheard
     decidedUpTo: 1000,
     appliedUpTo: 1000,
     quorumConnected: true,
-    votes: true,
     configuration: { configId: 1, voters: [...slots], learners: [] },
-    behind: null,
-    faultySlots: 0,
-    snapshotSlot: 0,
-    activeAlarms: [],
-    alarms: [],
     revision: 900,
     keys: 12,
     commitLatency: latency,
     fsyncLatency: latency,
     writesTotal: 5000,
-    readsTotal: 0,
-    queues: { undecidedSlots: 0, pendingRequests: 0, unsyncedRecords: 0 },
+
     eventLoopLagMs: 0,
     dataBytes: 1,
     residentBytes: 1,
@@ -172,7 +185,7 @@ function sampleExample(slot: number, slots: readonly number[], { leader, unheard
         roundTripMs: 0.5,
         heardMsAgo: unheard.includes(memberSlot) ? 5000 : 20,
         decidedUpTo: 1000,
+        isDiskFull: false,
       })),
-    faults: [],
   };
 }

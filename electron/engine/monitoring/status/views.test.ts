@@ -68,7 +68,9 @@ describe('cluster view', () => {
     const late = { sample: { decidedUpTo: 900 } };
     expect(clusterView(observedExample({ voters: 3, change: { 2: late } })).nodes[1]?.behindSlots).toBe(0);
     const cut = { sample: { decidedUpTo: 900, quorumConnected: false } };
-    const peers = [{ memberSlot: 2, connected: false, roundTripMs: null, heardMsAgo: 4000, decidedUpTo: 880 }];
+    const peers = [
+      { memberSlot: 2, connected: false, roundTripMs: null, heardMsAgo: 4000, decidedUpTo: 880, isDiskFull: false },
+    ];
     const view = clusterView(observedExample({ voters: 3, change: { 1: { sample: { peers } }, 2: cut } }));
     expect(view.nodes[1]?.behindSlots).toBe(100);
   });
@@ -80,6 +82,7 @@ describe('cluster view', () => {
       roundTripMs: 1,
       heardMsAgo: 20,
       decidedUpTo: memberSlot === 2 ? 1000 : 950,
+      isDiskFull: false,
     }));
     const view = clusterView(observedExample({ voters: 3, change: { 1: { sample: { decidedUpTo: 900, peers } } } }));
     expect(view.nodes.map(({ behindSlots }) => behindSlots)).toEqual([100, 0, 50]);
@@ -142,7 +145,9 @@ describe('host view', () => {
 describe('heardBy', () => {
   /** node-1 leads at slot 1000, and 150 slots are on their way. */
   function second(own: number, reported: number, heardMsAgo = 20) {
-    const peers = [{ memberSlot: 2, connected: true, roundTripMs: 1, heardMsAgo, decidedUpTo: reported }];
+    const peers = [
+      { memberSlot: 2, connected: true, roundTripMs: 1, heardMsAgo, decidedUpTo: reported, isDiskFull: false },
+    ];
     const change = { 1: { sample: { decidedUpTo: 1000, peers } }, 2: { sample: { decidedUpTo: own } } };
     const [leader, follower] = clusterView(observedExample({ voters: 3, change })).nodes;
     return { ...follower?.position, leaderLag: leader?.position?.lagSlots, hears: leader?.hears };

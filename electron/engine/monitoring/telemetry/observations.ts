@@ -12,7 +12,6 @@ import { Listeners } from '../../state/basics/listeners.ts';
 import { MAX_OBSERVATION_AGE_MS, type NodeObservation } from '../status/observed-cluster.ts';
 import type { HostObservation } from '../status/views.ts';
 import { clientRatesOf } from './client-rates.ts';
-import { EarlierReleaseDisk } from './earlier-disks.ts';
 
 export interface StatusWaitOptions {
   readonly clusterId: string;
@@ -28,7 +27,12 @@ export interface StatusWaitOptions {
 /** A busy host may list its nodes later than it reports itself. */
 const LISTED_WITHIN_MS = 3000;
 const NOTHING_MEASURED = { p50Ms: null, p99Ms: null, count: 0 };
-const NO_PERCENTILES = { commitLatency: NOTHING_MEASURED, fsyncLatency: NOTHING_MEASURED, eventLoopLagMs: null };
+const NO_PERCENTILES = {
+  commitLatency: NOTHING_MEASURED,
+  fsyncLatency: NOTHING_MEASURED,
+  callLatency: NOTHING_MEASURED,
+  eventLoopLagMs: null,
+};
 
 export class ObservationStore {
   readonly #hosts = new Map<string, HostObservation>();
@@ -37,7 +41,6 @@ export class ObservationStore {
   /** Keyed by node: when a call about its service was last answered. */
   readonly #answeredAtUnixMs = new Map<string, number>();
   readonly #counters = new Map<string, CounterReading & Pick<NodeSample, 'clients'>>();
-  readonly #earlierDisks = new Map<string, EarlierReleaseDisk>();
   readonly #waiting = new Listeners();
   readonly #onWait: (clusterId: string, ended: AbortSignal) => void;
 
@@ -60,7 +63,7 @@ export class ObservationStore {
       const { answeredPid = isMute ? service.pid : null } = this.#nodes.get(service.nodeId) ?? {};
       this.#nodes.set(service.nodeId, {
         service,
-        sample: node && this.#withDiskFigures(node, atUnixMs),
+        sample: node,
         answeredPid: node?.pid ?? answeredPid,
         observedAtUnixMs: atUnixMs,
         ...this.#rates(service.nodeId, node, sample.capturedAtUnixMs),
@@ -107,19 +110,8 @@ export class ObservationStore {
     const now = { life, total: node.writesTotal, atUnixMs: capturedAtUnixMs, clients: node.clients };
     this.#counters.set(nodeId, now);
     const clientRates =
-      before?.life === life &&
-      before.clients &&
-      now.clients &&
-      clientRatesOf(now.clients.total, now.atUnixMs - before.atUnixMs, before.clients.total);
+      before?.life === life && clientRatesOf(now.clients.total, now.atUnixMs - before.atUnixMs, before.clients.total);
     return { writesPerSecond: ratePerSecond(before, now), ...(clientRates && { clientRates }) };
-  }
-
-  /** Every node that counts its leases also judges its own disk. */
-  #withDiskFigures(node: NodeSample, atUnixMs: number): NodeSample {
-    if (node.leases !== undefined) return node;
-    const disk = this.#earlierDisks.get(node.nodeId) ?? new EarlierReleaseDisk();
-    this.#earlierDisks.set(node.nodeId, disk);
-    return disk.complete(node, atUnixMs);
   }
 
   host(hostId: string): HostObservation | null {
@@ -169,7 +161,6 @@ export class ObservationStore {
   forgetNode(nodeId: string): void {
     this.#nodes.delete(nodeId);
     this.#counters.delete(nodeId);
-    this.#earlierDisks.delete(nodeId);
     this.#answeredAtUnixMs.delete(nodeId);
   }
 }

@@ -9,6 +9,7 @@ import { nodeLayout } from '../../../../cluster-node/shared/contract/host/host-l
 import { listenAddressesOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { SUPERSEDED_MARKER_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import type { BriefNodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { idleNodeSample } from '../../../../cluster-node/shared/contract/calls/sample-under-test.ts';
 import { CertificateError } from '../../../../cluster-node/server/startup/node-certificates.ts';
 import { CommitStallDetector } from '../../../../cluster-node/server/clients/stall.ts';
 import { briefNodeSample } from '../../../../cluster-node/server/telemetry/sample.ts';
@@ -141,7 +142,7 @@ export class NodeProcess implements Peer {
       largeWrites: { wereMade: false },
       duties: this.#duties,
       alerts: undefined,
-      host: { report: undefined },
+      host: { report: idleNodeSample.host },
       snapshotSlot: snapshot?.slot ?? 0,
       alarms: alarms.list(),
       pendingCalls: pending.size,
@@ -159,10 +160,8 @@ export class NodeProcess implements Peer {
       maintenance: turns.turn,
       quotaBytes: null,
     });
-    // No call of a simulated client is counted, and the zeros would be a good part of each sample.
     return {
       ...glance,
-      clients: undefined,
       store: { bytes: this.#held.totalBytes, quotaBytes: this.deps.memory.quotaBytes },
     };
   }
