@@ -37,9 +37,11 @@ function RecoveryOf({ cluster: { clusterId, name, remedies }, onClose }: Cluster
       preview={{
         ask: engineCalls.recoveries.preview.call,
         busy: 'Reading the disks without making changes…',
-        terms: ({ title, losesAll }) => ({
+        terms: ({ title, losesAll, needsAcceptLoss }) => ({
           title,
-          accept: losesAll ? [{ label: 'Accept the loss of the current data' }] : [],
+          accept: needsAcceptLoss
+            ? [{ label: `Accept the loss of ${losesAll ? 'the current data' : 'the writes that are not kept'}` }]
+            : [],
         }),
         render: (found) => (
           <div className="grid gap-3" data-testid="recovery-preview">
@@ -47,7 +49,7 @@ function RecoveryOf({ cluster: { clusterId, name, remedies }, onClose }: Cluster
             {found.account !== null && <AccountView account={found.account} />}
             <RefusalsAndWarnings {...found} />
             {found.refusals.length === 0 && <ChangeStepList runs={found.runs} />}
-            {found.refusals.length === 0 && found.savesMemory && !found.losesAll && (
+            {found.refusals.length === 0 && found.savesMemory && !found.needsAcceptLoss && (
               <CheckboxField
                 label="Continue even if writes that exist only in memory cannot be saved"
                 hint="A running node holds writes that are on none of the remaining disks. Synod tries to save them first, and by default stops the recovery if it cannot. If you continue instead, those writes are lost."
@@ -60,10 +62,10 @@ function RecoveryOf({ cluster: { clusterId, name, remedies }, onClose }: Cluster
       }}
       run={(
         order,
-        { shown: { nodes, consent, losesAll, savesMemory, downgrade: acceptDowngrade }, confirmName, why },
+        { shown: { nodes, consent, needsAcceptLoss, savesMemory, downgrade: acceptDowngrade }, confirmName, why },
       ) => {
         const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
-        const acceptLoss = losesAll || (savesMemory && disksSuffice);
+        const acceptLoss = needsAcceptLoss || (savesMemory && disksSuffice);
         return engineCalls.recoveries.run.call({
           ...order,
           survivors,

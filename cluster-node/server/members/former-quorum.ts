@@ -9,26 +9,31 @@ import { type Generation, parseGenerationId } from '../../shared/contract/cluste
 const HEARD_FOR_MS = 5000;
 
 export class FormerQuorumDetector {
-  readonly #generation: Generation | undefined;
+  /** The quorum sizes of the generations that none has superseded, by their numbers. */
+  readonly #quorums: ReadonlyMap<number, number>;
   /** The times are monotonic, and the keys are node ids. */
-  readonly #heardAtMs = new Map<string, number>();
+  readonly #heard = new Map<string, { readonly generation: number; readonly atMs: number }>();
   #isBack = false;
 
-  constructor(generation: Generation | undefined) {
-    this.#generation = generation;
+  constructor({ number = 1, formerQuorum, earlierQuorums = [] }: Partial<Generation> = {}) {
+    const sizes = formerQuorum === undefined ? [] : [formerQuorum, ...earlierQuorums];
+    this.#quorums = new Map(sizes.map((size, at) => [number - 1 - at, size]));
   }
 
   /** A node with a valid certificate has said hello from an earlier generation. */
   hear({ nodeId, clusterId }: { readonly nodeId: string; readonly clusterId: string }, nowMs: number): void {
-    if (parseGenerationId(clusterId).number + 1 === this.#generation?.number) this.#heardAtMs.set(nodeId, nowMs);
+    const generation = parseGenerationId(clusterId).number;
+    if (this.#quorums.has(generation)) this.#heard.set(nodeId, { generation, atMs: nowMs });
   }
 
-  /** True from when a former quorum is heard until all of its nodes are silent, because any one of them may have new writes. */
+  /** True from when a former quorum is heard until all former nodes are silent, because any one of them may have new writes. */
   isBack(nowMs: number): boolean {
-    const quorum = this.#generation?.formerQuorum;
-    if (quorum === undefined || this.#heardAtMs.size === 0) return false;
-    for (const [nodeId, atMs] of this.#heardAtMs) if (nowMs - atMs >= HEARD_FOR_MS) this.#heardAtMs.delete(nodeId);
-    this.#isBack = this.#heardAtMs.size >= (this.#isBack ? 1 : quorum);
+    if (this.#heard.size === 0) return false;
+    for (const [nodeId, { atMs }] of this.#heard) if (nowMs - atMs >= HEARD_FOR_MS) this.#heard.delete(nodeId);
+    const heard = Map.groupBy(this.#heard.values(), ({ generation }) => generation);
+    this.#isBack = [...this.#quorums].some(
+      ([number, size]) => (heard.get(number)?.length ?? 0) >= (this.#isBack ? 1 : size),
+    );
     return this.#isBack;
   }
 }

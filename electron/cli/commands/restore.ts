@@ -188,7 +188,7 @@ need the backup file.`,
       '--without <nodes>': commaListOption(
         'nodes to leave out of the recovered cluster (Synod still tries to recover writes from their disks)',
       ),
-      '--accept-loss': 'allow a recovery that leaves the cluster empty or with outdated data (see below)',
+      '--accept-loss': 'allow a recovery that cannot keep every write that it reads (see below)',
       ...inPlaceOptions,
     },
     notes: `
@@ -198,10 +198,10 @@ before the recovery stays on the hosts (see "cluster set-aside"). The recovered 
 any node that was left out of the recovery. If Synod cannot tell which of two nodes with
 conflicting logs is right, pass one of them to --without; its data is then not used.
 
-If no remaining node has the current data, --accept-loss lets the cluster start empty or with
-older data; restore a backup afterwards. If a node is still running after its files were deleted,
-Synod tries to save the data from that node's memory. If saving fails, --accept-loss lets the
-recovery continue without that data.
+A recovery keeps every write that it can read from a disk or from a running node's memory. If it
+cannot keep one, for example behind a damaged record, it names the node and the slots, and needs
+--accept-loss. That option is also needed if no remaining node has the current data; restore a
+backup afterwards.
 
 If a lost host comes back during the recovery and no client has written yet, Synod cancels the
 recovery, and the nodes return to their previous data. If the command is interrupted, run it again
@@ -222,6 +222,7 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
       await confirmPreview(given, preview, {
         what,
         names: [name],
+        pinned: preview.needsAcceptLoss ? { '--accept-loss': true } : {},
         refusalsAdvise: true,
         more: isShort ? ['', nodes] : [],
       });
@@ -234,7 +235,7 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
         confirmName: name,
         consent: preview.consent,
         // A user who has typed the name has also seen the warning.
-        acceptLoss: given.acceptLoss === true || (preview.losesAll && !hasConsent(given)),
+        acceptLoss: given.acceptLoss === true || (preview.needsAcceptLoss && !hasConsent(given)),
         why: given.why ?? null,
       });
       await followAndPrintOperation(given, client, started, { clusterId, preview });

@@ -41,6 +41,8 @@ export const recoveryConsentSchema = z.object({
   generation: z.number().int(),
   keptUpTo: count,
   lostSlots: count,
+  /** The values that were read and are not kept, summed over all sources. */
+  droppedSlots: count.default(0),
   isComplete: z.boolean(),
   /** The nodes whose hosts do not answer. */
   away: z.array(nodeIdSchema),
@@ -62,7 +64,9 @@ export const engineConsentSchema = consentSchema.extend({
       /** Identifies the data to restore. */
       source: z.string().optional(),
       /** What a recovery keeps. */
-      kept: recoveryConsentSchema.pick({ keptUpTo: true, lostSlots: true, isComplete: true, unused: true }).optional(),
+      kept: recoveryConsentSchema
+        .pick({ keptUpTo: true, lostSlots: true, droppedSlots: true, isComplete: true, unused: true })
+        .optional(),
     })
     .optional(),
 });
@@ -92,7 +96,7 @@ export function fromRecoveryConsent(clusterId: string, given: RecoveryConsent): 
 }
 
 export function asRecoveryConsent({ generation, data: { away, continues, kept } }: DataLossConsent): RecoveryConsent {
-  return { generation, keptUpTo: 0, lostSlots: 0, isComplete: false, ...kept, away, continues };
+  return { generation, keptUpTo: 0, lostSlots: 0, droppedSlots: 0, isComplete: false, ...kept, away, continues };
 }
 
 /** The consent to a rolling restart. It accepts an outage only if the quorum needs every voter, or the plan stops writes. */

@@ -25,7 +25,7 @@ const recoveredNodeSchema = z.object({
 export type RecoveredNode = z.infer<typeof recoveredNodeSchema>;
 
 const dataLossReportSchema = z.object({
-  /** The generation of the recovered data. It is an earlier generation only if nothing is left of the current one. */
+  /** The generation of the recovered data. It is an earlier one if the current one has not served, or is lost. */
   generation: z.number().int(),
   /** Every slot up to this one is certainly chosen, and kept. */
   chosenUpTo: count,
@@ -48,8 +48,10 @@ const recoveryPreviewSchema = changePreviewSchema.extend({
   nodes: z.array(recoveredNodeSchema),
   /** null: the recovery is refused, or an interrupted one is continued. */
   account: dataLossReportSchema.nullable(),
-  /** Nothing is left of the present generation, so the recovery requires `acceptLoss`. */
+  /** Nothing is left of the current data. */
   losesAll: z.boolean(),
+  /** The recovery requires `acceptLoss`, because of `losesAll` or because it cannot keep writes that it has read. */
+  needsAcceptLoss: z.boolean(),
   /** A running node has data in memory that no disk has. If saving that data fails, the recovery requires `acceptLoss`. */
   savesMemory: z.boolean(),
   /** Missing: the engine is of an earlier release. */

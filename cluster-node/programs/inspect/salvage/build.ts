@@ -27,7 +27,7 @@ async function firstState({ snapshot, revisionBump }: SalvageBuildRequest): Prom
 
 async function execute(machine: KeyValueMachine, { entries, empty, upTo }: SalvageBuildRequest): Promise<void> {
   const streams = await Promise.all(
-    entries.map(readSalvagedEntries).map(async (stream) => ({ stream, next: (await stream.next()).value })),
+    entries.map(wantedEntries).map(async (stream) => ({ stream, next: (await stream.next()).value })),
   );
   for (let slot = machine.appliedUpTo + 1; slot <= upTo; slot++) {
     const source = streams.find(({ next }) => next?.slot === slot);
@@ -37,4 +37,9 @@ async function execute(machine: KeyValueMachine, { entries, empty, upTo }: Salva
     } else if (empty.some((range) => range.from <= slot && slot <= range.upTo)) machine.apply(slot, NOTHING);
     else throw new Error(`the value of slot ${slot} is missing`);
   }
+}
+
+async function* wantedEntries({ path, slots }: SalvageBuildRequest['entries'][number]) {
+  for await (const entry of readSalvagedEntries(path))
+    if (slots.some(({ from, upTo }) => from <= entry.slot && entry.slot <= upTo)) yield entry;
 }

@@ -40,7 +40,11 @@ export async function runSalvageCommand(argv: readonly string[]): Promise<number
     case 'entries':
       return print(encodeSalvagedEntries(openSalvagedLog(source()), parseSlotRanges(given('slots'))));
     case 'build': {
-      const { snapshot = null, entries = [], empty = '', 'revision-bump': bump } = values;
+      const { snapshot = null, empty = '', 'revision-bump': bump } = values;
+      const entries = (values.entries ?? []).map((entry) => {
+        const [slots = '', ...path] = entry.split(':');
+        return { path: path.join(':'), slots: parseSlotRanges(slots) };
+      });
       const revisionBump = bump === undefined ? undefined : Number(bump);
       const order = { snapshot, entries, empty: parseSlotRanges(empty), upTo: Number(given('up-to')), to: given('to') };
       return print([JSON.stringify(await buildSalvagedSnapshotFile({ ...order, revisionBump }))]);

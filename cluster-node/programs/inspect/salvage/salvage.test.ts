@@ -137,8 +137,17 @@ test('a snapshot and values from several streams become one state, and a missing
   ].map((slots, at) => {
     const ranges = slots.map((slot) => ({ from: slot, upTo: slot }));
     const path = join(root, `entries-${at}`);
-    writeFileSync(path, Buffer.concat([...encodeSalvagedEntries(openSalvagedLog(source), ranges)]));
-    return path;
+    // Each file also has values that are not to be taken from it.
+    writeFileSync(
+      path,
+      Buffer.concat([
+        ...encodeSalvagedEntries(openSalvagedLog(source), [
+          { from: 3, upTo: 5 },
+          { from: 7, upTo: 7 },
+        ]),
+      ]),
+    );
+    return { path, slots: ranges };
   });
   const order = { snapshot, entries, empty: [{ from: 6, upTo: 6 }], upTo: 7, to: join(root, 'built') };
   expect(await buildSalvagedSnapshotFile(order)).toMatchObject({ slot: 7, keys: 6, revision: 7 });
@@ -149,7 +158,7 @@ test('a snapshot and values from several streams become one state, and a missing
     revision: 1007,
   });
   await expect(buildSalvagedSnapshotFile({ ...order, empty: [] })).rejects.toThrow('the value of slot 6 is missing');
-  flip(entries[1] ?? '', 'value-7');
+  flip(entries[1]?.path ?? '', 'value-7');
   await expect(buildSalvagedSnapshotFile(order)).rejects.toThrow('the value of slot 7 is damaged');
 });
 

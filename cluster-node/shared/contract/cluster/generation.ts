@@ -27,6 +27,8 @@ export const generationSchema = z.object({
   takenBackTo: z.number().int().min(0).optional(),
   /** After a recovery: how many nodes of the previous generation suffice to serve on their own. */
   formerQuorum: z.number().int().min(1).optional(),
+  /** If the previous generation has not served: the same for those before it, back to one that has. Newest first. */
+  earlierQuorums: z.array(z.number().int().min(1)).optional(),
 });
 export type Generation = z.infer<typeof generationSchema>;
 

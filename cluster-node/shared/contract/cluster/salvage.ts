@@ -80,8 +80,8 @@ export interface SalvageBuildRequest {
   readonly snapshot: string | null;
   /** Set if `snapshot` is a seed. It is then read as a node reads it at its first start. */
   readonly revisionBump?: number | undefined;
-  /** Files with the output of `entries`. Together they have each slot after the snapshot once, except the `empty` ones. */
-  readonly entries: readonly string[];
+  /** Files with the output of `entries`, and the slots to take from each: all after the snapshot but the `empty` ones. */
+  readonly entries: readonly { readonly path: string; readonly slots: readonly SlotRange[] }[];
   readonly empty: readonly SlotRange[];
   readonly upTo: number;
   readonly to: string;
@@ -101,7 +101,7 @@ export const salvageArguments = {
     'build',
     ...(snapshot === null ? [] : [`--snapshot=${snapshot}`]),
     ...(revisionBump === undefined ? [] : [`--revision-bump=${revisionBump}`]),
-    ...entries.map((path) => `--entries=${path}`),
+    ...entries.map(({ path, slots }) => `--entries=${formatSlotRanges(slots)}:${path}`),
     `--empty=${formatSlotRanges(empty)}`,
     `--up-to=${upTo}`,
     `--to=${to}`,

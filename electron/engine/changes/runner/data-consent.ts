@@ -23,6 +23,7 @@ export function dataChangeSinceConsent(
   }
   if (was.continues !== now.continues)
     return now.continues ? 'another recovery has started' : 'the interrupted recovery cannot be finished any more';
+  if (now.kept.droppedSlots > was.kept.droppedSlots) return 'more of the writes on the disks cannot be kept';
   if (now.continues) return null;
   if (found.generation !== given.generation)
     return `the remaining data is from generation ${found.generation}, not ${given.generation}`;

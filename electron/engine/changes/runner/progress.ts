@@ -7,6 +7,7 @@
  */
 import type { UnfinishedWork } from '../../monitoring/status/unfinished.ts';
 import { isAbort } from '../../state/failures/failure.ts';
+import { withRequestFinished } from '../../state/store/pure/reseed-states.ts';
 import { type StoredCluster, type UnfinishedChange } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { unfinishedChangesOf } from '../../state/store/unfinished-change.ts';
@@ -117,7 +118,7 @@ export function markChangeFinished(store: FleetStore, plan: AnyChangePlanOutline
   putChange(store, plan, null);
   if (!cluster || unfinished !== 'ends') return;
   store.putUnfinishedChanges(cluster.clusterId, []);
-  store.putCluster({ ...store.cluster(cluster.clusterId), order: undefined });
+  store.putCluster(withRequestFinished(store.cluster(cluster.clusterId)));
 }
 
 /** Forgets these changes. If some hosts still need an apply, stores the abandonment in place of the unfinished apply. */

@@ -1,15 +1,9 @@
 /** Each generation numbers its ballots and configurations separately, so their reports must not be mixed. Pure. */
 
-import { generationHasServed } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import type { GenerationStart } from '../../state/store/records.ts';
 import type { NodeObservation, ObservedCluster } from './observed-cluster.ts';
-
-interface ServedBeginning {
-  readonly generation: number;
-  readonly hasServed: boolean;
-  readonly seed: { readonly slot: number };
-}
 
 const ownOf = ({ cluster }: ObservedCluster) => cluster.generation?.number ?? 1;
 
@@ -20,18 +14,14 @@ function newestOf(observed: ObservedCluster): number {
 
 /** The number of the newest generation that is known to have served. `samples`: those of the members. */
 export function newestServedGeneration(
-  { beginnings = [] }: { readonly beginnings?: readonly ServedBeginning[] | undefined },
-  samples: readonly Pick<NodeSample, 'generation' | 'hasServed' | 'decidedUpTo'>[],
+  {
+    beginnings = [],
+  }: { readonly beginnings?: readonly Pick<GenerationStart, 'generation' | 'hasServed'>[] | undefined },
+  samples: readonly Pick<NodeSample, 'generation' | 'hasServed'>[],
 ): number {
-  const serving = samples.filter((sample) => {
-    const own = beginnings.find(({ generation }) => generation === sample.generation);
-    // Nodes of earlier releases do not report `hasServed`.
-    return sample.hasServed ?? (own !== undefined && generationHasServed(sample.decidedUpTo, own.seed));
-  });
-  return Math.max(
-    1,
-    ...[...beginnings.filter((one) => one.hasServed), ...serving].map(({ generation = 1 }) => generation),
-  );
+  // Samples may be of a generation that this console does not know yet.
+  const served = [...beginnings, ...samples].filter(({ hasServed }) => hasServed);
+  return Math.max(1, ...served.map(({ generation = 1 }) => generation));
 }
 
 /** A node of an earlier generation counts as one that does not answer. */

@@ -74,13 +74,10 @@ describe('the generation that supersedes', () => {
   const cluster = { beginnings: [{ generation: 2, hasServed: false, seed: { slot: 40 } }] };
   it.each([
     ['no node is heard', [], 1],
-    ['its node runs and has decided nothing', [{ generation: 2, hasServed: false, decidedUpTo: 40 }], 1],
-    ['its node has served', [{ generation: 2, hasServed: true, decidedUpTo: 41 }], 2],
-    ['a node of an earlier release is at the seed', [{ generation: 2, decidedUpTo: 40 }], 1],
-    ['a node of an earlier release is past the seed', [{ generation: 2, decidedUpTo: 41 }], 2],
-    ["another console's generation has not served", [{ generation: 3, hasServed: false, decidedUpTo: 90 }], 1],
-    ["nodes of an earlier release are in another console's generation", [{ generation: 3, decidedUpTo: 90 }], 1],
-    ["another console's generation has served", [{ generation: 3, hasServed: true, decidedUpTo: 90 }], 3],
+    ['its node runs and has decided nothing', [{ generation: 2, hasServed: false }], 1],
+    ['its node has served', [{ generation: 2, hasServed: true }], 2],
+    ["another console's generation has not served", [{ generation: 3, hasServed: false }], 1],
+    ["another console's generation has served", [{ generation: 3, hasServed: true }], 3],
   ])('when %s', (_, samples, served) => {
     expect(newestServedGeneration(cluster, samples)).toBe(served);
   });

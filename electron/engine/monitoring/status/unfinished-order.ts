@@ -3,7 +3,7 @@ import type { Remedy } from '../../../contract/model/remedies.ts';
 import type { ReseedCommand } from '../../../contract/model/reseed-command.ts';
 import { formatZonedTime } from '../../../shared/times.ts';
 import { type Advice, advice, joinAdvice } from '../../state/failures/pure/advice.ts';
-import { type ReseededCluster, unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
+import { type ReseededCluster, servedState, unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 
 type Cluster = ReseededCluster & { readonly name: string };
@@ -86,7 +86,7 @@ export function assessUnfinishedReseed(
   const samples = members
     .flatMap(({ sample }) => sample ?? [])
     .filter(({ generation = Infinity }) => generation >= (cluster.generation?.number ?? 1));
-  if (samples.some(({ hasServed }) => hasServed))
+  if (servedState(cluster.beginnings?.at(-1), { samples }) === 'yes')
     return {
       said: advice(
         'The new data has already been served to clients. Continue the change, which keeps its writes.',

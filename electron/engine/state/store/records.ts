@@ -61,6 +61,16 @@ export const seedSnapshotSchema = z.object({
   isPlanted: z.boolean(),
 });
 
+/** What a recovery built its seed from. With it, any console can tell whether a disk that returns has more. */
+const seedOriginSchema = z.object({
+  generationId: z.string(),
+  /** The slots that have a value, and the ballots of these values. A chosen value has the highest possible ballot. */
+  values: z.array(z.object({ from: z.number(), upTo: z.number(), ballot: z.number() })),
+  /** Ids of the nodes whose hosts did not answer. */
+  away: z.array(z.string()),
+});
+export type SeedOrigin = z.infer<typeof seedOriginSchema>;
+
 /** How a generation after the first began. */
 const generationStartSchema = z.object({
   generation: z.number().int(),
@@ -73,6 +83,8 @@ const generationStartSchema = z.object({
   membersBefore: z.number().int(),
   /** The generation is known to have accepted a write. Until then it supersedes nothing and is not an undo target. */
   hasServed: z.boolean(),
+  /** Only for a recovery, until it or a later generation has served. */
+  origin: seedOriginSchema.optional(),
 });
 export type GenerationStart = z.infer<typeof generationStartSchema>;
 

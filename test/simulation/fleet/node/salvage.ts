@@ -102,7 +102,13 @@ export async function build({
       ? new KeyValueMachine()
       : await KeyValueMachine.restore(parseSnapshot(readFileSync(snapshot)).chunks);
   if (snapshot !== null && revisionBump !== undefined) advancePastSlotZero(prepareSeedMachine(machine, revisionBump));
-  const values = new Map(order.entries.flatMap((path) => [...valuesIn(readFileSync(path))]));
+  const values = new Map(
+    order.entries.flatMap(({ path, slots }) =>
+      [...valuesIn(readFileSync(path))].filter(([slot]) =>
+        slots.some(({ from, upTo }) => from <= slot && slot <= upTo),
+      ),
+    ),
+  );
   for (let slot = machine.appliedUpTo + 1; slot <= upTo; slot++) {
     const isEmpty = empty.some((range) => range.from <= slot && slot <= range.upTo);
     const value = values.get(slot) ?? (isEmpty ? new Uint8Array(0) : null);

@@ -78,7 +78,7 @@ export async function downloadFromDataFolder(
   }: { folder: RemoteDataFolder; what: { file: string } | { slots: readonly SlotRange[] }; to: string },
   at: RemoteReadOptions & { readonly onBytes: (bytes: number) => void },
 ): Promise<void> {
-  const file = createWriteStream(to, { mode: 0o600 });
+  const file = createWriteStream(to, { mode: 0o600, flush: true });
   const written = finished(file);
   written.catch(() => undefined);
   const stopReporting = deps.background.every(500, 'report progress', () => at.onBytes(file.bytesWritten));

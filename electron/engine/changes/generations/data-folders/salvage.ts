@@ -3,7 +3,10 @@ import { execFile } from 'node:child_process';
 import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { firstConfiguration } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import {
+  type Configuration,
+  firstConfiguration,
+} from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import {
   type SalvageBuildRequest,
   type SalvageSurvey,
@@ -18,35 +21,42 @@ import { createTransferReporter } from '../../../state/operations/transfer.ts';
 import { loggedAddressOf, type StoredCluster } from '../../../state/store/records.ts';
 import { readBackup } from '../../backup/backup-file.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
-import { type SalvageOptions, planSalvage, type SalvagePlan } from './pure/salvage-plan.ts';
+import type { SalvagePlan } from './pure/salvage-plan.ts';
 import { downloadFromDataFolder, type RemoteDataFolder, type RemoteReadOptions } from './read-folder.ts';
 
 export interface SurveyedDisk {
   readonly memberSlot: number;
   readonly survey: SalvageSurvey;
-  /** A backup or a seed on this computer counts as a disk that has only a snapshot. */
+  /** A backup or a seed on this computer counts as a disk that has only a snapshot. For `copy`, see kept-inputs.ts. */
   readonly source:
     | RemoteDataFolder
     | { readonly backup: string }
-    | { readonly seed: string; readonly revisionBump: number };
+    | { readonly seed: string; readonly revisionBump: number }
+    | { readonly copy: ReturnType<typeof downloadedFiles>; readonly node: string | null };
 }
 
-/** The disks must all be of the same generation. `isComplete` can be true only for the current generation. */
-export function salvagePlanOf(
-  { store }: ClusterContext,
-  cluster: StoredCluster,
-  disks: readonly SurveyedDisk[],
-  choice: SalvageOptions = {},
-): SalvagePlan<SurveyedDisk> {
-  const founders =
-    cluster.founders.length > 0 ? cluster.founders : store.listMembers(cluster.clusterId).map(loggedAddressOf);
-  return planSalvage(disks, firstConfiguration(founders), choice);
+/** The configuration that the current generation began with. */
+export function firstConfigurationOf({ store }: ClusterContext, { clusterId, founders }: StoredCluster): Configuration {
+  return firstConfiguration(founders.length > 0 ? founders : store.listMembers(clusterId).map(loggedAddressOf));
 }
 
-/** The file `to` is created atomically. Throws SshError, FailureError `notSalvaged`. */
+/** `at`: the position of a disk in the plan's `takes`. */
+export function downloadedFiles(folder: string, at: number) {
+  return { snapshot: join(folder, 'snapshot'), entries: join(folder, `entries-${at}`) };
+}
+
+interface SnapshotToWrite {
+  readonly plan: SalvagePlan<SurveyedDisk>;
+  /** This file is created atomically. */
+  readonly to: string;
+  /** May move the folder with the downloaded files, which is otherwise deleted. */
+  readonly keepInputs?: (folder: string) => Promise<void>;
+}
+
+/** Throws SshError, FailureError `notSalvaged`. */
 export async function writeSalvagedSnapshot(
   deps: ClusterContext,
-  { plan, to }: { plan: SalvagePlan<SurveyedDisk>; to: string },
+  { plan, to, keepInputs }: SnapshotToWrite,
   at: RemoteReadOptions & { readonly report: StepProgressReporter },
 ): Promise<SalvagedSnapshot> {
   const work = join(dirname(to), 'salvage');
@@ -61,6 +71,7 @@ export async function writeSalvagedSnapshot(
       at.signal,
     );
     await rename(built, to);
+    await keepInputs?.(work);
     await syncFolder(dirname(to));
     return salvaged;
   } finally {
@@ -75,15 +86,16 @@ async function fetchInputs(
 ): Promise<Pick<SalvageBuildRequest, 'snapshot' | 'revisionBump' | 'entries'>> {
   let snapshot: string | null = null;
   let revisionBump: number | undefined;
-  const entries: string[] = [];
+  const entries: SalvageBuildRequest['entries'][number][] = [];
   const reading = (totalBytes: number | null = null) => {
     const tell = createTransferReporter(at.report);
     return { ...at, onBytes: (sentBytes: number) => tell({ sentBytes, totalBytes }) };
   };
   if (base?.survey.snapshot) {
     const { source } = base;
-    snapshot = 'seed' in source ? source.seed : join(work, 'snapshot');
-    if ('seed' in source) revisionBump = source.revisionBump;
+    snapshot = downloadedFiles(work, 0).snapshot;
+    if ('seed' in source) [snapshot, revisionBump] = [source.seed, source.revisionBump];
+    else if ('copy' in source) snapshot = source.copy.snapshot;
     else if ('backup' in source) await extract(source.backup, snapshot);
     else
       await downloadFromDataFolder(
@@ -92,11 +104,11 @@ async function fetchInputs(
         reading(base.survey.snapshot.bytes),
       );
   }
-  for (const [{ source }, slots] of takes) {
-    if (slots.length === 0 || !('on' in source)) continue;
-    const to = join(work, `entries-${entries.length}`);
-    await downloadFromDataFolder(deps, { folder: source, what: { slots }, to }, reading());
-    entries.push(to);
+  for (const [position, [{ source }, slots]] of [...takes].entries()) {
+    if (slots.length === 0) continue;
+    const path = ('copy' in source ? source.copy : downloadedFiles(work, position)).entries;
+    if ('on' in source) await downloadFromDataFolder(deps, { folder: source, what: { slots }, to: path }, reading());
+    entries.push({ path, slots });
   }
   return { snapshot, revisionBump, entries };
 }
@@ -105,6 +117,7 @@ async function extract(backup: string, to: string): Promise<void> {
   const file = await open(to, 'w', 0o600);
   try {
     await readBackup(backup, (bytes) => file.writeFile(bytes));
+    await file.sync();
   } finally {
     await file.close();
   }

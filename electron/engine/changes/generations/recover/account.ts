@@ -12,10 +12,14 @@ import {
 import type { DataLossReport } from '../../../../contract/changes/recovery.ts';
 import { generationOf } from '../../../state/store/records.ts';
 import { countSlots } from '../data-folders/pure/salvage-plan.ts';
+import { describeDropped } from './dropped.ts';
 import { type SurvivingData, rivalGenerationSince } from './remains.ts';
 import { formatZonedTime } from '../../../../shared/times.ts';
 
-type Facts = Pick<SurvivingData, 'cluster' | 'nodes' | 'status' | 'generation' | 'disks' | 'plan'>;
+type Facts = Pick<
+  SurvivingData,
+  'cluster' | 'nodes' | 'status' | 'generation' | 'disks' | 'plan' | 'dropped' | 'served'
+>;
 type Figures = Omit<DataLossReport, 'entries'>;
 
 const MAX_LISTED = 10;
@@ -42,13 +46,18 @@ export function dataLossReportOf(facts: Facts): DataLossReport {
   const unread = facts.nodes.flatMap(({ trouble, host }) => (trouble === null ? [] : host));
   const lostLabel = unread.length === 0 ? 'Certainly lost' : 'Possibly lost';
   const notRead = `The data on ${formatList(waiting)}. The recovery first installs a runtime there, then reads that data and uses it too. Until then, it is unknown which writes are kept.`;
+  const notKept = 'These writes were read and may have been acknowledged, but they are lost.';
+  const dropped = facts.dropped.length === 0 ? [] : [entry('Not kept', notKept, describeDropped(facts.dropped))];
   if (waiting.length > 0) {
     const read = chosenUpTo === 0 ? [] : [entry('Certainly chosen', describeChosen(facts))];
-    return { ...figures, entries: [...read, entry('Not read yet', notRead)] };
+    return { ...figures, entries: [...read, ...dropped, entry('Not read yet', notRead)] };
   }
   const entries = [
     entry('Certainly chosen', describeChosen(facts)),
-    entry('Possibly acknowledged', describeAccepted(figures), acceptedWrites(facts, figures)),
+    ...(figures.acceptedSlots > 0 || dropped.length === 0
+      ? [entry('Possibly acknowledged', describeAccepted(figures), acceptedWrites(facts, figures))]
+      : []),
+    ...dropped,
     ...(figures.lostSlots > 0 ? [entry(lostLabel, describeLost(figures, upTo, unread))] : []),
     entry('Unknown', plan.isOneSide ? OTHER_SIDE : describeUnknown(figures, facts.status.nowUnixMs)),
   ];
@@ -81,7 +90,9 @@ function chosenAnywhere({ cluster, generation, status, plan }: Facts): number {
 }
 
 /** No write that was acknowledged before this time is missing. */
-function knownUntil({ cluster, nodes, generation, disks, plan, status }: Facts): number | null {
+function knownUntil({ cluster, nodes, generation, disks, plan, status, served }: Facts): number | null {
+  // The nodes of a generation that has not served know nothing of the writes that its seed lacks.
+  if (generation === generationOf(cluster) && served !== 'yes') return null;
   // Count only chosen slots: a value that was merely accepted may differ from the value that the node executed.
   const kept = disks.flatMap(({ survey }) => survey.caughtUp).filter((one) => one.decidedUpTo <= plan.chosenUpTo);
   // Former members may have kept serving after a later generation began. That generation's writes are all lost, so its

@@ -11,6 +11,7 @@ const accepted: RecoveryConsent = {
   generation: 2,
   keptUpTo: 80,
   lostSlots: 3,
+  droppedSlots: 2,
   isComplete: true,
   away: ['db3'],
   continues: false,
@@ -42,6 +43,7 @@ it.each([
   [{ generation: 1 }, 'from generation 1, not 2'],
   [{ keptUpTo: 79 }, 'reach slot 79, not 80'],
   [{ lostSlots: 4 }, '4 slots are lost, not 3'],
+  [{ droppedSlots: 3 }, 'more of the writes on the disks cannot be kept'],
   [{ isComplete: false }, 'no longer form a quorum'],
   [{ unused: [2] }, 'logs that are known to differ has changed'],
   [{ continues: true }, 'another recovery has started'],
@@ -49,7 +51,8 @@ it.each([
   expect(said(change)).toContain(words);
 });
 
-it('holds for the rest of an interrupted recovery, whatever the disks have by now', () => {
+it('holds for the rest of an interrupted recovery, unless it would drop more', () => {
   const continued = { ...accepted, continues: true };
   expect(recoveryChangedSince(continued, { ...continued, generation: 3 })).toBeNull();
+  expect(recoveryChangedSince(continued, { ...continued, droppedSlots: 3 })).toContain('cannot be kept');
 });

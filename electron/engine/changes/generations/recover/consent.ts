@@ -1,5 +1,6 @@
 /** What the operator accepts with a recovery, and whether it still holds. Pure. */
 import { consentToDataLoss, type DataLossConsent } from '../../../../contract/changes/consent.ts';
+import { countSlots } from '../data-folders/pure/salvage-plan.ts';
 import { dataLossReportOf } from './account.ts';
 import type { SurvivingData } from './remains.ts';
 
@@ -7,7 +8,16 @@ export function recoveryConsentOf(remains: SurvivingData, continues: boolean): D
   const { generation, lostSlots, isComplete } = dataLossReportOf(remains);
   const away = remains.nodes.filter(({ trouble }) => trouble?.kind === 'away').map(({ member }) => member.nodeId);
   const unused = remains.plan.unused.map(({ disk }) => disk.memberSlot).toSorted((a, b) => a - b);
-  const kept = { keptUpTo: remains.plan.upTo, lostSlots, isComplete, ...(unused.length > 0 && { unused }) };
+  const droppedSlots = countSlots(
+    (continues ? remains.droppedByFinishing : remains.dropped).flatMap(({ slots }) => slots),
+  );
+  const kept = {
+    keptUpTo: remains.plan.upTo,
+    lostSlots,
+    droppedSlots,
+    isComplete,
+    ...(unused.length > 0 && { unused }),
+  };
   return consentToDataLoss({
     clusterId: remains.cluster.clusterId,
     generation,

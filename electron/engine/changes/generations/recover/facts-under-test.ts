@@ -4,9 +4,11 @@ import type { SalvageSurvey } from '../../../../../cluster-node/shared/contract/
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import { type Change, NOW, nodeIdOf, observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { storedClusterSchema, storedMemberSchema } from '../../../state/store/records.ts';
-import { planSalvage } from '../data-folders/pure/salvage-plan.ts';
+import type { RemoteDataFolder } from '../data-folders/read-folder.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { SurveyedNode } from './find-disks.ts';
+import { decideRecovery } from './pure/decision.ts';
+import { knownGenerationsOf } from './pure/lineage.ts';
 import { recoveryPreviewOf } from './recovery.ts';
 
 const text = (word: string) => ({ text: word, form: 'text', byteCount: word.length }) as const;
@@ -56,24 +58,24 @@ export function factsOf(
   const nodes = status.members.map((desired, at): SurveyedNode => {
     const member = storedMemberSchema.parse({ ...desired, clusterId: cluster.clusterId });
     const own = surveys[at];
-    const disks = own ? [{ memberSlot: at + 1, survey: { ...survey, ...own }, source: { backup: '' } }] : [];
+    const source = { on: { member, host: { name: `db${at + 1}` } }, path: '/data' } as RemoteDataFolder;
+    const disks = own ? [{ memberSlot: at + 1, survey: { ...survey, ...own }, source }] : [];
     return { member, host: `db${at + 1}`, trouble: own ? null : { kind: 'away', text: '' }, isWritable: true, disks };
   });
-  const disks = nodes.flatMap((node) => node.disks);
-  const plan = planSalvage(disks, firstConfiguration(status.members));
   const nothingSpecial = { toRescue: null, isBehind: false, isBegun: false, without: [], serving: [] };
-  const certificates = { expired: [], unasked: [] };
-  return {
-    cluster,
-    status,
-    nodes,
-    disks,
-    plan,
-    generation: 1,
-    releaseVersion: 'now',
-    ...nothingSpecial,
-    ...certificates,
-  };
+  return decided({ cluster, status, nodes, releaseVersion: 'now', expired: [], unasked: [], ...nothingSpecial });
+}
+
+/** Makes the decision again, after a test has changed the cluster, the disks or the nodes that are left out. */
+export function decided(facts: Omit<RecoveryFacts, keyof ReturnType<typeof decideRecovery>>): RecoveryFacts {
+  const { cluster, status, nodes } = facts;
+  const decision = decideRecovery({
+    generations: knownGenerationsOf(cluster, { ids: [], unreadIds: [], samples: [], seed: null }),
+    sources: nodes.flatMap(({ disks }) => disks),
+    first: firstConfiguration(status.members),
+    without: nodes.flatMap(({ member }) => (facts.without.includes(member.nodeId) ? member.memberSlot : [])),
+  });
+  return { ...facts, ...decision };
 }
 
 export const said = (facts: RecoveryFacts) =>

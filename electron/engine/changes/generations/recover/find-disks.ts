@@ -125,17 +125,19 @@ export function unreadableNode(
 /**
  * Fills in a disk's missing generation. While data is set aside or put back, it is split between the data directory and
  * a ".part" folder. After an interruption, the half with the log may lack the superblock, so the generation is taken
- * from the other half.
+ * from the other half. Any other log could belong to any generation, unless it is where only the first one's can be.
  */
 function withGeneration(disk: FolderDisk, disks: readonly FolderDisk[]): SurveyedDisk {
   if (disk.survey.generationId !== null) return disk;
-  const { dataDir } = disk.source.on;
+  const { dataDir, cluster } = disk.source.on;
+  const isFirst = cluster.generation === undefined || disk.source.path === oldGenerationFolder(dataDir, 1);
   const otherHalf = disks.find(({ source, survey: { generationId } }) => {
     if (generationId === null) return false;
     const halves = new Set([dataDir, `${oldGenerationFolder(dataDir, parseGenerationId(generationId).number)}.part`]);
     return halves.has(source.path) && halves.has(disk.source.path);
   });
-  return { ...disk, survey: { ...disk.survey, generationId: otherHalf?.survey.generationId ?? null } };
+  const generationId = otherHalf?.survey.generationId ?? (isFirst ? cluster.clusterId : null);
+  return { ...disk, survey: { ...disk.survey, generationId } };
 }
 
 function isOwn({ nodeId, generationId }: SurveyedDisk['survey'], member: StoredMember): boolean {

@@ -3,7 +3,7 @@ import { formatList } from '../../../../../cluster-node/shared/contract/common/w
 import { loginForInstallMode } from '../../../hosts/port/host-port.ts';
 import { pingHostScript } from '../../../hosts/port/probes.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
-import { isUnprovenGeneration, unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
+import { servedState, unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
@@ -23,10 +23,11 @@ export async function refuseIfMajorityReturned(
   const cluster = deps.store.cluster(clusterId);
   const stage = unfinishedReseed(cluster)?.stage;
   const isBegun = cluster.lifecycle === 'provisioning' && stage !== 'stopping';
-  const { members } = deps.nodes.status(clusterId);
-  if (isBegun && (!isUnprovenGeneration(cluster) || members.some(({ sample }) => sample?.hasServed))) return;
+  const samples = deps.nodes.status(clusterId).members.flatMap(({ sample }) => sample ?? []);
+  const hasServed = servedState(cluster.beginnings?.at(-1), { samples }) === 'yes';
+  if (isBegun && hasServed) return;
   const signs = await signsOfLife(deps, cluster, { lost, signal: run.signal });
-  const isRunning = cluster.lifecycle !== 'provisioning';
+  const isRunning = hasServed && cluster.lifecycle !== 'provisioning';
   if (isRunning && isServing(deps.nodes.status(clusterId)) === true) signs.push(`${cluster.name} has a quorum again`);
   if (signs.length === 0) return;
   throw new FailureError({

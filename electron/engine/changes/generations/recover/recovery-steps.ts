@@ -3,6 +3,7 @@
  * that, running it again does what is left.
  */
 import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { SalvagedSnapshot } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { pluralize, formatBytes, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { DEFAULT_REVISION_BUMP } from '../../../../contract/changes/backup.ts';
@@ -14,6 +15,7 @@ import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import type { StepProgressReporter, OperationStepResult } from '../../../state/operations/operations.ts';
 import { generationOf, type StoredMember } from '../../../state/store/records.ts';
 import { takeBackup } from '../../backup/take-backup.ts';
+import { keepInputs } from '../data-folders/kept-inputs.ts';
 import { writeSalvagedSnapshot } from '../data-folders/salvage.ts';
 import { describeSkippedRolloutHosts } from '../steps/left-out.ts';
 import {
@@ -98,7 +100,14 @@ export function newRecoverySteps(
       risk: 'none',
       async run(work) {
         const salvaged = await buildSeed(work, remains());
-        next = { nodeIds, isComplete: remains().plan.isComplete, ...recoverySeedOf(salvaged, facts) };
+        const { plan, origin, nodes } = remains();
+        const away = nodes.flatMap(({ member, trouble }) => (trouble?.kind === 'away' ? member.nodeId : []));
+        next = {
+          nodeIds,
+          isComplete: plan.isComplete,
+          origin: { ...origin, away },
+          ...recoverySeedOf(salvaged, facts),
+        };
         setKept(
           ` It has ${pluralize(salvaged.keys, 'key')} as of revision ${salvaged.revision}, and continues from revision ${next.revision}.`,
         );
@@ -202,13 +211,14 @@ async function readAgain(
   const scan = { signal: run.signal, log, isStopped: true, asks: ({ nodeId }: StoredMember) => read.has(nodeId) };
   const { remains } = await run.step(READ_AGAIN, async () => {
     const found = await findSurvivingData(deps, before.cluster, { ...scan, without });
-    // Keep `supersededBy` from the first reading, because stopping the nodes has overwritten their earlier fence files.
-    const now = {
-      ...found,
-      nodes: found.nodes.map((node, at) => ({ ...node, supersededBy: before.nodes[at]?.supersededBy })),
-    };
+    // Stopping the nodes has overwritten their earlier fence files, and the nodes that were not read were not asked again.
+    const nodes = found.nodes.map((node, at) => {
+      const { supersededBy, trouble = null } = before.nodes[at] ?? {};
+      return { ...node, supersededBy, trouble: trouble ?? node.trouble };
+    });
+    const now = { ...found, nodes };
     const [accepted, left] = [recoveryConsentOf(before, false), recoveryConsentOf(now, false)];
-    // Keep the accepted list of unreachable hosts, because those hosts were not asked again.
+    // A host that has failed since matters only for what is kept.
     const change = dataChangeSinceConsent(accepted, { ...left, data: { ...left.data, away: accepted.data.away } });
     if (isAllSaved && change !== null) throw outdatedPreviewError('recovery', before.cluster.name, change);
     return { state: 'succeeded', detail: summarizeDataLoss(dataLossReportOf(now)), remains: now };
@@ -217,11 +227,12 @@ async function readAgain(
 }
 
 async function buildSeed(work: ClusterStepContext, { plan }: SurvivingData): Promise<SalvagedSnapshot> {
-  const { deps, run, log } = work;
+  const { deps, cluster, run, log } = work;
+  const inputs = join(deps.seeds.inputsDir(cluster.clusterId), String(deps.clock()));
   const { salvaged } = await run.step(BUILD, async (report) => {
     const made = await writeSalvagedSnapshot(
       deps,
-      { plan, to: nextSeedPath(work) },
+      { plan, to: nextSeedPath(work), keepInputs: (folder) => keepInputs(plan, folder, inputs) },
       { signal: run.signal, log, report },
     );
     return { state: 'succeeded', detail: `up to slot ${made.slot}, ${formatBytes(made.bytes)}`, salvaged: made };

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { firstConfiguration } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import type { SalvageSurvey } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { fromRecoveryConsent, type RecoveryConsent } from '../../../../contract/changes/consent.ts';
 import type { RecoveryRequest } from '../../../../contract/changes/recovery.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
@@ -8,11 +8,10 @@ import { type Change, NOW, nodeIdOf, observedExample } from '../../../monitoring
 import { type StoredCluster } from '../../../state/store/records.ts';
 import { ScriptedCluster } from '../../actions/cluster-under-test.ts';
 import type { ClusterStepContext } from '../../install/cluster/rollout.ts';
-import { planSalvage } from '../data-folders/pure/salvage-plan.ts';
 import { DATA_REPLACEMENT_SCOPE } from '../../runner/conflicts.ts';
 import { callFailure } from '../../runner/fleet-under-test.ts';
 import type { RecoveryFacts } from './facts.ts';
-import { factsOf, said } from './facts-under-test.ts';
+import { decided, factsOf, said } from './facts-under-test.ts';
 import type { SurveyedNode } from './find-disks.ts';
 import { recoveryPreviewOf, recoveryChange } from './recovery.ts';
 import { recoverySeedOf } from './recovery-steps.ts';
@@ -22,7 +21,6 @@ describe('the preview of a recovery', () => {
     const warnings = (facts: RecoveryFacts) => recoveryPreviewOf(facts).warnings.join(' ');
     expect(warnings(factsOf([{}, null, null]))).toMatch(/can form a quorum.*also stops automatically/);
     expect(warnings(factsOf([{}, {}, null]))).toMatch(/can serve serializable reads/);
-    expect(warnings({ ...factsOf([{}, null, null]), releaseVersion: 'later' })).toMatch(/does not stop automatically/);
   });
 
   it('says that leases end, unless no write is lost', () => {
@@ -63,24 +61,33 @@ describe('the preview of a recovery', () => {
   });
 
   it('asks for more than the name if a generation has served and only its seed is left', () => {
-    const facts = factsOf([{}, null, null]);
-    const disks = facts.disks.map((disk) => ({ ...disk, source: { seed: '', revisionBump: 0 } }));
+    const generation = { number: 2, startedAtUnixMs: 5, nextMemberSlot: 4 };
     const seed = { slot: 100, sha256: '', bytes: 1, revisionBump: 0, isPlanted: false };
-    const beginning = {
-      generation: 2,
-      kind: 'restore',
-      beganAtUnixMs: 0,
-      seed,
-      revision: 1,
-      membersBefore: 3,
-    } as const;
-    const losesAll = (hasServed: boolean, more: RecoveryFacts['disks'] = []) =>
-      recoveryPreviewOf({
-        ...facts,
-        disks: [...disks, ...more],
-        cluster: { ...facts.cluster, beginnings: [{ ...beginning, hasServed }] },
-      }).losesAll;
-    expect([losesAll(false), losesAll(true), losesAll(true, facts.disks)]).toEqual([false, true, false]);
+    const start = { generation: 2, kind: 'restore', beganAtUnixMs: 0, seed, revision: 1, membersBefore: 3 } as const;
+    const losesAll = (hasServed: boolean, more: Partial<SalvageSurvey> = { accepted: [] }) => {
+      const facts = factsOf([{ generationId: 'c-00000001/2/5', ...more }, null, null]);
+      const cluster = { ...facts.cluster, generation, beginnings: [{ ...start, hasServed }] };
+      return recoveryPreviewOf(decided({ ...facts, cluster })).losesAll;
+    };
+    expect([losesAll(false), losesAll(true), losesAll(true, {})]).toEqual([false, true, false]);
+  });
+
+  it('names the node and the slots of writes behind a damaged record, and asks for more than the name', () => {
+    const chosen = [
+      { from: 1, upTo: 50 },
+      { from: 52, upTo: 100 },
+    ];
+    const { needsAcceptLoss, account, warnings } = recoveryPreviewOf(factsOf([{ chosen }, null, null]));
+    expect(needsAcceptLoss).toBe(true);
+    expect(account?.entries.map(({ label }) => label)).toEqual([
+      'Certainly chosen',
+      'Not kept',
+      'Possibly lost',
+      'Unknown',
+    ]);
+    expect(account?.entries[1]?.details).toEqual([expect.stringContaining('51 slots (52 to 102) of node-1 on db1')]);
+    expect(warnings[0]).toContain('bring back db2 or db3 first');
+    expect(recoveryPreviewOf(factsOf([{ chosen }, {}, null])).needsAcceptLoss).toBe(false);
   });
 
   it('names the loss if another console has fenced the disks for a later generation', () => {
@@ -119,6 +126,10 @@ describe('the verdict on a recovery', () => {
     status: clusterStatusOf(observedExample({ voters: 3, change })),
   });
   const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
+  const began = (hasServed: boolean) =>
+    [
+      { kind: 'recover', generation: 2, hasServed, beganAtUnixMs: NOW, seed: { slot: 101 } },
+    ] as StoredCluster['beginnings'];
   const restoring = { command: { kind: 'restore' }, generation, fenced: [] } as unknown as StoredCluster['order'];
   const unreadable = withFirst(two, { trouble: { kind: 'unreadable', text: 'EIO' } });
   const silent = { never: true };
@@ -164,8 +175,8 @@ describe('the verdict on a recovery', () => {
 
   it.each<[string, RecoveryFacts]>([
     ['would start empty', factsOf([{ chosen: [] }, null, null])],
-    ['would start with the data of generation 1', withCluster({ generation })],
-    ['If node-2 and node-3 accepted writes', { ...alone, isOvertaken: true }],
+    ['would start with the data of generation 1', decided(withCluster({ generation, beginnings: began(true) }))],
+    ['If node-2 and node-3 accepted writes', decided(withCluster({ generation, beginnings: began(false) }))],
     ['node-1 cannot be read', unreadable],
     ['node-2 and node-3 will be former members', alone],
     ['whether db3 is dead', unreadable],
@@ -176,29 +187,22 @@ describe('the verdict on a recovery', () => {
     expect(recoveryPreviewOf(facts).warnings.join()).toContain(warning);
   });
 
-  it("warns of a former member's later writes only if it uses an interrupted recovery's seed", () => {
-    const beginnings = [
-      { kind: 'recover', generation: 2, hasServed: false, beganAtUnixMs: NOW, seed: { slot: 101 } },
-    ] as StoredCluster['beginnings'];
-    const former = { hasStoodDown: false } as SurveyedNode['member']['former'];
-    const facts = withFirst(withCluster({ generation, beginnings }), {}, { isLeaving: true, former });
-    const isWarned = (used: number) =>
-      recoveryPreviewOf({ ...facts, generation: used })
-        .warnings.join()
-        .includes('later writes on node-1');
-    expect([isWarned(2), isWarned(1)]).toEqual([true, false]);
-  });
-
   it('says that a recovery may be needless only if a quorum of the disks is intact', () => {
     expect(recoveryPreviewOf(all).warnings).toEqual([expect.stringContaining('no recovery is needed')]);
     expect(recoveryPreviewOf(alone).warnings.join()).not.toContain('no recovery is needed');
   });
 
-  it('counts it as a total loss if an interrupted recovery may have taken writes that nobody can read', () => {
-    expect([two, all].map((facts) => recoveryPreviewOf({ ...facts, isOvertaken: true }).losesAll)).toEqual([
-      true,
-      false,
-    ]);
+  it('lets former members replace a generation that has a quorum, but only until it has served', () => {
+    const facts = withFirst(seenAs({}), {}, { isLeaving: true });
+    const refusals = (served: RecoveryFacts['served']) => recoveryPreviewOf({ ...facts, served }).refusals;
+    expect([refusals('no'), refusals('yes')]).toEqual([[], [expect.stringContaining('has a quorum')]]);
+  });
+
+  it('requires the loss to be accepted if finishing drops writes', () => {
+    const droppedByFinishing = [{ source: all.disks[0]!, slots: [{ from: 7, upTo: 7 }], why: 'behindGap' as const }];
+    const { needsAcceptLoss, warnings, consent } = recoveryPreviewOf({ ...all, isBegun: true, droppedByFinishing });
+    expect([needsAcceptLoss, consent?.droppedSlots]).toEqual([true, 1]);
+    expect(warnings.join()).toContain('1 slot (7) of node-1');
   });
 
   it('finishes an interrupted recovery only if all its nodes can go on', () => {
@@ -218,7 +222,8 @@ describe('logs that differ', () => {
     const facts = factsOf([{ differsAt: 40 }, {}, null]);
     const { nodes, warnings, account, consent } = recoveryPreviewOf(facts);
     expect(nodes[0]?.found).toMatch(/not used: its log differs from the majority's$/);
-    expect(warnings[0]).toMatch(/^The disk of node-1 is not used/);
+    expect(warnings[0]).toMatch(/^The recovery loses writes/);
+    expect(account?.entries[2]?.details).toEqual([expect.stringMatching(/of node-1 on db1 .* that log differs/)]);
     expect(account).toMatchObject({ isComplete: false, knownUntilUnixMs: null });
     expect(said(facts)?.at(-1)).toMatch(/only one side is kept/);
     expect(consent?.unused).toEqual([1]);
@@ -229,8 +234,7 @@ describe('logs that differ', () => {
     expect(recoveryPreviewOf(facts).refusals).toEqual([
       expect.stringMatching(/^The logs of node-1 and node-2 .*--without/),
     ]);
-    const plan = planSalvage(facts.disks, firstConfiguration(facts.status.members), { without: [1] });
-    const { refusals, nodes } = recoveryPreviewOf({ ...facts, plan, without: [nodeIdOf(1)] });
+    const { refusals, nodes } = recoveryPreviewOf(decided({ ...facts, without: [nodeIdOf(1)] }));
     expect([refusals, nodes[0]?.found]).toEqual([[], expect.stringContaining('not used')]);
   });
 });
@@ -265,6 +269,11 @@ describe('the plan of a recovery', () => {
   it('gives up all data only if that loss is accepted', () => {
     const empty = factsOf([{ chosen: [] }, null, null]);
     expect([obstacleOf(empty), obstacleOf(empty, { acceptLoss: true })]).toEqual(['lossNotAccepted', null]);
+  });
+
+  it('drops writes that it has read only if that loss is accepted', () => {
+    const gap = factsOf([{ chosen: [{ from: 1, upTo: 99 }] }, null, null]);
+    expect([obstacleOf(gap), obstacleOf(gap, { acceptLoss: true })]).toEqual(['lossNotAccepted', null]);
   });
 
   it('goes on only with the survivors of the preview', () => {

@@ -23,11 +23,11 @@ import type { Change } from '../../runner/change.ts';
 import { previewAgainAdvice } from '../../runner/data-consent.ts';
 import { dataLossReportOf } from './account.ts';
 import { recoveryConsentOf } from './consent.ts';
+import { describeDropped } from './dropped.ts';
 import { findRecoveryFacts, type RecoveryFacts, refuseWithoutCaKey } from './facts.ts';
 import { refuseIfMajorityReturned } from './majority-lost.ts';
 import { newRecoverySteps, resumedRecoverySteps } from './recovery-steps.ts';
 import { recoveryCandidatesOf } from './remains.ts';
-import { describeSupersededRecovery } from './unfinished.ts';
 import { type RecoveryVerdict, recoveryVerdictOf } from './verdict.ts';
 
 type Agreed = Pick<RecoveryRequest, 'survivors' | 'acceptLoss'>;
@@ -104,13 +104,14 @@ export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningDeps> = {
 };
 
 export function recoveryPreviewOf(facts: RecoveryFacts): RecoveryPreview {
-  const { continues, nodes, refusals, losesAll } = recoveryVerdictOf(facts);
+  const { continues, nodes, refusals, losesAll, needsAcceptLoss } = recoveryVerdictOf(facts);
   const order = { clusterId: facts.cluster.clusterId, without: [...facts.without] };
   return {
     ...previewOfPlan(recoveryChange.plan(order, facts)),
     nodes,
     account: continues || refusals.length > 0 ? null : dataLossReportOf(facts),
     losesAll,
+    needsAcceptLoss,
     savesMemory: !continues && facts.toRescue !== null,
     consent: asRecoveryConsent(recoveryConsentOf(facts, continues)),
   };
@@ -135,7 +136,7 @@ function headOf(cluster: StoredCluster, survivors: readonly string[]) {
 /** Returns a refusal unless this is the recovery that the operator has accepted. */
 function whatIsNotAgreed(
   facts: RecoveryFacts,
-  { nodes, losesAll }: RecoveryVerdict,
+  { nodes, losesAll, dropped, needsAcceptLoss }: RecoveryVerdict,
   { survivors, acceptLoss }: Agreed,
 ): FailureError | null {
   const cluster = facts.cluster.name;
@@ -155,13 +156,19 @@ function whatIsNotAgreed(
       nextStep: 'Run this again, which installs the runtime.',
       remedies: [{ kind: 'recoverCluster', cluster }],
     });
-  if (losesAll && !acceptLoss)
-    return new FailureError({
-      kind: 'lossNotAccepted',
-      message: `${facts.isOvertaken ? describeSupersededRecovery(facts) : `Nothing is left of the current data of ${cluster}.`} Nothing was changed.`,
-      nextStep: `Bring back a disk that has the data, or accept the loss${facts.isOvertaken ? '' : ' and restore a backup afterwards'}.`,
-    });
-  return null;
+  if (acceptLoss || !needsAcceptLoss) return null;
+  const losses = [
+    ...(losesAll ? [`Nothing is left of the current data of ${cluster}.`] : []),
+    ...describeDropped(dropped),
+  ];
+  const lacksData = losesAll || dropped.some(({ why }) => why === 'behindGap');
+  return new FailureError({
+    kind: 'lossNotAccepted',
+    message: `${losses.join(' ')} Nothing was changed.`,
+    nextStep: lacksData
+      ? `Bring back a disk that has the missing data, or accept the loss${losesAll ? ' and restore a backup afterwards' : ''}.`
+      : 'Accept the loss. The data that is not kept stays on the hosts, and you can save it as a backup afterwards.',
+  });
 }
 
 /**

@@ -7,9 +7,9 @@ import { type Advice, advice, joinAdvice } from '../../../state/failures/pure/ad
 import type { PortProbeResults } from './ask-ports.ts';
 import type { SurveyedNode } from './find-disks.ts';
 import { abandonRecoveryAdvice } from './majority-lost.ts';
-import { hasWritesAfterSeed, isGenerationUnused, seedSlotOf, type SurvivingData } from './remains.ts';
+import type { SurvivingData } from './remains.ts';
 
-type Facts = Pick<SurvivingData, 'cluster' | 'nodes' | 'status' | 'isOvertaken'> &
+type Facts = Pick<SurvivingData, 'cluster' | 'nodes' | 'status' | 'served' | 'dropped' | 'droppedByFinishing'> &
   Pick<PortProbeResults, 'serving'> & { readonly without: readonly string[] };
 
 /** `continues`: the recovery would only finish an interrupted recovery. Empty: it may run. */
@@ -27,7 +27,7 @@ export function unfinishedReseedRefusals(facts: Facts, continues: boolean): Advi
   const canBePutBack = ({ member, trouble, isWritable }: SurveyedNode) =>
     nodesAwaitingDataRollback(cluster).includes(member.nodeId) && trouble === null && isWritable;
   if (nodes.some(canBePutBack)) return said;
-  if (!isGenerationUnused(cluster, nodes)) return [];
+  if (facts.served === 'yes') return [];
   if (continues) return returned(facts);
   // The generation cannot be abandoned without its lost node, and its other nodes must not replace a serving cluster.
   const goesOn = ({ member, trouble, isWritable }: SurveyedNode) =>
@@ -37,34 +37,28 @@ export function unfinishedReseedRefusals(facts: Facts, continues: boolean): Advi
 }
 
 /**
- * Refuses to finish the recovery if former members have returned. Finishing would discard writes that they have made
- * since, or that could still be recovered from them.
+ * Refuses to finish the recovery if former members have returned, and there is a way to keep their writes. If there is
+ * none, the recovery is finished, and what that drops must be accepted.
  */
 function returned(facts: Facts): Advice[] {
-  const { cluster, nodes, serving, without } = facts;
-  const { name, order } = cluster;
-  const back = nodes.filter(({ member, trouble, disks }) => {
-    if (member.former?.hasStoodDown !== false) return false;
-    if (serving.includes(member.name)) return true;
-    const hasMore = disks.some(({ survey }) => hasWritesAfterSeed(cluster, survey));
-    if (order === undefined) return hasMore && facts.isOvertaken === true;
-    const isFenced = order.fenced.some(({ nodeId }) => nodeId === member.nodeId);
-    // An earlier attempt may have fenced a node whose host was away when the seed was built.
-    const mayBeLeftOut = !isFenced || (hasMore && !without.includes(member.nodeId));
-    const wasMember = order.before.nodes.some(({ nodeId, isLeaving }) => nodeId === member.nodeId && !isLeaving);
-    return wasMember && mayBeLeftOut && trouble?.kind !== 'away';
-  });
-  if (back.length === 0) return [];
-  if (order === undefined) return [joinAdvice([describeBack(back), withoutMembers(facts)])];
+  const { cluster, nodes, serving, served } = facts;
+  const former = nodes.filter(({ member }) => member.former?.hasStoodDown === false);
+  const drops = (dropped: Facts['dropped'], { disks }: SurveyedNode) =>
+    dropped.some(({ source }) => disks.includes(source));
+  const hasMore = (node: SurveyedNode) =>
+    serving.includes(node.member.name) || (drops(facts.droppedByFinishing, node) && !drops(facts.dropped, node));
+  const back = former.filter((node) => hasMore(node) || (node.trouble?.kind !== 'away' && wasAway(cluster, node)));
+  const abandon = [describeBack(back), abandonRecoveryAdvice(cluster.name)];
   const unread = unreadMembers(facts);
-  const otherwise =
-    unread.length === 0
-      ? []
-      : [
-          `Abandoning may fail, because no data from ${formatList(unread)} was found. In that case, there is one alternative.`,
-          withoutMembers(facts),
-        ];
-  return [joinAdvice([describeBack(back), abandonRecoveryAdvice(name), ...otherwise])];
+  if (unread.length === 0) return back.length > 0 && served === 'no' ? [joinAdvice(abandon)] : [];
+  const doubt = `Abandoning may fail, because no data from ${formatList(unread)} was found. In that case, there is one alternative.`;
+  return back.some(hasMore) ? [joinAdvice([...abandon, doubt, withoutMembers(facts)])] : [];
+}
+
+/** Without the seed's origin, only a node that was fenced and can be read is taken to have been there. */
+function wasAway({ beginnings, order }: Facts['cluster'], { member: { nodeId }, trouble }: SurveyedNode): boolean {
+  const isFenced = order?.fenced.some((one) => one.nodeId === nodeId);
+  return beginnings?.at(-1)?.origin?.away.includes(nodeId) ?? (!isFenced || trouble !== null);
 }
 
 function describeBack(back: readonly SurveyedNode[]): string {
@@ -72,38 +66,20 @@ function describeBack(back: readonly SurveyedNode[]): string {
   return `${names} ${back.length === 1 ? 'is' : 'are'} back, and may have writes that this recovery would lose.`;
 }
 
-function withoutMembers({ cluster, nodes, isOvertaken }: Facts): Advice {
+function withoutMembers({ cluster, nodes }: Facts): Advice {
   const members = nodes.filter(({ member }) => !member.isLeaving).map(({ member }) => member);
-  const effect = isOvertaken ? ': this uses the data of the nodes that are back' : '';
-  return advice(`Recover again without ${formatList(members.map(({ name }) => name))}${effect}.`, {
-    kind: 'continueChange',
-    cluster: cluster.name,
-    command: { kind: 'recover', without: members.map(({ nodeId }) => nodeId) },
-  });
-}
-
-/** Warns of writes on former members that are lost if an interrupted recovery's seed is used. */
-export function laterWritesWarnings(
-  { cluster, nodes }: Pick<Facts, 'cluster' | 'nodes'>,
-  continues: boolean,
-): Advice[] {
-  if (cluster.beginnings?.at(-1)?.kind !== 'recover' || !isGenerationUnused(cluster, nodes)) return [];
-  const further = nodes.filter(
-    ({ member, disks }) =>
-      member.former?.hasStoodDown === false && disks.some(({ survey }) => hasWritesAfterSeed(cluster, survey)),
+  return advice(
+    `Recover again without ${formatList(members.map(({ name }) => name))}, which continues on the nodes that are back.`,
+    {
+      kind: 'continueChange',
+      cluster: cluster.name,
+      command: { kind: 'recover', without: members.map(({ nodeId }) => nodeId) },
+    },
   );
-  if (further.length === 0) return [];
-  const names = formatList(further.map(({ member }) => member.name));
-  const text = `The recovered data ends at slot ${seedSlotOf(cluster)}, and there are later writes on ${names}. They may have been acknowledged, and this recovery does not keep them.`;
-  const canBeAbandoned = continues && cluster.order !== undefined;
-  const nextStep = canBeAbandoned
-    ? abandonRecoveryAdvice(cluster.name)
-    : 'If you can, bring back the other hosts first, whose logs may allow these writes to be kept.';
-  return [joinAdvice([text, nextStep])];
 }
 
 /** Names of the present generation's nodes whose disks cannot show whether it has served. */
-export function unreadMembers({ nodes }: Pick<Facts, 'nodes'>): string[] {
+function unreadMembers({ nodes }: Pick<Facts, 'nodes'>): string[] {
   return nodes.filter((node) => !node.member.isLeaving && isUnread(node)).map(({ member }) => member.name);
 }
 
@@ -112,11 +88,11 @@ function isUnread({ trouble, disks }: SurveyedNode): boolean {
   return trouble !== null || disks.length === 0;
 }
 
-export function describeSupersededRecovery(facts: Pick<Facts, 'nodes'>): string {
+/** Warns of the writes that an interrupted recovery's nodes may have, if their disks cannot be read. */
+export function replacedRecoveryWarnings(facts: Pick<Facts, 'cluster' | 'nodes' | 'served'>): string[] {
   const unread = unreadMembers(facts);
-  const doubt =
-    unread.length === 0
-      ? 'That recovery has received no writes.'
-      : `If ${formatList(unread)} accepted writes after that recovery, those writes are lost: the data there cannot be checked.`;
-  return `This continues with the data of the nodes that have come back, and replaces the interrupted recovery. ${doubt}`;
+  if (facts.served === 'yes' || facts.cluster.beginnings?.at(-1)?.kind !== 'recover' || unread.length === 0) return [];
+  return [
+    `This replaces the interrupted recovery. If ${formatList(unread)} accepted writes after that recovery, those writes are lost: the data there cannot be checked.`,
+  ];
 }

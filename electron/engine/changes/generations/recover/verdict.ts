@@ -1,7 +1,7 @@
 /** Judges whether a recovery may run, which nodes go on, and what it cannot prevent. Pure. */
 
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { generationIdOf, parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { certificateRenewalRemedy } from '../../../../contract/model/certificates.ts';
 import type { RecoveredNode } from '../../../../contract/changes/recovery.ts';
@@ -12,15 +12,11 @@ import { generationOf, sharesPort } from '../../../state/store/records.ts';
 import { settingLossWarnings } from '../../install/cluster/new-settings.ts';
 import { logsDiffer, describeUnusedDisk } from '../data-folders/pure/compatible-disks.ts';
 import { releaseChangeWarnings } from '../../runner/downgrade.ts';
+import { adviceOnDropped, describeDropped, type Dropped } from './dropped.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { SurveyedNode } from './find-disks.ts';
-import { rivalGenerationSince, unreadCurrentNodes } from './remains.ts';
-import {
-  laterWritesWarnings,
-  unfinishedReseedRefusals,
-  describeSupersededRecovery,
-  unreadMembers,
-} from './unfinished.ts';
+import { rivalGenerationSince } from './remains.ts';
+import { replacedRecoveryWarnings, unfinishedReseedRefusals } from './unfinished.ts';
 
 export interface RecoveryVerdict {
   /** The run only finishes an interrupted recovery. */
@@ -28,42 +24,51 @@ export interface RecoveryVerdict {
   readonly nodes: RecoveredNode[];
   readonly refusals: readonly Advice[];
   readonly warnings: readonly Advice[];
-  /** Nothing is left of the present generation, so the loss must be accepted. */
+  /** Nothing is left of the current data. */
   readonly losesAll: boolean;
+  readonly dropped: Dropped;
+  readonly needsAcceptLoss: boolean;
 }
 
 export function recoveryVerdictOf(facts: RecoveryFacts): RecoveryVerdict {
-  const { cluster, plan, generation } = facts;
   const continues = isContinued(facts);
   const nodes = facts.nodes.map((node) => nodeOf(node, facts));
   const survivors = nodes.filter(({ survives }) => survives);
   const ofOrder = unfinishedReseedRefusals(facts, continues);
   const behind = facts.behind ? [facts.behind] : [];
+  const dropped = continues ? facts.droppedByFinishing : facts.dropped;
+  const losesAll = !continues && (facts.losesAll || rivalGenerationSince(facts) !== null);
+  const loss = { dropped, losesAll, needsAcceptLoss: losesAll || dropped.length > 0 };
+  const away = nodes.flatMap(({ disk, host }) => (disk === 'away' ? host : []));
+  const ofDropped = dropped.length === 0 ? [] : [adviceOnDropped(dropped, away)];
   if (continues) {
     const former = nodes.filter((_, at) => facts.nodes[at]?.member.isLeaving);
-    const warnings =
-      ofOrder.length === 0 ? [...laterWritesWarnings(facts, continues), ...formerWarnings(facts, former)] : [];
+    const warnings = [
+      ...ofDropped,
+      ...describeDropped(dropped),
+      ...unreadableWarnings(facts),
+      ...formerWarnings(facts, former),
+    ];
     const shown = nodes.map((node, at) => {
       const isLeftOut = !former.includes(node) && (!node.survives || facts.nodes[at]?.isEmptied);
       return isLeftOut ? { ...node, survives: false, staysMember: true } : node;
     });
-    return { continues, nodes: shown, refusals: [...behind, ...ofOrder], warnings, losesAll: false };
+    const refusals = [...behind, ...ofOrder];
+    return { continues, nodes: shown, refusals, warnings: ofOrder.length === 0 ? warnings : [], ...loss };
   }
   const refusals = [ofOrder, refusalsOf(facts, survivors), behind].find(({ length }) => length > 0) ?? [];
-  const hasNothing = (plan.upTo === 0 || hasOnlyItsSeed(facts)) && unreadCurrentNodes(facts).length === 0;
-  const losesAll = facts.isOvertaken
-    ? unreadMembers(facts).length > 0
-    : generation < generationOf(cluster) || hasNothing || rivalGenerationSince(facts) !== null;
   const warnings = [
+    ...ofDropped,
     ...restoreWarnings(facts),
     ...reinstalledWarnings(facts),
-    ...lossWarnings(facts, losesAll),
-    ...(generation === generationOf(cluster) ? laterWritesWarnings(facts, continues) : []),
+    ...(losesAll ? [describeTotalLoss(facts)] : replacedRecoveryWarnings(facts)),
+    ...unreadableWarnings(facts),
+    ...needlessWarnings(facts),
     ...formerWarnings(facts, nodes),
     ...otherWarnings(facts, survivors),
     ...(hasExpired(facts, survivors) ? [renewal(facts, 'afterwards')] : []),
   ];
-  return { continues, nodes, refusals, warnings: refusals.length === 0 ? warnings : [], losesAll };
+  return { continues, nodes, refusals, warnings: refusals.length === 0 ? warnings : [], ...loss };
 }
 
 /**
@@ -75,12 +80,6 @@ function isContinued({ isBegun, nodes, without, status }: RecoveryFacts): boolea
   const isSpared = ({ trouble }: SurveyedNode) => trouble?.kind === 'away' && isServing(status) === true;
   if (!isBegun || !members.every((node) => isFit(node, without) || isSpared(node))) return false;
   return isMajority(members.filter(({ trouble, isEmptied }) => trouble === null && !isEmptied).length, members.length);
-}
-
-/** The generation has served, and nothing is left of what it wrote. */
-function hasOnlyItsSeed({ cluster, disks }: RecoveryFacts): boolean {
-  const hasServed = cluster.beginnings?.at(-1)?.hasServed === true;
-  return hasServed && disks.every(({ source, survey }) => 'seed' in source || survey.chosenUpTo === 0);
 }
 
 function isFit({ member, trouble, isWritable }: SurveyedNode, without: readonly string[]): boolean {
@@ -146,13 +145,15 @@ function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): 
       advice(`Another console has recovered or restored ${name}. Adopt it again.`, { kind: 'adoptCluster', host }),
     ];
   }
-  if (isServing(status) === true) {
+  const isReturning = (node: string) =>
+    survivors.some((one) => one.name === node) && nodes.some(({ member }) => member.name === node && member.isLeaving);
+  // Former members may take the place of a generation that has not served, even if its nodes have a quorum.
+  const isReplaced = facts.served !== 'yes' && survivors.some((one) => isReturning(one.name));
+  if (isServing(status) === true && !isReplaced) {
     const replace = advice('Replace the nodes that are lost.', { kind: 'replaceNode', cluster: name });
     const isWhole = status.working.length === status.voters.length;
     return [joinAdvice([`${name} has a quorum, so there is nothing to recover.`, ...(isWhole ? [] : [replace])])];
   }
-  const isReturning = (node: string) =>
-    survivors.some((one) => one.name === node) && nodes.some(({ member }) => member.name === node && member.isLeaving);
   const following = status.members.filter(({ sample }) => isServing(status) === null && sample?.believedLeader);
   const signs = [
     ...following.map((member) => `${member.name} follows a leader`),
@@ -224,61 +225,44 @@ function restoreWarnings({ cluster, generation }: RecoveryFacts): Advice[] {
 /** An apply keeps the members, the revision and the leases, so it is preferable if it can bring a quorum back. */
 function reinstalledWarnings(facts: RecoveryFacts): Advice[] {
   const { cluster, nodes, status } = facts;
-  const unread = unreadCurrentNodes(facts);
+  const unread = nodes.filter((node) => node.unread?.generationId === generationIdOf(cluster));
   const withData = nodes.filter((node) => !node.member.isLeaving && (unread.includes(node) || node.disks.length > 0));
   if (unread.length === 0 || withData.length < status.quorumSize || nodes.some(({ isEmptied }) => isEmptied)) return [];
   const text = `A quorum of the nodes still has its data, so a recovery may not be needed. Apply the plan first, which reinstalls ${formatList(unread.map(({ member }) => member.name))} with that data.`;
   return [advice(text, { kind: 'applyPlan', cluster: cluster.name })];
 }
 
-function lossWarnings(facts: RecoveryFacts, losesAll: boolean): Advice[] {
-  const { cluster, generation, plan, nodes, status } = facts;
+function describeTotalLoss(facts: RecoveryFacts): Advice {
+  const { cluster, generation, plan, nodes } = facts;
   const { name } = cluster;
-  const unread = nodes.filter(({ trouble }) => trouble?.kind === 'unreadable').map(({ member }) => member.name);
-  const stopped = status.members.filter(({ service }) => service?.state === 'stopped');
-  const warnings: Advice[] = [];
-  if (facts.isOvertaken) warnings.push(describeSupersededRecovery(facts));
-  else if (rivalGenerationSince(facts) !== null) {
+  if (rivalGenerationSince(facts) !== null) {
     const text = `Another console has started to recover or restore ${name}, and these disks have only the earlier data. All writes since then would be lost. If the host of one of its nodes can be reached, adopt ${name} from that host instead.`;
-    warnings.push(advice(text, { kind: 'adoptCluster' }));
-  } else if (losesAll && nodes.some((node) => node.unread))
-    warnings.push(
-      `No data of the current generation was found. The data that was not read yet may be all that is left of ${name}.`,
-    );
-  else if (losesAll) {
-    const data = generation < generationOf(cluster) ? `of generation ${generation}, from before` : 'that it had after';
-    const begins = plan.upTo === 0 ? 'empty' : `with the data ${data} the last restore or recovery`;
-    const text = `Nothing is left of the current data, so ${name} would start ${begins}. Stop its clients first, and restore a backup afterwards. If another console has moved it to other hosts, adopt it from those hosts instead.`;
-    warnings.push(advice(text, { kind: 'restoreInPlace', cluster: name }));
+    return advice(text, { kind: 'adoptCluster' });
   }
-  if (unread.length > 0)
-    warnings.push(
-      `The data of ${formatList(unread)} cannot be read, and may have later writes. If you can repair that, do so first.`,
-    );
-  for (const { member, disks } of nodes) {
-    const why = plan.unused.find(({ disk }) => disks.includes(disk))?.why;
-    if (why === 'odd' || why === 'leftOut')
-      warnings.push(
-        advice(
-          `The disk of ${member.name} is not used: ${describeUnusedDisk(why)}. It may have the only copy of acknowledged writes. Its data is kept on its host.`,
-          { kind: 'readRunbook', runbook: 'replicas-differ' },
-        ),
-      );
-  }
-  if (plan.isComplete && rivalGenerationSince(facts) === null)
-    warnings.push(
-      advice(
-        'A quorum of the disks is intact. If their nodes can be started and reach each other, no recovery is needed.',
-        ...stopped.map((member) => ({ kind: 'startNode', cluster: name, node: member.name }) as const),
-      ),
-    );
-  return warnings;
+  if (nodes.some((node) => node.unread))
+    return `No data of the current generation was found. The data that was not read yet may be all that is left of ${name}.`;
+  const data = generation < generationOf(cluster) ? `of generation ${generation}, from before` : 'that it had after';
+  const begins = plan.upTo === 0 ? 'empty' : `with the data ${data} the last restore or recovery`;
+  const text = `Nothing is left of the current data, so ${name} would start ${begins}. Stop its clients first, and restore a backup afterwards. If another console has moved it to other hosts, adopt it from those hosts instead.`;
+  return advice(text, { kind: 'restoreInPlace', cluster: name });
 }
 
-function formerWarnings(
-  { cluster, releaseVersion, status, isBegun }: RecoveryFacts,
-  nodes: readonly RecoveredNode[],
-): Advice[] {
+function unreadableWarnings({ nodes }: RecoveryFacts): Advice[] {
+  const unread = nodes.filter(({ trouble }) => trouble?.kind === 'unreadable').map(({ member }) => member.name);
+  const text = `The data of ${formatList(unread)} cannot be read, and may have later writes. If you can repair that, do so first.`;
+  return unread.length === 0 ? [] : [text];
+}
+
+function needlessWarnings(facts: RecoveryFacts): Advice[] {
+  if (!facts.plan.isComplete || rivalGenerationSince(facts) !== null) return [];
+  const stopped = facts.status.members.filter(({ service }) => service?.state === 'stopped');
+  const starts = stopped.map(({ name }) => ({ kind: 'startNode', cluster: facts.cluster.name, node: name }) as const);
+  const text =
+    'A quorum of the disks is intact. If their nodes can be started and reach each other, no recovery is needed.';
+  return [advice(text, ...starts)];
+}
+
+function formerWarnings({ status, isBegun }: RecoveryFacts, nodes: readonly RecoveredNode[]): Advice[] {
   const former = nodes.filter(({ survives }) => !survives);
   if (former.length === 0) return [];
   const names = formatList(former.map(({ name }) => name));
@@ -293,13 +277,9 @@ function formerWarnings(
     isBegun || away.length >= status.quorumSize
       ? 'can form a quorum and acknowledge writes that the recovered cluster never gets, and grant the same locks a second time'
       : 'can serve serializable reads from the old data';
-  const learns =
-    cluster.releaseVersion === releaseVersion && !isBegun
-      ? 'A former member also stops automatically when it reaches a recovered node.'
-      : 'A former member that runs an earlier release does not stop automatically: only a console can stop it.';
   return [
     ...warnings,
-    `Synod cannot tell whether ${hosts} ${is} dead or only cut off. Until ${away.length === 1 ? 'it' : 'they'} can be reached, ${its} ${can}. Make sure that ${hosts} ${is} powered off, or that no client can reach ${away.length === 1 ? 'it' : 'them'}. ${learns}`,
+    `Synod cannot tell whether ${hosts} ${is} dead or only cut off. Until ${away.length === 1 ? 'it' : 'they'} can be reached, ${its} ${can}. Make sure that ${hosts} ${is} powered off, or that no client can reach ${away.length === 1 ? 'it' : 'them'}. A former member also stops automatically when it reaches a recovered node that has served clients.`,
   ];
 }
 

@@ -10,11 +10,11 @@ import type { OldGenerationData } from '../../../../contract/changes/restore.ts'
 import { FailureError } from '../../../state/failures/failure.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { type RemoteReadOptions, connectToNodeHost, surveyDataFolder } from '../data-folders/read-folder.ts';
-import { type SurveyedDisk, nodeNameOf, salvagePlanOf, writeSalvagedSnapshot } from '../data-folders/salvage.ts';
+import { type SurveyedDisk, firstConfigurationOf, nodeNameOf, writeSalvagedSnapshot } from '../data-folders/salvage.ts';
 import { nextSeedPath } from '../steps/phases.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 import { describeUnusedDisk } from '../data-folders/pure/compatible-disks.ts';
-import type { SalvagePlan } from '../data-folders/pure/salvage-plan.ts';
+import { planSalvage, type SalvagePlan } from '../data-folders/pure/salvage-plan.ts';
 import { recoveryCandidatesOf } from '../recover/remains.ts';
 import { findOldGenerationData } from './set-aside-data.ts';
 import type { ResolvedRestoreSource } from './source.ts';
@@ -95,7 +95,7 @@ function oneSideOf(
   disks: readonly SurveyedDisk[],
 ): SalvagePlan<SurveyedDisk> {
   const seedSlot = cluster.beginnings?.find((one) => one.generation === generation)?.seed.slot ?? 0;
-  const plan = salvagePlanOf(deps, cluster, disks, { seedSlot });
+  const plan = planSalvage(disks, firstConfigurationOf(deps, cluster), { seedSlot });
   if (!plan.unused.some(({ why }) => why === 'undecided')) return plan;
   const { name } = cluster;
   const nodes = disks.flatMap((disk) => nodeNameOf(disk) ?? []);

@@ -4,7 +4,12 @@
  */
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { isUnprovenGeneration, unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
+import {
+  isUnprovenGeneration,
+  servedState,
+  unfinishedReseed,
+  withAbandonBegun,
+} from '../../../state/store/pure/reseed-states.ts';
 import { FailureError, failureOf, isAbort } from '../../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../../state/failures/pure/advice.ts';
 import {
@@ -31,7 +36,7 @@ import { generationInConfig } from '../../install/plan/set-aside.ts';
 import { previewStepsOf } from '../../runner/admission.ts';
 import type { Change } from '../../runner/change.ts';
 import { runOnNode, revertConfigAndStopNode as stopOnHost } from './fence.ts';
-import { clusterBeforeReseed, generationIdOfOrder } from './order.ts';
+import { generationIdOfOrder, nodesBeforeReseed } from './order.ts';
 import { continueGenerationSteps, setClusterLifecycleStep } from './phases.ts';
 import { planGenerationRollback } from './rollback.ts';
 
@@ -176,19 +181,16 @@ async function mayHaveServed(
   nodes: readonly ConnectedNode[],
 ): Promise<boolean> {
   const { deps, cluster, claim, log } = work;
-  const { seed, hasServed: isKnown } = cluster.beginnings?.at(-1) ?? {};
-  if (isKnown || seed === undefined) return true;
+  if (!isUnprovenGeneration(cluster)) return true;
   const { found } = await claim.run.step({ ...CLUSTER_WIDE_STEP, step: 'Check for new writes' }, async () => {
     const reading = { signal: claim.run.signal, log };
     const survey = (on: ConnectedNode) =>
       surveyDataFolder(deps, { on, path: on.dataDir }, reading).catch((error: unknown) => {
         throw isAbort(error) ? error : cannotRead(order, on, error);
       });
-    const surveys = await Promise.all(nodes.map(survey));
-    const some = surveys
-      .filter(({ generationId }) => generationId === generationIdOfOrder(cluster, order))
-      // Any acknowledged write is on the disks of a majority, in a slot after the seed's last slot.
-      .some(({ chosenUpTo, accepted, damaged }) => chosenUpTo > seed.slot || accepted.length + damaged.length > 0);
+    const all = await Promise.all(nodes.map(survey));
+    const surveys = all.filter(({ generationId }) => generationId === generationIdOfOrder(cluster, order));
+    const some = servedState(cluster.beginnings?.at(-1), { surveys }) !== 'no';
     return { state: 'succeeded', detail: some ? 'new writes found' : 'no new writes', found: some };
   });
   return found;
@@ -230,11 +232,9 @@ async function stopForGood(
   const { member, place } = on;
   const reading = { signal: claim.run.signal, log };
   const node = place.node(member.nodeId);
-  const before = clusterBeforeReseed(deps.store, cluster, order);
-  const members = before.nodes.filter(({ isLeaving }) => !isLeaving);
-  const desired = (await desiredHostsOf(deps, before.cluster, members)).find(
-    (one) => one.member.nodeId === member.nodeId,
-  );
+  const before = withAbandonBegun(cluster, order);
+  const members = nodesBeforeReseed(deps.store, cluster, order).filter(({ isLeaving }) => !isLeaving);
+  const desired = (await desiredHostsOf(deps, before, members)).find((one) => one.member.nodeId === member.nodeId);
   // A former member that the recovery has brought back has no configuration to return to.
   let configure: HostStep[] | null = null;
   if (desired) {
@@ -247,8 +247,8 @@ async function stopForGood(
       return { state: 'unchanged', detail: `${member.name} does not have the new data` } as const;
     configure = steps.filter(({ resource }) => resource.kind === 'file' && resource.path === node.config);
   }
-  const { generation = { number: 1, startedAtUnixMs: cluster.createdAtUnixMs } } = before.cluster;
-  const votedIn = desired && !isUnprovenGeneration(before.cluster) ? generation : undefined;
+  const { generation = { number: 1, startedAtUnixMs: cluster.createdAtUnixMs } } = before;
+  const votedIn = desired && !isUnprovenGeneration(before) ? generation : undefined;
   const input = { node: on, steps: configure, votedIn, fence: claim.fence(place) };
   await runOnNode(deps, { script: stopOnHost, input }, { ...reading, on, what: `stop ${member.name}` });
   return { state: 'succeeded', detail: `${member.name} is stopped` } as const;

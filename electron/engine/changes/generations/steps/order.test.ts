@@ -5,7 +5,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import { observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { storedClusterSchema } from '../../../state/store/records.ts';
 import { FleetStore } from '../../../state/store/store.ts';
-import { reseedOrderOf, replacedReseedRequest } from './order.ts';
+import { withAbandonEnded } from '../../../state/store/pure/reseed-states.ts';
+import { reseedOrderOf } from './order.ts';
 
 it('returns to the order that a second recovery has replaced, and takes up one that had not begun', () => {
   const dir = mkdtempSync(join(tmpdir(), 'synod-order-'));
@@ -24,6 +25,6 @@ it('returns to the order that a second recovery has replaced, and takes up one t
   expect(order(2)).toEqual(first);
   store.putCluster({ ...cluster, order: first, generation: first.generation });
   const second = order(3);
-  expect([second.generation.number, replacedReseedRequest(first)]).toEqual([3, undefined]);
-  expect(replacedReseedRequest(second)).toEqual({ ...first, replaced: [] });
+  expect([second.generation.number, withAbandonEnded(cluster, first, []).order]).toEqual([3, undefined]);
+  expect(withAbandonEnded(cluster, second, []).order).toEqual({ ...first, replaced: [] });
 });

@@ -30,28 +30,14 @@ function withReplaced({ replaced = [], ...order }: StoredReseedRequest): NonNull
   return [order, ...replaced];
 }
 
-/** The earlier request that becomes unfinished again when this request is abandoned. */
-export function replacedReseedRequest({ replaced = [] }: StoredReseedRequest): StoredReseedRequest | undefined {
-  const [newest, ...others] = replaced;
-  return newest && { ...newest, replaced: others };
-}
-
 export function generationIdOfOrder({ clusterId }: StoredCluster, { generation }: StoredReseedRequest): string {
   return generationIdOf({ clusterId, generation });
 }
 
-/** The cluster and its nodes before the restore or recovery. Hosts that have moved since keep their new addresses. */
-export function clusterBeforeReseed(store: FleetStore, cluster: StoredCluster, order: StoredReseedRequest) {
-  const { nodes, ...fields } = order.before;
-  const beginnings = cluster.beginnings?.filter(({ generation }) => generation < order.generation.number);
-  const { generation, unmanaged } = fields;
-  return {
-    cluster: { ...cluster, ...fields, generation, unmanaged, beginnings: beginnings?.length ? beginnings : undefined },
-    nodes: store.listNodes(cluster.clusterId).map((now) => {
-      const was = nodes.find(({ nodeId }) => nodeId === now.nodeId);
-      return was
-        ? withNewAddresses({ ...was, clusterId: now.clusterId, hostId: now.hostId }, nodeAddressesOf(now), false)
-        : now;
-    }),
-  };
+/** The nodes before the restore or recovery. Hosts that have moved since keep their new addresses. */
+export function nodesBeforeReseed(store: FleetStore, { clusterId }: StoredCluster, { before }: StoredReseedRequest) {
+  return store.listNodes(clusterId).map((now) => {
+    const was = before.nodes.find(({ nodeId }) => nodeId === now.nodeId);
+    return was ? withNewAddresses({ ...was, clusterId, hostId: now.hostId }, nodeAddressesOf(now), false) : now;
+  });
 }

@@ -7,13 +7,16 @@
  * that generation has served, the request can be abandoned.
  */
 
-import { majorityOf } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { ReseedCommand } from '../../../../contract/model/reseed-command.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import type { OperationStepResult } from '../../../state/operations/operations.ts';
 import {
+  type NextGenerationStart,
+  withGenerationBegun,
+  withRequestStored,
+} from '../../../state/store/pure/reseed-states.ts';
+import {
   foundingMemberFields,
-  type GenerationStart,
   generationOf,
   type StoredReseedRequest,
   type StoredCluster,
@@ -41,11 +44,9 @@ import { generationIdOfOrder, reseedOrderOf } from './order.ts';
 /** Operators' scripts wait for this step by its name. */
 const BEGIN = { ...CLUSTER_WIDE_STEP, step: 'Begin the generation' };
 
-export interface NextGeneration extends Pick<GenerationStart, 'seed' | 'revision'> {
+export interface NextGeneration extends Omit<NextGenerationStart, 'beganAtUnixMs' | 'membersBefore'> {
   /** The nodes that begin the generation. The other members become former members. Missing: all members. */
   readonly nodeIds?: readonly string[];
-  /** The seed has every acknowledged write, so clients keep their leases. */
-  readonly isComplete?: boolean;
 }
 
 type StepName = 'aim' | 'check' | 'upload' | 'fence' | 'begin';
@@ -172,7 +173,7 @@ async function fenceNodes(
     .map(([{ nodeId }, didRun = false]) => ({ nodeId, didRun }))
     .filter(({ nodeId }) => !order.fenced.some((one) => one.nodeId === nodeId));
   const stored = { ...order, fenced: [...order.fenced, ...fenced] };
-  deps.store.putCluster({ ...deps.store.cluster(cluster.clusterId), lifecycle: 'provisioning', order: stored });
+  deps.store.putCluster(withRequestStored(deps.store.cluster(cluster.clusterId), stored));
   await claim.recordProgress();
   const stop = async (member: StoredMember): Promise<OperationStepResult> => {
     const on = await connectToNodeHost(deps, { cluster, member }, run.signal);
@@ -211,31 +212,11 @@ async function beginGeneration(rollout: Rollout, order: StoredReseedRequest, nex
 }
 
 /** The members of the next generation are its founders, at their present addresses. */
-async function aim(rollout: Rollout, order: StoredReseedRequest, { nodeIds, isComplete, ...next }: NextGeneration) {
+async function aim(rollout: Rollout, order: StoredReseedRequest, { nodeIds, ...next }: NextGeneration) {
   const { store, clock } = rollout.deps;
-  const { unmanaged: _, ...before } = store.cluster(rollout.cluster.clusterId);
-  const takenBackTo = isComplete ? before.generation?.takenBackTo : next.seed.slot;
-  const membersBefore = store.listMembers(before.clusterId).length;
-  const formerQuorum = order.command.kind === 'recover' && majorityOf(membersBefore);
-  const generation = {
-    ...order.generation,
-    ...(takenBackTo && { takenBackTo }),
-    ...(formerQuorum && { formerQuorum }),
-  };
-  const beginning = {
-    ...next,
-    kind: order.command.kind,
-    membersBefore,
-    generation: generation.number,
-    beganAtUnixMs: clock(),
-    hasServed: false,
-  };
-  const cluster = withThisBuildVersions(rollout.deps, {
-    ...before,
-    founders: [],
-    generation,
-    beginnings: [...(before.beginnings ?? []), beginning],
-  });
+  const before = store.cluster(rollout.cluster.clusterId);
+  const start = { ...next, membersBefore: store.listMembers(before.clusterId).length, beganAtUnixMs: clock() };
+  const cluster = withThisBuildVersions(rollout.deps, withGenerationBegun(before, order, start));
   const members = store
     .listNodes(before.clusterId)
     .filter(({ nodeId, isLeaving }) => nodeIds?.includes(nodeId) ?? !isLeaving)

@@ -8,14 +8,14 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, it, onTestFinished } from 'vitest';
 import { describeUnfinishedReseed } from '../../../monitoring/status/unfinished-order.ts';
-import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
+import { unfinishedReseed, withAbandonEnded } from '../../../state/store/pure/reseed-states.ts';
 import { remediesOf } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { FleetStore } from '../../../state/store/store.ts';
-import { generationIdOfOrder, reseedOrderOf, replacedReseedRequest } from './order.ts';
+import { generationIdOfOrder, reseedOrderOf } from './order.ts';
 
 const captured = (name: string) =>
-  readFileSync(join(import.meta.dirname, '../../../../test/fixtures/released/stored', name), 'utf8');
+  readFileSync(join(import.meta.dirname, '../../../../../test/fixtures/released/stored', name), 'utf8');
 const [stopping, begun, abandoning, served, recovering, destroying] = captured('a4a7e70e-clusters.jsonl').split('\n');
 
 /** Opens a fleet file of that release with this row, of which no field may get lost. */
@@ -57,7 +57,8 @@ it('a restore continues with the generation for which it has fenced the nodes', 
 });
 
 it('an abandoned recovery returns to the restore that it has replaced', () => {
-  expect(replacedReseedRequest(open(recovering).cluster.order!)?.command.kind).toBe('restore');
+  const { cluster } = open(recovering);
+  expect(withAbandonEnded(cluster, cluster.order!, []).order?.command.kind).toBe('restore');
 });
 
 it('a destruction that has deleted nothing knows what to go back to', () => {

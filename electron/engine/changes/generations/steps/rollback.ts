@@ -2,6 +2,7 @@
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import type { OperationStepResult } from '../../../state/operations/operations.ts';
+import { withAbandonBegun, withAbandonEnded } from '../../../state/store/pure/reseed-states.ts';
 import type { StoredReseedRequest, StoredMember } from '../../../state/store/records.ts';
 import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { mapHostsInParallel } from '../../install/cluster/all-hosts.ts';
@@ -9,7 +10,7 @@ import { desiredHostsOf } from '../../install/cluster/planning.ts';
 import type { ClusterStep, ClusterStepContext } from '../../install/cluster/rollout.ts';
 import { HostApplier, stepNameOnHost } from '../../install/host/host-apply.ts';
 import { runOnNode, rollBackNodeGeneration } from './fence.ts';
-import { clusterBeforeReseed, generationIdOfOrder, replacedReseedRequest } from './order.ts';
+import { generationIdOfOrder, nodesBeforeReseed } from './order.ts';
 
 /**
  * Restores the previous desired state and data, and starts the nodes that were running. An unreachable host remains in
@@ -52,19 +53,19 @@ export function planGenerationRollback(order: StoredReseedRequest): {
     {
       title: 'End the order',
       risk: 'none',
-      run({ deps: { store }, cluster: { clusterId } }) {
-        const still = { ...order, abandon: 'abandoned', fenced: order.fenced.filter(isLeft) } as const;
-        const now = store.cluster(clusterId);
-        const lifecycle = order.abandon === 'abandoned' ? now.lifecycle : order.before.lifecycle;
+      async run({ deps: { store, seeds }, cluster: { clusterId } }) {
+        const ended = withAbandonEnded(
+          store.cluster(clusterId),
+          order,
+          left.map(({ nodeId }) => nodeId),
+        );
         store.putUnfinishedChanges(
           clusterId,
           store.listUnfinishedChanges(clusterId).filter((one) => !one.order?.command),
         );
-        store.putCluster({
-          ...now,
-          lifecycle,
-          order: replacedReseedRequest(order) ?? (left.length === 0 ? undefined : still),
-        });
+        store.putCluster(ended);
+        // Every disk that was read is in place again.
+        if (ended.order === undefined) await seeds.discardInputs(clusterId);
       },
     },
   ];
@@ -91,10 +92,10 @@ async function storeBefore(
   order: StoredReseedRequest,
 ) {
   if (order.abandon === undefined) {
-    const { cluster, nodes } = clusterBeforeReseed(store, store.cluster(clusterId), order);
+    const cluster = store.cluster(clusterId);
     store.transaction(() => {
-      for (const node of nodes) store.putMember(node);
-      store.putCluster({ ...cluster, lifecycle: 'provisioning', order: { ...order, abandon: 'abandoning' } });
+      for (const node of nodesBeforeReseed(store, cluster, order)) store.putMember(node);
+      store.putCluster(withAbandonBegun(cluster, order));
     });
     await claim.recordProgress();
   }

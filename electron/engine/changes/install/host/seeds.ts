@@ -11,6 +11,7 @@ import type { BackupContent, RestoreRequest } from '../../../../contract/changes
 import { sha256OfFile } from '../../../hosts/ssh/upload.ts';
 import { syncFolder } from '../../../state/computer/private-files.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
+import { withGenerationServed } from '../../../state/store/pure/reseed-states.ts';
 import { generationOf, type StoredCluster, seedSnapshotSchema } from '../../../state/store/records.ts';
 import type { FleetStore } from '../../../state/store/store.ts';
 import { readBackup } from '../../backup/backup-file.ts';
@@ -105,15 +106,9 @@ export class SeedSnapshots {
     const cluster = this.#store.cluster(clusterId);
     const before = this.of(cluster);
     if (before === null || before.isPlanted) return;
-    const seed = { ...before, isPlanted: isEverywhere };
-    const { beginnings = [] } = cluster;
-    const last = beginnings.at(-1);
-    if (last === undefined) this.put(clusterId, seed);
-    else
-      this.#store.putCluster({
-        ...cluster,
-        beginnings: [...beginnings.slice(0, -1), { ...last, seed, hasServed: true }],
-      });
+    if (cluster.beginnings === undefined) this.put(clusterId, { ...before, isPlanted: isEverywhere });
+    else this.#store.putCluster(withGenerationServed(cluster, isEverywhere));
+    await this.discardInputs(clusterId);
     const needed = isEverywhere ? 0 : 1;
     for (let generation = generationOf(cluster) - needed; generation >= 1; generation--)
       await this.discard(clusterId, generation);
@@ -122,6 +117,15 @@ export class SeedSnapshots {
   async discard(clusterId: string, generation: number): Promise<void> {
     const path = this.pathOf(clusterId, generation);
     await Promise.all([path, `${path}.part`].map((file) => rm(file, { force: true })));
+  }
+
+  /** Holds what recoveries have built their seeds from, until a new generation has served. */
+  inputsDir(clusterId: string): string {
+    return join(this.#clustersDir, clusterId, 'recovery-inputs');
+  }
+
+  discardInputs(clusterId: string): Promise<void> {
+    return rm(this.inputsDir(clusterId), { recursive: true, force: true });
   }
 
   forget(clusterId: string): void {

@@ -1,5 +1,18 @@
-/** The states of a restore or recovery, as the stored cluster shows them. Pure. */
-import type { Generation } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+/**
+ * The states of a restore or recovery, and their transitions. Pure.
+ *
+ *     stopping ──▶ begun ──▶ served ──▶ (finished)
+ *        └───────────┴──▶ abandoning ──▶ abandoned, or (as before)
+ *
+ * A recovery may also replace a request that has begun. Abandoning that recovery reinstates the replaced request.
+ */
+import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
+import { majorityOf } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import {
+  type Generation,
+  generationHasServed,
+} from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import type { SalvageSurvey } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import type { ReseedCommand } from '../../../../contract/model/reseed-command.ts';
 import type { GenerationStart, StoredCluster, StoredReseedRequest } from '../records.ts';
 
@@ -9,7 +22,7 @@ export interface ReseededCluster extends Pick<StoredCluster, 'lifecycle' | 'wasP
   /** How each generation after the first began. */
   readonly beginnings?:
     | readonly (Pick<GenerationStart, 'kind' | 'beganAtUnixMs' | 'hasServed'> & {
-        readonly seed?: { readonly isPlanted: boolean };
+        readonly seed?: Pick<GenerationStart['seed'], 'slot' | 'isPlanted'>;
       })[]
     | undefined;
   /** A restore or recovery that has not finished. */
@@ -60,12 +73,97 @@ function leftByEarlierRelease({
   return isCutOff && isEarlierRestore ? { ...found, stage: 'served' } : null;
 }
 
-/** True while the present generation is not known to have served. Until then, it supersedes no generation. */
+/** `maybe`: a disk has a value of the generation, which may have been acknowledged. Only `yes` supersedes older data. */
+export type ServedState = 'yes' | 'maybe' | 'no';
+
+/** What the generation's own nodes report, and what their disks hold. */
+interface ServedEvidence {
+  readonly samples?: readonly Pick<NodeSample, 'hasServed'>[];
+  readonly surveys?: readonly Pick<SalvageSurvey, 'chosenUpTo' | 'accepted' | 'damaged'>[];
+}
+
+/** Whether a generation has served clients, as far as this evidence shows. `start` undefined: the first generation. */
+export function servedState(
+  start: { readonly hasServed: boolean; readonly seed?: { readonly slot: number } } | undefined,
+  { samples = [], surveys = [] }: ServedEvidence = {},
+): ServedState {
+  if (start === undefined || start.hasServed || samples.some(({ hasServed }) => hasServed)) return 'yes';
+  if (surveys.some(({ chosenUpTo }) => generationHasServed(chosenUpTo, start.seed))) return 'yes';
+  return surveys.some(({ accepted, damaged }) => accepted.length + damaged.length > 0) ? 'maybe' : 'no';
+}
+
+/** True until the store says that the current generation has served. */
 export function isUnprovenGeneration({ beginnings }: Pick<ReseededCluster, 'beginnings'>): boolean {
-  return beginnings?.at(-1)?.hasServed === false;
+  return servedState(beginnings?.at(-1)) !== 'yes';
 }
 
 /** The nodes whose data an abandoned restore or recovery has not put back. Their current data is still set aside. */
 export function nodesAwaitingDataRollback({ order }: Pick<ReseededCluster, 'order'>): string[] {
   return order?.abandon === undefined ? [] : order.fenced.map(({ nodeId }) => nodeId);
+}
+
+/** To `stopping`, before the first node stops. */
+export function withRequestStored(cluster: StoredCluster, order: StoredReseedRequest): StoredCluster {
+  return { ...cluster, lifecycle: 'provisioning', order };
+}
+
+export interface NextGenerationStart extends Omit<GenerationStart, 'generation' | 'kind' | 'hasServed'> {
+  /** The seed has every acknowledged write, so clients keep their leases. */
+  readonly isComplete?: boolean;
+}
+
+/** To `begun`. The members at that time become the founders. */
+export function withGenerationBegun(
+  cluster: StoredCluster,
+  { command: { kind }, generation: next }: StoredReseedRequest,
+  { isComplete, ...start }: NextGenerationStart,
+): StoredCluster {
+  const { unmanaged: _, ...before } = cluster;
+  const takenBackTo = isComplete ? before.generation?.takenBackTo : start.seed.slot;
+  const { formerQuorum, earlierQuorums = [] } = (isUnprovenGeneration(before) && before.generation) || {};
+  const quorums = kind === 'recover' && {
+    formerQuorum: majorityOf(start.membersBefore),
+    ...(formerQuorum && { earlierQuorums: [formerQuorum, ...earlierQuorums] }),
+  };
+  return {
+    ...before,
+    founders: [],
+    generation: { ...next, ...(takenBackTo && { takenBackTo }), ...quorums },
+    beginnings: [...(before.beginnings ?? []), { ...start, kind, generation: next.number, hasServed: false }],
+  };
+}
+
+/** To `served`. `isPlanted`: all first members have started from the seed. */
+export function withGenerationServed(cluster: StoredCluster, isPlanted: boolean): StoredCluster {
+  const beginnings = cluster.beginnings?.map((one, at, { length }) => {
+    const { origin: _, ...start } = one;
+    return at < length - 1 ? start : { ...start, seed: { ...start.seed, isPlanted }, hasServed: true };
+  });
+  return { ...cluster, beginnings };
+}
+
+/** From `served`, once a change has brought all nodes to the desired state. */
+export function withRequestFinished(cluster: StoredCluster): StoredCluster {
+  return { ...cluster, order: undefined };
+}
+
+/** To `abandoning`: the desired state is again what it was before the request. */
+export function withAbandonBegun(cluster: StoredCluster, order: StoredReseedRequest): StoredCluster {
+  const { nodes: _, generation, unmanaged, ...fields } = order.before;
+  const earlier = cluster.beginnings?.filter((start) => start.generation < order.generation.number);
+  const before = { ...cluster, ...fields, generation, unmanaged, beginnings: earlier?.length ? earlier : undefined };
+  return withRequestStored(before, { ...order, abandon: 'abandoning' });
+}
+
+/** To the replaced request, if any. Otherwise to `abandoned` as long as the data of the nodes in `left` is not back. */
+export function withAbandonEnded(
+  cluster: StoredCluster,
+  order: StoredReseedRequest,
+  left: readonly string[],
+): StoredCluster {
+  const [newest, ...replaced] = order.replaced ?? [];
+  const fenced = order.fenced.filter(({ nodeId }) => left.includes(nodeId));
+  const rest = fenced.length === 0 ? undefined : ({ ...order, abandon: 'abandoned', fenced } as const);
+  const lifecycle = order.abandon === 'abandoned' ? cluster.lifecycle : order.before.lifecycle;
+  return { ...cluster, lifecycle, order: newest ? { ...newest, replaced } : rest };
 }

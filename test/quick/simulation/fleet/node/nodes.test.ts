@@ -61,7 +61,13 @@ async function recoverOnFirst({ fleet }: Started, more: Partial<Generation>): Pr
   const [values, to] = [join(folder, 'entries'), join(folder, 'seed')];
   const slots = [...found.chosen, ...found.accepted];
   writeFileSync(values, entries(files, source, slots));
-  const seed = await build({ snapshot: null, entries: [values], empty: [], upTo: slots.at(-1)?.upTo ?? 0, to });
+  const seed = await build({
+    snapshot: null,
+    entries: [{ path: values, slots }],
+    empty: [],
+    upTo: slots.at(-1)?.upTo ?? 0,
+    to,
+  });
   const generation = { number: 2, startedAtUnixMs: Date.now(), nextMemberSlot: 4, takenBackTo: seed.slot, ...more };
   files.remove(source.dataDir);
   files.write(`${source.stateDir}/seed.snapshot`, readFileSync(to));

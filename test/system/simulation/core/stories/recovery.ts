@@ -120,7 +120,7 @@ describe('a recovered node that is lost too', () => {
       stage.powerOn(1);
       stage.host(1).services.powerOff();
       await ann.reopen();
-      expect(await preview()).toEqual([false, 4]);
+      expect(await preview()).toEqual([false, 3]);
       await ann.done(ann.recover());
       expect(await stage.get(1, 'third')).toBe('new');
     },
@@ -147,7 +147,7 @@ describe('a recovered node that is lost too', () => {
     await ann.reopen();
     const { account } = await ann.calls.recoveries.preview({ clusterId: ann.clusterId });
     expect(account).toMatchObject({ generation: 1, acceptedSlots: 1 });
-    await ann.done(ann.recover({ acceptLoss: true }));
+    await ann.done(ann.recover());
     expect(await stage.get(2, 'last')).toBe('new');
   });
 
@@ -155,15 +155,15 @@ describe('a recovered node that is lost too', () => {
     await interruptWithoutLastWrite(ann, stage);
     stage.powerOn(2);
     await ann.reopen();
-    await ann.killedAt('Start node', ann.recover({ acceptLoss: true }));
+    await ann.killedAt('Start node', ann.recover());
     stage.powerOff(2);
     stage.powerOn(1);
     await ann.reopen();
-    await ann.done(ann.recover({ acceptLoss: true }));
+    await ann.done(ann.recover());
     expect(await stage.get(1, 'last')).toBe('new');
   });
 
-  story('does not cost recovered writes that a returned follower has lost', async (ann, stage) => {
+  story('costs neither the writes that a returned follower has lost, nor those behind them', async (ann, stage) => {
     const log = `${stage.place.node((await ann.nodeOn(2)).nodeId).dataDir}/${LOG_FILE}`;
     await interruptWithoutLastWrite(ann, stage);
     stage.powerOn(2);
@@ -171,11 +171,8 @@ describe('a recovered node that is lost too', () => {
     services.powerOff();
     files.write(log, (files.text(log) ?? '').replace(/^accepted 2 .*\n/gm, ''));
     await ann.reopen();
-    const { account, warnings } = await ann.calls.recoveries.preview({ clusterId: ann.clusterId });
-    expect(account).toMatchObject({ generation: 2 });
-    expect(warnings).toContainEqual(expect.stringContaining('later writes on node-2'));
-    await ann.done(ann.recover({ acceptLoss: true }));
-    expect(await stage.get(2, 'first')).toBe('new');
+    await ann.done(ann.recover());
+    expect([await stage.get(2, 'first'), await stage.get(2, 'last')]).toEqual(['new', 'new']);
   });
 });
 

@@ -62,7 +62,7 @@ export interface SalvagePlan<Disk> {
 
 type Accepted = SalvageSurvey['accepted'];
 
-export interface SalvageOptions {
+interface SalvageOptions {
   /** Member slots whose disks are excluded if logs diverge and no version has a majority. */
   readonly without?: readonly number[];
   /** The slot that the generation began with. All logs agree up to this slot. */
@@ -75,11 +75,9 @@ export function planSalvage<Disk extends SalvagedDisk>(
   first: Configuration,
   { without = [], seedSlot = 0 }: SalvageOptions = {},
 ): SalvagePlan<Disk> {
-  const unused = incompatibleDisks(disks, { without, haveData: (some) => combine(some, first).upTo > seedSlot });
-  const plan = combine(
-    disks.filter((disk) => !unused.some((one) => one.disk === disk)),
-    first,
-  );
+  const combined = (some: readonly Disk[]) => combine(some, first, seedSlot);
+  const unused = incompatibleDisks(disks, { without, haveData: (some) => combined(some).upTo > seedSlot });
+  const plan = combined(disks.filter((disk) => !unused.some((one) => one.disk === disk)));
   const isOneSide = unused.length > 0 || disks.some(hasDivergedLog);
   return { ...plan, isComplete: plan.isComplete && !isOneSide, isOneSide, unused };
 }
@@ -87,10 +85,11 @@ export function planSalvage<Disk extends SalvagedDisk>(
 function combine<Disk extends SalvagedDisk>(
   disks: readonly Disk[],
   first: Configuration,
+  seedSlot: Slot,
 ): Omit<SalvagePlan<Disk>, 'isOneSide' | 'unused'> {
   const slotOf = (disk: Disk | null) => disk?.survey.snapshot?.slot ?? 0;
   const base = disks.reduce<Disk | null>((best, disk) => (slotOf(disk) > slotOf(best) ? disk : best), null);
-  const knownUpTo = Math.max(0, ...disks.map(({ survey }) => survey.chosenUpTo));
+  const knownUpTo = Math.max(seedSlot, ...disks.map(({ survey }) => survey.chosenUpTo));
   const barriers = disks.flatMap(({ survey }) => survey.barriers ?? []);
   const accepted = new Map(disks.map((disk) => [disk, withoutLeftovers(disk.survey.accepted, barriers)]));
   const last = Math.max(knownUpTo, ...[...accepted.values()].map((ranges) => ranges.at(-1)?.upTo ?? 0));
@@ -167,6 +166,15 @@ export function hasForgottenVotes(
   return disks
     .flatMap(({ survey }) => survey.peerMarks?.[memberSlot] ?? [])
     .some(({ incarnation, syncedUpTo }) => incarnation !== mark.incarnation || syncedUpTo > mark.syncedUpTo);
+}
+
+/** The parts of `ranges` that lie within `bounds`. */
+export function clipRanges<Range extends SlotRange>(ranges: readonly Range[], bounds: readonly SlotRange[]): Range[] {
+  return ranges
+    .flatMap((one) =>
+      bounds.map(({ from, upTo }) => ({ ...one, from: Math.max(from, one.from), upTo: Math.min(upTo, one.upTo) })),
+    )
+    .filter(({ from, upTo }) => from <= upTo);
 }
 
 export function countSlots(ranges: readonly SlotRange[]): number {

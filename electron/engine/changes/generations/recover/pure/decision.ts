@@ -1,0 +1,198 @@
+/**
+ * Decides what a recovery keeps and what it drops. Pure.
+ *
+ * The rule: a recovery keeps every value on every source that it reads, unless another value provably won that slot.
+ * Whatever else it does not keep is *dropped*, and the operator must accept that loss.
+ *
+ * A value has lost to a chosen value, to a higher ballot in its slot, to a later leader's barrier, or to a
+ * later generation that has served. An accepted value does not prove that its generation has served.
+ *
+ * Logs of different generations cannot be merged, so after an interrupted recovery each generation since the last one
+ * that has served is a candidate. A seed counts as holding the values that it was built from, which its origin lists.
+ * test/long/model/recovery.pml models this.
+ */
+import type { Configuration } from '../../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { parseGenerationId } from '../../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import type { SalvageSurvey, SlotRange } from '../../../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import type { SeedOrigin } from '../../../../state/store/records.ts';
+import { type ServedState, servedState } from '../../../../state/store/pure/reseed-states.ts';
+import { clipRanges, planSalvage, type SalvagedDisk, type SalvagePlan } from '../../data-folders/pure/salvage-plan.ts';
+import { type HeldValues, valuesNotIn, valuesOfPlan, valuesOfSurvey } from './held-values.ts';
+
+/** A disk, a node's memory, a seed, or this console's copy of what an interrupted recovery has read. */
+export interface RecoverySource extends SalvagedDisk {
+  readonly survey: SalvagedDisk['survey'] & Pick<SalvageSurvey, 'generationId'>;
+}
+
+export interface KnownGeneration {
+  readonly id: string;
+  readonly number: number;
+  readonly seed: { readonly slot: number };
+  /** A recovery never goes back behind a restore, because the operator has chosen that data. */
+  readonly isRestore: boolean;
+  /** According to the store and the nodes' samples. The sources may prove it too. */
+  readonly hasServed: boolean;
+  /** Without it, the seed's slots count as the generation's own values. */
+  readonly origin?: Pick<SeedOrigin, 'generationId' | 'values'> | undefined;
+  /** A host has data of this generation that cannot be read yet. */
+  readonly isUnread?: boolean;
+}
+
+export interface RecoveryQuestion<Source> {
+  /** Oldest first. The first one has served, and the last one is the current generation. */
+  readonly generations: readonly KnownGeneration[];
+  readonly sources: readonly Source[];
+  /** The configuration that the current generation began with. */
+  readonly first: Configuration;
+  /** Member slots whose disks are excluded if logs diverge and no version has a majority. */
+  readonly without: readonly number[];
+}
+
+export interface DroppedValues<Source> {
+  readonly source: Source;
+  readonly slots: readonly SlotRange[];
+  readonly why: 'behindGap' | 'divergentLog' | 'otherGeneration';
+}
+
+export interface RecoveryDecision<Source> {
+  /** The generation whose log is recovered, and the sources of that log. */
+  readonly generation: number;
+  readonly disks: readonly Source[];
+  readonly plan: SalvagePlan<Source>;
+  /** What the new seed will hold. */
+  readonly origin: Pick<SeedOrigin, 'generationId' | 'values'>;
+  readonly dropped: readonly DroppedValues<Source>[];
+  /** What is dropped if the current generation only continues, with the seed and the logs that it has. */
+  readonly droppedByFinishing: readonly DroppedValues<Source>[];
+  /** None of the writes of the newest generation that has served is left. */
+  readonly losesAll: boolean;
+  /** Whether the current generation has served. */
+  readonly served: ServedState;
+}
+
+interface Candidate<Source> extends KnownGeneration {
+  readonly served: ServedState;
+  readonly disks: readonly Source[];
+  readonly plan: SalvagePlan<Source>;
+}
+
+export function decideRecovery<Source extends RecoverySource>(
+  question: RecoveryQuestion<Source>,
+): RecoveryDecision<Source> {
+  const all = question.generations.map((generation) => candidateOf(generation, question));
+  const current = all.at(-1) as Candidate<Source>;
+  const hasData = ({ plan, isUnread }: Candidate<Source>) => plan.upTo > 0 || isUnread === true;
+  const newestWithData = all.findLastIndex(hasData);
+  const floor = all.findLastIndex(({ served }, at) => at === 0 || (served === 'yes' && at <= newestWithData));
+  const open = all.slice(floor);
+  const restoredAt = open.findLastIndex((one) => one.isRestore && hasData(one));
+  const candidates = open.slice(Math.max(0, restoredAt)).filter(hasData);
+  const droppedBy = (kept: Candidate<Source>) =>
+    droppedValues(kept, { ...question, all, oldest: open[0]?.number ?? 1 });
+
+  // The sort is stable. Among equals the oldest generation wins, because only its disks can date the loss.
+  const [best = { kept: current, dropped: droppedBy(current) }] = candidates
+    .map((kept) => ({ kept, dropped: droppedBy(kept) }))
+    .toSorted(
+      (a, b) => Math.sign(a.dropped.length) - Math.sign(b.dropped.length) || b.kept.plan.upTo - a.kept.plan.upTo,
+    );
+  const { id, number, disks, plan, seed, served, isUnread } = best.kept;
+  const newestServed = all.findLast((one) => one.served === 'yes')?.number ?? 1;
+  const hasNoWrites = plan.upTo <= (number > 1 && served === 'yes' ? seed.slot : 0) && !isUnread;
+  return {
+    generation: number,
+    disks,
+    // A generation that has not served lacks whatever its seed lacks, and `first` is only the current one's.
+    plan: { ...plan, isComplete: plan.isComplete && best.kept === current && served === 'yes' },
+    origin: { generationId: id, values: valuesOfPlan(plan) },
+    dropped: best.dropped,
+    droppedByFinishing:
+      current.served === 'yes' ? [] : droppedBy(current).filter(({ source }) => !current.disks.includes(source)),
+    losesAll: number < newestServed || hasNoWrites,
+    served: current.served,
+  };
+}
+
+function candidateOf<Source extends RecoverySource>(
+  generation: KnownGeneration,
+  { sources, first, without }: RecoveryQuestion<Source>,
+): Candidate<Source> {
+  const disks = sources.filter(({ survey }) => survey.generationId === generation.id);
+  return {
+    ...generation,
+    disks,
+    served: servedState(generation, { surveys: disks.map(({ survey }) => survey) }),
+    plan: planSalvage(disks, first, { without, seedSlot: generation.seed.slot }),
+  };
+}
+
+interface Comparison<Source> extends RecoveryQuestion<Source> {
+  readonly all: readonly Candidate<Source>[];
+  /** The number of the oldest generation that none has superseded. */
+  readonly oldest: number;
+}
+
+function droppedValues<Source extends RecoverySource>(
+  kept: Candidate<Source>,
+  { sources, first, all, oldest }: Comparison<Source>,
+): DroppedValues<Source>[] {
+  const isDivergent = (source: Source) => all.some(({ plan }) => plan.unused.some(({ disk }) => disk === source));
+  const inSeed = [...inheritedValues(kept.id, all), ...valuesOfFounders(kept, { first, all })];
+  const accountedFor = [...inSeed, ...inGeneration(kept.id, valuesOfPlan(kept.plan), all), ...all.flatMap(leftovers)];
+  return sources.flatMap((source): DroppedValues<Source>[] => {
+    const { generationId, snapshot } = source.survey;
+    if (generationId !== null && parseGenerationId(generationId).number < oldest) return [];
+    const held = [
+      ...inGeneration(generationId, valuesOfSurvey(source.survey), all),
+      ...(snapshot === null ? [] : inheritedValues(generationId, all)),
+    ];
+    // Equal slots and ballots prove nothing about a log that differs.
+    const proof = accountedFor.filter((one) => !isDivergent(source) || one.generationId !== generationId);
+    const slots = valuesNotIn(held, proof);
+    const why = isDivergent(source) ? 'divergentLog' : generationId === kept.id ? 'behindGap' : 'otherGeneration';
+    return slots.length === 0 ? [] : [{ source, slots, why }];
+  });
+}
+
+/** Leaves out the slots of the generation's seed, if its origin accounts for them. */
+function inGeneration(
+  generationId: string | null,
+  values: SeedOrigin['values'],
+  all: readonly KnownGeneration[],
+): HeldValues[] {
+  const generation = all.find(({ id }) => id === generationId);
+  const own = { from: generation?.origin ? generation.seed.slot + 1 : 1, upTo: Infinity };
+  return clipRanges(values, [own]).map((one) => ({ ...one, generationId }));
+}
+
+/** The values of earlier generations that are in this generation's seed. */
+function inheritedValues(generationId: string | null, all: readonly KnownGeneration[]): HeldValues[] {
+  const at = all.findIndex(({ id }) => id === generationId);
+  const [origin, earlier] = [all[at]?.origin, all.slice(0, at)];
+  if (origin === undefined || origin.values.length === 0) return [];
+  return [
+    ...inGeneration(origin.generationId, origin.values, earlier),
+    ...inheritedValues(origin.generationId, earlier),
+  ];
+}
+
+/** Without an origin, a recovery's seed is proved to account only for the disks of the nodes that it was built for. */
+function valuesOfFounders<Source extends RecoverySource>(
+  kept: Candidate<Source>,
+  { first, all }: Pick<Comparison<Source>, 'first' | 'all'>,
+): HeldValues[] {
+  const previous = all.at(-2);
+  if (kept !== all.at(-1) || kept.origin || kept.isRestore || previous === undefined) return [];
+  return previous.disks
+    .filter((disk) => first.members.some(({ memberSlot }) => memberSlot === disk.memberSlot))
+    .filter((disk) => previous.plan.takes.has(disk))
+    .flatMap(({ survey }) => clipRanges(valuesOfSurvey(survey), [{ from: 1, upTo: kept.seed.slot }]))
+    .map((one) => ({ ...one, generationId: previous.id }));
+}
+
+/** The proposals that a barrier shows to be a deposed leader's, which were never chosen. */
+function leftovers({ id, plan }: Candidate<RecoverySource>): HeldValues[] {
+  return [...plan.takes.keys()]
+    .flatMap(({ survey }) => survey.barriers ?? [])
+    .map(({ slot, ballot }) => ({ generationId: id, from: slot + 1, upTo: Infinity, ballot: ballot - 1 }));
+}

@@ -1,0 +1,41 @@
+/** Lists a cluster's generations for `decideRecovery`. Pure. */
+import type { NodeSample } from '../../../../../../cluster-node/shared/contract/calls/sample.ts';
+import {
+  generationIdOf,
+  parseGenerationId,
+} from '../../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { servedState } from '../../../../state/store/pure/reseed-states.ts';
+import type { StoredCluster } from '../../../../state/store/records.ts';
+import type { KnownGeneration } from './decision.ts';
+
+interface Evidence {
+  /** The generation ids on the sources that were read, and on the disks that cannot be read yet. */
+  readonly ids: readonly string[];
+  readonly unreadIds: readonly string[];
+  readonly samples: readonly Pick<NodeSample, 'generation' | 'hasServed'>[];
+  /** The current generation's seed. */
+  readonly seed: { readonly slot: number } | null;
+}
+
+export function knownGenerationsOf(
+  { clusterId, generation, order, beginnings = [] }: StoredCluster,
+  { ids, unreadIds, samples, seed }: Evidence,
+): KnownGeneration[] {
+  // An abandoned generation's number is used again, so stored ids come first. They cover all unfinished generations.
+  const requests = order === undefined ? [] : [order, ...(order.replaced ?? [])];
+  const stored = [generation, ...requests.map(({ before }) => before.generation)];
+  const allIds = [
+    ...stored.map((one) => generationIdOf({ clusterId, generation: one })),
+    ...ids.toSorted().toReversed(),
+  ];
+  const first = { id: clusterId, number: 1, seed: { slot: generation ? 0 : (seed?.slot ?? 0) }, hasServed: true };
+  const later = beginnings.map((start) => ({
+    id: allIds.find((id) => parseGenerationId(id).number === start.generation) ?? `${clusterId}/${start.generation}/0`,
+    number: start.generation,
+    seed: start.seed,
+    origin: start.origin,
+    isRestore: start.kind !== 'recover',
+    hasServed: servedState(start, { samples: samples.filter((one) => one.generation === start.generation) }) === 'yes',
+  }));
+  return [{ ...first, isRestore: false }, ...later].map((one) => ({ ...one, isUnread: unreadIds.includes(one.id) }));
+}
