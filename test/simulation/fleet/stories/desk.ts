@@ -165,12 +165,12 @@ export class Desk {
   }
 
   /** With the survivors of the preview. */
-  async recover({ acceptLoss = false } = {}): Begun {
+  async recover({ acceptLoss = false, without = [] as string[] } = {}): Begun {
     const { clusterId } = this;
-    const { refusals, nodes, consent } = await this.calls.recoveries.preview({ clusterId });
+    const { refusals, nodes, consent } = await this.calls.recoveries.preview({ clusterId, without });
     assert.deepEqual(refusals, []);
     const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
-    return this.calls.recoveries.run({ clusterId, survivors, consent, acceptLoss, confirmName: CLUSTER, why });
+    return this.calls.recoveries.run({ clusterId, without, survivors, consent, acceptLoss, confirmName: CLUSTER, why });
   }
 
   /** From the record on the first host. */

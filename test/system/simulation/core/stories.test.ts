@@ -15,6 +15,7 @@ await import('./stories/provision-refusals.ts');
 await import('./stories/recovery.ts');
 await import('./stories/reinstalled.ts');
 await import('./stories/restore.ts');
+await import('./stories/returned-writes.ts');
 await import('./stories/rolling.ts');
 await import('./stories/rotation.ts');
 await import('./stories/second-console.ts');

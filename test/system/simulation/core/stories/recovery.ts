@@ -1,5 +1,4 @@
 import { describe, expect } from 'vitest';
-import { LOG_FILE } from '../../../../simulation/fleet/node/log-file.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
 import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
@@ -161,18 +160,6 @@ describe('a recovered node that is lost too', () => {
     await ann.reopen();
     await ann.done(ann.recover());
     expect(await stage.get(1, 'last')).toBe('new');
-  });
-
-  story('costs neither the writes that a returned follower has lost, nor those behind them', async (ann, stage) => {
-    const log = `${stage.place.node((await ann.nodeOn(2)).nodeId).dataDir}/${LOG_FILE}`;
-    await interruptWithoutLastWrite(ann, stage);
-    stage.powerOn(2);
-    const { files, services } = stage.host(2);
-    services.powerOff();
-    files.write(log, (files.text(log) ?? '').replace(/^accepted 2 .*\n/gm, ''));
-    await ann.reopen();
-    await ann.done(ann.recover());
-    expect([await stage.get(2, 'first'), await stage.get(2, 'last')]).toEqual(['new', 'new']);
   });
 });
 

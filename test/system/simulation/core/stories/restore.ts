@@ -116,7 +116,8 @@ describe('a restore in place', () => {
     stage.empty(1, 2);
     await ann.reopen();
     expect((await calls.recoveries.preview({ clusterId })).warnings).toContainEqual(saying('the interrupted restore'));
-    await ann.done(ann.recover());
+    expect(await ann.failure(ann.recover())).toMatchObject({ kind: 'lossNotAccepted' });
+    await ann.done(ann.recover({ acceptLoss: true }));
     await expectServed(stage, 'old');
     const { warnings } = await calls.restores.preview({ clusterId, source: before });
     expect(warnings).toEqual([saying('Only 1 of its 3 nodes can be read')]);

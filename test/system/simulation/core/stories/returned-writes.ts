@@ -1,0 +1,178 @@
+/** A recovery is interrupted, and former members return with writes that its seed lacks. */
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { describe, expect } from 'vitest';
+import { OPERATION_LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/cluster-record/lock-file.ts';
+import { LOG_FILE } from '../../../../simulation/fleet/node/log-file.ts';
+import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
+import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
+import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
+
+const inputsDir = ({ stateDir, clusterId }: Desk) => join(stateDir, 'clusters', clusterId, 'recovery-inputs');
+const previewAt = ({ calls, clusterId }: Desk, without: string[] = []) =>
+  calls.recoveries.preview({ clusterId, without });
+
+async function lead(ann: Desk, host: number): Promise<void> {
+  const { nodeId: target } = await ann.nodeOn(host);
+  await ann.done(ann.calls.actions.run({ kind: 'failover', clusterId: ann.clusterId, target }));
+}
+
+/** Returns a function that boots the host with an early record of its log lost. */
+async function bootWithDamage(ann: Desk, stage: Stage, host: number): Promise<() => void> {
+  const log = `${stage.place.node((await ann.nodeOn(host)).nodeId).dataDir}/${LOG_FILE}`;
+  return () => {
+    stage.powerOn(host);
+    const { files, services } = stage.host(host);
+    services.powerOff();
+    files.write(log, (files.text(log) ?? '').replace(/^accepted 2 .*\n/gm, ''));
+  };
+}
+
+/** Node 1 is left alone. It has the write "early", and lacks "late". */
+async function leaveBehind(ann: Desk, stage: Stage): Promise<void> {
+  await stage.put(1, 'early');
+  await ann.whole();
+  stage.powerOff(1);
+  await stage.put(2, 'late');
+  await stage.put(3, 'later');
+  stage.powerOff(2, 3);
+  stage.powerOn(1);
+  await ann.reopen();
+}
+
+async function consoleWithKeys(ann: Desk, stage: Stage): Promise<Desk> {
+  const passphrase = 'a simulated passphrase';
+  const { sealed } = await ann.calls.clusters.exportKeys({ clusterId: ann.clusterId, passphrase });
+  const bob = await stage.newConsole();
+  await bob.calls.clusters.importKeys({ sealed, passphrase });
+  await bob.adopt();
+  return bob;
+}
+
+async function expectBoth(stage: Stage, host: number): Promise<void> {
+  expect([await stage.get(host, 'early'), await stage.get(host, 'late')]).toEqual(['new', 'new']);
+}
+
+story('a recovery drops the writes behind a lost record only if that loss is accepted', async (ann, stage) => {
+  const boot = await bootWithDamage(ann, stage, 1);
+  for (const key of ['early', 'late', 'later']) await stage.put(1, key);
+  stage.powerOff(1, 2, 3);
+  boot();
+  await ann.reopen();
+  const refusal = { kind: 'lossNotAccepted', message: saying('of node-1 on host-1 are not kept') };
+  expect(await ann.failure(ann.recover())).toMatchObject(refusal);
+  await ann.killedAt('Start node', ann.recover({ acceptLoss: true }));
+  expect(await ann.failure(ann.recover())).toMatchObject(refusal);
+  await ann.done(ann.recover({ acceptLoss: true }));
+  expect(await stage.get(1, 'late')).toBeNull();
+});
+
+describe('after the node of an interrupted recovery is lost, the next recovery', () => {
+  story("keeps a chosen write in place of a deposed leader's proposals", async (ann, stage) => {
+    await lead(ann, 1);
+    await stage.put(1, 'early');
+    stage.powerOff(2, 3);
+    await Promise.allSettled([1, 2, 3, 4, 5, 6].map((at) => stage.client(1).put(`unchosen ${at}`, 'new')));
+    stage.powerOff(1);
+    stage.powerOn(2, 3);
+    await stage.put(2, 'late');
+    stage.powerOff(2, 3);
+    stage.powerOn(1);
+    await ann.reopen();
+    expect((await previewAt(ann)).account?.acceptedSlots).toBeGreaterThanOrEqual(6);
+    await ann.killedAt('Start node', ann.recover());
+    stage.powerOff(1);
+    stage.powerOn(2);
+    await ann.reopen();
+    await ann.done(ann.recover());
+    await expectBoth(stage, 2);
+    expect(await stage.get(2, 'unchosen 6')).toBeNull();
+  });
+
+  story('keeps the writes of a quorum that returns after a second interruption', async (ann, stage) => {
+    await leaveBehind(ann, stage);
+    await ann.killedAt('Start node', ann.recover());
+    stage.powerOff(1);
+    stage.empty(1);
+    await ann.reopen();
+    await ann.killedAt('Start node', ann.recover({ acceptLoss: true }));
+    stage.powerOff(1);
+    stage.powerOn(2, 3);
+    await ann.reopen();
+    await ann.done(ann.recover());
+    await expectBoth(stage, 2);
+  });
+
+  story('fills the gap of a returned log from its copy, and deletes the copy once it serves', async (ann, stage) => {
+    const boot = await bootWithDamage(ann, stage, 2);
+    await leaveBehind(ann, stage);
+    await ann.killedAt('Start node', ann.recover());
+    stage.powerOff(1);
+    boot();
+    await ann.reopen();
+    expect(existsSync(inputsDir(ann))).toBe(true);
+    await ann.done(ann.recover());
+    await expectBoth(stage, 2);
+    expect(existsSync(inputsDir(ann))).toBe(false);
+  });
+
+  story('keeps the seed and names the later writes, if the copy is gone', async (ann, stage) => {
+    const boot = await bootWithDamage(ann, stage, 2);
+    await leaveBehind(ann, stage);
+    await ann.killedAt('Start node', ann.recover());
+    stage.powerOff(1);
+    boot();
+    rmSync(inputsDir(ann), { recursive: true });
+    await ann.reopen();
+    expect(await ann.failure(ann.recover())).toMatchObject({ message: saying('of node-2 on host-2 are not kept') });
+    await ann.done(ann.recover({ acceptLoss: true }));
+    expect(await stage.get(2, 'early')).toBe('new');
+  });
+
+  story('requires the loss to be accepted at a second console, which has no copy', async (ann, stage) => {
+    const boot = await bootWithDamage(ann, stage, 2);
+    const bob = await consoleWithKeys(ann, stage);
+    await leaveBehind(ann, stage);
+    await ann.killedAt('Start node', ann.recover());
+    ann.close();
+    await sleep(OPERATION_LOCK_TTL_SECONDS * 1000);
+    await bob.reopen();
+    stage.powerOff(1);
+    boot();
+    await bob.reopen();
+    expect(await bob.failure(bob.recover())).toMatchObject({ kind: 'lossNotAccepted' });
+  });
+});
+
+story('a former member that returns with writes replaces recovered nodes that lack one host', async (ann, stage) => {
+  const members = await Promise.all([1, 2, 3].map(async (host) => (await ann.nodeOn(host)).nodeId));
+  for (const host of [4, 5])
+    await ann.done(
+      ann.changeMembers({
+        kind: 'add',
+        clusterId: ann.clusterId,
+        hostId: ann.hostId(host),
+        dataFolder: null,
+        peerPort: null,
+        clientPort: null,
+      }),
+    );
+  await stage.put(1, 'early');
+  await ann.whole();
+  stage.powerOff(1, 2);
+  await stage.put(3, 'late');
+  stage.powerOff(3, 4, 5);
+  stage.empty(3);
+  stage.powerOn(1, 2);
+  await ann.reopen();
+  await ann.killedAt('Verify', ann.recover());
+  stage.powerOff(3);
+  stage.powerOn(4);
+  await ann.reopen();
+  await ann.view(({ quorum }) => quorum.working === 2);
+  const { remedies } = await previewAt(ann);
+  expect(remedies).toMatchObject([{ kind: 'abandonChange' }, { command: { without: members } }]);
+  await ann.done(ann.recover({ without: members }));
+  expect(stage.nodes.running().map((process) => process.valueOf('late') !== null)).toEqual([true]);
+});
