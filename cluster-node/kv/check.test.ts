@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { DEFAULT_MAX_REQUEST_BYTES } from '../shared/contract/cluster/cluster-settings.ts';
 import * as pb from '../shared/contract/etcd/rpc.ts';
 import type { AdminChange } from './admin/admin-change.ts';
-import { checkKvOperation, exceedsLegacyOperationLimits } from './check.ts';
+import { checkKvOperation, isLargeOperation } from './check.ts';
 import type { KvOperation } from './command.ts';
 import { authErrors, etcdErrors } from './errors.ts';
 import { KeyValueMachine } from './machine.ts';
@@ -62,26 +62,11 @@ test('a lease may last nine billion seconds', () => {
   expect([9_000_000_000n, 9_000_000_001n].map(check)).toEqual([null, etcdErrors.leaseTtlTooLarge]);
 });
 
-test('an operation is large as soon as it exceeds a limit of earlier releases', () => {
+test('an operation is large as soon as it exceeds a default limit', () => {
   const put: KvOperation = { kind: 'put', request: pb.PutRequest.create() };
-  expect([0, 1].map((more) => exceedsLegacyOperationLimits(put, DEFAULT_MAX_REQUEST_BYTES + more))).toEqual([
-    false,
-    true,
-  ]);
-  expect([128, 129].map((count) => exceedsLegacyOperationLimits(txn({ success: reads(count) }), 0))).toEqual([
-    false,
-    true,
-  ]);
-  expect([49, 50].map((count) => exceedsLegacyOperationLimits(txn({ success: levels(count) }), 0))).toEqual([
-    false,
-    true,
-  ]);
-});
-
-test('the machine remembers that it has executed a large operation', () => {
-  const machine = new KeyValueMachine();
-  const seen = [txn({}), batch([]), txn({})].map((operation) => run(machine, operation) && machine.hasExecutedLarge);
-  expect(seen).toEqual([false, true, true]);
+  expect([0, 1].map((more) => isLargeOperation(put, DEFAULT_MAX_REQUEST_BYTES + more))).toEqual([false, true]);
+  expect([128, 129].map((count) => isLargeOperation(txn({ success: reads(count) }), 0))).toEqual([false, true]);
+  expect([49, 50].map((count) => isLargeOperation(txn({ success: levels(count) }), 0))).toEqual([false, true]);
 });
 
 test('administrative entries are executed or refused, and decide who may write afterwards', () => {

@@ -18,8 +18,8 @@ import { isConditionalPut } from './transaction.ts';
 
 /** The maximum nesting depth of a transaction, independent of the limit on the number of operations. */
 export const MAX_TXN_LEVELS = 128;
-/** The deepest nesting that nodes of earlier releases can decode. */
-const EARLIER_TXN_LEVELS = 49;
+/** The deepest nesting of an operation that is not marked as large. */
+const MAX_PLAIN_TXN_LEVELS = 49;
 
 /** As in etcd (server/lease/lessor.go). */
 const MAX_LEASE_SECONDS = 9_000_000_000n;
@@ -62,12 +62,12 @@ export function checkTxn(request: TxnRequest, maxOps: number): EtcdError | null 
   return txnMayChangeKeyTwice(request) ? etcdErrors.duplicateKey : null;
 }
 
-/** Whether nodes of earlier releases cannot execute an operation that has passed its check. */
-export function exceedsLegacyOperationLimits(operation: KvOperation, requestBytes: number): boolean {
+/** Whether an operation that has passed its check must be logged with `isLarge`. */
+export function isLargeOperation(operation: KvOperation, requestBytes: number): boolean {
   if (requestBytes > DEFAULT_MAX_REQUEST_BYTES) return true;
   if (operation.kind !== 'txn' || isConditionalPut(operation.request)) return false;
   return (
-    checkLists(operation.request, DEFAULT_MAX_TXN_OPS) !== null || levelsOf(operation.request) > EARLIER_TXN_LEVELS
+    checkLists(operation.request, DEFAULT_MAX_TXN_OPS) !== null || levelsOf(operation.request) > MAX_PLAIN_TXN_LEVELS
   );
 }
 

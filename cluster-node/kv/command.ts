@@ -39,10 +39,7 @@ import type { StoredStamp } from './stamps.ts';
 
 /** A change of keys or leases, requested by a client or, for expired leases, by a node's clock. */
 export type KvOperation = Change & {
-  /**
-   * The operation exceeds the limits of earlier releases (check.ts). Their nodes would refuse it while newer nodes
-   * execute it. This flag makes the operation's kind unknown to those nodes, so they stop instead.
-   */
+  /** The operation exceeds the default limits (check.ts). Every node refuses too many operations without this flag. */
   readonly isLarge?: true;
 };
 

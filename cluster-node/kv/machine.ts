@@ -66,8 +66,6 @@ export class KeyValueMachine {
   #running: Running | null = null;
   /** The stamp of the entry that is being executed. */
   #stamp: StoredStamp | undefined;
-  /** Whether a large operation was executed since the machine was created or restored. Read-only outside. */
-  hasExecutedLarge = false;
   /** Total size of the values applied since the machine was created or restored. Read-only outside this class. */
   appliedBytes = 0;
 
@@ -126,7 +124,7 @@ export class KeyValueMachine {
   get leases(): Pick<LeaseTable, 'all' | 'get' | 'keysOf' | 'size' | 'heldBytes' | 'grantors' | 'attribute'> {
     return this.#store.leases;
   }
-  get stamps(): Pick<RevisionStamps, 'of' | 'isUsed' | 'lastUnixMs' | 'lastRevision'> {
+  get stamps(): Pick<RevisionStamps, 'of' | 'lastUnixMs' | 'lastRevision'> {
     return this.#store.stamps;
   }
   /** The revision that the store had at that time, if the history says so. */
@@ -176,7 +174,6 @@ export class KeyValueMachine {
     const { request, operation, user, stamp } = command;
     this.#stamp = stamp;
     if (stamp !== undefined) this.#store.stamps.recordReached(this.#store.revision, stamp.atUnixMs);
-    if (operation.isLarge) this.hasExecutedLarge = true;
     const error = this.admin.refusal(operation, user) ?? checkKvOperation(operation);
     const entry = { store: this.#store, admin: this.admin, slot, stamp };
     const change = error ? ({ kind: 'error', error } as const) : executeKvOperation(operation, entry);
@@ -259,11 +256,6 @@ export class KeyValueMachine {
 
   get isExtraSnapshotDue(): boolean {
     return this.#schedule.isExtraDue(this.#appliedUpTo, this.#store.storedBytes);
-  }
-
-  /** Whether nodes of earlier releases also take a snapshot at this slot. */
-  get isSnapshotScheduled(): boolean {
-    return this.#schedule.state.lastDueSlot === this.#appliedUpTo;
   }
 
   /**

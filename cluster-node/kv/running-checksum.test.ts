@@ -2,7 +2,6 @@ import { expect, it } from 'vitest';
 import { PutRequest } from '../shared/contract/etcd/rpc.ts';
 import { encodeCommand, type KvOperation } from './command.ts';
 import { KeyValueMachine } from './machine.ts';
-import { changesHashIn } from './running-checksum.ts';
 import { MAX_BOOTS_PER_ORIGIN } from './sessions.ts';
 
 const put = (value: string): KvOperation => ({
@@ -37,9 +36,8 @@ it('a request that changes no key still changes the checksum', () => {
   expect(after(revoke(1n)).checksum).not.toBe(idle.checksum);
 });
 
-it('the checksum contains the hash that earlier releases compare, and is the same in every release', () => {
+it('the checksum is the same in every release', () => {
   const machine = after(put('alice'), grant(-5n));
-  expect(changesHashIn(machine.checksum)).toBe(Number.parseInt(machine.stateHash(), 16));
   expect(machine.checksum).toMatchInlineSnapshot(`7482081186158154`);
 });
 

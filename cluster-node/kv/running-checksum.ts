@@ -1,6 +1,6 @@
 /**
  * The running checksum of the chosen log: 53 bits that every command changes. It is made only of what a snapshot holds, so
- * a node has it also after it began with a snapshot, of whichever release. Nodes compare it, so it must never change.
+ * a node has it also after it began with a snapshot. Nodes compare it, so it must never change.
  */
 
 /** The range of the checksum's low bits. The high bits hold the hash of the key changes. */
@@ -9,11 +9,6 @@ const REST = 2 ** 21;
 /** `rest` mixes everything besides the keys. */
 export function runningChecksum(changesHash: number, rest: number): number {
   return changesHash * REST + (rest >>> 11);
-}
-
-/** The part of the checksum that earlier releases compare too. */
-export function changesHashIn(checksum: number): number {
-  return Math.floor(checksum / REST);
 }
 
 /** Mixes an integer of up to 53 bits into a 32-bit hash. */

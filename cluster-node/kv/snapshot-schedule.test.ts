@@ -68,7 +68,7 @@ test('a machine distinguishes scheduled snapshots from extra snapshots', () => {
   const due = { scheduled: [] as number[], extra: [] as number[] };
   for (let slot = 1; slot <= 21 * 1024; slot++) {
     machine.apply(slot, new Uint8Array(0));
-    if (machine.isSnapshotScheduled) due.scheduled.push(slot / 1024);
+    if (machine.isSnapshotDue) due.scheduled.push(slot / 1024);
     if (machine.isExtraSnapshotDue) due.extra.push(slot / 1024);
   }
   expect(due).toEqual({ scheduled: [20], extra: [16] });

@@ -2,14 +2,14 @@
  * Decides at which slots all nodes take a snapshot, and at which they compare their states. Both follow from the log
  * alone, so that nobody needs to agree on it.
  *
- * A snapshot is due when the log has grown enough. That count of bytes is part of the snapshot, which nodes of all
- * releases compare, so it must never change. Further snapshots fall in between, whenever executing the slots since the
+ * A snapshot is due when the log has grown enough. That count of bytes is part of the snapshot, which nodes
+ * compare, so it must never change. Further snapshots fall in between, whenever executing the slots since the
  * last one would cost more than loading the machine: small entries take long to execute for their size, and very large
  * ones fill the disk before the next agreed slot.
  */
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 
-/** Nodes compare `KeyValueMachine.stateHash` at multiples of this many slots. Most snapshots fall there too. */
+/** Most snapshots, whose digests the nodes compare, fall on multiples of this many slots. */
 export const HASH_CHECK_SLOT_INTERVAL = 1024;
 
 /** Executing one slot takes at least as long as loading this many bytes of a snapshot. */

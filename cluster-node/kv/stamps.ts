@@ -35,7 +35,7 @@ export class RevisionStamps {
   lastRevision = 0;
   #pages = new StampPageWriter();
 
-  /** True from the first stamp on. Until then, log and snapshots hold nothing that release 0.3.0 cannot read. */
+  /** True from the first stamp on. Until then, snapshots omit the stamps. */
   get isUsed(): boolean {
     return this.lastUnixMs > 0;
   }

@@ -16,7 +16,6 @@ import type { NodeEventLog } from '../server/events/event-log.ts';
 import type { DowntimeFaultHolder } from '../server/admin/effects.ts';
 import type { KnownPeerDisks } from '../server/members/known-disks.ts';
 import type { NodeMembership } from '../server/members/membership.ts';
-import type { LargeWriteMarker } from '../server/state/large-writes.ts';
 import type { LogComparisonFiles } from '../server/state/log-notes.ts';
 import type { LogTrimmer } from '../server/state/log-trimmer.ts';
 import type { IdleSnapshotTrigger } from '../server/state/pause-snapshots.ts';
@@ -38,7 +37,6 @@ export interface NodeComponents {
   readonly pauses: IdleSnapshotTrigger;
   readonly audit: StateAudit;
   readonly disks: KnownPeerDisks;
-  readonly largeWrites: LargeWriteMarker;
   readonly logNotes: LogComparisonFiles;
   readonly revisionAges: RevisionAgeStore;
   readonly duties: DutiesFileMonitor;

@@ -150,13 +150,11 @@ export class SynodNode {
         else this.#placement.onCall(from, call);
       },
       onGossip: (from, gossip) => this.#alerts.hear(from, gossip),
-      machine: () => this.#state.machine,
       serveSnapshot: (from, socket) => parts.snapshots.serve(from, socket),
     });
     this.#state = new StateManager(recovered.machine, {
       ...parts,
       check,
-      hasOlderMember: () => this.#links.hasOlderMember,
       onConfiguration: (configuration, fromSlot) => this.#links.onConfiguration(configuration, fromSlot),
       isMemoryTight: () => isNearQuota(this.#state.machine, this.#memory, performance.now()),
     });
@@ -327,7 +325,7 @@ export class SynodNode {
 
   /** Closes everything at once. */
   async close(): Promise<void> {
-    const { snapshots, storage, disks, largeWrites, logNotes, admin } = this.#parts;
+    const { snapshots, storage, disks, logNotes, admin } = this.#parts;
     this.#isStopping = this.#port.isStopping = true;
     this.#ticker.stop();
     this.#closeMetrics?.();
@@ -340,13 +338,13 @@ export class SynodNode {
     // Rewrite any files that were lost in the last second. Otherwise they would be missing at the next start.
     await Promise.race([this.#files.recheck(), sleep(REWRITE_ON_STOP_MS, null, { ref: false })]);
     await Promise.all([this.#clients.close(0), this.#links.transport.close(), snapshots.close(), disks.close()]);
-    await Promise.all([largeWrites.close(), logNotes.close()]);
+    await logNotes.close();
     await storage.close();
     await admin.close();
   }
 
   #addPeriodicWork(): void {
-    const { periodic, largeWrites, snapshots, pauses, duties, alarms, host } = this.#parts;
+    const { periodic, snapshots, pauses, duties, alarms, host } = this.#parts;
     periodic.add({
       recordSample: (nowMs) => this.#sampler.sample(nowMs),
       compareLogs: (nowMs) => this.#check.logs.tick(nowMs),
@@ -357,7 +355,6 @@ export class SynodNode {
       placeLeader: (nowMs) => this.#placement.tick(nowMs),
       reportMaintenance: (nowMs) => this.#locks.tick(nowMs),
       reportSharing: (nowMs) => this.#sharing.report(nowMs),
-      noteLargeWrites: () => largeWrites.poll(this.#state.machine),
       checkDataFiles: () => this.#files.poll(),
       checkDescriptors: () => this.#descriptors.check(),
       takeSnapshots: (nowMs) => {

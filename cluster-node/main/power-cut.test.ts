@@ -21,7 +21,6 @@ import { FlightRecorder } from '../monitoring/recorder/recorder.ts';
 import { RecorderTrackWriter } from '../monitoring/recorder/track-writer.ts';
 import { KnownPeerDisks } from '../server/members/known-disks.ts';
 import { CertificateRevocations } from '../server/members/revocations.ts';
-import { LargeWriteMarker } from '../server/state/large-writes.ts';
 import { LogComparisonFiles } from '../server/state/log-notes.ts';
 import { enterQuarantine, leaveQuarantine } from '../server/state/quarantine.ts';
 import { openMaintenanceLockFile } from './start-maintenance-lock.ts';
@@ -43,11 +42,6 @@ const writers: Record<string, (root: string) => unknown> = {
       kind: 'memberCall',
       json: JSON.stringify(certificates),
     });
-  },
-  'the note of a large write': (root) => {
-    const writes = new LargeWriteMarker(root, logger);
-    writes.poll({ hasExecutedLarge: true });
-    return writes.close();
   },
   'the slot at which the log differs': (root) => {
     const notes = new LogComparisonFiles(root, logger);

@@ -31,7 +31,6 @@ import { KnownPeerDisks } from '../server/members/known-disks.ts';
 import type { LoadedNodeConfig } from '../server/startup/load-config.ts';
 import { NodeMembership } from '../server/members/membership.ts';
 import { LeaseGrantorFile } from '../server/state/grantor-file.ts';
-import { LargeWriteMarker } from '../server/state/large-writes.ts';
 import { runDeferredLogCheck } from '../server/state/late-check.ts';
 import { LogComparisonFiles } from '../server/state/log-notes.ts';
 import { LogTrimmer } from '../server/state/log-trimmer.ts';
@@ -279,13 +278,11 @@ async function prepare(
     void runDeferredLogCheck(newestSlot, { ...first, store, snapshots, pause, onStateDiverged }).catch(
       (error: unknown) => error instanceof LogClosedError || hooks.onDiskFailed(error),
     );
-  const largeWrites = new LargeWriteMarker(dataDir, logger);
-  largeWrites.poll(recovered.machine);
   const duties = new DutiesFileMonitor(loaded.dutiesPath, logger);
   void duties.start();
   const endings = { onStateDiverged, onSuperseded, onEntryDamaged };
   const pauses = new IdleSnapshotTrigger(storage);
-  const notes = { disks, largeWrites, logNotes, trimmer };
+  const notes = { disks, logNotes, trimmer };
   return { ...first, ...endings, ...notes, recovered, snapshots, pauses, audit, duties, hello, onTicked, downtime };
 }
 

@@ -5,7 +5,6 @@ import {
   firstConfiguration,
   votersOf,
 } from '../shared/contract/cluster/configuration.ts';
-import { parseMemberChangeRefusal } from '../shared/contract/calls/earlier-releases.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
 import {
   type ReconfigurationContext,
@@ -132,14 +131,10 @@ describe('a membership change is refused', () => {
   });
 });
 
-it.each([{ isPresent: () => false }, { durableUpTo: () => 0 }])(
-  'reports that a learner is not ready, in a message that earlier releases can parse',
-  (around) => {
-    const promotion = { kind: 'promote', memberSlot: 4 } as const;
-    expect(planReconfiguration(withLearner, promotion, { ...FINE, ...around })).toMatchObject({
-      refusal: 'learnerNotReady',
-    });
-    expect(parseMemberChangeRefusal(refusal(withLearner, promotion, around))).toBe('learnerNotReady');
-    expect(planReconfiguration(withFour, promotion, { ...FINE, ...around })).toMatchObject({ refusal: 'invalid' });
-  },
-);
+it.each([{ isPresent: () => false }, { durableUpTo: () => 0 }])('reports that a learner is not ready', (around) => {
+  const promotion = { kind: 'promote', memberSlot: 4 } as const;
+  expect(planReconfiguration(withLearner, promotion, { ...FINE, ...around })).toMatchObject({
+    refusal: 'learnerNotReady',
+  });
+  expect(planReconfiguration(withFour, promotion, { ...FINE, ...around })).toMatchObject({ refusal: 'invalid' });
+});

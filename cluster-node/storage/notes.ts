@@ -6,8 +6,6 @@ import * as z from 'zod';
 export const REACHED_CLIENT_PORTS_FILE = 'watched.json';
 /** The revoked certificates. Written once a peer reports a revocation that the node's own files lack. */
 export const REVOKED_CERTIFICATES_FILE = 'revoked.json';
-/** An empty marker file, which exists once the node has executed a large write. */
-export const LARGE_WRITE_MARKER_FILE = 'large-writes';
 /** Who granted the leases of the newest snapshot. */
 export const LEASE_GRANTORS_FILE = 'lease-grantors';
 export const QUARANTINE_FILE = 'quarantine.json';

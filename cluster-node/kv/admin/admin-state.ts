@@ -28,7 +28,7 @@ export class AdminState {
     this.#leases = leases;
   }
 
-  /** True from the first change on. Until then, log and snapshots hold nothing that release 0.1.0 cannot read. */
+  /** True from the first change on. Until then, commands name no user, and snapshots omit this state. */
   get isUsed(): boolean {
     return this.#isUsed;
   }

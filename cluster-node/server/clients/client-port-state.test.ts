@@ -37,10 +37,10 @@ test('a watcher hears of past changes, and of new ones as they are applied', asy
 });
 
 test('the API learns what the members can execute', async () => {
-  const links = { releaseOf: () => 'stamps', isConnected: (member: number) => member === 2, expectAt: vi.fn() };
-  const { port, loop } = await LoneNode.start({ links, largeWrites: { wereMade: true } });
-  expect([port.releaseOf(2), port.isConnected(2), port.isConnected(3)]).toEqual(['stamps', true, false]);
-  expect(port).toMatchObject({ hasLargeWrites: true, nextMemberSlot: 2, leaderBallot: loop.status().promised });
+  const links = { releaseOf: () => 10, isConnected: (member: number) => member === 2, expectAt: vi.fn() };
+  const { port, loop } = await LoneNode.start({ links });
+  expect([port.releaseOf(2), port.isConnected(2), port.isConnected(3)]).toEqual([10, true, false]);
+  expect(port).toMatchObject({ nextMemberSlot: 2, leaderBallot: loop.status().promised });
 });
 
 test('the peers are told how much time the leases have used', async () => {

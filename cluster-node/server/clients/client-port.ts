@@ -20,6 +20,7 @@ import { WatchRegistry } from '../../kv/watches.ts';
 import type { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
 import type { NodeStorage } from '../../storage/storage.ts';
 import type { LoadedNodeConfig } from '../startup/load-config.ts';
+import { peerReleaseNeededFor, upgradeRefusalOf } from '../api/services/basics/upgrade-guard.ts';
 import type { AlarmRegistry } from '../events/alarms.ts';
 import { PeriodicTasks } from '../process/periodic-work.ts';
 import type { CoreLoop } from '../loop/core-loop.ts';
@@ -43,7 +44,6 @@ import type { RevisionAgeStore } from './revision-ages.ts';
 import type { ServingGate } from './serving-gate.ts';
 import { snapshotSource } from './snapshot-source.ts';
 import { RevisionStamper } from './stamper.ts';
-import type { LargeWriteMarker } from '../state/large-writes.ts';
 import type { DivergenceMonitor } from '../state/replica-check.ts';
 import type { StateManager } from '../state/state-manager.ts';
 import { isOnlyServingGeneration, mayProposeHousekeeping } from './own-proposals.ts';
@@ -82,7 +82,6 @@ export interface NodeApiBackendDeps {
   readonly handover: Pick<LeaderHandover, 'to'>;
   readonly placement: Pick<LeaderPlacement, 'choose'>;
   readonly links: Pick<PeerLinks, 'releaseOf' | 'isConnected' | 'expectAt' | 'isOvertaken' | 'sendCall'>;
-  readonly largeWrites: Pick<LargeWriteMarker, 'wereMade'>;
   readonly alarms: Pick<AlarmRegistry, 'raise' | 'clear'>;
   readonly memberChanges: Pick<MemberChangeForwarder, 'request'>;
   /** Without the saved ages, periodic compaction starts over at each restart. */
@@ -243,10 +242,6 @@ export class NodeClientApiBackend implements ClientApiBackend {
     return this.#deps.links.releaseOf(member);
   }
 
-  get hasLargeWrites(): boolean {
-    return this.#deps.largeWrites.wereMade;
-  }
-
   get isShut(): boolean {
     return this.#deps.gate.isShut;
   }
@@ -274,6 +269,8 @@ export class NodeClientApiBackend implements ClientApiBackend {
 
   #propose(operation: KvOperation, timeoutMs: number, by?: Requester): Promise<KvOperationResult> {
     const { pending, loop, meters } = this.#deps;
+    const upgradeRefusal = upgradeRefusalOf(this, peerReleaseNeededFor[operation.kind]);
+    if (upgradeRefusal) return Promise.reject(upgradeRefusal);
     const refusal = this.#refusal(operation.kind === 'leaseRenew') ?? this.#refusalOfChange(operation);
     if (refusal) {
       this.onWriteFailed(refusal.reason);

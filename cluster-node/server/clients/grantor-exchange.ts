@@ -1,15 +1,14 @@
 /** A node that got leases from a snapshot asks the other members who granted them. */
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import type { LeaseGrantorCall } from '../../shared/contract/cluster/lease-grantors.ts';
-import { supportsFeature } from '../../shared/contract/cluster/peer-release.ts';
 import { applyGrantorPage, grantorPageOf, leasePages } from '../../kv/grantor-pages.ts';
 import type { ClientApiBackend } from '../api/backend/backend.ts';
 
 const PAGE_INTERVAL_MS = 100;
-/** The pause between two passes doubles, because nobody may know the grantor of a lease from before an upgrade. */
+/** The pause between two passes doubles, because a grantor may be unknown to every node. */
 const PAUSE_MS = { first: 1000, longest: 600_000 };
 
-type Port = Pick<ClientApiBackend, 'machine' | 'self' | 'members' | 'releaseOf' | 'isConnected'>;
+type Port = Pick<ClientApiBackend, 'machine' | 'self' | 'members' | 'isConnected'>;
 type Send = (to: MemberSlot, call: LeaseGrantorCall) => void;
 
 export class LeaseGrantorExchange {
@@ -55,7 +54,6 @@ export class LeaseGrantorExchange {
     const port = this.#port;
     return port.members
       .map(({ memberSlot }) => memberSlot)
-      .filter((member) => member !== port.self.memberSlot && port.isConnected(member))
-      .filter((member) => supportsFeature(port.releaseOf(member), 'checkedWrites'));
+      .filter((member) => member !== port.self.memberSlot && port.isConnected(member));
   }
 }

@@ -116,7 +116,6 @@ export class LoneNode {
       logDisk: {},
       memory: {},
       links: { releaseOf: () => OWN_PEER_RELEASE, isConnected: () => true, expectAt: nothing, sendCall: nothing },
-      largeWrites: {},
       alarms: { raise: nothing, clear: nothing },
       ...parts,
     } as unknown as NodeApiBackendDeps);

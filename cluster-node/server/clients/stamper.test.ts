@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import { PutRequest } from '../../shared/contract/etcd/rpc.ts';
 import { encodeCommand, type KvOperation } from '../../kv/command.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
@@ -11,7 +10,7 @@ const put: KvOperation = { kind: 'put', request: PutRequest.create({ key: Buffer
 
 /** The leader of three, whose clocks are wrong by these amounts. null: that member was never heard. */
 function leaderWith(wrongByMs: (number | null)[], isWanted = true) {
-  const node = { nowMs: 0, wrongByMs, release: 'stamps' as PeerRelease | null, told: [] as number[] };
+  const node = { nowMs: 0, wrongByMs, told: [] as number[] };
   const machine = new KeyValueMachine();
   const members = [1, 2, 3].map((memberSlot) => ({
     memberSlot,
@@ -33,7 +32,6 @@ function leaderWith(wrongByMs: (number | null)[], isWanted = true) {
       members,
       self: members[0]!,
       propose: (operation) => propose(operation),
-      releaseOf: (member) => (member === 3 ? node.release : 'stamps'),
       isConnected: () => true,
     },
     {
@@ -89,20 +87,11 @@ test('one late reading of the others, or their absence, moves no time', async ()
   expect(errorMs()).toBe(0);
 });
 
-test.for<[PeerRelease | null, number[]]>([
-  ['logReports', [2]],
-  [null, [2]],
-])('stamps nothing while a member runs the release %s, and tells it no time', async ([release, reported]) => {
-  const { node, stamper, machine, propose, pass } = leaderWith([0, 0, 0]);
-  node.release = release;
-  await propose(put);
-  await pass(5000);
-  expect([stamper.stamp(), machine.stamps.isUsed, node.told]).toEqual([undefined, false, reported]);
-  node.release = 'stamps';
+test('gives a time to a revision that was written without a stamp', async () => {
+  const { machine, pass } = leaderWith([0, 0, 0]);
+  machine.apply(1, encodeCommand({ request: { origin: 1, boot: 1, sequence: 1 }, acknowledgedBelow: 1 }, put));
   await pass(10_000);
   expect([machine.appliedUpTo, machine.revisionAt(NOON + 10_000)]).toEqual([2, { kind: 'known', revision: 2 }]);
-  node.release = null;
-  expect(stamper.stamp()).toBeDefined();
 });
 
 test('stamps nothing without the setting, but tells its time', async () => {

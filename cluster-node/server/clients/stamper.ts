@@ -1,8 +1,6 @@
-/** Gives this node's commands their time and author, once the cluster records them and all members can read them. */
+/** Gives this node's commands their time and author, if the cluster records them. */
 import type { ClientApiBackend } from '../api/backend/backend.ts';
-import { membersBeforeRelease } from '../api/services/basics/upgrade-guard.ts';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
-import { supportsFeature } from '../../shared/contract/cluster/peer-release.ts';
 import { type EncodedAuthor, LEASE_EXPIRY_AUTHOR } from '../../shared/contract/clients/stamp.ts';
 import type { StoredStamp } from '../../kv/stamps.ts';
 import { REPEAT_MS } from '../process/periodic-work.ts';
@@ -12,7 +10,7 @@ const PROPOSAL_MS = 5000;
 /** Stamp times are corrected once the majority's clock has been `byMs` behind the last stamp for `forMs`. */
 const WRONG = { byMs: 60_000, forMs: 600_000 };
 
-type Port = Pick<ClientApiBackend, 'machine' | 'propose' | 'self' | 'members' | 'releaseOf' | 'isConnected'>;
+type Port = Pick<ClientApiBackend, 'machine' | 'propose' | 'self' | 'members' | 'isConnected'>;
 
 interface RevisionStamperDeps {
   /** The setting `recordChanges`. */
@@ -40,12 +38,12 @@ export class RevisionStamper {
 
   /** undefined: the command gets no stamp. */
   stamp(author: EncodedAuthor = LEASE_EXPIRY_AUTHOR): StoredStamp | undefined {
-    return this.#isRecording ? { atUnixMs: this.unixMs(), author } : undefined;
+    return this.#deps.isWanted ? { atUnixMs: this.unixMs(), author } : undefined;
   }
 
   /** True if this node has received no peer's clock since it started, so an error in its own clock would go uncorrected. */
   get isUnchecked(): boolean {
-    if (this.#clock.hasHeardAnother || !this.#isRecording) return false;
+    if (this.#clock.hasHeardAnother || !this.#deps.isWanted) return false;
     const { members, self } = this.#port;
     return members.some(({ role, memberSlot }) => role === 'voter' && memberSlot !== self.memberSlot);
   }
@@ -58,7 +56,7 @@ export class RevisionStamper {
   /** Call this often; `nowMs` is monotonic. */
   tick(nowMs: number): void {
     this.#tellOthers(nowMs);
-    if (!this.#isRecording) return;
+    if (!this.#deps.isWanted) return;
     const { revision, stamps } = this.#port.machine;
     const isBehind = stamps.lastUnixMs - this.unixMs() > WRONG.byMs && this.#clock.isAgreed;
     this.#behindSinceMs = isBehind ? (this.#behindSinceMs ?? nowMs) : null;
@@ -77,11 +75,6 @@ export class RevisionStamper {
       });
   }
 
-  get #isRecording(): boolean {
-    const port = this.#port;
-    return this.#deps.isWanted && (port.machine.stamps.isUsed || membersBeforeRelease(port, 'stamps').length === 0);
-  }
-
   /** The time that a stamp would get now. */
   unixMs(): number {
     const nowMs = this.#deps.nowMs();
@@ -98,8 +91,7 @@ export class RevisionStamper {
   #tellOthers(nowMs: number): void {
     const port = this.#port;
     for (const { memberSlot } of port.members) {
-      const listens = port.isConnected(memberSlot) && supportsFeature(port.releaseOf(memberSlot), 'stamps');
-      if (!listens || memberSlot === port.self.memberSlot) this.#reportedAtMs.delete(memberSlot);
+      if (!port.isConnected(memberSlot) || memberSlot === port.self.memberSlot) this.#reportedAtMs.delete(memberSlot);
       else if (nowMs - (this.#reportedAtMs.get(memberSlot) ?? Number.NEGATIVE_INFINITY) >= REPEAT_MS.clock) {
         this.#reportedAtMs.set(memberSlot, nowMs);
         this.#deps.tell(memberSlot, this.#deps.nowUnixMs());

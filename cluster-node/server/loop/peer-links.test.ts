@@ -26,7 +26,6 @@ function started() {
     agreesAt: (_: number, slot: number) => slot <= 7,
     onArriving: vi.fn(),
   };
-  const machine = { admin: { isUsed: false }, stamps: { isUsed: false } };
   const parts = {
     self: exampleMember(1),
     promised: 0,
@@ -40,7 +39,6 @@ function started() {
     eventLog,
     alarms: new AlarmRegistry(eventLog),
     meters: { tally: {} },
-    machine: () => machine,
     hasServed: vi.fn(() => false),
     submit: vi.fn(),
     onMemberCall: vi.fn(),
@@ -54,8 +52,9 @@ function started() {
     return transport as unknown as PeerTransport;
   });
   /** Returns why the member is refused. */
-  const meet = (memberSlot: number, release = OWN_PEER_RELEASE) => peers.flawOf({ memberSlot } as HelloFrame, release);
-  return { ...parts, logs, machine, transport, links, peers, meet };
+  const meet = (memberSlot: number, release: PeerRelease | null = OWN_PEER_RELEASE) =>
+    peers.flawOf({ memberSlot } as HelloFrame, release);
+  return { ...parts, logs, transport, links, peers, meet };
 }
 
 test('a message reaches the core only from a peer whose log is admitted, and only with a plausible ballot', () => {
@@ -84,27 +83,20 @@ test('a member that has lost its disk, or the end of its log, is refused', () =>
   expect([meet(2), peers.flawOfLog(2, 4)]).toEqual(['another disk', 'a shorter log']);
 });
 
-test.for<['admin' | 'stamps', PeerRelease, PeerRelease]>([
-  ['admin', 'first', 'administration'],
-  ['stamps', 'logReports', 'stamps'],
-])('once the log has %s entries, a release that cannot execute them is refused', ([feature, older, newer]) => {
-  const { machine, meet, alarms } = started();
-  expect(meet(2, older)).toBeNull();
-  machine[feature].isUsed = true;
-  expect(meet(2, older)).toContain('upgrade it');
-  expect(meet(STRANGER, older)).toContain('upgrade it');
+test('a peer that negotiates no protocol is refused until it is upgraded', () => {
+  const { meet, alarms } = started();
+  expect(meet(2, null)).toContain('upgrade it');
+  expect(meet(STRANGER, null)).toContain('upgrade it');
   expect(alarms.list()).toMatchObject([{ kind: 'peerRelease', memberSlot: 2 }]);
-  expect(meet(2, newer)).toBeNull();
+  expect(meet(2)).toBeNull();
   expect(alarms.list()).toEqual([]);
 });
 
 test('the release of a member is unknown until it has connected', () => {
   const { links, meet } = started();
-  expect(links.hasOlderMember).toBe(false);
-  meet(2, 'largeRequests');
-  expect([1, 2, 3].map((member) => links.releaseOf(member))).toEqual([OWN_PEER_RELEASE, 'largeRequests', null]);
+  meet(2, 10);
+  expect([1, 2, 3].map((member) => links.releaseOf(member))).toEqual([OWN_PEER_RELEASE, 10, null]);
   expect([1, 2, 3].map((member) => links.isConnected(member))).toEqual([true, true, false]);
-  expect(links.hasOlderMember).toBe(true);
 });
 
 test('every new connection begins a comparison of the logs', () => {
@@ -113,10 +105,7 @@ test('every new connection begins a comparison of the logs', () => {
   peers.onLink(2, true);
   peers.onLink(2, false);
   peers.onInbound(3);
-  expect(check.onConnected.mock.calls).toEqual([
-    [2, { isEarlier: false }],
-    [3, { isEarlier: true }],
-  ]);
+  expect(check.onConnected.mock.calls).toEqual([[2], [3]]);
   expect(submit.mock.calls).toEqual([true, false].map((up) => [{ kind: 'link', member: 2, up }]));
 });
 
@@ -153,18 +142,14 @@ test('each other call goes to its owner', () => {
   expect(onMemberCall).not.toHaveBeenCalled();
 });
 
-test('calls and revoked certificates go only to releases that can read them', () => {
-  const { links, peers, meet, transport, revocations } = started();
+test('a member gets the revoked certificates when it connects, and again when they are due', () => {
+  const { links, peers, transport, revocations } = started();
   const call: MemberCall = { unixMs: 5 };
-  meet(2);
-  meet(3, 'first');
-  for (const to of [2, 3, STRANGER]) {
-    links.sendCall(to, call);
-    peers.onLink(to, true);
-    peers.onLink(to, false);
-  }
+  peers.onLink(2, true);
+  links.sendCall(2, call);
+  peers.onLink(2, false);
   links.reportRevocations(0);
-  expect(transport.send.mock.calls).toEqual([frameOf(call), revoked].map((frame) => [2, frame]));
+  expect(transport.send.mock.calls).toEqual([revoked, frameOf(call)].map((frame) => [2, frame]));
   transport.send.mockClear();
   revocations.due.mockReturnValue(revoked);
   links.reportRevocations(0);

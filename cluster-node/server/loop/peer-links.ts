@@ -3,7 +3,6 @@ import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
 import type { MemberEndpoint } from '../../kv/admin/admin-change.ts';
-import type { KeyValueMachine } from '../../kv/machine.ts';
 import type { FlightRecorder } from '../../monitoring/recorder/recorder.ts';
 import type { PaxosCoreInput } from '../../paxos/interface.ts';
 import {
@@ -16,7 +15,7 @@ import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/bal
 import type { Configuration } from '../../shared/contract/cluster/configuration.ts';
 import { RecentNetworkPathProblems } from '../../shared/contract/cluster/link-problems.ts';
 import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
-import { supportsFeature, OWN_PEER_RELEASE, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import { OWN_PEER_RELEASE, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import { type SystemError, describeSystemError } from '../../shared/contract/common/system-error.ts';
 import type { AlarmRegistry } from '../events/alarms.ts';
 import type { NodeEventLog } from '../events/event-log.ts';
@@ -64,8 +63,6 @@ export interface PeerLinksDeps {
   readonly onSuperseded: (generationId: string) => void;
   readonly hasServed: () => boolean;
   readonly loaded: { readonly config: Pick<NodeConfig, 'generation'> };
-  /** Tells whether the log holds entries that an older release cannot execute. */
-  readonly machine: () => Pick<KeyValueMachine, 'admin' | 'stamps'>;
   readonly serveSnapshot: (from: string, socket: Socket) => void;
   readonly onBackupConnection?: (socket: TLSSocket) => void;
 }
@@ -117,7 +114,7 @@ export class PeerLinks {
       },
       onSnapshotConnection: (from, socket) =>
         check.logs.isApart ? socket.destroy() : deps.serveSnapshot(nameOf(from), socket),
-      onInbound: (member) => this.#compareWith(member),
+      onInbound: (member) => check.onConnected(member),
       onPlace: (nodeId, place) => membership.isAt(nodeId, place) && this.reach(performance.now()),
       onLink: (member, isUp) => this.#onLink(member, isUp),
       onUnresolved: (member, error) => this.#onUnresolved(member, error),
@@ -148,19 +145,12 @@ export class PeerLinks {
     return member === this.#deps.self.memberSlot ? OWN_PEER_RELEASE : (this.#releases.get(member) ?? null);
   }
 
-  get hasOlderMember(): boolean {
-    return this.#deps.membership.slots.some(
-      (member) => !supportsFeature(this.releaseOf(member) ?? OWN_PEER_RELEASE, 'snapshotsByBytes'),
-    );
-  }
-
   isConnected(member: MemberSlot): boolean {
     return member === this.#deps.self.memberSlot || this.transport.isConnected(member);
   }
 
   sendCall(to: MemberSlot, call: MemberCall | MemberGossip): void {
-    if (supportsFeature(this.releaseOf(to), 'administration'))
-      this.transport.send(to, { kind: 'memberCall', json: JSON.stringify(call) });
+    this.transport.send(to, { kind: 'memberCall', json: JSON.stringify(call) });
   }
 
   /**
@@ -200,22 +190,19 @@ export class PeerLinks {
 
   #tellRevoked(members: readonly MemberSlot[], frame: MemberCallFrame | null): void {
     if (frame === null) return;
-    for (const to of members) if (supportsFeature(this.releaseOf(to), 'administration')) this.transport.send(to, frame);
+    for (const to of members) this.transport.send(to, frame);
   }
 
   /** Notes the member's release. Returns why it must be refused, or null. */
-  #meet(member: MemberSlot, release: PeerRelease): string | null {
-    const { membership, alarms, machine } = this.#deps;
+  #meet(member: MemberSlot, release: PeerRelease | null): string | null {
+    const { membership, alarms } = this.#deps;
     const name = membership.nameOf(member);
-    this.#releases.set(member, release);
-    const unread =
-      (machine().admin.isUsed && !supportsFeature(release, 'administration') && 'users, roles and alarms') ||
-      (machine().stamps.isUsed && !supportsFeature(release, 'stamps') && 'times and authors of changes');
-    if (!unread) {
+    if (release !== null) {
+      this.#releases.set(member, release);
       alarms.clear({ kind: 'peerRelease', memberSlot: member, text: `${name} is upgraded` });
       return null;
     }
-    const flaw = `${name} runs an older release of Synod, which cannot read this cluster's ${unread}: upgrade it`;
+    const flaw = `${name} speaks no protocol that this node supports: upgrade it`;
     if (membership.slots.includes(member)) alarms.raise({ kind: 'peerRelease', memberSlot: member, text: flaw });
     return flaw;
   }
@@ -233,7 +220,7 @@ export class PeerLinks {
     // Send revocations before any Paxos message, so that a returning node has them before it serves new data.
     if (isUp) this.#tellRevoked([member], this.#deps.revocations.frame());
     submit({ kind: 'link', member, up: isUp });
-    if (isUp) this.#compareWith(member);
+    if (isUp) this.#deps.check.onConnected(member);
   }
 
   #onUnresolved(memberSlot: MemberSlot, systemError: SystemError | null): void {
@@ -244,9 +231,5 @@ export class PeerLinks {
       return alarms.clear({ ...about, text: `${what} resolves, or is no longer needed` });
     const text = `it cannot resolve ${what} (${describeSystemError(systemError)}); check DNS and /etc/hosts`;
     alarms.raise({ ...about, text, systemError });
-  }
-
-  #compareWith(member: MemberSlot): void {
-    this.#deps.check.onConnected(member, { isEarlier: !supportsFeature(this.releaseOf(member), 'logReports') });
   }
 }

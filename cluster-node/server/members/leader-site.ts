@@ -139,7 +139,6 @@ export class LeaderSitePolicy {
   }
 
   #successor(status: PaxosCoreStatus, hears: readonly MemberSlot[], nowMs: number): MemberSlot | LeaderSiteObstacle {
-    // Nodes of earlier releases send no announcements.
     const notes = hears.flatMap((member) => this.#freshNote(member, nowMs) ?? []);
     if (notes.some(({ isLeaderChosen }) => isLeaderChosen)) return { kind: 'chosen' };
     if (notes.some(({ isHeld }) => isHeld)) return { kind: 'held' };

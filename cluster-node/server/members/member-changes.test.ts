@@ -20,7 +20,7 @@ function outcomeAfter(answer: Pick<Refused, 'refusal' | 'reason'>) {
       return () => undefined;
     },
   });
-  const links = { releaseOf: () => null, sendCall: () => undefined };
+  const links = { isConnected: () => false, sendCall: () => undefined };
   return new MemberChangeForwarder({
     ...shared,
     self: 1,

@@ -8,7 +8,6 @@ import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import type { ConfigurationChange } from '../../shared/contract/cluster/configuration.ts';
 import type { MemberChangeCall, MemberChangeOutcome } from '../../shared/contract/calls/member-call.ts';
 import type { PaxosCoreStatus } from '../../paxos/interface.ts';
-import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import type { ClientCall } from '../api/backend/backend.ts';
 import type { Reconfigurer } from './reconfiguring.ts';
 
@@ -18,11 +17,10 @@ const ASK_AGAIN_MS = 50;
 export interface MemberChangeForwarderDeps {
   readonly self: MemberSlot;
   readonly status: () => Pick<PaxosCoreStatus, 'role' | 'believedLeader'>;
-  readonly nameOf: (member: MemberSlot) => string;
   readonly reconfiguring: Reconfigurer;
   readonly stepDown: () => Promise<void>;
   readonly links: {
-    releaseOf(member: MemberSlot): PeerRelease | null;
+    isConnected(member: MemberSlot): boolean;
     sendCall(to: MemberSlot, call: MemberChangeCall): void;
   };
 }
@@ -54,17 +52,10 @@ export class MemberChangeForwarder {
   }
 
   async #askLeader(change: ConfigurationChange, timeoutMs: number): Promise<MemberChangeOutcome> {
-    const { self, status, links, nameOf } = this.#deps;
+    const { self, status, links } = this.#deps;
     const leader = status().believedLeader;
     if (leader === self) return this.#lead(change);
-    const release = links.releaseOf(leader);
-    if (release === null) return { kind: 'notLeader' };
-    if (release === 'first')
-      return {
-        kind: 'refused',
-        refusal: 'olderRelease',
-        reason: `the leader ${nameOf(leader)} runs an older release of Synod: upgrade it first`,
-      };
+    if (!links.isConnected(leader)) return { kind: 'notLeader' };
     const id = randomInt(2 ** 47);
     const { promise, resolve } = Promise.withResolvers<MemberChangeOutcome>();
     const timer = setTimeout(() => resolve({ kind: 'unknown' }), timeoutMs);
@@ -82,6 +73,6 @@ export class MemberChangeForwarder {
     if (status().role !== 'leader') return { kind: 'notLeader' };
     const { outcome, refusal, reason, configuration } = await reconfiguring.change(change, DECIDED_WITHIN_MS);
     if (outcome === 'changed') return { kind: 'changed', members: configuration.members };
-    return outcome === 'unknown' ? { kind: 'unknown' } : { kind: 'refused', refusal, reason };
+    return outcome === 'unknown' ? { kind: 'unknown' } : { kind: 'refused', refusal: refusal ?? 'unknown', reason };
   }
 }

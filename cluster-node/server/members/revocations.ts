@@ -12,7 +12,6 @@ import { jsonCodec, StateFile } from '../../storage/state-file.ts';
 import { REVOKED_CERTIFICATES_FILE } from '../../storage/notes.ts';
 import { REPEAT_MS } from '../process/periodic-work.ts';
 
-/** Nodes of earlier releases ignore a call that they do not know. */
 const listSchema = z.object({ revoked: z.array(revokedCertificateSchema) });
 
 export interface CertificateRevocationsDeps {

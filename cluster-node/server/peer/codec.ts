@@ -16,7 +16,7 @@ export const MAX_PEER_FRAME_BYTES = 16 * 1024 * 1024;
 const ENTRY_HEADER_BYTES = 24;
 const FAULTY_SLOT_BYTES = 16;
 const MAX_MEMBER_SLOT = 1023;
-/** The last field of a prepare and of a heartbeat's reply. Earlier releases expect it, and take 0 for "no read lease". */
+/** The last field of a prepare and of a heartbeat's reply. It is reserved, and must be sent as 0. */
 const UNUSED = 0;
 
 /** First frame of both sides. */
@@ -66,6 +66,7 @@ export type PeerConnectionPurpose = 'messages' | 'snapshot';
 /** Digest of the sender's state at an agreed slot. It is not a Paxos message; see server/state/state-audit.ts. */
 export interface StateDigestFrame {
   readonly kind: 'stateDigest';
+  /** Nodes send only `content`, and ignore a digest of `changes`. */
   readonly of: 'changes' | 'content';
   readonly slot: number;
   /** Lower-case hex. */
@@ -75,7 +76,7 @@ export interface StateDigestFrame {
 export interface RefusedFrame {
   readonly kind: 'refused';
   readonly reason: string;
-  /** OpenSSL's code, if the certificate was refused. Releases before `certificateErrors` cannot decode this field. */
+  /** OpenSSL's code, if the certificate was refused. */
   readonly certificateError?: string;
 }
 /**

@@ -59,7 +59,7 @@ export interface InboundPeerServerOptions {
   /** The sender of this hello, or a string with the reason to refuse it. Its certificate has been checked. */
   readonly knownAs: (hello: HelloFrame) => MemberAddress | string;
   /** Why this authenticated node must be refused; null if it is allowed. */
-  readonly flawOf: (hello: HelloFrame, release: PeerRelease) => string | null;
+  readonly flawOf: (hello: HelloFrame, release: PeerRelease | null) => string | null;
   /**
    * Why a member with this many records on its disk must be disconnected; null if it may stay. Called in the order of
    * the member's reports.
@@ -180,7 +180,7 @@ export class InboundPeerServer {
    * ends the wait.
    */
   #refuseCertificate(socket: tls.TLSSocket): void {
-    const refusal = certificateRefusedFrame(String(socket.authorizationError), negotiatedRelease(socket));
+    const refusal = certificateRefusedFrame(String(socket.authorizationError));
     const claimed = peerNodeIds(socket);
     this.#options.onRefused(socket.remoteAddress ?? 'unknown address', refusal.reason);
     socket.end(encodePeerFrame(refusal));

@@ -18,7 +18,7 @@ import { decodePeerFrame, encodePeerFrame, type PeerFrame, type HelloFrame } fro
 import { FrameSplitter } from './frame-splitter.ts';
 import { checkNodeIdentity, foreignCaKeyIdOf, type PeerTls } from './identity.ts';
 import { OutboundPeerQueue } from './outbound-queue.ts';
-import { supportsFeature, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import { InFlightLogPage } from './in-flight-page.ts';
 import { negotiatedRelease, releaseAlpnOptions } from './release.ts';
 import { canPassSmallPackets } from './small-packets.ts';
@@ -55,7 +55,7 @@ export interface OutboundLinkOptions {
   /** The node answered with this hello, which is validated next. */
   readonly onHello?: (hello: HelloFrame) => void;
   /** Why the node that answered with this hello must be refused; null if it is fine. */
-  readonly flawOf: (hello: HelloFrame, release: PeerRelease) => string | null;
+  readonly flawOf: (hello: HelloFrame, release: PeerRelease | null) => string | null;
   readonly tls: PeerTls;
   /** Asked when a forwarded request is about to be written to the socket. */
   readonly isAbandoned?: ((request: RequestId) => boolean) | undefined;
@@ -85,8 +85,6 @@ export class OutboundLink {
   #isAtBefore = false;
   #isClosed = false;
   #dueFlush: NodeJS.Immediate | undefined;
-  /** True if the peer rate-limits its pongs, so this node may send it many pings. */
-  #takesPings = false;
   #pings: NodeJS.Timeout | undefined;
   #pingedAtMs = 0;
   #isPingDue = false;
@@ -150,7 +148,7 @@ export class OutboundLink {
 
   #takePing(): Buffer | null {
     const { length } = this.#options;
-    const news = this.#takesPings ? length.news() : null;
+    const news = length.news();
     const syncedUpTo = this.#isPingDue ? length.now : news;
     this.#isPingDue = false;
     return syncedUpTo === null ? null : encodePeerFrame({ kind: 'ping', syncedUpTo });
@@ -244,10 +242,7 @@ export class OutboundLink {
   #onFrame(frame: PeerFrame, socket: tls.TLSSocket): string | null {
     if (frame.kind === 'pong' && this.#isUp) return null;
     if (frame.kind === 'refused')
-      return this.#tellFlaw(
-        linkProblemOfRefusal(frame, negotiatedRelease(socket)),
-        `refused by the peer: ${frame.reason}`,
-      );
+      return this.#tellFlaw(linkProblemOfRefusal(frame), `refused by the peer: ${frame.reason}`);
     if (frame.kind !== 'hello' || this.#isUp) return `an unexpected ${frame.kind}`;
     this.#options.onHello?.(frame);
     const mismatch = helloMismatch(frame, { ...this.#options.hello, ...pick(this.#options.peer) });
@@ -257,7 +252,6 @@ export class OutboundLink {
     this.#flawDueAtMs = 0;
     this.#isUp = true;
     this.refusal = null;
-    this.#takesPings = supportsFeature(negotiatedRelease(socket), 'logReports');
     this.#options.length.onWelcome();
     this.#failures = 0;
     this.#lastFailure = '';

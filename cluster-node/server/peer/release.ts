@@ -1,30 +1,16 @@
-/**
- * Determines which log entries, snapshots and frames a peer supports. Nodes negotiate this through ALPN in the TLS
- * handshake, because nodes of the first release ignore ALPN but would refuse a longer hello.
- */
+/** Nodes negotiate their `PeerRelease` through ALPN in the TLS handshake. */
 import type { TLSSocket } from 'node:tls';
-import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import { PEER_RELEASES, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 
-/**
- * Newest first, because a server chooses the first protocol in its list that the client supports. The next name is
- * `synod/10`: nodes of 0.6.0 offer `synod/9`, and send snapshot requests that only they understand to peers that accept it.
- */
-const protocols = new Map<string, PeerRelease>([
-  ['synod/8', 'certificateErrors'],
-  ['synod/7', 'checkedWrites'],
-  ['synod/6', 'stamps'],
-  ['synod/5', 'logReports'],
-  ['synod/4', 'snapshotsByBytes'],
-  ['synod/3', 'largeRequests'],
-  ['synod/2', 'administration'],
-]);
+const protocolOf = (release: PeerRelease) => `synod/${release}`;
 
-/** TLS options for both ends of a connection. */
-export const releaseAlpnOptions = { ALPNProtocols: [...protocols.keys()] };
+/** TLS options for both ends of a connection. A server chooses the first protocol in its list that the client offers. */
+export const releaseAlpnOptions = { ALPNProtocols: PEER_RELEASES.map(protocolOf) };
 
 /** Chosen instead by a connection that asks about backups (backups/exchange.ts). */
 export const BACKUPS_ALPN_PROTOCOL = 'synod-backups';
 
-export function negotiatedRelease({ alpnProtocol }: TLSSocket): PeerRelease {
-  return protocols.get(alpnProtocol || '') ?? 'first';
+/** null: the peer has not negotiated. A peer that offers only other protocols already fails in the handshake. */
+export function negotiatedRelease({ alpnProtocol }: TLSSocket): PeerRelease | null {
+  return PEER_RELEASES.find((release) => protocolOf(release) === alpnProtocol) ?? null;
 }

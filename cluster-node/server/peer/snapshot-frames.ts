@@ -14,7 +14,7 @@ const MAX_REASON_BYTES = 500;
 export interface SnapshotRequest {
   readonly kind: 'request';
   readonly minSlot: Slot;
-  /** Omitted on the wire when null, as older nodes expect. */
+  /** Omitted on the wire when null. */
   readonly maxSlot: Slot | null;
 }
 

@@ -48,7 +48,7 @@ export interface PeerTransportOptions {
   readonly logger: Logger;
   readonly meter?: PeerTrafficMeter;
   /** Why the sender of this hello must be refused although its certificate is valid; null if it is fine. */
-  readonly flawOf: (hello: HelloFrame, release: PeerRelease) => string | null;
+  readonly flawOf: (hello: HelloFrame, release: PeerRelease | null) => string | null;
   /** Like `flawOf`, for a member that reports this many records on its disk. */
   readonly flawOfLog: (from: MemberSlot, syncedUpTo: number) => string | null;
   /** Whether a request that waits to be forwarded is this node's own, and no longer wanted. */

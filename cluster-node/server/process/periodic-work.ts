@@ -29,7 +29,6 @@ const PERIODS_MS = {
   disconnectRemovedMembers: 60_000,
 
   // Files
-  noteLargeWrites: EVERY_TICK,
   takeSnapshots: EVERY_TICK,
   checkDataFiles: 1000,
   reloadCertificates: 1000,

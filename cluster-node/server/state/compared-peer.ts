@@ -1,7 +1,6 @@
 /** How one other node's log compares with this node's, as far as is known. */
 import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { LogChecksumReport } from '../../shared/contract/cluster/log-report.ts';
-import { changesHashIn } from '../../kv/running-checksum.ts';
 import type { LogChecksums } from './checksums.ts';
 
 type Own = Pick<LogChecksums, 'at' | 'lastSlot'>;
@@ -14,8 +13,6 @@ interface Claim {
 
 export class PeerLogComparison {
   readonly member: MemberSlot;
-  /** The peer runs a release that sends no reports. */
-  isEarlier = false;
   /** The lowest slot at which the checksums were seen to differ. This outlasts the connection. */
   differsAt: Slot | null = null;
   /** A majority agreed with this node at `differsAt`. */
@@ -46,7 +43,7 @@ export class PeerLogComparison {
 
   /** Also true if the two nodes have no slot in common: they are then compared once the lagging node catches up. */
   get isCompared(): boolean {
-    return this.#isCompared || this.isEarlier;
+    return this.#isCompared;
   }
 
   get awaitedSlot(): Slot {
@@ -62,14 +59,10 @@ export class PeerLogComparison {
     return (this.report?.servesUnder ?? -1) >= ballot;
   }
 
-  onConnected(isEarlier: boolean, nowMs: number): void {
-    this.isEarlier = isEarlier;
+  onConnected(nowMs: number): void {
     this.#forgetAgreement();
     this.isPresent = true;
     this.heardAtMs = nowMs;
-    // Forget the divergence of a peer on an earlier release: it may have rebuilt its state, but can show that only after
-    // catching up.
-    if (isEarlier) this.forgetDifference();
   }
 
   /** Forgets the agreement with a peer that was silent for an election timeout, because it may have followed another leader. */
@@ -86,10 +79,6 @@ export class PeerLogComparison {
     this.wasHeard = true;
     if (report.echo !== null) this.#compare(report.echo, own);
     this.#compare(report, own);
-  }
-
-  onChangesHash(claim: Claim, own: Own): void {
-    if (this.isEarlier) this.#compare(claim, own);
   }
 
   /** Returns whether this node has reached a slot that was awaited. */
@@ -125,7 +114,7 @@ export class PeerLogComparison {
     this.#isCompared = true;
     const here = own.at(slot);
     if (here === null || checksum === null) return;
-    if ((this.isEarlier ? changesHashIn(here) : here) !== checksum) {
+    if (here !== checksum) {
       this.differsAt = Math.min(slot, this.differsAt ?? slot);
       this.#agreedUpTo = -1;
       return;

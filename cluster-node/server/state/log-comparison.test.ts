@@ -12,7 +12,7 @@ const ENTRIES = { kind: 'catchUpEntries', fromSlot: 6, entries: [], decidedUpTo:
 const checksumAt = (slot: number) => 1000 + slot;
 
 /** Member 1 of three, which has applied five slots and has connected with the others at time 0. */
-function connectedNode({ oddAt = null as number | null, isEarlier = false } = {}) {
+function connectedNode({ oddAt = null as number | null } = {}) {
   const checksums = new LogChecksums(16);
   for (let slot = 0; slot <= 5; slot++) checksums.note(slot, checksumAt(slot));
   const sent: (LogChecksumReport & { to: number })[] = [];
@@ -27,7 +27,7 @@ function connectedNode({ oddAt = null as number | null, isEarlier = false } = {}
     onChange: () => undefined,
   });
   logs.tick(0);
-  for (const member of [2, 3]) logs.onConnected(member, { isEarlier });
+  for (const member of [2, 3]) logs.onConnected(member);
   const hear = (from: number, slot: number, more: Partial<LogChecksumReport> = {}) => {
     const rest = { echo: null, asks: false, servesUnder: null, isOdd: false, outvotes: false };
     logs.onReport(from, { slot, checksum: checksumAt(slot), ...rest, ...more });
@@ -146,16 +146,6 @@ describe('a silent peer', () => {
     logs.tick(50);
     for (let nowMs = 50 + everyMs; nowMs <= 1050; nowMs += everyMs) logs.tick(nowMs);
     expect(logs.admits(2, ENTRIES)).toBe(isAdmitted);
-  });
-
-  it.for([
-    { silentMs: 300, standing: 'agreed' },
-    { silentMs: 350, standing: 'unconfirmed' },
-  ])('of an earlier release leaves this node $standing $silentMs ms after it connected', ({ silentMs, standing }) => {
-    const { logs } = connectedNode({ isEarlier: true });
-    for (let nowMs = HEARTBEAT_MS; nowMs <= silentMs; nowMs += HEARTBEAT_MS) logs.tick(nowMs);
-    logs.confirmAgain();
-    expect(logs.standing).toBe(standing);
   });
 });
 

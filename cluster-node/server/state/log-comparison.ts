@@ -93,11 +93,11 @@ export class LogComparison {
     return this.#peers.get(member)?.isCompared ?? false;
   }
 
-  /** A connection in either direction was made. A node of an earlier release sends no reports. */
-  onConnected(member: MemberSlot, { isEarlier }: { readonly isEarlier: boolean }): void {
+  /** A connection in either direction was made. */
+  onConnected(member: MemberSlot): void {
     const peer = this.#peers.get(member) ?? new PeerLogComparison(member, this.#nowMs);
     this.#peers.set(member, peer);
-    peer.onConnected(isEarlier, this.#nowMs);
+    peer.onConnected(this.#nowMs);
     this.#judge();
     this.#report(peer, true);
   }
@@ -128,7 +128,7 @@ export class LogComparison {
   #mayGiveReadSlot(peer: PeerLogComparison): boolean {
     const { ballot, slot } = this.#newest;
     const isRelayed = this.#ballot < ballot && peer.member !== ballotMemberSlot(ballot);
-    return peer.isCompared && (!isRelayed || peer.isEarlier || peer.agreesAt(slot));
+    return peer.isCompared && (!isRelayed || peer.agreesAt(slot));
   }
 
   /**
@@ -137,7 +137,7 @@ export class LogComparison {
    */
   #isOnLeadersSide(peer: PeerLogComparison): boolean {
     const ballot = this.#ballot;
-    return ballot === 0 || peer.isEarlier || peer.member === ballotMemberSlot(ballot) || peer.servesUnder(ballot);
+    return ballot === 0 || peer.member === ballotMemberSlot(ballot) || peer.servesUnder(ballot);
   }
 
   onReport(from: MemberSlot, report: LogChecksumReport): void {
@@ -149,12 +149,6 @@ export class LogComparison {
     if (report.outvotes && peer.differsAt !== null) this.oddAt ??= peer.differsAt;
     this.#judge();
     if (report.asks) this.#report(peer, false);
-  }
-
-  /** Nodes of earlier releases report only the hash of the key changes, at every 1,024th slot. */
-  onChangesHash(from: MemberSlot, slot: Slot, hash: number): void {
-    this.#peers.get(from)?.onChangesHash({ slot, checksum: hash }, this.#deps.checksums);
-    this.#judge();
   }
 
   /** The core has refused to learn a slot from this peer. This node continues without the peer, if the others agree. */
@@ -213,7 +207,6 @@ export class LogComparison {
 
   #report(peer: PeerLogComparison, asks: boolean): void {
     peer.reportedAtMs = this.#nowMs;
-    if (peer.isEarlier) return;
     const { checksums, send } = this.#deps;
     const slot = checksums.lastSlot;
     const theirs = peer.report?.slot ?? Number.POSITIVE_INFINITY;
@@ -269,10 +262,8 @@ export class LogComparison {
     const voters = votersOf(configuration);
     const needed = Math.min(majorityOf(voters.length), quorumSizesOf(configuration).phase2);
     if (this.#count(voters, (peer) => peer.agreesAt(slot)) >= needed) return true;
-    // A node that reaches few peers trusts a peer that is confirmed, or that cannot be asked.
-    return [...this.#peers.values()].some((peer) =>
-      peer.isEarlier ? peer.isPresent && !peer.differs : peer.agreesAt(slot) && peer.servesUnder(this.#ballot),
-    );
+    // A node that reaches few peers trusts a peer that is confirmed.
+    return [...this.#peers.values()].some((peer) => peer.agreesAt(slot) && peer.servesUnder(this.#ballot));
   }
 
   /** This node counts too, if it votes. */

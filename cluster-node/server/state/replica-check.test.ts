@@ -1,4 +1,4 @@
-/** What the simulation of forgetting disks does not play: earlier releases, snapshots and learners. */
+/** What the simulation of forgetting disks does not play: snapshots and learners. */
 import { describe, expect, it } from 'vitest';
 import { type Configuration, firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import type { LogChecksumReport } from '../../shared/contract/cluster/log-report.ts';
@@ -11,7 +11,6 @@ import { DivergenceMonitor } from './replica-check.ts';
 import { StateAudit } from './state-audit.ts';
 
 const checksumAt = (slot: number) => runningChecksum(slot, 0);
-const hex = (hash: number) => hash.toString(16).padStart(8, '0');
 const REQUEST = { kind: 'catchUpRequest', fromSlot: 1 } as const;
 
 function configurationOf(voters: number, learners = 0): Configuration {
@@ -30,12 +29,7 @@ function configurationOf(voters: number, learners = 0): Configuration {
 /** Member 1, which has applied this many slots and is connected with all others. */
 function nodeAt(
   slot: number,
-  {
-    configuration = configurationOf(3),
-    isEarlier = false,
-    oddAt = null as number | null,
-    differing = new Map<number, number>(),
-  } = {},
+  { configuration = configurationOf(3), oddAt = null as number | null, differing = new Map<number, number>() } = {},
 ) {
   const checksums = new LogChecksums(2048);
   for (let at = 0; at <= slot; at++) checksums.note(at, checksumAt(at));
@@ -61,7 +55,7 @@ function nodeAt(
     onDiverged: () => (seen.rebuilds += 1),
   });
   check.open(0);
-  for (const { memberSlot } of configuration.members.slice(1)) check.onConnected(memberSlot, { isEarlier });
+  for (const { memberSlot } of configuration.members.slice(1)) check.onConnected(memberSlot);
   const hear = (from: number, at: number, more: Partial<LogChecksumReport> = {}) => {
     const rest = { echo: null, asks: false, servesUnder: null, isOdd: false, outvotes: false };
     check.onReport(from, { slot: at, checksum: checksumAt(at), ...rest, ...more });
@@ -71,31 +65,12 @@ function nodeAt(
   return { check, logs: check.logs, seen, hear, digest, alarms: () => alarms.list().map(({ kind }) => kind) };
 }
 
-describe('beside nodes of earlier releases', () => {
-  it('serves without their word, and tells them the hash that they compare', () => {
-    const { check, logs, seen } = nodeAt(2047, { isEarlier: true });
-    check.onApplied(2048, checksumAt(2048));
-    expect(logs.standing).toBe('agreed');
-    expect(seen.digests.map(({ slot, digest }) => [slot, digest])).toEqual([1024, 2048].map((at) => [at, hex(at)]));
-  });
-
-  it('leaves out one whose hash differs, until it has started again', () => {
-    const { check, logs, digest, alarms } = nodeAt(1030, { isEarlier: true });
-    digest(2, 'changes', 1024, hex(1024));
-    digest(3, 'changes', 1024, hex(7));
-    expect([logs.standing, alarms(), logs.admits(3, REQUEST)]).toEqual(['agreed', ['peerLogDiffers'], false]);
-    check.onConnected(3, { isEarlier: true });
-    expect([alarms(), logs.admits(3, REQUEST)]).toEqual([[], true]);
-  });
-
-  it('keeps its data if its hash differs from theirs', () => {
-    const { check, logs, digest, seen, alarms } = nodeAt(1030, { isEarlier: true });
-    check.onSnapshot({ slot: 1024, sha256: 'aa' });
-    for (const member of [2, 3]) digest(member, 'changes', 1024, hex(7));
-    for (const member of [2, 3]) digest(member, 'content', 1024, 'bb');
-    logs.tick(3000);
-    expect([alarms(), seen.rebuilds]).toEqual([['logsSplit'], 0]);
-  });
+it('ignores the digests of changes that nodes of 0.7.0 send', () => {
+  const { check, hear, digest, seen, alarms } = nodeAt(1024);
+  check.onSnapshot({ slot: 1024, sha256: 'aa' });
+  for (const member of [2, 3]) digest(member, 'changes', 1024, '00000007');
+  hear(2, 1024);
+  expect([alarms(), seen.rebuilds]).toEqual([[], 0]);
 });
 
 describe('a snapshot that differs from the majority’s, at any slot', () => {
@@ -206,21 +181,6 @@ it('notes a member whose log differs, also across a restart, until it agrees at 
   expect([...seen.differing]).toEqual([]);
 });
 
-it('is not confirmed by a node of an earlier release whose hash differs', () => {
-  const { logs, digest } = nodeAt(1030, { isEarlier: true, configuration: configurationOf(2) });
-  digest(2, 'changes', 1024, hex(7));
-  logs.confirmAgain();
-  for (let nowMs = 50; nowMs < 1000; nowMs += 50) logs.tick(nowMs);
-  expect(logs.standing).toBe('inDoubt');
-});
-
-it('is not confirmed by nodes of an earlier release that are silent', () => {
-  const { logs } = nodeAt(5, { isEarlier: true });
-  for (let nowMs = 50; nowMs < 1000; nowMs += 50) logs.tick(nowMs);
-  logs.confirmAgain();
-  expect(logs.standing).toBe('unconfirmed');
-});
-
 it('takes requests and empty proposals from a peer that is not compared yet, but no values', () => {
   const { logs } = nodeAt(5);
   const entry = { slot: 6, ballot: 1026, value: new Uint8Array(0), digest: 0 };
@@ -233,7 +193,7 @@ it('tells a peer that has connected the digest of its snapshot once, and only af
   const { check, hear, seen } = nodeAt(5);
   check.onSnapshot({ slot: 5, sha256: 'aa' });
   seen.digests.length = 0;
-  check.onConnected(2, { isEarlier: false });
+  check.onConnected(2);
   hear(2, 9);
   expect(seen.digests).toEqual([]);
   for (const slot of [4, 5]) hear(2, slot);

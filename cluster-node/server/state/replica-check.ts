@@ -5,8 +5,6 @@
  */
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { LogChecksumReport } from '../../shared/contract/cluster/log-report.ts';
-import { changesHashIn } from '../../kv/running-checksum.ts';
-import { HASH_CHECK_SLOT_INTERVAL } from '../../kv/snapshot-schedule.ts';
 import type { StateDigestFrame } from '../peer/codec.ts';
 import type { SnapshotInfo } from '../../storage/snapshot-file.ts';
 import type { AlarmRegistry } from '../events/alarms.ts';
@@ -75,8 +73,6 @@ export class DivergenceMonitor {
   onApplied(slot: Slot, checksum: number): void {
     this.#deps.checksums.note(slot, checksum);
     this.logs.onApplied(slot);
-    if (slot % HASH_CHECK_SLOT_INTERVAL === 0)
-      for (const to of this.#deps.membership.slots) this.#tellChanges(to, slot);
   }
 
   /** A peer's snapshot has replaced the state. */
@@ -97,12 +93,8 @@ export class DivergenceMonitor {
     this.#note(self, { slot, digest });
   }
 
-  onConnected(member: MemberSlot, release: { readonly isEarlier: boolean }): void {
-    this.logs.onConnected(member, release);
-    if (!release.isEarlier) return;
-    const { checksums, audit } = this.#deps;
-    this.#tellChanges(member, checksums.lastSlot - (checksums.lastSlot % HASH_CHECK_SLOT_INTERVAL));
-    this.#tellContent(member, audit.newest());
+  onConnected(member: MemberSlot): void {
+    this.logs.onConnected(member);
   }
 
   onReport(from: MemberSlot, report: LogChecksumReport): void {
@@ -114,17 +106,8 @@ export class DivergenceMonitor {
   }
 
   onDigest(from: MemberSlot, { of, slot, digest }: StateDigestFrame): void {
-    if (of === 'changes') this.logs.onChangesHash(from, slot, Number.parseInt(digest, 16));
-    else if (!this.logs.differsFrom(from)) this.#note(from, { slot, digest });
+    if (of === 'content' && !this.logs.differsFrom(from)) this.#note(from, { slot, digest });
     this.#noteDiffering();
-  }
-
-  /** Nodes of earlier releases compare the hash of the key changes; newer nodes ignore it. */
-  #tellChanges(to: MemberSlot, slot: Slot): void {
-    const checksum = this.#deps.checksums.at(slot);
-    if (checksum === null || slot === 0) return;
-    const digest = changesHashIn(checksum).toString(16).padStart(8, '0');
-    this.#deps.links().sendDigest(to, { kind: 'stateDigest', of: 'changes', slot, digest });
   }
 
   #tellContent(to: MemberSlot, content: StateDigest | null): void {

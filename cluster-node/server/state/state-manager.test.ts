@@ -26,7 +26,6 @@ function keeperAt(slot: number, deps: Partial<StateManagerDeps> = {}): StateMana
     check: { onApplied: nothing, onInstalled: nothing, onSnapshotDue: nothing, onSnapshot: nothing },
     alarms,
     onConfiguration: () => undefined,
-    hasOlderMember: () => false,
     ...deps,
   });
 }
@@ -51,16 +50,12 @@ test('two states of peers that a slow disk let through together take over one af
 });
 
 test.for([
-  { isOlder: false, slot: 131_072, isTaken: true },
-  { isOlder: false, slot: 2, isTaken: false },
-  { isOlder: true, slot: 131_072, isTaken: false },
-  { isOlder: true, slot: 1_048_576, isTaken: true },
-])('beside an older member ($isOlder), the snapshot of slot $slot is taken: $isTaken', ({ isOlder, slot, isTaken }) => {
+  { slot: 2, isTaken: false },
+  { slot: 131_072, isTaken: true },
+  { slot: 1_048_576, isTaken: true },
+])('the snapshot of slot $slot is taken: $isTaken', ({ slot, isTaken }) => {
   let taken = 0;
-  keeperAt(slot - 1, { hasOlderMember: () => isOlder, snapshots: { take: () => taken++ } }).apply(
-    slot,
-    new Uint8Array(0),
-  );
+  keeperAt(slot - 1, { snapshots: { take: () => taken++ } }).apply(slot, new Uint8Array(0));
   expect(taken).toBe(Number(isTaken));
 });
 

@@ -14,8 +14,6 @@ import type { ReplicatedState, SnapshotManager } from './snapshots.ts';
 export interface StateManagerDeps {
   readonly membership: NodeMembership;
   readonly snapshots: Pick<SnapshotManager, 'take'>;
-  /** Whether a member is known to run a release that takes fewer snapshots. */
-  readonly hasOlderMember: () => boolean;
   /** Whether the database is close to its quota. */
   readonly isMemoryTight?: () => boolean;
   /** Compares this node's state with that of the other members. */
@@ -57,16 +55,8 @@ export class StateManager {
     const configuration = configurationAfter(membership.configuration, value);
     if (configuration !== membership.configuration) onConfiguration(configuration, slot + 1);
     check.onApplied(slot, this.#machine.checksum);
-    if (this.#isSnapshotWanted()) this.takeSnapshot();
+    if (this.#machine.isSnapshotDue || this.#machine.isExtraSnapshotDue) this.takeSnapshot();
     return applied;
-  }
-
-  #isSnapshotWanted(): boolean {
-    const machine = this.#machine;
-    if (!machine.isSnapshotDue && !machine.isExtraSnapshotDue) return false;
-    // Skip intermediate snapshots while a member runs an earlier release: they would trim the log past all that such a
-    // member can supply.
-    return machine.isSnapshotScheduled || !this.#deps.hasOlderMember();
   }
 
   /** Must not be called while an entry is partly executed. */

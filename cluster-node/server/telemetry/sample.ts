@@ -89,7 +89,6 @@ export interface NodeSampleSources {
     'damages' | 'writingForMs' | 'syncedUpTo' | 'foundUpTo' | 'unsyncedRecords' | 'dataBytes'
   >;
   readonly meters: NodeMeters;
-  readonly largeWrites: { readonly wereMade: boolean };
   readonly duties: { readonly revision: number };
   readonly alerts: BriefNodeSample['alerts'];
   readonly host: { readonly report: BriefNodeSample['host'] };
@@ -173,7 +172,6 @@ export function briefNodeSample(sources: NodeSampleSources): BriefNodeSample {
     alerts: sources.alerts,
     host: sources.host.report,
     ...(sources.backups && { backups: sources.backups }),
-    hasLargeWrites: sources.largeWrites.wereMade,
     certificates: sources.loaded.certificates.loaded,
     peers: core.peers.map((peer) => ({
       memberSlot: peer.member,

@@ -167,7 +167,6 @@ class ScratchNode {
           if ('unixMs' in call) this.#cluster.nodes[to - 1]?.port.stamper.hear(this.#self.memberSlot, call.unixMs);
         },
       },
-      largeWrites: { wereMade: false },
       alarms: { raise: ignore, clear: ignore },
       handover: { to: unsupported },
       placement: { choose: unsupported },

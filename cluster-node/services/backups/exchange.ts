@@ -11,7 +11,7 @@ import { backupMetadataSchema } from '../../shared/contract/services/backups.ts'
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import { connectTls, type TlsPems } from '../../server/net/current-tls.ts';
 import { checkNodeIdentity } from '../../server/peer/identity.ts';
-import { BACKUPS_ALPN_PROTOCOL, releaseAlpnOptions } from '../../server/peer/release.ts';
+import { BACKUPS_ALPN_PROTOCOL } from '../../server/peer/release.ts';
 import { type BackupInventory, backupInventorySchema } from './needs.ts';
 import { readBoundedText } from './store.ts';
 
@@ -36,8 +36,7 @@ export async function* requestPeerBackupData(
   const socket = connectTls(tls, {
     host: peer.address,
     port: peer.peerPort,
-    // With these protocols, a node of an earlier release finishes the handshake, and logs no refusal.
-    ALPNProtocols: [BACKUPS_ALPN_PROTOCOL, ...releaseAlpnOptions.ALPNProtocols],
+    ALPNProtocols: [BACKUPS_ALPN_PROTOCOL],
     minVersion: 'TLSv1.3',
     checkServerIdentity: checkNodeIdentity(peer.nodeId),
   });
@@ -45,7 +44,6 @@ export async function* requestPeerBackupData(
   socket.setTimeout('name' in question ? STALLED_MS : ANSWER_MS, () => socket.destroy(new Error('no response')));
   try {
     await once(socket, 'secureConnect');
-    if (socket.alpnProtocol !== BACKUPS_ALPN_PROTOCOL) throw new Error('it runs an earlier release');
     socket.write(`${JSON.stringify(question)}\n`);
     yield* socket;
   } finally {

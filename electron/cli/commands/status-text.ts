@@ -137,13 +137,6 @@ function lossLines(cluster: ClusterView): string[] {
   ];
 }
 
-function largeWritesLine({ nodes }: ClusterView): string[] {
-  const wereMade = nodes.some(({ sample }) => sample?.hasLargeWrites);
-  return wereMade
-    ? ['large writes: used, so the cluster cannot be downgraded to a release that does not support them']
-    : [];
-}
-
 function alertsLine({ alerts }: ClusterView): string[] {
   if (!alerts?.receivers.length) return [];
   const firing = alerts.firing === null ? 'unknown' : alerts.firing.map(({ title }) => title).join('; ') || 'nothing';
@@ -204,7 +197,6 @@ export function describeCluster(cluster: ClusterView): OutputLines {
     ...backupLines(cluster),
     ...lossLines(cluster),
     ...notAppliedLines(cluster),
-    ...largeWritesLine(cluster),
     ...alertsLine(cluster),
     ...(cluster.cautions ?? []).flatMap((caution) => [
       `caution: ${caution.cause} ${caution.nextStep}`,

@@ -101,31 +101,24 @@ test('if every node refuses every other, the outage is reported', async () => {
   expect(await alertsOf(['a', 'a', 'a'], 'b')).toEqual(outages);
 });
 
-const certificateError = 'CERT_NOT_YET_VALID';
-const released = { kind: 'refused', reason: `its certificate is not of this cluster: ${certificateError}` } as const;
-
-test.for([
-  [['synod/8', 'synod/7'], { ...released, certificateError }],
-  [['synod/7'], released],
-  [[], released],
-] as const)('a peer that offers %j gets a refusal that it can decode', async ([offered, expected]) => {
+test('a refused peer learns what is wrong with its certificate', async () => {
   const [node] = await startNodes([await keysOf(1, { signer: 'a' })]);
   const socket = tls.connect({
     ...(await keysOf(2, { signer: 'a' }, Date.now() + 30 * 86_400_000)),
     host: address,
     port: node!.peerPort,
-    ALPNProtocols: [...offered],
+    ALPNProtocols: ['synod/8'],
     checkServerIdentity: () => undefined,
   });
   const [bytes] = (await once(socket, 'data')) as [Buffer];
   socket.destroy();
-  expect(decodePeerFrame(bytes.subarray(FRAME_LENGTH_BYTES))).toEqual(expected);
+  const refusal = decodePeerFrame(bytes.subarray(FRAME_LENGTH_BYTES));
+  expect(refusal.kind === 'refused' && linkProblemOfRefusal(refusal)).toBe('peerClockBehind');
 });
 
-test('the text of a refusal is read only if an earlier release sent it', () => {
-  expect(linkProblemOfRefusal({ ...released, reason: 'reworded', certificateError }, 'certificateErrors')).toBe(
-    'peerClockBehind',
+test('only the code in a refusal counts, not its text', () => {
+  expect(linkProblemOfRefusal({ kind: 'refused', reason: 'CERT_NOT_YET_VALID' })).toBe('refusedByPeer');
+  expect(linkProblemOfRefusal({ kind: 'refused', reason: '', certificateError: 'CERT_HAS_EXPIRED' })).toBe(
+    'ownCertificate',
   );
-  expect(linkProblemOfRefusal(released, 'certificateErrors')).toBe('refusedByPeer');
-  expect(linkProblemOfRefusal(released, 'checkedWrites')).toBe('peerClockBehind');
 });

@@ -5,7 +5,7 @@ import { encodeCommand } from '../../../cluster-node/kv/command.ts';
 import { loadNodeConfig } from '../../../cluster-node/server/startup/load-config.ts';
 import { PutRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { open } from '../../../cluster-node/storage/storage-under-test.ts';
-import { COMMIT_OF, releasedBundle } from '../../fixtures/released-bundle.ts';
+import { PREVIOUS_RELEASE, releasedBundle } from '../../fixtures/released-bundle.ts';
 import { createTestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
 
@@ -38,28 +38,30 @@ async function writeLog({ configPath, member: { nodeId, memberSlot } }: TestNode
   await storage.close();
 }
 
-const mixes = (['0.5.0', '0.6.0'] as const).flatMap((release) =>
-  (['the returning node', 'its peers'] as const).map((where) => ({ release, where })),
+const places = ['the returning node', 'its peers'] as const;
+
+test.for(places)(
+  'it catches up from a snapshot with the previous release on %s',
+  { timeout: 240_000 },
+  async (where) => {
+    const released = releasedBundle(PREVIOUS_RELEASE);
+    const cluster = await createTestCluster(3, { heartbeatMs: 100, electionTimeoutMs: 2000 });
+    onTestFinished(() => cluster.close());
+    const returning = cluster.node(3);
+    const others = [cluster.node(1), cluster.node(2)];
+    await Promise.all([writeLog(returning, SLOTS.returning), ...others.map((node) => writeLog(node, SLOTS.others))]);
+    for (const node of others) node.start(node.configPath, where === 'its peers' ? released : undefined);
+    const writer = cluster.write(await cluster.leader(others, DEADLINE_MS), 'later');
+    await until('a write', () => writer.acknowledged.size > 0, DEADLINE_MS);
+    for (const node of others)
+      await until('a snapshot', async () => (await node.sample()).snapshotSlot > SLOTS.others, DEADLINE_MS);
+
+    returning.start(returning.configPath, where === 'its peers' ? undefined : released);
+    await until('the start', () => returning.sample(), DEADLINE_MS);
+    await writer.stop();
+    await cluster.level(cluster.nodes, DEADLINE_MS);
+    expect(returning.log).toContain('received a snapshot');
+    const earlier = Array.from({ length: KEYS }, (_, at) => pairAt(SLOTS.others - at));
+    expect(await cluster.missingWrites(returning, new Map([...earlier, ...writer.acknowledged]))).toEqual([]);
+  },
 );
-
-test.for(mixes)('it catches up from a snapshot with $release on $where', { timeout: 240_000 }, async (mix) => {
-  const released = releasedBundle(COMMIT_OF[mix.release]);
-  const cluster = await createTestCluster(3, { heartbeatMs: 100, electionTimeoutMs: 2000 });
-  onTestFinished(() => cluster.close());
-  const returning = cluster.node(3);
-  const others = [cluster.node(1), cluster.node(2)];
-  await Promise.all([writeLog(returning, SLOTS.returning), ...others.map((node) => writeLog(node, SLOTS.others))]);
-  for (const node of others) node.start(node.configPath, mix.where === 'its peers' ? released : undefined);
-  const writer = cluster.write(await cluster.leader(others, DEADLINE_MS), 'later');
-  await until('a write', () => writer.acknowledged.size > 0, DEADLINE_MS);
-  for (const node of others)
-    await until('a snapshot', async () => (await node.sample()).snapshotSlot > SLOTS.others, DEADLINE_MS);
-
-  returning.start(returning.configPath, mix.where === 'its peers' ? undefined : released);
-  await until('the start', () => returning.sample(), DEADLINE_MS);
-  await writer.stop();
-  await cluster.level(cluster.nodes, DEADLINE_MS);
-  expect(returning.log).toContain('received a snapshot');
-  const earlier = Array.from({ length: KEYS }, (_, at) => pairAt(SLOTS.others - at));
-  expect(await cluster.missingWrites(returning, new Map([...earlier, ...writer.acknowledged]))).toEqual([]);
-});

@@ -98,8 +98,8 @@ export class Network {
       if (link.isRefused) return this.#connect(link, number, RETRY_MS);
       Object.assign(link, { known: told, isUp: true, differedAtHello: from.differsFrom(to) });
       link.length.onWelcome();
-      to.comparison.onConnected(from.member, { isEarlier: false });
-      from.comparison.onConnected(to.member, { isEarlier: false });
+      to.comparison.onConnected(from.member);
+      from.comparison.onConnected(to.member);
       this.#ping(link, number);
     });
   }

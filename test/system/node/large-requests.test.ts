@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { MAX_REQUEST_BYTES } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { KvClient } from '../../fixtures/kv-client.ts';
-import { BEFORE_LARGE_WRITES, releasedBundle, hasReleased } from '../../fixtures/released-bundle.ts';
+import { PREVIOUS_RELEASE, releasedBundle, hasReleased } from '../../fixtures/released-bundle.ts';
 import { createTestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
 
@@ -22,13 +22,13 @@ const puts = (prefix: string, length: number) =>
     pb.RequestOp.create({ request: { $case: 'requestPut', value: { key: Buffer.from(`${prefix}/${at}`) } } }),
   );
 
-test('they wait for the end of an upgrade, every node executes them, and an earlier release stops at them', {
+test('every node executes them, whatever its settings and its release', {
   timeout: 180_000,
 }, async ({ skip }) => {
   skip(!hasReleased(), 'the released version is not in this copy of the repository');
   const cluster = await createTestCluster(3, { electionTimeoutMs: 3000, snapshotRule: RULE });
   onTestFinished(() => cluster.close());
-  const released = releasedBundle(BEFORE_LARGE_WRITES);
+  const released = releasedBundle(PREVIOUS_RELEASE);
   const [raised, plain, last] = cluster.nodes as [TestNode, TestNode, TestNode];
   raised.editConfig((config) => Object.assign(config, { maxTxnOps: 2000, maxRequestBytes: MAX_REQUEST_BYTES }));
   // It usually leads, so that the large requests are forwarded to a node without these settings.
@@ -38,12 +38,10 @@ test('they wait for the end of an upgrade, every node executes them, and an earl
   onTestFinished(() => [client, plainClient].forEach((one) => one.close()));
   await cluster.level(cluster.nodes, WAIT_MS);
 
-  // The new nodes delete these in steps.
+  // The nodes delete these in steps.
   for (let round = 0; round < 10; round++) await transact(client, puts(`small/${round}`, 128));
   const deletion = { key: Buffer.from('s'), rangeEnd: Buffer.from('t'), prevKv: false };
   await transact(client, [{ request: { $case: 'requestDeleteRange', value: deletion } }]);
-  await expect(transact(client, puts('many', 129))).rejects.toThrow('node-3 runs an older release');
-  await expect(client.put('large', 'x'.repeat(1.6e6), WAIT_MS)).rejects.toThrow('node-3 runs an older release');
   const fill = () => Promise.all(Array.from({ length: RULE.slotInterval }, () => client.put('filler', '', WAIT_MS)));
   await fill();
   const [own, theirs] = await until('snapshots', () =>
@@ -60,12 +58,9 @@ test('they wait for the end of an upgrade, every node executes them, and an earl
   for (const node of [raised, plain]) await until('a snapshot', async () => (await node.sample()).snapshotSlot >= 2048);
   last.start(last.configPath, released);
   await cluster.level(cluster.nodes, WAIT_MS);
-  expect(last.log).toContain('"msg":"got a snapshot"');
+  expect(last.log).toContain('received a snapshot');
 
-  expect((await raised.sample()).hasLargeWrites).toBe(false);
-  await last.kill();
-  last.start();
-  await until('the upgrade', () => transact(client, puts('many', 2000)), WAIT_MS);
+  await transact(client, puts('many', 2000));
   await expect(transact(client, puts('more', 2001))).rejects.toThrow('too many operations');
   await expect(transact(plainClient, puts('more', 129))).rejects.toThrow('too many operations');
   const value = 'x'.repeat(MAX_REQUEST_BYTES - 100);
@@ -74,15 +69,12 @@ test('they wait for the end of an upgrade, every node executes them, and an earl
   await cluster.level(cluster.nodes, WAIT_MS);
   expect(await plainClient.get('many/1999', { timeoutMs: WAIT_MS })).toBe('');
   expect((await plainClient.get('large', { timeoutMs: WAIT_MS }))?.length).toBe(value.length);
+  const lastClient = cluster.client(last);
+  onTestFinished(() => lastClient.close());
+  expect(await lastClient.get('many/1999', { timeoutMs: WAIT_MS })).toBe('');
 
-  last.signal('SIGTERM');
-  await last.exited();
   // A restarted node does not wait for a member that is down.
-  await raised.kill();
+  await Promise.all([last.kill(), raised.kill()]);
   raised.start();
   await until('a large write', () => transact(client, puts('again', 129)), WAIT_MS);
-  expect([(await raised.sample()).hasLargeWrites, (await plain.sample()).hasLargeWrites]).toEqual([true, true]);
-  last.start(last.configPath, released);
-  expect(await last.exited()).not.toBe(0);
-  expect(last.log).toContain('the command has an unknown kind');
 });

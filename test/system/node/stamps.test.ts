@@ -6,7 +6,6 @@ import { issueCertificate, userLeafRequest } from '../../../electron/engine/stat
 import { endpointOf } from '../../../electron/engine/state/store/records.ts';
 import { base64 } from '../../fixtures/etcd/any-call.ts';
 import { clientOf, etcdctlOf } from '../../fixtures/etcd/node-clients.ts';
-import { hasReleased, releasedBundle } from '../../fixtures/released-bundle.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
 
@@ -92,34 +91,35 @@ it('all nodes know who wrote and when, beside a leader whose clock is a day ahea
   expect((await stampsAt(wrong, 'k')).at(-1)?.atUnixMs).toBeLessThanOrEqual(Date.now());
 });
 
-it.runIf(hasReleased())('recording begins when the last node of 0.3.0 is upgraded', async () => {
+it('recording begins in a cluster that already has data', async () => {
   const snapshotRule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
-  cluster = await createTestCluster(3, { recordChanges: true, snapshotRule });
-  const [first, second, old] = cluster.nodes as [TestNode, TestNode, TestNode];
-  first.start();
-  second.start();
-  old.start(old.configPath, releasedBundle('a4a7e70e'));
-  await cluster.level();
+  cluster = await createTestCluster(3, { snapshotRule });
+  const [first, , last] = cluster.nodes as [TestNode, TestNode, TestNode];
+  await cluster.begin();
   const client = await connect(first);
   const fill = () => Promise.all(Array.from({ length: 1100 }, () => client.put('filler', 'x')));
-  await client.put('k', 'mixed');
+  await client.put('k', 'unrecorded');
   await fill();
   await cluster.level();
   expect(await stampsAt(first, 'k')).toEqual([null]);
 
-  await old.kill();
-  old.start();
+  for (const node of cluster.nodes) {
+    await node.kill();
+    node.editConfig((config) => Object.assign(config, { recordChanges: true }));
+    node.start();
+    await node.ready();
+  }
   await until('recording to begin', async () => {
     const found = await client.inspect('RevisionAt', { unixMs: Date.now(), serializable: false });
     return found.kind === 'known';
   });
   await cluster.level();
-  await client.put('k', 'upgraded');
+  await client.put('k', 'recorded');
   await fill();
   await until('snapshots with stamps', async () => (await cluster.level()).every((one) => one.snapshotSlot >= 2048));
-  await old.kill();
-  old.start();
-  const stamps = await stampsAt(old, 'k');
+  await last.kill();
+  last.start();
+  const stamps = await stampsAt(last, 'k');
   expect(stamps).toEqual([null, expect.objectContaining({ author: expect.objectContaining({ kind: 'console' }) })]);
   expect(await stampsAt(first, 'k')).toEqual(stamps);
   expect((await cluster.level()).flatMap(({ activeAlarms }) => activeAlarms)).toEqual([]);

@@ -12,6 +12,7 @@ import {
   PEER_PROTOCOL_VERSION,
 } from '../../../cluster-node/server/peer/codec.ts';
 import { FrameSplitter } from '../../../cluster-node/server/peer/frame-splitter.ts';
+import { releaseAlpnOptions } from '../../../cluster-node/server/peer/release.ts';
 import {
   createCertificateAuthority,
   issueCertificate,
@@ -54,6 +55,7 @@ function call(pair: KeyPair, bytes: Buffer): Promise<PeerFrame[]> {
     const frames: PeerFrame[] = [];
     const splitter = new FrameSplitter();
     const socket = tls.connect({
+      ...releaseAlpnOptions,
       host: address,
       port: peerPort,
       ca: cluster.authority.certificate,

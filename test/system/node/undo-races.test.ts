@@ -11,7 +11,6 @@ import { runKeyUndo } from '../../../electron/contract/changes/kv/key-undo.ts';
 import { deleteOp, putOp } from '../../../electron/engine/changes/kv/guarded-change.ts';
 import { DEFAULT_ETCD_TIMEOUTS, EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { failureOf } from '../../../electron/engine/state/failures/failure.ts';
-import { COMMIT_OF, hasReleased, releasedBundle } from '../../fixtures/released-bundle.ts';
 import { createTestCluster } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
 import { clusterId, dataConsole } from './data-console.ts';
@@ -29,18 +28,25 @@ it('never overwrites a later change, not even briefly', async () => {
   for (let seed = 1; seed <= SEEDS; seed++) expect(await race(site, seed), `seed ${seed}`).toEqual([]);
 });
 
-it.runIf(hasReleased())('catches the weaker guarantee of 0.4.0', async () => {
-  const site = await start(releasedBundle(COMMIT_OF['0.4.0']));
+it('catches an undo that writes without checking for later changes', async () => {
+  const site = await start();
+  vi.spyOn(EtcdClient.prototype, 'writeUnchanged').mockImplementation(async function (
+    this: EtcdClient,
+    _since,
+    writes,
+  ) {
+    return { written: writes.length, revision: await write(this, writes) };
+  });
   let faults: string[] = [];
   for (let seed = 1; seed <= SEEDS && faults.length === 0; seed++) faults = await race(site, seed);
   expect(faults[0]).toMatch(/overwrote/);
 });
 
-async function start(bundle?: string) {
+async function start() {
   const cluster = await createTestCluster(3, { recordChanges: true });
   onTestFinished(() => cluster.close());
-  for (const node of cluster.nodes) node.start(node.configPath, bundle);
-  return { cluster, bundle, ...(await dataConsole(cluster, REQUEST_BYTES)) };
+  cluster.start();
+  return { cluster, ...(await dataConsole(cluster, REQUEST_BYTES)) };
 }
 type Site = Awaited<ReturnType<typeof start>>;
 
@@ -142,7 +148,7 @@ async function clientAction(
 
 const restarting = new Set<object>();
 
-async function changeLeader({ cluster, bundle }: Site, random: Random): Promise<void> {
+async function changeLeader({ cluster }: Site, random: Random): Promise<void> {
   const isCrash = random.chance(0.3);
   const leader = await cluster.leader();
   const target = (leader.member.memberSlot % 3) + 1;
@@ -150,7 +156,7 @@ async function changeLeader({ cluster, bundle }: Site, random: Random): Promise<
     return void (await leader.admin('transferLeadership', { target, timeoutMs: 2000 }));
   restarting.add(leader);
   await leader.kill();
-  leader.start(leader.configPath, bundle);
+  leader.start();
   restarting.delete(leader);
 }
 

@@ -1,4 +1,4 @@
-/** Users on real nodes: through a killed leader and a restart, with etcdctl, and beside a node of the released version. */
+/** Users on real nodes: through a killed leader and a restart, and with etcdctl. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
@@ -6,8 +6,6 @@ import { CONSOLE_USER } from '../../../cluster-node/shared/contract/clients/cons
 import { base64, enableAuth } from '../../fixtures/etcd/any-call.ts';
 import { clientOf, etcdctlOf } from '../../fixtures/etcd/node-clients.ts';
 import { hasEtcdctl } from '../../fixtures/etcd/real-etcd.ts';
-import { nodeBundle } from '../../fixtures/built.ts';
-import { releasedBundle, hasReleased } from '../../fixtures/released-bundle.ts';
 import { createTestCluster, type TestCluster } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
 
@@ -76,33 +74,3 @@ test.skipIf(!hasEtcdctl)('the steps of the manual (skipped: no etcdctl where it 
   expect(await etcdctl('--user root:sésame auth disable')).toBe('Authentication Disabled');
   expect(await etcdctl('get app/x')).toBe('app/x\n1');
 });
-
-test.skipIf(!hasReleased())(
-  'a released node never gets an entry with users (skipped: without the history of the repository)',
-  async () => {
-    cluster = await createTestCluster(3, calm);
-    const released = releasedBundle();
-    const old = cluster.node(3);
-    for (const node of cluster.nodes) node.start(node.configPath, node === old ? released : nodeBundle);
-    await cluster.node(1).ready();
-    const client = await clientOf(cluster, cluster.node(1));
-    const addRole = () => client.must('auth/role/add', { name: `r${Date.now()}` });
-    await expect.poll(() => addRole().catch(String), { timeout: WAIT_MS }).toContain('node-3 runs an older release');
-    await until('a write', () => client.must('kv/put', own), WAIT_MS);
-    await cluster.level(cluster.nodes, WAIT_MS);
-    await old.kill();
-    old.start();
-    await cluster.level(cluster.nodes, WAIT_MS);
-    await until(
-      'node-3 connected again',
-      async () => (await cluster.node(1).sample()).peers.every((peer) => peer.connected),
-      WAIT_MS,
-    );
-    await old.kill();
-    await until('the first role', addRole, WAIT_MS);
-    await cluster.level([cluster.node(1), cluster.node(2)], WAIT_MS);
-    old.start(old.configPath, released);
-    await until('its refusal', () => old.log.includes('node-3 runs an older release'), WAIT_MS);
-    expect(old.hasEnded).toBe(false);
-  },
-);

@@ -11,9 +11,6 @@ import { Card } from '../../../ui/card.tsx';
 import { ValueActionRow } from '../../../ui/value-action-row.tsx';
 import { ClusterRecordView } from './shared-record.tsx';
 
-const IRREVERSIBLE =
-  'You cannot downgrade this cluster to Synod 0.1.1 or earlier: it has accepted a write that is too large for those releases (for example, over 1.5 MiB).';
-
 export function SettingsTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId, lastApplied: applied = cluster } = cluster;
   const notApplied = pendingSettingsOf(cluster);
@@ -23,7 +20,6 @@ export function SettingsTab({ cluster }: { cluster: ClusterView }) {
     cluster.lifecycle === 'destroying'
       ? cluster.remedies?.some(({ kind }) => kind === 'abandonChange')
       : !cluster.isBehind && cluster.unfinished.length > (mustFinish ? 1 : 0);
-  const hasLargeWrites = cluster.nodes.some(({ sample }) => sample?.hasLargeWrites);
   const release = useStore(fleetStore, (value) => value?.engineVersion);
   const buttons = (
     <span className="flex gap-1.5">
@@ -70,7 +66,6 @@ export function SettingsTab({ cluster }: { cluster: ClusterView }) {
                     </div>
                   ))}
                 </dl>
-                {hasLargeWrites && <span className="block">{IRREVERSIBLE}</span>}
               </>
             }
             testId="maintain-settings"

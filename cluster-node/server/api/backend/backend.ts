@@ -108,8 +108,6 @@ export interface ClientApiBackend {
   readonly passwords: PasswordHasher;
   /** The release that the member ran when it last connected to this node; null if it never has. */
   releaseOf(member: MemberSlot): PeerRelease | null;
-  /** Whether this node knows that the cluster has executed a large write (kv/check.ts). */
-  readonly hasLargeWrites: boolean;
   /** The minimum duration of a lease. */
   readonly minLeaseSeconds: number;
   /** Whole seconds; null: unknown yet. If another node leads, the lease may end sooner. */

@@ -1,7 +1,6 @@
 /** The sentences are those of the releases 72da461 and d98db04c, and go through the schemas as they would on arrival. */
 import { describe, expect, it } from 'vitest';
 import { parseAddedHostAddress, parseStepVerb } from './earlier-releases.ts';
-import { parseMemberCall } from './member-call.ts';
 import { recordedEventSchema } from './recording.ts';
 
 const DISK_FULL = 'no space left for the log in /d: this node votes for nothing until there is room; free some space';
@@ -24,19 +23,6 @@ describe.each([['recorded', recordedEventSchema]])('a %s event', (_, schema) => 
     expect(event({ kind: 'alarm', alarm, text: DISK_FULL }).alarm).toEqual(alarm);
     expect(event({ kind: 'faultEnded', faultId: 'f-1', text: 'fault f-2 ended: healed' }).faultId).toBe('f-1');
   });
-});
-
-it.each([
-  [{ reason: 'node-4 (member 4) is not connected to the leader' }, 'learnerNotReady'],
-  [
-    { reason: 'node-4 (member 4) has not caught up: it lacks 900 decided slots, at most 512 are allowed' },
-    'learnerNotReady',
-  ],
-  [{ reason: 'node-1 (member 1) is the last voter' }, 'unknown'],
-  [{ reason: 'it is not connected', refusal: 'unsafe' }, 'unsafe'],
-])("a leader's refusal %j is %s", (said, refusal) => {
-  const json = JSON.stringify({ id: 1, outcome: { kind: 'refused', ...said } });
-  expect(parseMemberCall({ kind: 'memberCall', json })).toMatchObject({ outcome: { refusal } });
 });
 
 it('finds the verb of a stored step, and the address in the audit', () => {

@@ -6,7 +6,6 @@
  * with the same words, so a test keeps these words in them.
  */
 import type { AlarmKind } from '../common/alarms.ts';
-import type { MemberChangeRefusal } from '../cluster/configuration.ts';
 
 export function parseAlarmKind(text: string): AlarmKind {
   if (text.includes('votes for nothing')) return 'diskFull';
@@ -28,11 +27,6 @@ export function withParsedEventFields<Event extends EventFacts & { kind: string;
   return { ...event, faultId: faultId ?? /^fault (\S+) /.exec(text)?.[1] };
 }
 
-/** Parses the leader's reason for refusing a forwarded membership change. */
-export function parseMemberChangeRefusal(reason: string): MemberChangeRefusal {
-  return /is not connected|has not caught up/.test(reason) ? 'learnerNotReady' : 'unknown';
-}
-
 /** Extracts the verb from a step of a stored operation. A drill's steps read "3. restart follower". */
 export function parseStepVerb(step: string): string | undefined {
   if (['Start', 'Restart', 'Start node', 'Restart node'].includes(step)) return 'start';
@@ -42,14 +36,4 @@ export function parseStepVerb(step: string): string | undefined {
 /** Extracts the address from the outcome of an audit entry that added a host. */
 export function parseAddedHostAddress(outcome: string): string | undefined {
   return /@([^@]+), port \d+$/.exec(outcome)?.[1];
-}
-
-const CERTIFICATE_REFUSED = 'its certificate is not of this cluster: ';
-
-/** The released `refused` frame has only a text field, so OpenSSL's code is embedded in it the same way in every release. */
-export const formatCertificateRefusal = (code: string) => `${CERTIFICATE_REFUSED}${code}`;
-
-/** null: the peer refused something other than the certificate. */
-export function parseCertificateError(reason: string): string | null {
-  return reason.startsWith(CERTIFICATE_REFUSED) ? reason.slice(CERTIFICATE_REFUSED.length) : null;
 }

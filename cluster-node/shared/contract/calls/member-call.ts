@@ -1,7 +1,6 @@
 /** How a node asks the leader for a membership change, and the answer. These are not Paxos messages. */
 import * as z from 'zod';
 import { memberChangeRefusalSchema, configurationChangeSchema, memberSchema } from '../cluster/configuration.ts';
-import { parseMemberChangeRefusal } from './earlier-releases.ts';
 import { leaderSiteCallSchema } from '../cluster/leader-site.ts';
 import { leaseGrantorCallSchema } from '../cluster/lease-grantors.ts';
 import { logChecksumReportSchema } from '../cluster/log-report.ts';
@@ -12,9 +11,7 @@ import { fairSharingReportSchema } from '../clients/client-limits.ts';
 
 const memberChangeOutcomeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('changed'), members: z.array(memberSchema) }),
-  z
-    .object({ kind: z.literal('refused'), refusal: memberChangeRefusalSchema.optional(), reason: z.string() })
-    .overwrite((refused) => ({ refusal: parseMemberChangeRefusal(refused.reason), ...refused })),
+  z.object({ kind: z.literal('refused'), refusal: memberChangeRefusalSchema, reason: z.string() }),
   z.object({ kind: z.literal('notLeader') }),
   /** The change may still be decided. */
   z.object({ kind: z.literal('unknown') }),
@@ -61,7 +58,7 @@ const memberCallSchema = z.union([
 ]);
 export type MemberCall = z.infer<typeof memberCallSchema>;
 
-/** Only the thread for alerts reads the text. Nodes of earlier releases ignore it. */
+/** Only the thread for alerts reads the text. */
 const memberGossipSchema = z.object({ alerts: z.string() });
 export type MemberGossip = z.infer<typeof memberGossipSchema>;
 /** A call is recognized by its field names, because a union would build an error for each schema that does not match. */
@@ -70,7 +67,7 @@ const forms = [...memberCallSchema.options, memberGossipSchema].map((schema) => 
   fields: Object.keys(schema.shape),
 }));
 
-/** A `MemberCall` on a connection between nodes. Only for peers of the current release (peer/release.ts). */
+/** A `MemberCall` on a connection between nodes. */
 export interface MemberCallFrame {
   readonly kind: 'memberCall';
   readonly json: string;

@@ -227,7 +227,7 @@ export const inspectionCalls = {
       undoneAt: z.array(z.object({ revision: count, keys: count, of: count })),
     }),
   },
-  /** The names of the members that are known to lack `WriteUnchanged`. Nodes before 0.5.0 lack this method too. */
+  /** The members that lack `WriteUnchanged`: always none. A console that asks and gets no answer undoes less safely. */
   OlderMembers: { request: reading, answer: z.object({ names: z.array(z.string()) }) },
   /** Adds up the leases that a client has granted up to the slot `grantedUpTo`. */
   GrantedLeases: {

@@ -1,12 +1,12 @@
 /**
  * Settings that an operator chooses for all nodes of a cluster. Each may be absent, and none changes how a log entry is
- * executed. So nodes with different settings, or of a release that ignores them, work together.
+ * executed. So nodes with different settings work together.
  */
 import * as z from 'zod';
 
 const HOUR_MS = 3_600_000;
 
-/** etcd's defaults. Nodes of earlier releases execute no request that exceeds either of them. */
+/** etcd's defaults. A request that exceeds either of them is marked as large in the log. */
 export const DEFAULT_MAX_TXN_OPS = 128;
 export const DEFAULT_MAX_REQUEST_BYTES = 1.5 * 2 ** 20;
 /** An entry must fit into one frame between nodes and one segment of the log, which have 16 MiB. */

@@ -113,9 +113,9 @@ export function quorumSizesOf(configuration: Configuration): NonNullable<QuorumS
 
 /**
  * Why a change was not made. `busy` and `learnerNotReady` are temporary; `invalid`: it does not fit the members;
- * `unsafe`: the quorums would not intersect or not be reached; `unknown`: a refusal of another release.
+ * `unsafe`: the quorums would not intersect or not be reached; `unknown`: a refusal that this program does not know.
  */
 export const memberChangeRefusalSchema = z
-  .enum(['notLeader', 'busy', 'learnerNotReady', 'invalid', 'unsafe', 'olderRelease', 'unknown'])
+  .enum(['notLeader', 'busy', 'learnerNotReady', 'invalid', 'unsafe', 'unknown'])
   .catch('unknown');
 export type MemberChangeRefusal = z.infer<typeof memberChangeRefusalSchema>;

@@ -1,24 +1,10 @@
-/** What a member's release can do. Each release can do all that those before it could. */
-const peerReleases = [
-  'first',
-  'administration',
-  'largeRequests',
-  'snapshotsByBytes',
-  'logReports',
-  'stamps',
-  'checkedWrites',
-  'certificateErrors',
-] as const;
-
 /**
- * Each release is named after the feature that it added. `administration`: users, roles, alarms, and membership changes
- * by clients.
+ * Says which log entries, snapshots and frames a node understands: all those of its own number and of lower ones.
+ * Two nodes agree on the highest number that both have (server/peer/release.ts).
  */
-export type PeerRelease = (typeof peerReleases)[number];
+export type PeerRelease = number;
 
-export const OWN_PEER_RELEASE: PeerRelease = 'certificateErrors';
+/** The numbers that this node accepts in a peer, highest first. The next is 10: released nodes give 9 another meaning. */
+export const PEER_RELEASES = [8] as const;
 
-/** A member whose release is not known yet (null) supports nothing. */
-export function supportsFeature(release: PeerRelease | null, feature: PeerRelease): boolean {
-  return release !== null && peerReleases.indexOf(release) >= peerReleases.indexOf(feature);
-}
+export const OWN_PEER_RELEASE: PeerRelease = PEER_RELEASES[0];

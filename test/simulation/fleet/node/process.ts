@@ -139,7 +139,6 @@ export class NodeProcess implements Peer {
       machine: state.machine,
       storage: log,
       meters,
-      largeWrites: { wereMade: false },
       duties: this.#duties,
       alerts: undefined,
       host: { report: idleNodeSample.host },

@@ -119,7 +119,6 @@ export class Wiring {
       membership,
       alarms,
       snapshots: { take: nothing },
-      hasOlderMember: () => false,
       check: { onApplied: nothing, onInstalled: nothing, onSnapshotDue: nothing, onSnapshot: nothing },
       onConfiguration: (configuration, fromSlot) => this.links.onConfiguration(configuration, fromSlot),
     });
@@ -163,7 +162,6 @@ export class Wiring {
       gate: { isShut: false, admission: () => null },
       logDisk: new LogDiskMonitor({ dataDir: node.dataDir, storage, alarms, logger }),
       memory: this.memory,
-      largeWrites: { wereMade: false },
       memberChanges: new MemberChangeForwarder({ ...following, reconfiguring, links, stepDown }),
       metricSources: () => {
         throw new Error('a simulated node has no metrics');

@@ -278,9 +278,8 @@ test("makes etcd's checks of readiness, each also under a path of its own", asyn
     expect((await ask(port, path)).status, path).toBe(200);
 });
 
-test('takes transactions as deep as etcd does, once no member runs a release that cannot decode them', async () => {
+test('takes transactions as deep as etcd does', async () => {
   const node = new SingleMachinePort();
-  node.peerRelease = 'administration';
   const port = await serve(node, { ...defaultClientServerLimits, maxTxnOps: 1000 });
   const nested = (depth: number, op: object) =>
     ask(
@@ -291,10 +290,8 @@ test('takes transactions as deep as etcd does, once no member runs a release tha
   const refusal = (words: string) => ({ status: 400, body: { message: expect.stringContaining(words) } });
   const put = { request_put: { key: base64('a'), value: base64('deep') } };
   const range = { request_range: { key: base64('a') } };
-  expect(await nested(49, put)).toMatchObject(refusal('node-2 runs an older release'));
   expect(await nested(48, put)).toMatchObject({ status: 200, body: { header: { revision: '2' } } });
   expect(JSON.stringify(await nested(127, range))).toContain(base64('deep'));
-  node.peerRelease = 'largeRequests';
   expect(await nested(127, put)).toMatchObject({ status: 200, body: { header: { revision: '3' } } });
   expect(await nested(128, put)).toMatchObject(refusal('nested at most 128 levels deep'));
   expect(await nested(128, range)).toMatchObject(refusal('nested at most 128 levels deep'));
@@ -324,16 +321,4 @@ test('over HTTP/2 a refused body is answered with the cause, and its beginning i
   session.settings({ initialWindowSize: 65_535 });
   expect([(await head)[0], JSON.parse(await answer)]).toMatchObject([{ ':status': 413 }, tooLarge]);
   expect(node.machine.keyCount).toBe(0);
-});
-
-test('after the first large write, a member that has not answered holds back no further one', async () => {
-  const node = new SingleMachinePort();
-  const port = await serve(node, { ...defaultClientServerLimits, maxTxnOps: 1000 });
-  const success = Array.from({ length: 129 }, (_, at) => ({ request_put: { key: base64(`k${at}`) } }));
-  const statuses: number[] = [];
-  for (const release of [null, 'largeRequests', null, 'administration'] as const) {
-    node.peerRelease = release;
-    statuses.push((await ask(port, '/v3/kv/txn', { success })).status);
-  }
-  expect(statuses).toEqual([400, 200, 200, 400]);
 });

@@ -9,7 +9,7 @@ import { AgedNode, THIRTEEN_MONTHS_MS } from '../../../fixtures/aged/aged-node.t
 import { SLOTS } from '../../../fixtures/aged/calm-sample.ts';
 import { TEN_INCIDENTS } from '../../../fixtures/aged/incidents.ts';
 import { searchingConsole } from '../../../fixtures/aged/searching-console.ts';
-import { COMMIT_OF, releasedBundle } from '../../../fixtures/released-bundle.ts';
+import { COMMIT_OF, PREVIOUS_RELEASE, releasedBundle } from '../../../fixtures/released-bundle.ts';
 
 const MINUTE_MS = 60_000;
 const nowUnixMs = Date.UTC(2026, 5, 1, 9, 0, 0);
@@ -43,14 +43,12 @@ it('opens a flight record of 0.4.0 with nothing lost', { timeout: 120_000 }, asy
   for (const [at, dataDir] of dataDirs.entries()) {
     const { samples } = await readFlightRecord(dataDir, whole);
     await new AgedNode(dataDir, at + 1, { ...life, createdAtUnixMs: nowUnixMs }).runUntil(nowUnixMs + MINUTE_MS);
-    // After a downgrade, 0.4.0 reads the continued record too.
-    for (const read of [readFlightRecord, reader.readRecording])
-      expect((await read(dataDir, whole)).samples.slice(0, -1)).toEqual(samples);
+    expect((await readFlightRecord(dataDir, whole)).samples.slice(0, -1)).toEqual(samples);
   }
   expect(await search()).toEqual(expected);
 });
 
-it.for(['0.5.0', '0.6.0'] as const)(
+it.for(['0.5.0', '0.6.0', '0.7.0'] as const)(
   'opens 13 months that %s has recorded, with the detail around problems',
   { timeout: 120_000 },
   async (version) => {
@@ -87,8 +85,10 @@ it.for(['0.5.0', '0.6.0'] as const)(
     const { samples } = await readAsReleased(dataDir, whole);
     expect(samples.length).toBeGreaterThan(THIRTEEN_MONTHS_MS / (60 * MINUTE_MS));
     await new AgedNode(dataDir, 1, { ...life, createdAtUnixMs: nowUnixMs }).runUntil(nowUnixMs + MINUTE_MS);
-    // After a downgrade, the release reads the continued record too.
-    for (const read of [readFlightRecord, readAsReleased])
+    // After a downgrade, the previous release reads the continued record too.
+    for (const read of COMMIT_OF[version] === PREVIOUS_RELEASE
+      ? [readFlightRecord, readAsReleased]
+      : [readFlightRecord])
       expect((await read(dataDir, whole)).samples.slice(0, -1)).toEqual(samples);
   },
 );

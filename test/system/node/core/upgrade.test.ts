@@ -1,23 +1,17 @@
-/** During an upgrade nodes of the released version and of this one are one cluster. */
+/** During an upgrade nodes of the previous release and of this one are one cluster. */
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { DemoWriter } from '../../../../electron/cli/demo/writer.ts';
 import { nodeBundle } from '../../../fixtures/built.ts';
-import {
-  BEFORE_LOG_REPORTS,
-  hasReleased,
-  PREVIOUS_RELEASE,
-  releasedBundle,
-} from '../../../fixtures/released-bundle.ts';
+import { hasReleased, PREVIOUS_RELEASE, releasedBundle } from '../../../fixtures/released-bundle.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
 import { until } from '../../../fixtures/until.ts';
-import { rotateLeader } from '../rotate-leader.ts';
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 30_000 });
 
 const VALUE = 'x'.repeat(100_000);
-/** More than one page, and less than the released version can report. */
+/** More than one page of a promise. */
 const BACKLOG = 50;
 
 let cluster: TestCluster | undefined;
@@ -37,7 +31,7 @@ it.for(hasReleased() ? directions : [])(
   'a $candidate candidate leads with a $acceptor acceptor, over a backlog of undecided writes',
   async ({ candidate, acceptor }) => {
     cluster = await createTestCluster(3, { electionTimeoutMs: 5000 });
-    const bundles = { new: nodeBundle, released: releasedBundle() };
+    const bundles = { new: nodeBundle, released: releasedBundle(PREVIOUS_RELEASE) };
     for (const node of cluster.nodes) node.start(node.configPath, bundles.released);
     await leaveUndecided(cluster);
     const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];
@@ -71,34 +65,33 @@ it.for(hasReleased() ? directions : [])(
   },
 );
 
-it.runIf(hasReleased())(
-  'nodes that compare logs and nodes that do not raise no alarm, and one can go back',
-  async () => {
-    const mixed = await createTestCluster(3, { snapshotRule: { slotInterval: 1024, minBytes: 0, maxSlots: 1024 } });
-    cluster = mixed;
-    const earlier = releasedBundle(BEFORE_LOG_REPORTS);
-    const [first, second] = mixed.nodes as [TestNode, TestNode];
-    const passSnapshot = async (node: TestNode, bundle: string) => {
-      await node.kill();
-      node.start(node.configPath, bundle);
-      const { appliedUpTo } = await node.ready();
-      const writer = mixed.write(node, `after-${appliedUpTo}`, 64);
-      await until('a snapshot', async () => (await node.sample()).snapshotSlot > appliedUpTo, 120_000);
-      await writer.stop();
-      await mixed.level();
-    };
-    for (const node of mixed.nodes) node.start(node.configPath, earlier);
-    await passSnapshot(first, nodeBundle);
-    await passSnapshot(second, nodeBundle);
-    await passSnapshot(first, earlier);
-    for (const node of mixed.nodes) expect(node.log).not.toMatch(/differs|older copy/);
-  },
-);
-
-// The releases between these two are in test/release/node/earlier-releases.test.ts.
-it.runIf(hasReleased()).for(['0.2.0', '0.6.0'] as const)('each node leads while those of %s are replaced', (release) =>
-  rotateLeader(release),
-);
+it.runIf(hasReleased())('each node leads while those of the previous release are replaced', async () => {
+  const mixed = await createTestCluster(3, { recordChanges: true });
+  cluster = mixed;
+  const released = releasedBundle(PREVIOUS_RELEASE);
+  for (const node of mixed.nodes) node.start(node.configPath, released);
+  const acknowledged = new Map<string, string>();
+  for (const [at, upgraded] of mixed.nodes.slice(0, 2).entries()) {
+    await mixed.level();
+    await upgraded.kill();
+    upgraded.start();
+    await mixed.level();
+    for (const node of mixed.nodes) {
+      await until(`${node.member.name} to lead`, async () => {
+        const leader = await mixed.leader();
+        if (leader === node) return true;
+        await leader.admin('transferLeadership', { target: node.member.memberSlot, timeoutMs: 2000 });
+        return false;
+      });
+      const key = `${at}/${node.member.name}`;
+      const client = mixed.client(upgraded);
+      await client.put(key, 'kept', 30_000).finally(() => client.close());
+      acknowledged.set(key, 'kept');
+    }
+    expect((await mixed.level()).flatMap(({ activeAlarms }) => activeAlarms)).toEqual([]);
+    for (const node of mixed.nodes) expect(await mixed.missingWrites(node, acknowledged)).toEqual([]);
+  }
+});
 
 it.runIf(hasReleased())('the previous release is upgraded and downgraded again under load', async () => {
   const snapshotRule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };

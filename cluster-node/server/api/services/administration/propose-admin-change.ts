@@ -1,13 +1,11 @@
-/** Proposes an administrative change. A cluster's first change is refused during an upgrade: old nodes cannot execute it. */
+/** Proposes an administrative change. */
 import { type AdminChange, adminChangeSchema } from '../../../../kv/admin/admin-change.ts';
-import { AdminState } from '../../../../kv/admin/admin-state.ts';
 import { rootOnly } from '../../../../kv/admin/rights.ts';
 import { authErrors, etcdErrors } from '../../../../kv/errors.ts';
 import { DEFAULT_MAX_REQUEST_BYTES } from '../../../../shared/contract/cluster/cluster-settings.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
 import type { GrpcCall } from '../../identity/identified-call.ts';
 import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.ts';
-import { refuseWhileUpgrading } from '../basics/upgrade-guard.ts';
 
 /** Resolves with false if nothing had to change. Rejects with GrpcError. */
 export async function proposeAdminChange(
@@ -20,12 +18,6 @@ export async function proposeAdminChange(
   if (Buffer.byteLength(JSON.stringify(change)) > DEFAULT_MAX_REQUEST_BYTES) throwEtcdError(etcdErrors.requestTooLarge);
   await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
   caller.require(rootOnly);
-  if (!port.machine.admin.isUsed) {
-    // A request that changes nothing stays out of the log, so that the cluster keeps its older formats.
-    const outcome = new AdminState(port.machine.leases).change(change);
-    if (outcome !== true) return outcome && throwEtcdError(outcome);
-    refuseWhileUpgrading(port, 'administration');
-  }
   const by = { user: caller.user(), isPatient: caller.isPatient, call: counted };
   const result = await port.propose({ kind: 'admin', request: change }, timeoutMs, by).catch(rethrowAsGrpcError);
   if (result.kind === 'error') throwEtcdError(result.error);

@@ -1,32 +1,41 @@
-/** Keeps entries out of the log that some member could not execute. */
+/** During a rolling upgrade, keeps entries out of the log that a member on an earlier release could not execute. */
+import type { KvOperation } from '../../../../kv/command.ts';
 import { grpcCode } from '../../../../kv/errors.ts';
-import { supportsFeature, type PeerRelease } from '../../../../shared/contract/cluster/peer-release.ts';
+import { PEER_RELEASES, type PeerRelease } from '../../../../shared/contract/cluster/peer-release.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
-import { throwEtcdError } from '../../transport/grpc/errors.ts';
+import { GrpcError } from '../../transport/grpc/errors.ts';
 
-type Port = Pick<ClientApiBackend, 'members' | 'releaseOf'>;
+const MIN_PEER_RELEASE = Math.min(...PEER_RELEASES);
 
-/** The members that run, or may run, a release before `needed`. */
-export function membersBeforeRelease(port: Port, needed: PeerRelease) {
-  return port.members.filter(({ memberSlot, role }) => {
+/** What a member needs to execute each kind of entry. A new kind needs a new number in `PEER_RELEASES`. */
+export const peerReleaseNeededFor: Record<KvOperation['kind'], PeerRelease> = {
+  put: 8,
+  deleteRange: 8,
+  txn: 8,
+  compact: 8,
+  leaseGrant: 8,
+  leaseRevoke: 8,
+  leaseRenew: 8,
+  leaseEnd: 8,
+  admin: 8,
+  clock: 8,
+};
+
+/** null: all members are known to run `needed` or a later release. */
+export function upgradeRefusalOf(
+  port: Pick<ClientApiBackend, 'members' | 'releaseOf'>,
+  needed: PeerRelease,
+): GrpcError | null {
+  if (needed <= MIN_PEER_RELEASE) return null;
+  const reasons = port.members.flatMap(({ memberSlot, name, role }) => {
     const release = port.releaseOf(memberSlot);
+    if (release !== null) return release < needed ? `${name} runs an older release of Synod` : [];
     // A learner may not have been started yet. If it has an older release it cannot go on, which affects no quorum.
-    return release === null ? role !== 'learner' : !supportsFeature(release, needed);
+    return role === 'learner' ? [] : `the release of ${name} is unknown, because it has not responded`;
   });
-}
-
-/**
- * Throws GrpcError unless all members are known to run `needed` or a later release. `wasUsed`: the log already has such
- * an entry, so all members once ran that release, and a silent member need not be waited for.
- */
-export function refuseWhileUpgrading(port: ClientApiBackend, needed: PeerRelease, wasUsed = false): void {
-  const reasons = membersBeforeRelease(port, needed).flatMap(({ memberSlot, name }) => {
-    if (port.releaseOf(memberSlot) !== null) return `${name} runs an older release of Synod`;
-    return wasUsed ? [] : `the release of ${name} is unknown, because it has not responded`;
-  });
-  if (reasons.length === 0) return;
-  throwEtcdError({
-    code: grpcCode.failedPrecondition,
-    message: `not every member can execute this yet: ${reasons.join('; ')}. Upgrade and start all members, then try again`,
-  });
+  if (reasons.length === 0) return null;
+  return new GrpcError(
+    grpcCode.failedPrecondition,
+    `not every member can execute this yet: ${reasons.join('; ')}. Upgrade and start all members, then try again`,
+  );
 }

@@ -18,7 +18,6 @@ import type { ClientApiBackend } from '../../backend/backend.ts';
 import type { UnaryMethod } from '../../identity/identified-call.ts';
 import { rethrowAsGrpcError, tooManyRequestsError } from '../../transport/grpc/errors.ts';
 import { decodeJsonRequest } from '../basics/unary-method.ts';
-import { membersBeforeRelease } from '../basics/upgrade-guard.ts';
 import { waitUntilApplied } from '../basics/wait-until-applied.ts';
 import { changeActivityOf, listKeyChanges } from './changes.ts';
 import { listKeyFolder } from './folders.ts';
@@ -67,7 +66,7 @@ export function inspectionMethods(port: ClientApiBackend): [string, UnaryMethod]
     method('Changes', inspectionCalls.Changes.request, listKeyChanges),
     method('Activity', inspectionCalls.Activity.request, changeActivityOf),
     method('Undo', inspectionCalls.Undo.request, planUndo),
-    method('OlderMembers', inspectionCalls.OlderMembers.request, olderMembers),
+    method('OlderMembers', inspectionCalls.OlderMembers.request, () => ({ names: [] })),
     method('GrantedLeases', inspectionCalls.GrantedLeases.request, grantedLeases),
     method('Tail', inspectionCalls.Tail.request, tailChanges),
     method('Leases', inspectionCalls.Leases.request, listLeases),
@@ -90,14 +89,6 @@ export async function runTimeSliced<Result>(
     if (step.done) return step.value;
     await nextIteration();
   }
-}
-
-/** Omits members whose release is unknown. If such a member leads with an older release, it refuses the write itself. */
-function olderMembers(port: ClientApiBackend): InspectionAnswer<'OlderMembers'> {
-  const older = membersBeforeRelease(port, 'checkedWrites').filter(
-    ({ memberSlot }) => port.releaseOf(memberSlot) !== null,
-  );
-  return { names: older.map(({ name }) => name) };
 }
 
 function accessOf({ machine }: ClientApiBackend): InspectionAnswer<'Access'> {

@@ -2,7 +2,7 @@
  * etcdserverpb.KV. Changes are replicated and answered once applied here. Reads wait until this node has applied all that
  * was acknowledged before them, unless the caller settles for this node's own state (`serializable`).
  */
-import { checkKvOperation, checkRangeRequest, checkTxn, exceedsLegacyOperationLimits } from '../../../../kv/check.ts';
+import { checkKvOperation, checkRangeRequest, checkTxn, isLargeOperation } from '../../../../kv/check.ts';
 import type { KvOperation } from '../../../../kv/command.ts';
 import { type EtcdError, etcdErrors } from '../../../../kv/errors.ts';
 import type { KvOperationResult } from '../../../../kv/execute.ts';
@@ -21,7 +21,6 @@ import type { GrpcResponse } from '../../transport/grpc/methods.ts';
 import { authorizeAndPropose } from '../basics/authorize-and-propose.ts';
 import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
 import { decodeRequest, unaryMethod, withRequestBytes, methodsOf } from '../basics/unary-method.ts';
-import { refuseWhileUpgrading } from '../basics/upgrade-guard.ts';
 import { answerRange, answerTransaction } from './read-answer.ts';
 
 type ChangeCall = GrpcCall & { readonly requestBytes: number };
@@ -45,10 +44,9 @@ export function kvMethods(
     if (call.requestBytes > maxRequestBytes) throwEtcdError(etcdErrors.requestTooLarge);
     const error = operation.kind === 'txn' ? checkTxn(operation.request, maxTxnOps) : checkKvOperation(operation);
     if (error) reject(call, error);
-    const logged: KvOperation = exceedsLegacyOperationLimits(operation, call.requestBytes)
+    const logged: KvOperation = isLargeOperation(operation, call.requestBytes)
       ? { ...operation, isLarge: true }
       : operation;
-    if (logged.isLarge) refuseWhileUpgrading(port, 'largeRequests', port.hasLargeWrites);
     return authorizeAndPropose(port, logged, call).then((result) => {
       const response = responseIn(result);
       // The change has happened, so the error must not look like a refusal.

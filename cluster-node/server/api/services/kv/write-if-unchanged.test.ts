@@ -109,21 +109,12 @@ test('writes as many keys as fit into one transaction', async () => {
   expect(await undo(3n, writes)).toEqual({ written: writes.length, revision: 4 });
 });
 
-const large = [op.put('a', { value: new Uint8Array(MAX_REQUEST_BYTES / 2) })];
-
-test('marks a large write, so that an older node stops instead of refusing it alone', async () => {
+test('marks a large write in the log', async () => {
   const { node, undo } = await started();
+  const refusal = vi.spyOn(node.machine.admin, 'refusal');
   await undo(3n, [restore('b')]);
-  expect(node.machine.hasExecutedLarge).toBe(false);
-  await undo(3n, large);
-  expect(node.machine.hasExecutedLarge).toBe(true);
-});
-
-test('refuses only a large write while a member runs an older release', async () => {
-  const { node, undo } = await started();
-  vi.spyOn(node.port, 'releaseOf').mockReturnValue('first');
-  await expect(undo(3n, large)).rejects.toThrow('older release');
-  expect(await undo(3n, [restore('a')])).toMatchObject({ written: 1 });
+  await undo(3n, [op.put('a', { value: new Uint8Array(MAX_REQUEST_BYTES / 2) })]);
+  expect(refusal.mock.calls.map(([executed]) => executed.isLarge)).toEqual([undefined, true]);
 });
 
 test.for<[string, bigint, RequestOp[], string | typeof MalformedRequestError]>([

@@ -3,7 +3,7 @@
  * created and deleted again. The leader runs the check on the state that the entry is applied to, and logs a plain
  * transaction.
  */
-import { checkKvOperation, exceedsLegacyOperationLimits } from '../../../../kv/check.ts';
+import { checkKvOperation, isLargeOperation } from '../../../../kv/check.ts';
 import type { KvOperation } from '../../../../kv/command.ts';
 import { type EtcdError, etcdErrors } from '../../../../kv/errors.ts';
 import { revisionError } from '../../../../kv/range.ts';
@@ -18,7 +18,6 @@ import type { UnaryMethod } from '../../identity/identified-call.ts';
 import type { RequestLimits } from '../../limits/server-limits.ts';
 import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.ts';
 import { decodeRequest } from '../basics/unary-method.ts';
-import { refuseWhileUpgrading } from '../basics/upgrade-guard.ts';
 
 interface Write {
   readonly key: Uint8Array;
@@ -36,8 +35,7 @@ export function writeIfUnchangedMethod(
     const all = transactionOf(writes);
     const flaw = writes.length > UNDO_GROUP_SIZE ** 2 ? etcdErrors.tooManyOps : checkKvOperation(all);
     if (flaw) throwEtcdError(flaw);
-    const size = exceedsLegacyOperationLimits(all, bytes.length) ? ({ isLarge: true } as const) : null;
-    if (size) refuseWhileUpgrading(port, 'largeRequests', port.hasLargeWrites);
+    const size = isLargeOperation(all, bytes.length) ? ({ isLarge: true } as const) : null;
     await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
     if (port.status().believedLeader !== port.self.memberSlot) throwEtcdError(etcdErrors.notLeader);
 

@@ -47,7 +47,7 @@ export class LockQueue {
     this.#user = caller.user();
     this.#author = caller.author();
     this.#isPatient = caller.isPatient;
-    // Cap the size at the default limit, because nodes of every release must be able to execute the request.
+    // Cap the size at the default limit, because these writes are never marked as large.
     this.#maxBytes = Math.min(maxRequestBytes, DEFAULT_MAX_REQUEST_BYTES);
   }
 
