@@ -54,8 +54,7 @@ const recoveryPreviewSchema = changePreviewSchema.extend({
   needsAcceptLoss: z.boolean(),
   /** A running node has data in memory that no disk has. If saving that data fails, the recovery requires `acceptLoss`. */
   savesMemory: z.boolean(),
-  /** Missing: the engine is of an earlier release. */
-  consent: recoveryConsentSchema.optional(),
+  consent: recoveryConsentSchema,
 });
 export type RecoveryPreview = z.infer<typeof recoveryPreviewSchema>;
 

@@ -51,8 +51,7 @@ const restorePreviewSchema = changePreviewSchema.extend({
   ageMs: z.number().nullable(),
   /** null: unknown, because no node answers or the source is no file. */
   keys: keyChangesSchema.nullable(),
-  /** Missing: the engine is of an earlier release. */
-  consent: restoreConsentSchema.optional(),
+  consent: restoreConsentSchema,
 });
 export type RestorePreview = z.infer<typeof restorePreviewSchema>;
 

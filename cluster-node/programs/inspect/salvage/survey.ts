@@ -132,7 +132,7 @@ type Times = SalvageSurvey['caughtUp'];
 
 /**
  * Reads from a flight record the times at which its node had every acknowledged write (server/clients/caught-up.ts).
- * Empty for the records of earlier releases, which only say that the node followed a leader.
+ * Following a leader does not count.
  */
 export async function caughtUpTimes(dataDir: string, generation: number, now = recorderTimestampNow()): Promise<Times> {
   const tracks = ['seconds', 'tens'] as const;

@@ -113,7 +113,7 @@ function unchangeable(
   const { name, clusterId, place } = cluster;
   const conflicts = conflictRefusals(operations, { cluster });
   if (conflicts.length > 0) return conflicts;
-  const unfinished = blockingChangeAdvice(nodes.status(clusterId), 'clusterCreate');
+  const unfinished = blockingChangeAdvice(nodes.status(clusterId));
   if (unfinished !== null) return [unfinished];
   const otherPlace = `"place" cannot change: ${name} has ${place}, but the file says ${file.place}. Restore a backup as a new cluster instead.`;
   const refusals = file.place === place ? [] : [advice(otherPlace, { kind: 'restoreBackup' })];

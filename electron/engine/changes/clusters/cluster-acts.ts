@@ -29,7 +29,7 @@ export async function configureCluster(deps: ClusterContext, wanted: ConfigureCl
     refuseIfConflicting(operations, { cluster, askedBy });
     const status = nodes.status(clusterId);
     if (status.behind) throw new FailureError(status.behind);
-    refuseIfUnfinished(blockingChangeAdvice(status, 'clusterCreate'));
+    refuseIfUnfinished(blockingChangeAdvice(status));
     const changed = withWantedSettings(cluster, wanted);
     store.putCluster(changed);
     return changed;

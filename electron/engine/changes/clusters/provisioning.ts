@@ -244,7 +244,7 @@ export async function previewApply(
   const status = deps.nodes.status(cluster.clusterId);
   const outdated = status.behind ? failureAsAdvice(status.behind) : behind;
   if (outdated !== null) return refusedPlan({ ...plan, refusals: [], warnings: [], remedies: [] }, [outdated]);
-  const refusal = blockingChangeAdvice(status, 'clusterCreate');
+  const refusal = blockingChangeAdvice(status);
   if (refusal !== null) return refusedPlan(plan, [refusal]);
   if (plan.hash === null) return plan;
   const agreed = findStoredPlan(deps, cluster.name, plan.hash);

@@ -90,7 +90,7 @@ export function withConflictRefusals(
   const running = findConflictingOperation(deps.operations, { ...plan, askedBy: request.askedBy });
   // A running change is stored in the same way as an unfinished change.
   const isJudged = running || plan.unfinished || cluster === null || !deps.store.getCluster(cluster.clusterId);
-  const unfinished = isJudged ? null : blockingChangeAdvice(deps.nodes.status(cluster.clusterId), plan.kind);
+  const unfinished = isJudged ? null : blockingChangeAdvice(deps.nodes.status(cluster.clusterId));
   const conflicts = change.conflictsAsRefused
     ? [running && describeRunningOperation(running), unfinished]
     : [running && operationConflictError(running, cluster), unfinished && unfinishedChangeError(unfinished)];

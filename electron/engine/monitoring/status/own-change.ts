@@ -23,7 +23,7 @@ export function managedChangeOf(status: ClusterStatus): ManagedChange | null {
   // Skip former members, which result from a finished recovery and are not an unfinished change.
   const shown = unfinished.filter(({ isHidden }) => !isHidden);
   const first = shown.find(({ kind }) => kind !== 'former');
-  const state = unfinished.some(({ blocks }) => blocks) ? 'blocking' : 'interrupted';
+  const state = unfinished.some(({ isBlocking }) => isBlocking) ? 'blocking' : 'interrupted';
   if (first) return { state, clause: first.clause, advice: first.advice, unfinishedAt: shown.indexOf(first) };
   if (held !== undefined) {
     const host = hostNameOf(status, held);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import { healthOf } from './cluster-health.ts';
-import { type ClusterStatus, clusterStatusOf } from './cluster-status.ts';
+import { clusterStatusOf } from './cluster-status.ts';
 import { newestServedGeneration } from './generations.ts';
 import type { DesiredCluster } from './observed-cluster.ts';
 import { type Change, NOW, observedExample } from './observed-under-test.ts';
@@ -19,8 +19,6 @@ function statusOf(cluster: Partial<DesiredCluster>, change: Record<number, Chang
   return clusterStatusOf({ ...example, cluster: { ...example.cluster, lifecycle: 'incomplete', ...cluster } });
 }
 
-const orderBeforeApply = (status: ClusterStatus) => blockingChangeAdvice(status, 'clusterCreate');
-
 const hintsOf = (found: ReturnType<typeof blockingChangeAdvice>) =>
   remediesOf([found]).remedies?.map(({ kind }) => kind) ?? null;
 
@@ -34,7 +32,7 @@ describe('an unfinished restore', () => {
   ] as const)('at the stage %s, is in the way of every change or of none', (stage, cluster, remedies) => {
     const status = statusOf(cluster);
     expect(unfinishedReseed(status.cluster)?.stage).toBe(stage);
-    expect([hintsOf(blockingChangeAdvice(status)), hintsOf(orderBeforeApply(status))]).toEqual([remedies, remedies]);
+    expect(hintsOf(blockingChangeAdvice(status))).toEqual(remedies);
   });
 
   it('is continued with its own arguments', () => {
@@ -50,13 +48,6 @@ describe('an unfinished restore', () => {
     }));
     expect(hintsOf(blockingChangeAdvice({ ...whole, cluster, members }))).toEqual(['continueChange']);
   });
-
-  it('of an earlier release lets only an apply through, and a recovery not even that', () => {
-    const status = statusOf(begun(false));
-    expect([hintsOf(blockingChangeAdvice(status)), orderBeforeApply(status)]).toEqual([['applyPlan'], null]);
-    const beginnings = [{ kind: 'recover', beganAtUnixMs: NOW, hasServed: false }] as const;
-    expect(hintsOf(orderBeforeApply(statusOf({ generation, beginnings })))).toEqual(['recoverCluster']);
-  });
 });
 
 describe('an unfinished destruction', () => {
@@ -66,7 +57,7 @@ describe('an unfinished destruction', () => {
     ['left no note, and all nodes work', {}, {}, ['destroyCluster', 'abandonChange']],
     ['may have deleted a node', {}, gone, ['destroyCluster']],
   ] as const)('that %s is in the way of an apply', (_, cluster, change, remedies) => {
-    expect(hintsOf(orderBeforeApply(statusOf({ ...cluster, lifecycle: 'destroying' }, change)))).toEqual(remedies);
+    expect(hintsOf(blockingChangeAdvice(statusOf({ ...cluster, lifecycle: 'destroying' }, change)))).toEqual(remedies);
   });
 });
 

@@ -2,7 +2,7 @@
 import type { Remedy } from '../../../contract/model/remedies.ts';
 import type { ReseedCommand } from '../../../contract/model/reseed-command.ts';
 import { formatZonedTime } from '../../../shared/times.ts';
-import { type Advice, advice, joinAdvice } from '../../state/failures/pure/advice.ts';
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import { type ReseededCluster, servedState, unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 
@@ -24,16 +24,6 @@ export function describeUnfinishedReseed(cluster: Cluster): Advice | null {
   const remedy = (to: Remedy['kind']) => ({ kind: to, cluster: cluster.name });
   const [abandon, apply] = [remedy('abandonChange'), remedy('applyPlan')];
   const left = `${ofTime} did not finish`;
-  // Only the recovery itself checks whether the lost majority is back.
-  if (command === null && kind === 'recover')
-    return advice(`${left}. Continue the recovery, which ${effect}.`, remedy('recoverCluster'));
-  if (command === null && stage === 'served')
-    return advice(
-      `${left}, but its nodes have already served clients. Apply the plan, which keeps their writes.`,
-      apply,
-    );
-  const undoAdvice = 'The previous data is set aside, and you can roll back to it afterwards.';
-  if (command === null) return advice(`${left}. Apply the plan to continue: it ${effect}. ${undoAdvice}`, apply);
   const goOn = { kind: 'continueChange', cluster: cluster.name, command } as const;
   switch (stage) {
     case 'served':
@@ -69,14 +59,6 @@ export function assessUnfinishedReseed(
   const [found, said] = [unfinishedReseed(cluster), describeUnfinishedReseed(cluster)];
   if (found === null || said === null) return null;
   const { stage, command } = found;
-  if (command === null)
-    return {
-      said,
-      refusal: joinAdvice([
-        'An earlier release started this change, so it can only be finished and then undone.',
-        said,
-      ]),
-    };
   const goOn = { kind: 'continueChange', cluster: cluster.name, command } as const;
   const refusal = advice(
     'The new data has already been served to clients, so the change cannot be abandoned. Continue the change, and then undo it.',

@@ -52,8 +52,8 @@ export interface UnfinishedWork {
   readonly stored?: UnfinishedChange | undefined;
   /** The status omits this change, because another change comes first or none of its steps has begun. */
   readonly isHidden?: boolean;
-  /** The kinds of changes that this unfinished change blocks. */
-  readonly blocks?: 'all' | 'allButApply' | false;
+  /** Other changes are refused until this one has ended. */
+  readonly isBlocking?: boolean;
   /** What abandoning the change does. Default: nothing. */
   readonly ifAbandoned?: string | undefined;
   /** Why the change cannot be abandoned. */
@@ -108,9 +108,8 @@ export function workToAbandon(unfinished: readonly UnfinishedWork[]): Unfinished
 }
 
 /** What must be continued or abandoned before a change of this kind. null: nothing. */
-export function blockingChangeAdvice(status: ClusterStatus, kind?: Operation['kind']): Advice | null {
-  const isBlocking = ({ blocks }: UnfinishedWork) => blocks === 'all' || (blocks && kind !== 'clusterCreate');
-  return unfinishedWorkOf(status).find(isBlocking)?.advice ?? null;
+export function blockingChangeAdvice(status: ClusterStatus): Advice | null {
+  return unfinishedWorkOf(status).find(({ isBlocking }) => isBlocking)?.advice ?? null;
 }
 
 /** Like `blockingChangeAdvice`, for changes that are allowed during a destruction, or check for it themselves. */
@@ -136,7 +135,7 @@ function destruction(status: ClusterStatus): UnfinishedWork {
   // A destruction by an earlier release or another console left no marker, but if all nodes work, the data is intact.
   const isWhole = voters.length > 0 && working.length === voters.length && members.length >= voters.length;
   const stored = storedAs(status, 'clusterDestroy');
-  const found = { kind: 'destruction', clause: 'its destruction did not finish', blocks: 'all', stored } as const;
+  const found = { kind: 'destruction', clause: 'its destruction did not finish', isBlocking: true, stored } as const;
   if (beforeDestroy === undefined && !isWhole)
     return {
       ...found,
@@ -157,13 +156,10 @@ function reseed(status: ClusterStatus): UnfinishedWork[] {
   const { cluster, members, leaving, hosts } = status;
   const [found, assessed] = [unfinishedReseed(cluster), assessUnfinishedReseed(status)];
   if (found === null || assessed === null) return [];
-  const { kind, stage, command } = found;
+  const { kind, stage } = found;
   const { said, refusal } = assessed;
   const clause = `${RESEEDS[kind]} did not finish`;
   const work = { kind: 'reseed', clause, advice: said, stays: refusal ? [refusal] : [] } as const;
-  const isBlocking = unfinishedGenerationAdvice(cluster) !== null;
-  // The original command's arguments are unknown, so an apply resumes a restore.
-  if (command === null) return [{ ...work, blocks: isBlocking && (kind === 'recover' ? 'all' : 'allButApply') }];
   const waiting = [...members, ...leaving].filter(({ nodeId }) => nodesAwaitingDataRollback(cluster).includes(nodeId));
   if (stage === 'abandoned' && waiting.length > 0 && !waiting.some(({ hostId }) => hosts.get(hostId)?.agentConnected))
     return all('waiting', clause, [said]);
@@ -171,7 +167,7 @@ function reseed(status: ClusterStatus): UnfinishedWork[] {
     {
       ...work,
       stored: storedAs(status, kind === 'recover' ? 'clusterRecover' : 'clusterRestore'),
-      blocks: isBlocking && 'all',
+      isBlocking: unfinishedGenerationAdvice(cluster) !== null,
       ifAbandoned:
         'The nodes start with their previous data. If a write to the new data has been accepted by then, nothing is abandoned.',
     },

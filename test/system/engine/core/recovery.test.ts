@@ -1,5 +1,5 @@
 /**
- * A cluster of an earlier release loses two hosts of three. It is recovered, with interruptions, and its former members
+ * A cluster of the previous release loses two hosts of three. It is recovered, with interruptions, and its former members
  * come back. Later it loses its majority again. The judge is a client that keeps its endpoints and files throughout.
  * Its other branches are in test/system/simulation/core/stories/recovery.ts.
  */
@@ -19,7 +19,7 @@ import { labUp } from '../../../../electron/engine/hosts/lab/lab.ts';
 import { labRootFor } from '../../../../electron/engine/hosts/lab/lab-place.ts';
 import type { LabState } from '../../../../electron/engine/hosts/lab/lab-state.ts';
 import { slowTimeouts } from '../../../fixtures/light.ts';
-import { COMMIT_OF, hasReleased, releasedBundle } from '../../../fixtures/released-bundle.ts';
+import { hasReleased, PREVIOUS_RELEASE, releasedBundle } from '../../../fixtures/released-bundle.ts';
 import { until } from '../../../fixtures/until.ts';
 import {
   buildResources,
@@ -80,12 +80,12 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
   beforeAll(async () => {
     const dist = join(labDir, 'dist');
     resources = withSmallRuntime(await buildResources(dist), dist);
-    earlierBundle = releasedBundle(COMMIT_OF['0.1.1']);
+    earlierBundle = releasedBundle(PREVIOUS_RELEASE);
     const server = { execPath: process.execPath, script: resources.labServerPath ?? '' };
     lab = await labUp({ root: labRootFor(labDir), hosts: 3, server });
     under = await startEngine(
       stateDir,
-      { ...resources, nodeBundlePath: earlierBundle, nodeBundleVersion: '0.1.0' },
+      { ...resources, nodeBundlePath: earlierBundle, nodeBundleVersion: '0.7.0' },
       slowTimeouts,
     );
     const login = { user: lab.user, auth: { kind: 'key', path: lab.clientKeyPath } } as const;
@@ -137,8 +137,8 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
       ['away', false],
       ['away', false],
     ]);
-    expect(account).toMatchObject({ isComplete: false, lostSlots: 0, emptySlots: 0, knownUntilUnixMs: null });
-    expect(warnings.join()).toMatch(/can form a quorum[^]*earlier release does not stop automatically/);
+    expect(account).toMatchObject({ isComplete: false, lostSlots: 0, emptySlots: 0 });
+    expect(warnings.join()).toMatch(/can form a quorum/);
 
     rmSync(join(placeOf(1, survivor.nodeId).dataDir, 'log'), { recursive: true });
     const without = await under.client.recoveries.preview({ clusterId });
@@ -165,14 +165,19 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     expect(cluster.unfinished.join()).toMatch(/node-2 on host-2 is a former member that has not been reached/);
   });
 
-  it('refuses former members of an earlier release, and stops them for good when their hosts answer', async () => {
+  it('stops former members for good when their hosts answer, if they reach no recovered node', async () => {
+    const act = async (kind: 'nodeStop' | 'nodeStart') =>
+      succeeded(
+        under.client,
+        (await under.client.actions.run({ kind, clusterId, nodeId: survivor.nodeId })).operationId,
+      );
+    await act('nodeStop');
     const [, second, third] = clients.nodes as [DemoNode, DemoNode, DemoNode];
     const start = ({ memberSlot, nodeId }: DemoNode) => runByHand(earlierBundle, placeOf(memberSlot, nodeId).config);
     const running = [start(second), start(third)];
     // What the preview warned of.
     await until('the former members serve', () => second.client.put('beside', 'the recovered cluster'));
     expect(await second.client.get('after')).toBeNull();
-    expect(await survivor.client.get('beside')).toBeNull();
     // A node that was started by hand has no supervisor through which a console could stop it.
     await Promise.all(running.map((child) => (child.kill(), once(child, 'exit'))));
     const nodeDir = placeOf(2, second.nodeId).configDir;
@@ -196,8 +201,11 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
       ({ unfinished }) => unfinished.filter((text) => text.includes('permanently stopped')).length === 2,
     );
     await expect(second.client.get('beside', { serializable: true })).rejects.toBeInstanceOf(Error);
-    expect(await exitCodeOf(start(third))).toBe(nodeExitCodes.dataRefused);
+    expect(await exitCodeOf(start(third))).toBe(nodeExitCodes.superseded);
     expect(existsSync(join(placeOf(3, third.nodeId).dataDir, 'log'))).toBe(true);
+    await act('nodeStart');
+    await until('node-1 answers', () => survivor.client.get('after'));
+    expect(await survivor.client.get('beside')).toBeNull();
   });
 
   it('takes a new node in place of a former member', async () => {
@@ -211,7 +219,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     expect(await until('node-4 answers', () => clients.nodes[1]?.client.get('after'))).not.toBeNull();
   });
 
-  it('is recovered from an expired node that cannot start, and a former member of this release stands down by itself', async () => {
+  it('is recovered from an expired node that cannot start, and a former member stands down by itself', async () => {
     const cluster = await clusterWhere(() => true);
     const [, lost] = cluster.nodes;
     const lease = await survivor.client.grantLease(3600);

@@ -1,6 +1,6 @@
 /**
  * Scripts that read a data folder. `synod-node salvage` is this console's program and is sent on standard input. So it
- * works on a host with an earlier release or a read-only disk, and leaves nothing there.
+ * works on a host whose node is not installed, or has a read-only disk, and leaves nothing there.
  */
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';

@@ -46,7 +46,7 @@ export function dataLossReportOf(facts: Facts): DataLossReport {
   const unread = facts.nodes.flatMap(({ trouble, host }) => (trouble === null ? [] : host));
   const lostLabel = unread.length === 0 ? 'Certainly lost' : 'Possibly lost';
   const notRead = `The data on ${formatList(waiting)}. The recovery first installs a runtime there, then reads that data and uses it too. Until then, it is unknown which writes are kept.`;
-  const notKept = 'These writes were read and may have been acknowledged, but they are lost.';
+  const notKept = 'Some writes that may have been acknowledged are on the disks, but cannot be used.';
   const dropped = facts.dropped.length === 0 ? [] : [entry('Not kept', notKept, describeDropped(facts.dropped))];
   if (waiting.length > 0) {
     const read = chosenUpTo === 0 ? [] : [entry('Certainly chosen', describeChosen(facts))];

@@ -40,10 +40,7 @@ export async function findRecoveryFacts(
   const last = cluster.beginnings?.at(-1);
   const hasSeed = last?.seed.isPlanted || existsSync(deps.seeds.pathOf(cluster.clusterId, generationOf(cluster)));
   const stage = unfinishedReseed(cluster)?.stage;
-  // Earlier releases deleted the stored request once the generation was seen to serve.
-  const mayBeOfEarlier = stage === undefined && cluster.lifecycle === 'incomplete';
-  const isUnfinished =
-    stage === 'begun' || ((stage === 'served' || mayBeOfEarlier) && isServing(remains.status) === true);
+  const isUnfinished = stage === 'begun' || (stage === 'served' && isServing(remains.status) === true);
   const isBegun = last?.kind === 'recover' && isUnfinished && hasSeed;
   return {
     ...remains,

@@ -201,13 +201,13 @@ describe('the verdict on a recovery', () => {
   it('requires the loss to be accepted if finishing drops writes', () => {
     const droppedByFinishing = [{ source: all.disks[0]!, slots: [{ from: 7, upTo: 7 }], why: 'behindGap' as const }];
     const { needsAcceptLoss, warnings, consent } = recoveryPreviewOf({ ...all, isBegun: true, droppedByFinishing });
-    expect([needsAcceptLoss, consent?.droppedSlots]).toEqual([true, 1]);
+    expect([needsAcceptLoss, consent.droppedSlots]).toEqual([true, 1]);
     expect(warnings.join()).toContain('1 slot (7) of node-1');
   });
 
   it('finishes an interrupted recovery only if all its nodes can go on', () => {
     const previews = [{ ...all, isBegun: true }, { ...two, isBegun: true }, all].map(recoveryPreviewOf);
-    expect(previews.map(({ consent }) => consent?.continues)).toEqual([true, false, false]);
+    expect(previews.map(({ consent }) => consent.continues)).toEqual([true, false, false]);
     expect(previews[0]).toMatchObject({
       title: 'Finish the recovery of orders',
       losesAll: false,
@@ -226,7 +226,7 @@ describe('logs that differ', () => {
     expect(account?.entries[2]?.details).toEqual([expect.stringMatching(/of node-1 on db1 .* that log differs/)]);
     expect(account).toMatchObject({ isComplete: false, knownUntilUnixMs: null });
     expect(said(facts)?.at(-1)).toMatch(/only one side is kept/);
-    expect(consent?.unused).toEqual([1]);
+    expect(consent.unused).toEqual([1]);
   });
 
   it('refuses while no side is chosen, and goes on as the refusal says', () => {

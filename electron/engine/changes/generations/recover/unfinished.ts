@@ -17,7 +17,7 @@ export function unfinishedReseedRefusals(facts: Facts, continues: boolean): Advi
   const { cluster, nodes, status, without } = facts;
   const { command, stage } = unfinishedReseed(cluster) ?? {};
   const said = [assessUnfinishedReseed({ ...status, cluster })?.said ?? []].flat();
-  if (command && unfinishedGenerationAdvice(cluster) !== null) {
+  if (command !== undefined && unfinishedGenerationAdvice(cluster) !== null) {
     const isSame = isSameReseedCommand(command, { kind: 'recover', without: [...without] }) && stage !== 'abandoning';
     // Allow a different recovery if the begun generation has lost a node: it then cannot be abandoned, and may be
     // impossible to finish.

@@ -14,15 +14,13 @@ const generation = { number: 3, startedAtUnixMs: 1, nextMemberSlot: 4 };
 const restore = { kind: 'restore', file: '/night.backup', sha256: 'a', revisionBump: 1 } as const;
 const undo = { kind: 'undoRestore', generation: 1, revisionBump: 1 } as const;
 
-/** `command` null: an earlier release began a restore. `hasServed` null: the generation has not begun. */
-function interrupted(command: RestoreCommand | null, hasServed: boolean | null): StoredCluster {
-  const beginnings = [
-    { kind: command?.kind ?? 'restore', hasServed, beganAtUnixMs: 1, seed: { sha256: 'a', isPlanted: false } },
-  ];
+/** `hasServed` null: the generation has not begun. */
+function interrupted(command: RestoreCommand, hasServed: boolean | null): StoredCluster {
+  const beginnings = [{ kind: command.kind, hasServed, beganAtUnixMs: 1, seed: { sha256: 'a', isPlanted: false } }];
   return {
     name: 'orders',
     lifecycle: 'incomplete',
-    ...(command && { order: { command, generation, fenced: [] } }),
+    order: { command, generation, fenced: [] },
     ...(hasServed !== null && { generation, beginnings }),
   } as unknown as StoredCluster;
 }
@@ -54,22 +52,6 @@ describe('a restore beside an unfinished one', () => {
     };
     expect(judged(givenUp('abandoning'), undo)).toBe('refused');
     expect(pendingUndoGeneration(givenUp('abandoned'))).toBeNull();
-  });
-
-  it("continues an earlier release's restore that has served, until the cluster was whole again", () => {
-    const left = interrupted(null, true);
-    expect(judged(left, restore)).toBe('continues');
-    expect(judged({ ...left, wasProvisioned: true }, restore)).toBe('begins');
-    expect(judged({ ...left, lifecycle: 'provisioned' }, restore)).toBe('begins');
-  });
-
-  it('continues what an earlier release began with the same backup', () => {
-    const left = interrupted(null, false);
-    expect([restore, { ...restore, sha256: 'b' }, undo].map((one) => judged(left, one))).toEqual([
-      'continues',
-      'refused',
-      'refused',
-    ]);
   });
 
   it('goes back to the generation that was ordered, and not to what that has set aside', () => {

@@ -13,16 +13,8 @@ export function judgeRestoreCommand(cluster: StoredCluster, command: RestoreComm
   const unfinished = unfinishedReseed(cluster);
   if (unfinished === null) return { continues: false, isAnother: false };
   const { stage } = unfinished;
-  const isSame =
-    unfinished.command === null ? isAsBegun(cluster, command) : isSameReseedCommand(unfinished.command, command);
-  const isAnother = !isSame || stage === 'abandoning';
+  const isAnother = !isSameReseedCommand(unfinished.command, command) || stage === 'abandoning';
   return { continues: !isAnother && (stage === 'begun' || stage === 'served'), isAnother };
-}
-
-/** True if the current generation began with this command. Needed because earlier releases did not store the request. */
-function isAsBegun({ beginnings }: StoredCluster, command: RestoreCommand): boolean {
-  const last = beginnings?.at(-1);
-  return last?.kind === command.kind && (command.kind !== 'restore' || last.seed.sha256 === command.sha256);
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Scripts that prevent a node from starting on superseded data, and that undo this. A node of this release rejects a
- * folder with the fence file. Older releases know no generations, but do not start without their superblock.
+ * Scripts that prevent a node from starting on superseded data, and that undo this. A node rejects a folder with the
+ * fence file. The superblock is hidden too, which also works on a full disk.
  */
 import { BACKUP_FOLDER } from '../../../../../cluster-node/shared/contract/services/backups.ts';
 import {

@@ -22,7 +22,6 @@ import {
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { emptyLeaderSiteWarning } from '../../../monitoring/status/leader-site.ts';
 import { plannedDomainTolerance, domainLossWarnings } from '../../../monitoring/status/survival.ts';
-import { unfinishedGenerationAdvice } from '../../../monitoring/status/unfinished-order.ts';
 import { certificateWarnings } from '../../../state/certificates/certificate-dates.ts';
 import { loadDuties } from '../../../state/certificates/duty-secrets.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
@@ -118,7 +117,6 @@ export async function planStoredCluster(
     ...refusalAndWarningFields(
       [],
       [
-        (cluster.order ? null : unfinishedGenerationAdvice(cluster)) ?? [],
         certificateWarnings(cluster, { dates, nowUnixMs: clock() }),
         settingLossWarnings(cluster),
         domainLossWarnings(survival),

@@ -17,12 +17,12 @@ import type { ReseedCommand } from '../../../../contract/model/reseed-command.ts
 import type { GenerationStart, StoredCluster, StoredReseedRequest } from '../records.ts';
 
 /** A `StoredCluster` fits. */
-export interface ReseededCluster extends Pick<StoredCluster, 'lifecycle' | 'wasProvisioned'> {
+export interface ReseededCluster extends Pick<StoredCluster, 'lifecycle'> {
   readonly generation?: Generation | undefined;
   /** How each generation after the first began. */
   readonly beginnings?:
     | readonly (Pick<GenerationStart, 'kind' | 'beganAtUnixMs' | 'hasServed'> & {
-        readonly seed?: Pick<GenerationStart['seed'], 'slot' | 'isPlanted'>;
+        readonly seed?: Pick<GenerationStart['seed'], 'slot'>;
       })[]
     | undefined;
   /** A restore or recovery that has not finished. */
@@ -44,33 +44,16 @@ export interface UnfinishedReseed {
   readonly kind: ReseedCommand['kind'];
   readonly stage: ReseedStage;
   readonly sinceUnixMs: number;
-  /** null: an earlier release began the restore or recovery, and stored no request. */
-  readonly command: ReseedCommand | null;
+  readonly command: ReseedCommand;
 }
 
 export function unfinishedReseed(cluster: ReseededCluster): UnfinishedReseed | null {
   const { order, generation, beginnings } = cluster;
-  if (order === undefined) return leftByEarlierRelease(cluster);
+  if (order === undefined) return null;
   const last = beginnings?.at(-1);
   const begun = generation?.number !== order.generation.number ? 'stopping' : last?.hasServed ? 'served' : 'begun';
   const { command, abandon } = order;
   return { kind: command.kind, stage: abandon ?? begun, sinceUnixMs: order.generation.startedAtUnixMs, command };
-}
-
-/** Earlier releases stored no request and no `takenBackTo`. Their restores stay unfinished even after serving. */
-function leftByEarlierRelease({
-  lifecycle,
-  wasProvisioned,
-  generation,
-  beginnings,
-}: ReseededCluster): UnfinishedReseed | null {
-  const last = beginnings?.at(-1);
-  if (last === undefined) return null;
-  const found = { kind: last.kind, sinceUnixMs: last.beganAtUnixMs, command: null };
-  if (!last.hasServed) return { ...found, stage: 'begun' };
-  const isCutOff = lifecycle === 'incomplete' && !wasProvisioned && last.seed?.isPlanted === false;
-  const isEarlierRestore = last.kind !== 'recover' && generation?.takenBackTo === undefined;
-  return isCutOff && isEarlierRestore ? { ...found, stage: 'served' } : null;
 }
 
 /** `maybe`: a disk has a value of the generation, which may have been acknowledged. Only `yes` supersedes older data. */

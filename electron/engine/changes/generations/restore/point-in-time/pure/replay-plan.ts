@@ -52,7 +52,7 @@ export interface NoReplayPlan {
   readonly after: ArchivePosition | null;
 }
 
-/** Backups of earlier releases name no generation, so each counts as a generation of its own. */
+/** A backup whose position in the log was not recorded counts as a generation of its own, which no segment continues. */
 export function positionOfBackup({
   name,
   generationId = name,
