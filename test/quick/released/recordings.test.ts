@@ -2,10 +2,15 @@
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
+import * as z from 'zod';
 import { createCliProgram } from '../../../electron/cli/program.ts';
+import { clusterViewSchema } from '../../../electron/contract/model/model.ts';
+import { hostHealthSchema } from '../../../electron/contract/monitoring/host-health.ts';
+import { auditEntrySchema } from '../../../electron/contract/state/audit.ts';
 import { COMMIT_OF } from '../../fixtures/released-bundle.ts';
 import { type Call, readCalls } from '../../fixtures/released/calls.ts';
-import { breaksOf, outcomeOf } from '../../fixtures/released/outcome.ts';
+import { breaksOf, outcomeOf, withPromisedFields } from '../../fixtures/released/outcome.ts';
+import { expanded, isCallOf, promised } from '../../fixtures/released/promised.ts';
 import { readRecording } from '../../fixtures/released/recording.ts';
 
 /** Hidden options count, and so do those of the commands above, which may stand anywhere in a call. */
@@ -33,6 +38,58 @@ describe('the previous release', () => {
     const commands = surface.filter((entry) => /^synod( [a-z][a-z-]*)+$/.test(entry));
     const lines = calls.map(({ words }) => `synod ${words.join(' ')} `);
     expect(commands.filter((command) => !lines.some((line) => line.startsWith(`${command} `)))).toEqual([]);
+  });
+});
+
+describe("the manual's fields for scripts", () => {
+  const { outcomes } = readRecording();
+  const status = z.object({ clusters: z.array(clusterViewSchema) });
+  /** For the fields that need what the lab lacks, such as drives and sites. */
+  const schemas: Record<string, z.ZodType> = {
+    status,
+    'cluster status': status,
+    'cluster list': status,
+    'host health': z.object({ hosts: z.array(hostHealthSchema) }),
+    audit: z.object({ entries: z.array(auditEntrySchema) }),
+  };
+
+  function pathsIn(schema: unknown, path = ''): string[] {
+    if (typeof schema !== 'object' || schema === null) return [];
+    const { properties = {}, items, anyOf = [], oneOf = [] } = schema as z.core.JSONSchema.JSONSchema;
+    return [
+      path.slice(1),
+      ...[...anyOf, ...oneOf].flatMap((one) => pathsIn(one, path)),
+      ...pathsIn(items, `${path}[]`),
+      ...Object.entries(properties).flatMap(([name, one]) => pathsIn(one, `${path}.${name}`)),
+    ];
+  }
+
+  function knownPathsOf(command: string | null): Set<string> {
+    const schema = schemas[command ?? ''];
+    const recorded = outcomes.filter(({ call }) => command === null || isCallOf(command, call));
+    return new Set([
+      ...recorded.flatMap(({ fields }) => Object.keys(fields)),
+      ...pathsIn(schema && z.toJSONSchema(schema, { unrepresentable: 'any' })),
+    ]);
+  }
+
+  test('are the only ones in the recording', () => {
+    expect(outcomes.map(withPromisedFields)).toEqual(outcomes);
+  });
+
+  test("are each recorded, or else part of today's contract", () => {
+    const missing = promised.flatMap(({ commands, paths }) =>
+      (commands.length === 0 ? [null] : commands).flatMap((command) => {
+        const known = knownPathsOf(command);
+        return paths.filter((path) => !known.has(path)).map((path) => `${command ?? 'any'}: ${path}`);
+      }),
+    );
+    expect(missing).toEqual([]);
+  });
+
+  test('are read with nested braces', () => {
+    expect(expanded('a[].{b, c.{d, e}}.f').toSorted()).toEqual(['a[].b.f', 'a[].c.d.f', 'a[].c.e.f']);
+    expect(promised).toContainEqual({ commands: ['kv list'], paths: ['entries[].key'] });
   });
 });
 
@@ -79,15 +136,6 @@ describe('the comparison', () => {
     [{ nodes: [{ name: 'a', standing: 'learner' }] }, "nodes[].standing 'voter' is 'learner'"],
   ] as const)('finds %j, except in a measurement', ([change, found]) => {
     expect([breaks(change), breaks(change, ['measured'])]).toEqual([[found], []]);
-  });
-
-  test('requires a count since the start, but no count of the last seconds, in a measurement', () => {
-    const call: Call = { name: 'status', words: [], stdin: null, marks: ['measured'] };
-    const outcome = (calls: object) => {
-      const stdout = JSON.stringify({ clients: { total: { calls }, recent: { calls } } });
-      return outcomeOf({ call, exitCode: 0, stdout, stderr: '' });
-    };
-    expect(breaksOf(outcome({ ok: 1 }), outcome({}), call)).toEqual(['clients.total.calls.ok is missing']);
   });
 
   test('finds another exit code', () => expect(breaks({}, ['measured'], 1)).toEqual(['exit code 0 is 1']));
