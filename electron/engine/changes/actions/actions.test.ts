@@ -57,7 +57,7 @@ describe('while an operation is under way', () => {
       store: { cluster: () => ({ ...example.cluster, origin }), listClusters: () => [], getCluster: () => null },
     } as unknown as ActionContext;
     const previews = await Promise.all(actions.map((action) => previewAction(deps, action)));
-    return previews.map(({ refusals }) => refusals.some((reason) => reason.includes('is still running')));
+    return previews.map(({ refusals }) => refusals.some((reason) => reason.includes('is busy with another operation')));
   };
   const begin = (kind: Operation['kind'], about: Partial<OperationSpec> = { clusterId }) =>
     operations.begin({ kind, title: 'Something', ...about }, async (run) => {

@@ -38,7 +38,6 @@ interface Facts {
 
 const act: Change<Action, Facts, ActionContext> = {
   name: 'action',
-  conflictsAsRefused: true,
   observe({ faults, store }: { faults: Pick<FaultAccess, 'observed'>; store: FleetStore }, action) {
     const observed = faults.observed(action.clusterId);
     const status = clusterStatusOf(observed);

@@ -17,7 +17,6 @@ import { type ClusterFileFacts, observeClusterFile, clusterFilePlanOf } from './
 /** The call fails with `badClusterFile`, `refused`, `stalePlan`, `notConfirmed` or `notAgreed`, before any change. */
 export const applyClusterFileChange: Change<ApplyClusterFileRequest, ClusterFileFacts, ClusterFileDeps, null> = {
   name: 'clusterFile',
-  conflictsAsRefused: true,
   observe: observeClusterFile,
   plan(order, facts) {
     const { cluster, steps } = facts;

@@ -30,7 +30,6 @@ function changeOf(
 ): Change<MembershipChangeInput, MembershipFacts, ProvisioningDeps> {
   return {
     name,
-    conflictsAsRefused: true,
     observe: observeMembers,
     plan: (_, facts) => planOf(facts, sequenceOf(facts)),
   };

@@ -19,7 +19,6 @@ import {
   operationConflictError,
   findConflictingOperation,
   conflictsWithOperation,
-  describeRunningOperation,
   unfinishedChangeError,
 } from './conflicts.ts';
 import { consentOf, refuseOutdatedConsent } from './consent.ts';
@@ -81,7 +80,7 @@ export async function observeAndPlanChange(
 export function withConflictRefusals(
   deps: ReadOnlyChangeContext<ChangeRunnerContext>,
   plan: AnyChangePlanOutline,
-  { change, request }: ChangeJob,
+  { request }: ChangeJob,
 ): AnyChangePlanOutline {
   const { cluster, refusals = [] } = plan;
   const behind = behindFor(deps, plan);
@@ -91,9 +90,10 @@ export function withConflictRefusals(
   // A running change is stored in the same way as an unfinished change.
   const isJudged = running || plan.unfinished || cluster === null || !deps.store.getCluster(cluster.clusterId);
   const unfinished = isJudged ? null : blockingChangeAdvice(deps.nodes.status(cluster.clusterId));
-  const conflicts = change.conflictsAsRefused
-    ? [running && describeRunningOperation(running), unfinished]
-    : [running && operationConflictError(running, cluster), unfinished && unfinishedChangeError(unfinished)];
+  const conflicts = [
+    running && operationConflictError(running, cluster),
+    unfinished && unfinishedChangeError(unfinished),
+  ];
   return { ...plan, refusals: [...new Set([...conflicts.filter((one) => one !== null), ...refusals])] };
 }
 

@@ -49,8 +49,6 @@ export interface Change<Order, Facts, Context extends ChangeRunnerContext, Clust
     /** The operation's row for reading the facts. */
     readonly row?: { readonly step: string; detail(facts: Facts): string };
   };
-  /** Reports this change's conflicts as `refused` instead of `busy` or `unfinishedChange`, because scripts expect that. */
-  readonly conflictsAsRefused?: true;
 }
 
 /** A context without the means to change a host: changing scripts, agents, root's shell and the lock. */

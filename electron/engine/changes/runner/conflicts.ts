@@ -59,7 +59,7 @@ export function conflictRefusals(operations: Pick<OperationManager, 'running'>, 
   return other === null ? [] : [describeRunningOperation(other)];
 }
 
-export const describeRunningOperation = ({ title }: Operation) => `"${title}" is still running; wait for it to finish.`;
+const describeRunningOperation = ({ title }: Operation) => `"${title}" is still running; wait for it to finish.`;
 
 /** Throws FailureError `busy`. */
 export function refuseIfConflicting(operations: Pick<OperationManager, 'running'>, claimant: ConflictCandidate): void {

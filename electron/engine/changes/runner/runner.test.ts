@@ -68,7 +68,7 @@ function lockFor(run: ClusterLock['run']): ClusterLock {
   return lock;
 }
 
-type Part = Partial<ChangePlan<ChangeRunnerContext>> & { conflictsAsRefused?: true };
+type Part = Partial<ChangePlan<ChangeRunnerContext>>;
 const step = (
   title: string,
   risk: ChangeStep<ChangeStepContext<ChangeRunnerContext>>['risk'],
@@ -94,15 +94,7 @@ const change: Change<Part, null, ChangeRunnerContext> = {
 };
 
 async function run(order: Part, accepted: AcceptedRisks = {}): Promise<Operation> {
-  return deps.operations.settled(
-    (
-      await beginChange(
-        deps,
-        { ...change, ...(order.conflictsAsRefused && { conflictsAsRefused: true }) },
-        { ...accepted, order },
-      )
-    ).operationId,
-  );
+  return deps.operations.settled((await beginChange(deps, change, { ...accepted, order })).operationId);
 }
 
 /** The failure of the call. Nothing may have happened. */
@@ -232,25 +224,20 @@ describe('the call fails, and nothing happens,', () => {
       message: 'orders is busy with another operation: Back up.',
     });
     expect(await refusal({ touches: { needs: ['node n-1'] } })).toMatchObject({ kind: 'busy' });
-    expect(await refusal({ conflictsAsRefused: true, refusals: ['No.'] })).toMatchObject({
-      kind: 'refused',
-      message: '"Back up" is still running; wait for it to finish. No.',
-    });
     expect(await refusal({ touches: { needs: ['data'] } })).toBeNull();
-    expect(await refusal({ conflictsAsRefused: true }, { askedBy: operationId })).toBeNull();
+    expect(await refusal({}, { askedBy: operationId })).toBeNull();
   });
 
   it('while its lab is taken down, but not beside work on other clusters', async () => {
     other({ clusterId: 'c-00000009' });
     other({ kind: 'labDown' });
     expect(await refusal({ cluster: { ...stored, origin: 'lab' } })).toMatchObject({ kind: 'busy' });
-    expect(await refusal({ conflictsAsRefused: true })).toBeNull();
+    expect(await refusal({})).toBeNull();
   });
 
   it('beside an unfinished order, unless the plan has judged that', async () => {
     lifecycle = 'destroying';
     expect(await refusal({})).toMatchObject({ kind: 'unfinishedChange', nextStep: expect.stringContaining('Destroy') });
-    expect(await refusal({ conflictsAsRefused: true })).toMatchObject({ kind: 'refused' });
     expect(await refusal({ unfinished: 'judged' })).toBeNull();
   });
 

@@ -83,7 +83,7 @@ function setUp() {
       cluster: null,
       lock: 'ignore',
     } as const;
-    const all = { name: 'sequence', conflictsAsRefused: true as const, observe: () => null, plan: () => whole };
+    const all = { name: 'sequence', observe: () => null, plan: () => whole };
     return deps.operations.settled((await beginChange(deps, all, { order: null, why: 'a file' })).operationId);
   };
   return { deps, happened, sequence, writes: () => note('writes') };
@@ -116,7 +116,7 @@ it('is refused beside another operation on its cluster', async () => {
   const { promise, resolve } = Promise.withResolvers<string>();
   deps.operations.begin({ kind: 'clusterBackup', title: 'Back up', clusterId: cluster.clusterId }, () => promise);
   await expect(sequence({ cluster, steps: [] }).finally(() => resolve(''))).rejects.toMatchObject({
-    failure: { kind: 'refused' },
+    failure: { kind: 'busy' },
   });
 });
 
