@@ -236,7 +236,7 @@ module.exports = {
       strictOrder(`${folder}-order-in-node`, `cluster-node/${folder}`, order),
     ),
     ...strictOrder('cli-order', 'electron/cli', cliOrder),
-    ...strictOrder('contract-order', 'electron/contract', [...engineOrder, 'model', 'basics']),
+    ...strictOrder('contract-order', 'electron/contract', [...engineOrder, 'model', 'basics', 'migrations']),
     // `migrations` is at the bottom, but has its own rule, which allows types from above.
     ...strictOrder('engine-order', 'electron/engine', [...engineOrder, 'migrations']).filter(
       ({ name }) => name !== 'engine-order: migrations',

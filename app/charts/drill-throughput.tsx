@@ -37,7 +37,7 @@ export default function DrillThroughput({ seconds, faults, writeGaps, startedAtU
     ...noSubject,
     subject: 'drill',
     faults: faults.map((fault) => markOf(fault.title, fault)),
-    marks: (writeGaps ?? [])
+    marks: writeGaps
       .slice(0, 1)
       .map((gap) => markOf(`Longest write downtime: ${formatDuration(gap.toMs - gap.fromMs)}`, gap)),
   };

@@ -33,7 +33,7 @@ function ActionDialog({ action, onClose }: { action: Action; onClose: () => void
   const [name] = useState(() => cluster?.name ?? 'cluster');
   const destroys = action.kind === 'clusterDestroy';
   const [hasArchive] = useState(
-    () => destroys && cluster?.backups?.settings.store !== undefined && cluster.settings?.recordChanges === true,
+    () => destroys && cluster?.backups.settings.store !== undefined && cluster.settings?.recordChanges === true,
   );
   const [acceptLoss, setAcceptLoss] = useState(false);
   return (

@@ -15,7 +15,7 @@ const fault = (state: FaultView['state'], endedAtUnixMs: number | null = null): 
   state,
   nodes: [],
 });
-const recorded = { title: 'a | b', fromUnixMs: 1000, toUnixMs: null };
+const recorded = { kind: 'partition' as const, nodeIds: [], title: 'a | b', fromUnixMs: 1000, toUnixMs: null };
 
 it('leaves the end open while a fault may be active, and omits faults that were not injected', () => {
   expect(mergeFaultPeriods([fault('unknown')], [])).toMatchObject([{ fromUnixMs: 1000, toUnixMs: null }]);

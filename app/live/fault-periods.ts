@@ -43,8 +43,10 @@ export function mergeFaultPeriods(
 ): readonly FaultPeriod[] {
   const current = reported
     .filter((fault) => fault.state !== 'notInjected')
-    .map(({ faultId, title, injectedAtUnixMs, endedAtUnixMs }) => ({
+    .map(({ faultId, kind, nodes, title, injectedAtUnixMs, endedAtUnixMs }) => ({
       faultId,
+      kind,
+      nodeIds: nodes.map(({ nodeId }) => nodeId),
       title,
       fromUnixMs: injectedAtUnixMs,
       toUnixMs: endedAtUnixMs,

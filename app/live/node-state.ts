@@ -37,13 +37,13 @@ export function nodeDisplayStateOf(
   isCurrent: boolean,
 ): NodeDisplayState {
   const condition = isCurrent ? node.condition : 'unknown';
-  const diagnoses = isCurrent ? (cluster.diagnoses ?? []).filter(({ nodeIds }) => nodeIds.includes(node.nodeId)) : [];
+  const diagnoses = isCurrent ? cluster.diagnoses.filter(({ nodeIds }) => nodeIds.includes(node.nodeId)) : [];
   const [worst] = diagnoses;
   return {
     condition,
     diagnoses,
     trouble: worst === undefined ? null : { word: words[worst.kind] ?? condition, level: worst.level },
-    isWaiting: worst === undefined && condition === 'minority' && (cluster.diagnoses?.length ?? 0) > 0,
+    isWaiting: worst === undefined && condition === 'minority' && cluster.diagnoses.length > 0,
   };
 }
 

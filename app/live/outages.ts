@@ -69,6 +69,6 @@ export function updateOutages(
 }
 
 /** Unknown health is an outage only if the engine has a diagnosis. It has none while connecting or creating the cluster. */
-function isOut({ health, diagnoses = [] }: ClusterView): boolean {
+function isOut({ health, diagnoses }: ClusterView): boolean {
   return health.level === 'bad' || (health.level === 'unknown' && diagnoses.length > 0);
 }

@@ -18,6 +18,8 @@ export function useClusterHealth(cluster: ClusterView): ClusterView['health'] {
             level: 'unknown',
             headline: "Unknown: the console's engine does not respond.",
             detail: `Last known at ${formatTimestamp(knownAt)}: ${health.headline} ${health.detail}`,
+            points: [],
+            pointKinds: [],
           },
     [reached, health, knownAt],
   );

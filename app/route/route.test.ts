@@ -46,10 +46,6 @@ it('opens the overview if the tab is unknown or missing', () => {
   });
 });
 
-it('opens the address of the former tab Changes', () => {
-  expect(parseRoute('#/cluster/c-ab12cd34/changes')).toMatchObject({ tab: 'settings' });
-});
-
 it('ignores the part after "?"', () => {
   expect(parseRoute('#/cluster/c-ab12cd34/nodes?last=1h')).toMatchObject({ clusterId: 'c-ab12cd34', tab: 'nodes' });
 });

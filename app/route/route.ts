@@ -27,9 +27,6 @@ export function clusterPageName(tab: ClusterTab): string {
   return tab === 'nodes' || tab === 'settings' ? name : section;
 }
 
-/** Tabs of earlier releases, and the tab that each of their addresses opens. */
-const formerTabs: ReadonlyMap<string | undefined, ClusterTab> = new Map([['changes', 'settings']]);
-
 export const hostTabs = ['overview', 'hardware', 'journal', 'setup'] as const;
 export type HostTab = (typeof hostTabs)[number];
 
@@ -63,7 +60,7 @@ export function parseRoute(hash: string): Route {
   if (screen === 'host' && id !== '')
     return { screen, hostId: id, tab: hostTabs.find((known) => known === name) ?? 'overview' };
   if (screen !== 'cluster' || id === '') return { screen: plainScreens.find((known) => known === screen) ?? 'fleet' };
-  const tab = clusterTabs.find((known) => known === name) ?? formerTabs.get(name) ?? 'overview';
+  const tab = clusterTabs.find((known) => known === name) ?? 'overview';
   const slot = tab === 'log' && /^[1-9]\d{0,14}$/.test(detail) ? { slot: Number(detail) } : {};
   const key = tab === 'data' && detail !== '' ? { key: decoded(detail) } : {};
   const node = tab === 'journal' && detail !== '' ? { nodeId: detail } : {};

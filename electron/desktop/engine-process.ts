@@ -30,7 +30,7 @@ async function main(): Promise<void> {
   const resources = loadEngineResources(distDir);
   const secrets = createDesktopSecretsClient({ tell, persistent: keepsSecrets === 'keeps-secrets' });
   const engine = await retryJoinOrOpenEngine<ServedEngine>(
-    () => joinEngine({ stateDir, version: resources.nodeBundleVersion, onEnd: () => process.exit(0) }),
+    () => joinEngine({ stateDir, onEnd: () => process.exit(0) }),
     () => openOwnEngine({ stateDir, resources, secrets: secrets.store }),
   );
   const onMessage = ({ data, ports }: ShellEvent) => {
@@ -84,8 +84,6 @@ async function openOwnEngine(options: {
 
 interface Joining {
   readonly stateDir: string;
-  /** Version of this window. */
-  readonly version: string;
   /** Called when the engine or a window's connection to it is lost. */
   readonly onEnd: () => void;
 }
@@ -95,8 +93,8 @@ interface Joining {
  * Returns null when no engine uses this state folder. Throws FailureError when the engine does not answer or has
  * another version.
  */
-async function joinEngine({ stateDir, version, onEnd }: Joining): Promise<ServedEngine | null> {
-  const life = await keepEngineAlive(stateDir, version);
+async function joinEngine({ stateDir, onEnd }: Joining): Promise<ServedEngine | null> {
+  const life = await keepEngineAlive(stateDir);
   if (life === null) return null;
   life.on('close', onEnd);
   return {

@@ -16,14 +16,14 @@ export const INDEPENDENT_CALLS = calls(
   'kv leases access.get access.preview access.change nodes journal terminals health probes lab',
   'events history incidents causes bundles audit drills.reports drills.imitate',
   'hosts.add hosts.trustKey hosts.setWay hosts.label hosts.provideSecret hosts.check hosts.preflight hosts.fix',
-  'clusters.series backups.list restores.lastRehearsals',
+  'backups.list restores.lastRehearsals',
   'cas.request cas.add cas.remove drills.delete',
 );
 
 /** These refuse in their own way, must work nevertheless, or only ask the known nodes. Previews get a warning. */
 export const SELF_GUARDED_CALLS = calls(
   'actions maintenance plans recoveries hosts backups.take backups.configure alerts.change cas.preview cas.change',
-  'clusters.plan clusters.apply clusters.resume clusters.restart clusters.rotateCertificates clusters.configure',
+  'clusters.plan clusters.apply clusters.restart clusters.rotateCertificates clusters.configure',
   'clusters.previewMembers clusters.changeMembers clusters.shared clusters.lookToAdopt clusters.adopt',
   'clusters.create clusters.exportKeys clusters.noteKeysSaved backups.restore backups.scheduled',
   'restores.preview restores.setAside restores.deleteSetAside clients.traffic clients.sizes slots access.certificates',

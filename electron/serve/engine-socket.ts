@@ -15,9 +15,10 @@ import { connectPrivately } from '../engine/state/computer/private-socket.ts';
 import { FailureError } from '../engine/state/failures/failure.ts';
 import {
   CONSOLE_ADDRESS_PATH,
-  CALLER_INTRODUCTION_HEADER,
-  ENGINE_OPENED_BY_HEADER,
-  RECORDS_REASON_HEADER,
+  ENGINE_OWNER_HEADER,
+  OWN_VERSION,
+  otherVersionError,
+  VERSION_HEADER,
 } from './socket-protocol.ts';
 import { engineSocketPath } from './socket-server.ts';
 
@@ -61,15 +62,11 @@ export interface EngineSocketConnection {
   readonly isOver: () => boolean;
   /** A command has opened the engine, not a console. */
   readonly isOfCommand: boolean;
-  /** The engine is from a release before 0.2, and ignores the fields that it does not know. */
-  readonly isEarlier: boolean;
-  /** The engine records only the reasons that are part of a call. */
-  readonly ignoresReason: boolean;
 }
 
 /**
  * Connects to the engine that uses this state folder. Returns null when none runs. Throws FailureError when it does not
- * answer.
+ * answer, or has another version.
  */
 export async function connectToEngine(
   stateDir: string,
@@ -77,13 +74,13 @@ export async function connectToEngine(
 ): Promise<EngineSocketConnection | null> {
   const dialed = await dial(stateDir, caller);
   if (dialed === null) return null;
-  const { socket, ...about } = dialed;
+  const { socket, isOfCommand } = dialed;
   const link = new RPCLink({ websocket: socket as unknown as globalThis.WebSocket });
   return {
     client: createORPCClient(link),
     close: () => socket.close(),
     isOver: () => socket.readyState !== socket.OPEN,
-    ...about,
+    isOfCommand,
   };
 }
 
@@ -94,34 +91,29 @@ export async function openEngineWebSocket(stateDir: string): Promise<WebSocket |
 
 /**
  * A connection that stays open while a console uses another program's engine: it keeps the engine running, and tells
- * when it ends. `version`: the engine must have the console's, or its calls would not match. Throws FailureError.
+ * when it ends. Throws FailureError.
  */
-export async function keepEngineAlive(stateDir: string, version: string): Promise<WebSocket | null> {
-  const engine = await connectToEngine(stateDir);
-  if (engine === null) return null;
-  try {
-    const about = await engine.client.console.about();
-    if (about.engineVersion === version) return (await dial(stateDir, consoleCaller(false)))?.socket ?? null;
-    throw new FailureError({
-      kind: 'engineOfOtherVersion',
-      message: `Another version of Synod uses ${stateDir}: ${about.engineVersion}, started as "${about.startedAs}".`,
-      nextStep: 'Stop that program and try again. The clusters keep running.',
-    });
-  } finally {
-    engine.close();
-  }
+export async function keepEngineAlive(stateDir: string): Promise<WebSocket | null> {
+  return (await dial(stateDir, consoleCaller(false)))?.socket ?? null;
 }
 
-type Dialed = Pick<EngineSocketConnection, 'isOfCommand' | 'isEarlier' | 'ignoresReason'> & {
-  readonly socket: WebSocket;
-};
+async function dial(stateDir: string, caller: EngineCaller) {
+  const opened = await openWebSocket(stateDir, caller.isConsole ? CONSOLE_PATIENCE_MS : COMMAND_PATIENCE_MS);
+  if (opened === null) return null;
+  const { socket, headers } = opened;
+  if (headers[VERSION_HEADER] !== OWN_VERSION) {
+    socket.terminate();
+    throw otherVersionError(stateDir);
+  }
+  socket.send(JSON.stringify(caller));
+  return { socket, isOfCommand: headers[ENGINE_OWNER_HEADER] === 'command' };
+}
 
-async function dial(stateDir: string, caller: EngineCaller): Promise<Dialed | null> {
+async function openWebSocket(stateDir: string, timeoutMs: number) {
   const path = engineSocketPath(stateDir);
   if (!existsSync(path)) return null;
-  const timeout = caller.isConsole ? CONSOLE_PATIENCE_MS : COMMAND_PATIENCE_MS;
   try {
-    return await introduce(await connectPrivately(path, timeout), caller, timeout);
+    return await upgrade(await connectPrivately(path, timeoutMs), timeoutMs);
   } catch (error) {
     const failed = error as NodeJS.ErrnoException;
     if (NOBODY_THERE.has(failed.code)) return null;
@@ -136,22 +128,14 @@ async function dial(stateDir: string, caller: EngineCaller): Promise<Dialed | nu
   }
 }
 
-async function introduce(connection: Socket, caller: EngineCaller, handshakeTimeout: number) {
+async function upgrade(connection: Socket, handshakeTimeout: number) {
   const socket = new WebSocket('ws://localhost/rpc', {
     createConnection: () => connection,
     handshakeTimeout,
-    headers: { [CALLER_INTRODUCTION_HEADER]: 'yes' },
+    headers: { [VERSION_HEADER]: OWN_VERSION },
   });
   const upgraded = Promise.withResolvers<IncomingMessage>();
   socket.once('upgrade', upgraded.resolve);
   await new Promise((resolve, reject) => socket.once('open', resolve).on('error', reject));
-  const { headers } = await upgraded.promise;
-  const openedBy = headers[ENGINE_OPENED_BY_HEADER];
-  if (openedBy !== undefined) socket.send(JSON.stringify(caller));
-  return {
-    socket,
-    isOfCommand: openedBy === 'command',
-    isEarlier: openedBy === undefined,
-    ignoresReason: !(RECORDS_REASON_HEADER in headers),
-  };
+  return { socket, headers: (await upgraded.promise).headers };
 }

@@ -7,7 +7,7 @@ const JOIN_POLL_MS = 100;
 
 /**
  * `join` returns null when there is no engine to join. This waits for one that holds the folder but cannot be joined: it
- * is starting or closing, or belongs to a command of an earlier release.
+ * is starting or closing.
  */
 export async function retryJoinOrOpenEngine<T>(join: () => Promise<T | null>, open: () => Promise<T>): Promise<T> {
   const untilMs = performance.now() + JOIN_TIMEOUT_MS;

@@ -5,12 +5,14 @@ import { RPCHandler } from '@orpc/server/ws';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { Engine } from '../engine/engine.ts';
 import { type EngineCaller, engineCallerSchema } from '../engine/state/computer/caller.ts';
+import { failedCallError } from '../engine/state/failures/failed-calls.ts';
 import { serveRpcClient, MAX_RPC_MESSAGE_BYTES } from './rpc-client.ts';
 import {
   CONSOLE_ADDRESS_PATH,
-  CALLER_INTRODUCTION_HEADER,
-  ENGINE_OPENED_BY_HEADER,
-  RECORDS_REASON_HEADER,
+  ENGINE_OWNER_HEADER,
+  OWN_VERSION,
+  otherVersionError,
+  VERSION_HEADER,
 } from './socket-protocol.ts';
 
 // An import of this module would also load Node's `fetch`.
@@ -28,6 +30,7 @@ export type EngineSocketHandler = (socket: Socket) => Promise<void>;
 
 export function createEngineSocketHandler(
   { router, callers }: Engine,
+  stateDir: string,
   { newUrl, isOfCommand = false }: EngineSocketOptions,
 ): EngineSocketHandler {
   const server = createServer((request, response) => {
@@ -35,10 +38,11 @@ export function createEngineSocketHandler(
     response.writeHead(url === null ? 404 : 200).end(url ?? '');
   });
   const rpc = new RPCHandler(router);
+  const refuse = () => Promise.reject(failedCallError(otherVersionError(stateDir)));
   const admitted = new WeakMap<Socket, EngineCaller>();
   const sockets = new WebSocketServer({ server, maxPayload: MAX_RPC_MESSAGE_BYTES });
   sockets.on('headers', (headers) =>
-    headers.push(`${ENGINE_OPENED_BY_HEADER}: ${isOfCommand ? 'command' : 'console'}`, `${RECORDS_REASON_HEADER}: yes`),
+    headers.push(`${VERSION_HEADER}: ${OWN_VERSION}`, `${ENGINE_OWNER_HEADER}: ${isOfCommand ? 'command' : 'console'}`),
   );
   sockets.on('connection', (webSocket, { headers, socket }) => {
     const admit = (caller: EngineCaller): void => {
@@ -46,8 +50,8 @@ export function createEngineSocketHandler(
       callers.admit(caller);
       serveRpcClient(webSocket, rpc, caller);
     };
-    if (CALLER_INTRODUCTION_HEADER in headers) onIntroduction(webSocket, admit);
-    else admit({ isConsole: true, canAnswer: false, environment: process.env });
+    if (headers[VERSION_HEADER] === OWN_VERSION) onIntroduction(webSocket, admit);
+    else serveRpcClient(webSocket, new RPCHandler(router, { clientInterceptors: [refuse] }));
   });
   return async (socket) => {
     if (socket.destroyed) return;

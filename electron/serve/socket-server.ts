@@ -32,7 +32,7 @@ export async function openEngineSocket(
   const server = await listenPrivately(path, (socket) => {
     socket.on('error', () => socket.destroy());
     reception ??= import('./socket-guests.ts').then(({ createEngineSocketHandler: createGuestHandler }) =>
-      createGuestHandler(engine, options),
+      createGuestHandler(engine, stateDir, options),
     );
     // A guest that cannot be served sees its connection end, and reports that.
     const visit = reception.then((receive) => receive(socket)).catch(() => socket.destroy());

@@ -15,21 +15,16 @@ import { formatTime, formatZonedTime } from './times.ts';
 export const capitalized = (text: string) =>
   text.replace(/^[a-z](?=[a-z]*[ :])(?![a-z]* at [\da-f]*[.:])/, (letter) => letter.toUpperCase());
 
-/** An explanation of an earlier release has only its sentence. */
-export function incidentReportIn({ report, causes, effect }: IncidentExplanation): IncidentReport {
-  const cause = causes.find(({ explains }) => explains !== false);
-  const links = [...(cause?.evidence ?? []), ...(effect ? [effect] : [])].map(({ link }) => link);
-  return (
-    report ?? {
-      title: cause?.title ?? 'No cause is known',
-      effect: effect?.text ?? 'Not known',
-      cause: cause?.title ?? 'Not known',
-      figures: [],
-      timeline: [],
-      series: links.flatMap((link) => (link.kind === 'chart' ? link.keys : [])),
-    }
-  );
-}
+const REPORT_OF_EMPTY_PERIOD: IncidentReport = {
+  title: 'No cause is known',
+  effect: 'Not known',
+  cause: 'Not known',
+  figures: [],
+  timeline: [],
+  series: [],
+};
+
+export const incidentReportIn = ({ report }: IncidentExplanation): IncidentReport => report ?? REPORT_OF_EMPTY_PERIOD;
 
 /** A finding that ends this close to the end of the period may still be present. */
 const UNRESOLVED_MS = 2000;
@@ -45,8 +40,8 @@ export function incidentFindingsByRole({
   toUnixMs,
   verdict,
 }: IncidentExplanation): Record<'reasons' | 'consequences' | 'others' | 'stillDown' | 'todo', CauseFinding[]> {
-  const reasons = causes.filter(({ explains }) => explains !== false);
-  const others = causes.filter(({ explains, isConsequence }) => explains === false && !isConsequence);
+  const reasons = causes.filter(({ explains }) => explains);
+  const others = causes.filter(({ explains, isConsequence }) => !explains && !isConsequence);
   const unresolved = others.filter(
     (one) =>
       verdict !== 'quiet' &&

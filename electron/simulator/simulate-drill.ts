@@ -52,6 +52,7 @@ export function simulateDrill({ text, seed, model, latencies }: SimulatorRequest
       expectations: [],
       ...connectivity(),
       figures: measured(),
+      isWhole: false,
     };
   }
 }

@@ -12,10 +12,7 @@ import { chartStyleOf } from '../chart-styles.ts';
 import type { ChartSpec } from '../use-chart.ts';
 import { lagSeriesKey, lagSpans, REACHED_SLOT_SERIES, withLagSeries } from './progress.ts';
 
-/**
- * Maps a metric to a second metric that shows that the node is alive. A node that reports only the second is idle.
- * Earlier releases do not count calls.
- */
+/** Maps a metric to a second metric that shows that the node is alive. A node that reports only the second is idle. */
 const signsOfLife: Readonly<Record<string, string>> = {
   commitP99Ms: 'decidedUpTo',
   fsyncP99Ms: 'decidedUpTo',

@@ -72,7 +72,7 @@ export function RestorePointPicker({ source }: { source: RestorePointSource }) {
 
 /** Clicking a period selects its cluster, and its end as the restore point. */
 function Periods({ found, source }: { found: ScheduledBackups; source: RestorePointSource }) {
-  const { periods = [], backups, unknown } = found;
+  const { periods, backups, unknown } = found;
   const hasSeveral = new Set(periods.map(({ clusterId }) => clusterId)).size > 1;
   const nameOf = (id: string) => backups.find(({ clusterId }) => clusterId === id)?.clusterName ?? '';
   return (

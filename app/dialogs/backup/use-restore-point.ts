@@ -76,7 +76,7 @@ export function useRestorePoint({
       ? ({ signal }) => awaitReplayResult(engineCalls.restores.replay.call(request, { signal }), setProgress)
       : skipToken,
   });
-  const ids = new Set(found?.periods?.map(({ clusterId }) => clusterId));
+  const ids = new Set(found?.periods.map(({ clusterId }) => clusterId));
   const cluster = isOwn
     ? ownerId
     : ids.size === 1

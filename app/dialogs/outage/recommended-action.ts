@@ -26,7 +26,7 @@ const TRIAL_DOWN = 'The trial hosts are not running. They stop when this compute
 const TEST_IDS: Partial<Record<Remedy['kind'], string>> = { healFaults: 'heal-all', recoverCluster: 'outage-recover' };
 
 export function recommendedActionFor(cluster: ClusterView): RecommendedAction {
-  const { diagnoses = [], health, wayOut, change, hasLostMajority } = cluster;
+  const { diagnoses, health, wayOut, change, hasLostMajority } = cluster;
   if (isTrialClusterDown(cluster))
     return { cause: TRIAL_DOWN, nextStep: 'Start the hosts.', actions: [], runbook: undefined };
   const remedies = wayOut?.remedies ?? [];
@@ -78,7 +78,7 @@ export function recommendedActionInDrill(
   const injected = areFaultsOfDrill ? `, and has injected: ${faults.map((one) => one.title).join('; ')}` : '';
   const cause = `${drill.title} is ${drill.isStopping ? 'stopping' : 'running'}${injected}.`;
   const held = faults.flatMap(({ disables, pausesNodes, nodes }) => (disables || pausesNodes ? nodes : []));
-  const diagnoses = (cluster.diagnoses ?? []).filter(
+  const diagnoses = cluster.diagnoses.filter(
     ({ kind, nodeIds, remedies }) =>
       kind !== 'injectedFault' &&
       !remedies?.some((one) => one.kind === 'healFaults') &&

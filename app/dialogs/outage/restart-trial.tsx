@@ -6,7 +6,7 @@ import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 
 /** The trial's hosts are processes on this computer, so they end when it shuts down. */
-export function isTrialClusterDown({ origin, nodes, diagnoses = [], health }: ClusterView): boolean {
+export function isTrialClusterDown({ origin, nodes, diagnoses, health }: ClusterView): boolean {
   const isOutOfSight = health.level === 'unknown' && diagnoses.some(({ kind }) => kind === 'notReporting');
   return (
     origin === 'lab' &&

@@ -70,7 +70,7 @@ export function ExplainedAnswers(props: {
   const advice = mainAdviceIn(explanation);
   const happened = (
     <p>
-      {explanation.report && main ? `${capitalized(main.text)}.` : explanation.sentence}
+      {main ? `${capitalized(main.text)}.` : explanation.sentence}
       {alsoOn.length > 0 &&
         ` The same happened to ${formatList(alsoOn.map(({ name, hostName }) => `${name} on ${hostName}`))}.`}
       {more > 0 && ` See “Evidence” for ${pluralizeWithCommas(more, 'further cause')}.`}

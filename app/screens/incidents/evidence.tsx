@@ -35,7 +35,7 @@ export function IncidentEvidence(props: {
           <div key={cause.text} className="mb-2 grid gap-1">
             <p className="text-dim">
               <b className="font-medium text-text">{cause.title}:</b> {cause.text}
-              {cause.explains === false &&
+              {!cause.explains &&
                 (reasons.length > 0 || !todo.includes(cause)) &&
                 (cause.isConsequence
                   ? ' (caused by the injected fault)'

@@ -7,6 +7,7 @@ import {
   passphraseSchema,
   type ClusterRecordStatus,
 } from '../../contract/changes/adoption.ts';
+import { undecodedPassphrase } from '../../engine/migrations/key-passphrase.ts';
 import { adoptedNodeColumns } from '../../shared/tables.ts';
 import { defineCommand } from '../parsing/command.ts';
 import { requireConsent } from '../running/consent.ts';
@@ -24,7 +25,7 @@ import {
 import { saveOutputFile } from '../running/output-file.ts';
 import { formatTable } from '../printing/table.ts';
 import { askUser, withPromptLock, isAtTerminal } from '../starting/terminal.ts';
-import { readSecretDecodings, readTextInput, secretFromStdin } from '../parsing/text-input.ts';
+import { readSecretInput, readTextInput, secretFromStdin } from '../parsing/text-input.ts';
 import { formatInstant } from '../printing/times.ts';
 
 export const adoptCommands = [
@@ -82,12 +83,12 @@ export const adoptCommands = [
     async run({ file, ...given }, client, { text: sealed }) {
       if (sealed === '')
         throw new UsageError(`${file} is empty. Export the key again: synod cluster export-keys --out FILE`);
-      const { secret, undecoded } = given.passphraseStdin
-        ? await readSecretDecodings('--passphrase-stdin', 'Passphrase: ')
+      const { secret, bytes } = given.passphraseStdin
+        ? await readSecretInput('--passphrase-stdin', 'Passphrase: ')
         : { secret: await asked('Passphrase: ') };
       const taken = await client.clusters.importKeys({ sealed, passphrase: secret }).catch((error: unknown) => {
-        // An earlier release may have sealed the file.
-        if (undecoded === undefined || toCliFailure(error).kind !== 'wrongPassphrase') throw error;
+        const undecoded = bytes && undecodedPassphrase(bytes, secret);
+        if (!undecoded || toCliFailure(error).kind !== 'wrongPassphrase') throw error;
         return client.clusters.importKeys({ sealed, passphrase: undecoded });
       });
       const text = `This console now has the CA key of ${taken.name}. Fingerprint of the CA: ${taken.authority}`;

@@ -258,17 +258,15 @@ async function findBackups(client: ReadOnlyClient, given: OptionValues<typeof li
     .flatMap(({ backups }) => backups)
     .filter(({ clusterName, clusterId }) => chosen !== null || [undefined, clusterName, clusterId].includes(cluster))
     .map((one) => ({ ...one, isScheduled: true, isThere: true, isKnownOnly: false }));
-  // A running engine of an earlier release does not have this call.
-  const rehearsals =
-    chosen && (await client.restores.lastRehearsals({ clusterId: chosen.clusterId }).catch(() => null));
+  const rehearsals = chosen && (await client.restores.lastRehearsals({ clusterId: chosen.clusterId }));
   const isListed = ({ clusterId }: { clusterId: string }) => scheduled.some((one) => one.clusterId === clusterId);
   return {
     backups: [...byHand.map((one) => ({ ...one, isScheduled: false })), ...scheduled].sort(
       (a, b) => b.createdAtUnixMs - a.createdAtUnixMs,
     ),
     unknown: found.flatMap(({ unknown }) => unknown),
-    periods: found.flatMap(({ periods = [] }) => periods).filter(isListed),
-    gaps: found.flatMap(({ gaps = [] }) => gaps).filter(isListed),
+    periods: found.flatMap(({ periods }) => periods).filter(isListed),
+    gaps: found.flatMap(({ gaps }) => gaps).filter(isListed),
     rehearsals,
   };
 }

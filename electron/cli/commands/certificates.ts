@@ -14,7 +14,7 @@ import {
   printPlannedSteps,
   checkConfirmedName,
 } from '../running/consent.ts';
-import { toCliFailure, printResult, checkEngineSupportsOptions, UsageError } from '../starting/context.ts';
+import { toCliFailure, printResult, UsageError } from '../starting/context.ts';
 import { parseNewName, fetchStoredCluster } from '../parsing/find.ts';
 import { followAndPrintOperation } from '../running/follow.ts';
 import { type OutputLines, joinParagraphs } from '../printing/lines.ts';
@@ -70,7 +70,6 @@ company CAs with different roots. Clients then need new certificate files.`,
       if (hold && !authority) throw new UsageError('--hold can only be used with --authority');
     },
     async run(given, client) {
-      checkEngineSupportsOptions(client, { '--ca': given.ca, '--own-ca': given.ownCa });
       const cluster = await fetchStoredCluster(client, given.cluster);
       const isLost = given.authority === true && cluster.keys?.authorityKey === 'missing';
       const order = {

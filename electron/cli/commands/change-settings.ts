@@ -44,15 +44,12 @@ export async function prepareSettingsChange(
   }
   const plan = await withWaitIndicator('checking the hosts', client.clusters.plan({ clusterId, configure: wanted }));
   throwIfPlanRefused(plan);
-  const { settingChanges } = plan;
-  if (settingChanges === undefined)
-    throw new UsageError('the running console is an earlier release that does not support --apply; close it first');
   if (given.yes && !given.json && plan.changes > 0) printProse(reportPlan(plan, votersOf(cluster)).outcome, 'stderr');
   const agreed = await agreeToPlan(given, cluster, plan, () => describePlanChanges(plan));
   return async () => {
     const saved = await save();
     const applied = await runApply(client, { ...agreed, name, why });
-    return { result: { ...saved, ...applied }, report: reportApplied(applied.operation, settingChanges) };
+    return { result: { ...saved, ...applied }, report: reportApplied(applied.operation, plan.settingChanges ?? []) };
   };
 }
 

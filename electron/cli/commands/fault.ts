@@ -185,8 +185,7 @@ function addClients(text: string, before: readonly string[] = []): string[] {
 async function findCommands(client: ReadOnlyClient, wanted?: string): Promise<void> {
   const { clusters } = await client.fleet.get();
   if (clusters.some(({ faults }) => faults.some(({ faultId }) => faultId === wanted))) return;
-  // An engine of an earlier release lacks the call.
-  await client.drills.findCommands().catch(() => null);
+  await client.drills.findCommands();
 }
 
 /** The name of a fault kind on the command line, such as "slow-disk". */

@@ -74,13 +74,10 @@ type Details = HostHealth & { readonly busiest: Awaited<ReturnType<ReadOnlyClien
 const FIRST_DEVICES_MS = 20_000;
 
 async function detailsOf(client: ReadOnlyClient, hostId: string): Promise<Details> {
-  const busiest = await client.health.busiest({ hostId }).catch(() => ({
-    programs: [],
-    unknown: 'The running console did not return a list; it may be an earlier release.',
-  }));
+  const busiest = await client.health.busiest({ hostId });
   for (const endMs = performance.now() + FIRST_DEVICES_MS; ; await sleep(250)) {
     const health = await client.health.get({ hostId });
-    const mayCome = busiest.unknown === null && health.watches?.length && performance.now() < endMs;
+    const mayCome = busiest.unknown === null && health.watches.length > 0 && performance.now() < endMs;
     if ((health.devices !== undefined && health.sampledAtUnixMs !== null) || !mayCome) return { ...health, busiest };
   }
 }
@@ -98,8 +95,8 @@ async function acceptDrives(client: EngineClient, hostId: string): Promise<void>
 }
 
 function describe(host: Details, name: string): OutputLines {
-  const { disks, drives, syncs, unknowns, reasons, busiest, devices = [], watches = [] } = host;
-  if (host.watches?.length === 0 && host.level === 'unknown')
+  const { disks, drives, syncs, unknowns, reasons, busiest, devices = [], watches } = host;
+  if (watches.length === 0 && host.level === 'unknown')
     return `${name}: unknown. Hosts without nodes are not monitored. To check it: synod host check ${name}`;
   return [
     `${name}: ${host.level}. ${host.headline}`,

@@ -4,7 +4,6 @@ import type { HostChange } from '../../contract/changes/host-change.ts';
 import {
   hostNetworkInputSchema,
   type HostNetwork,
-  hasNetworkOverrides,
   type HostNetworkChange,
   hostNetworkFields,
   hostNetworkOf,
@@ -25,7 +24,6 @@ import {
   printNote,
   planExitCodes,
   printResult,
-  checkEngineSupportsOptions,
   UsageError,
 } from '../starting/context.ts';
 import { findHost, parseNewName } from '../parsing/find.ts';
@@ -147,9 +145,7 @@ Exit code 2 means that you did not confirm the change, or that some nodes are no
     async run(given, client) {
       const change = await changeOf(findHost(await client.fleet.get(), given.host).hostId, given.host, given);
       const preview = await client.hosts.previewChange(change);
-      if (preview.restartsNodes === undefined && hasNetworkOverrides(given)) throw engineTooOld();
-      // An engine of an earlier release omits `restartsNodes`, so infer it. The first step is the login.
-      const { consents, restartsNodes = given.address !== undefined && preview.runs.length > 1 } = preview;
+      const { consents, restartsNodes } = preview;
       await confirmPreview({ ...given, yes: given.yes || !restartsNodes }, preview);
       const { host, operationIds, waiting, remedies } = await client.hosts.change({
         ...change,
@@ -216,13 +212,6 @@ export function hostAuthOf(given: HostLoginOptions): HostAuth {
   if (given.agent) return { kind: 'agent' };
   if (given.passwordStdin) return { kind: 'password' };
   return { kind: 'default' };
-}
-
-/** The error for an engine of an earlier release, which would ignore the options. */
-function engineTooOld(): UsageError {
-  return new UsageError(
-    'the running console is an earlier release that does not support separate node addresses; close it first',
-  );
 }
 
 /** The word "default" removes an address. */
@@ -320,14 +309,9 @@ async function withoutTrace(
 }
 
 async function addHost(client: EngineClient, name: string, given: HostLoginOptions): Promise<HostView> {
-  checkEngineSupportsOptions(client, { '--label': given.label });
   const secret = given.passwordStdin ? await secretFromStdin('--password-stdin', `Password for ${name}: `) : null;
   const wanted = await newHost(client, name, given);
   const view = await client.hosts.add(wanted);
-  if (hasNetworkOverrides(wanted) && !hasNetworkOverrides(view)) {
-    await client.hosts.remove({ hostId: view.hostId, confirmName: name });
-    throw engineTooOld();
-  }
   return secret === null ? view : await client.hosts.provideSecret({ hostId: view.hostId, secret });
 }
 

@@ -155,15 +155,13 @@ on which you run the command is never rebooted.`,
           what: `Files that are still on ${name} will never be cleaned up.`,
           names: [name],
         });
-      // An earlier engine has no preview.
-      const found = given.gone || isUsed ? null : await client.hosts.previewRemoval({ hostId }).catch(() => null);
+      const found = given.gone || isUsed ? null : await client.hosts.previewRemoval({ hostId });
       const { unlisted = [], warnings = [] } = found ?? {};
       if (unlisted.length > 0) {
         const what = `${warnings.join(' ')} Do not take the host down before its nodes are removed from their clusters.`;
         await requireConsent(given, { mode: 'hostWithNodes', what, names: [name] });
       }
-      const isChecked = !isUsed && (given.gone || found !== null);
-      await client.hosts.remove({ hostId, isGone: given.gone ?? false, confirmName: isChecked ? name : null });
+      await client.hosts.remove({ hostId, isGone: given.gone ?? false, confirmName: isUsed ? null : name });
       printResult(given, { ...found }, () => [
         `${given.host} was removed from the fleet. Nothing was changed on the host.`,
         warnings,

@@ -1,5 +1,4 @@
 /** Lists who changed which keys and when, and undoes changes. */
-import { ORPCError } from '@orpc/client';
 import type { ListedKeyChange } from '../../../cluster-node/shared/contract/clients/key-changes.ts';
 import {
   keyPatternProblem,
@@ -99,7 +98,6 @@ export const keyChangeCommands = [
     },
     async run(given, client, filter) {
       const { revision: upTo, ...where } = await resolveKvReadTarget(client, given);
-      await requirePatterns(client, { ...where, ...filter });
       const order = { ...where, ...filter, upTo, limit: given.count };
       const ask = (archive?: ArchiveAccess) => readClusterWithAdvice(client, client.kv.changes, { ...order, archive });
       // A plain listing of the latest changes skips the archived log at first, so that it does not wait for a replay.
@@ -155,7 +153,6 @@ It is safe to run the command again.`,
     }),
     async run(given, client, question) {
       const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
-      await requirePatterns(client, { clusterId, ...question });
       const preview = await callClusterWithAdvice(client, client.kv.previewUndo, { clusterId, ...question });
       const { plan, tallies, change } = preview;
       // With --seen, run even if nothing is left to write. The run finds the previous run's revisions, which are needed to
@@ -203,22 +200,6 @@ function parsePatterns(patterns: string[] = []): string[] {
     if (problem !== null) throw new UsageError(`--match "${pattern}" is not valid: ${problem}`);
   }
   return patterns;
-}
-
-/**
- * Refuses patterns if the engine is too old: it would ignore them and select all keys. Such an engine also lacks
- * `archiveProgress`.
- */
-async function requirePatterns(client: EngineClient, { clusterId, match }: { clusterId: string; match: string[] }) {
-  if (match.length === 0) return;
-  await client.kv.archiveProgress({ clusterId }).catch((error: unknown) => {
-    if (!(error instanceof ORPCError) || error.status !== 404) throw error;
-    throw new CommandFailure({
-      kind: 'engineOfOtherVersion',
-      message: 'An older version of Synod is using this state directory, and it does not support --match.',
-      nextStep: 'Close that console, and run the command again.',
-    });
-  });
 }
 
 function targetOf(

@@ -8,7 +8,6 @@ import {
   loadClusterRequest,
   newClusterOptions,
   checkOptionsMatchCluster,
-  checkEngineSupportsCaOptions,
   checkCaOptionsMatchCluster,
 } from '../parsing/cluster-options.ts';
 import { defineCommand, type CommandArgs } from '../parsing/command.ts';
@@ -99,7 +98,6 @@ async function nameOf(client: EngineClient, text: string | undefined): Promise<s
 
 /** Throws UsageError if the cluster exists, and is not as the options describe it. */
 async function findDescribed(client: EngineClient, name: string, given: NewClusterOptionValues) {
-  checkEngineSupportsCaOptions(client, given);
   const fleet = await client.fleet.get({ follow: name });
   const existing = fleet.clusters.find((one) => one.name === name);
   if (existing !== undefined) {

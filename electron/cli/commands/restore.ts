@@ -7,12 +7,7 @@ import { recoveredNodeColumns } from '../../shared/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../printing/rerun-command.ts';
 import { resolveBackupLocation, openBackup, backupSourceOptions } from '../running/backup-source.ts';
-import {
-  loadClusterRequest,
-  newClusterOptions,
-  checkOptionsMatchCluster,
-  checkEngineSupportsCaOptions,
-} from '../parsing/cluster-options.ts';
+import { loadClusterRequest, newClusterOptions, checkOptionsMatchCluster } from '../parsing/cluster-options.ts';
 import { defineCommand, type CommandArgs, type OptionValues } from '../parsing/command.ts';
 import {
   requireConsent,
@@ -127,7 +122,6 @@ need the backup file.`,
         const source = { kind: 'backup', ...backup } as const;
         return restoreInPlace({ ...given, cluster: name }, client, { source, revisionBump, pinned });
       }
-      checkEngineSupportsCaOptions(client, given);
       const fleet = await client.fleet.get();
       const request = await loadClusterRequest(fleet, name, given);
       const unfinished = fleet.clusters.find((one) => one.name === name && one.lifecycle === 'incomplete');

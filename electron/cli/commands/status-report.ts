@@ -65,8 +65,8 @@ export function statusReport(cluster: ClusterView, hosts: readonly HostView[]): 
 }
 
 /** During an outage, backups and certificates that are still valid can wait. */
-function pointsOf({ health: { detail, points = [detail], pointKinds } }: ClusterView, isOutage: boolean): string[] {
-  return points.filter((_, at) => !(isOutage && ['backup', 'certificatesExpiring'].includes(pointKinds?.[at] ?? '')));
+function pointsOf({ health: { points, pointKinds } }: ClusterView, isOutage: boolean): string[] {
+  return points.filter((_, at) => !(isOutage && ['backup', 'certificatesExpiring'].includes(pointKinds[at] ?? '')));
 }
 
 const faultLine = ({ title, healsAtUnixMs }: FaultView) => `fault: ${title}, until ${formatZonedTime(healsAtUnixMs)}`;
@@ -87,13 +87,13 @@ function risksOf(cluster: ClusterView): Risk[] {
   const { name, health, wayOut, backups, cautions = [], unfinished, remedies, leaderSite, alerts } = cluster;
   const notApplied = notAppliedOf(cluster);
   // The health reports the backups' trouble, which includes a lasting problem. Without one, it reports a fork of the archive.
-  const { loss, trouble } = backups ?? {};
-  const isForkReported = !trouble && health.pointKinds?.includes('backup');
-  const isUnrestorable = loss?.kind === 'unknown' && loss.cause !== undefined && loss.cause !== 'notVerifiedYet';
+  const { loss, trouble } = backups;
+  const isForkReported = !trouble && health.pointKinds.includes('backup');
+  const isUnrestorable = loss.kind === 'unknown' && loss.cause !== undefined && loss.cause !== 'notVerifiedYet';
   const all: (Risk | false | null | undefined)[] = [
     ...unfinished.map((text, at) => !(wayOut?.isOfChange && at === cluster.change?.unfinishedAt) && { text, remedies }),
-    trouble?.condition !== 'backupFailed' && backups?.problem,
-    backups?.warning !== undefined && !isForkReported && { text: backups.warning },
+    trouble?.condition !== 'backupFailed' && backups.problem,
+    backups.warning !== undefined && !isForkReported && { text: backups.warning },
     isUnrestorable && { text: `Data at risk if all hosts are lost: ${describeDataAtRisk(loss, Date.now())}.` },
     health.overload && { ...health.overload, remedies: [{ kind: 'showClients', cluster: name }] },
     ...cautions
@@ -117,20 +117,20 @@ function countStandingSuggestions(cluster: ClusterView): number {
   const { keys, backups, survival = [] } = cluster;
   return [
     keys !== undefined && keys.authorityKey !== 'copied',
-    backups?.inEffect !== undefined && (!takesBackups(backups) || backups.loss?.kind === 'everything'),
+    backups.inEffect !== undefined && (!takesBackups(backups) || backups.loss.kind === 'everything'),
     couldArchiveLog(cluster),
     ...survival.map(({ stopsWrites }) => stopsWrites.length > 0),
   ].filter(Boolean).length;
 }
 
 function backupLine({ backups }: ClusterView): string[] {
-  if (backups?.inEffect === undefined) return [];
+  if (backups.inEffect === undefined) return [];
   if (!takesBackups(backups)) return ['Scheduled backups are off.'];
   const { lastAtUnixMs: last, inEffect, loss } = backups;
   if (last === null) return ['No scheduled backup has been taken yet.'];
   if (last === undefined) return ['The time of the last backup is unknown.'];
   const age = formatDuration(Math.max(1000, roundDuration(Date.now() - last)));
-  const isOnlyOnHosts = loss?.kind === 'everything' || inEffect.every(({ handling }) => handling?.location === null);
+  const isOnlyOnHosts = loss.kind === 'everything' || inEffect.every(({ handling }) => handling?.location === null);
   const location = inEffect.find(({ handling }) => handling?.location)?.handling?.location;
   return [
     `Last backup ${age} ago${isOnlyOnHosts ? ', on the hosts only' : location ? `, destination ${location}` : ''}.`,

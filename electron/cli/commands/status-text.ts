@@ -34,7 +34,7 @@ export function leaderOf({ nodes, leader, quorum }: ClusterView): string {
 function leaderLine(cluster: ClusterView): string {
   const { leader } = cluster;
   const ballot = leader && ` under ballot ${formatBallot(leader.ballot)}, by ${leader.believedBy} of ${leader.asked}`;
-  // Piped output keeps the label of earlier releases, because scripts search for it.
+  // Scripts search piped output for the longer label.
   return `${isTerminal('stdout') ? 'leader' : 'believed leader'}: ${leaderOf(cluster)}${ballot ?? ''}`;
 }
 
@@ -90,7 +90,7 @@ function keysLine({ keys, name }: ClusterView): string[] {
 
 /** The settings that await an apply. null: none. */
 export function notAppliedOf(cluster: ClusterView): string | null {
-  const schedule = cluster.backups?.notApplied;
+  const schedule = cluster.backups.notApplied;
   const settings = pendingSettingsOf(cluster);
   // Without a changed setting, a node may still have missed a change of its duties.
   const wanted = settings.join(', ') || (schedule && `backups ${describeBackupSchedule(schedule)}`);
@@ -104,7 +104,7 @@ function notAppliedLines(cluster: ClusterView): string[] {
 }
 
 function backupLines({ name, backups }: ClusterView): string[] {
-  if (backups?.inEffect === undefined) return [];
+  if (backups.inEffect === undefined) return [];
   if (!takesBackups(backups)) {
     const hints = backups.notApplied ? [] : remedyHintsFor({ remedies: [{ kind: 'scheduleBackups', cluster: name }] });
     return [['backups: off.', ...hints].join(' ')];
@@ -121,8 +121,10 @@ function backupLines({ name, backups }: ClusterView): string[] {
 }
 
 function lossLines(cluster: ClusterView): string[] {
-  const { name, backups: { loss, isLogSent, problem, trouble } = {} } = cluster;
-  if (loss === undefined) return [];
+  const {
+    name,
+    backups: { loss, isLogSent, problem, trouble },
+  } = cluster;
   const line = `data at risk if all hosts are lost: ${describeDataAtRisk(loss, Date.now())}${isLogSent && !trouble && loss.kind === 'since' ? '; log archiving is on' : ''}`;
   if (problem && problem.text !== trouble?.text) return [line, `  ${problem.text} ${problem.nextStep}`];
   if (isTerminal('stdout') && loss.kind === 'everything' && loss.cause === 'noStore')
@@ -145,7 +147,7 @@ function alertsLine({ alerts }: ClusterView): string[] {
 
 function verdictLines(cluster: ClusterView): string[] {
   const { name, clusterId, health, wayOut, change } = cluster;
-  const { headline, detail, level, points = [detail] } = health;
+  const { headline, detail, level, points } = health;
   const head = `${name} (${clusterId}): ${headline}`;
   // Unfinished changes and maintenance have lines of their own.
   const isReportedBelow = wayOut?.isOfChange && change?.state !== 'running' && change?.state !== 'unapplied';

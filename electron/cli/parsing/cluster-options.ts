@@ -20,7 +20,7 @@ import { clientCasIn } from '../../engine/state/certificates/client-trust.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatSynodCommand } from '../printing/rerun-command.ts';
 import type { OptionValues } from './command.ts';
-import { printNote, checkEngineSupportsOptions, UsageError } from '../starting/context.ts';
+import { printNote, UsageError } from '../starting/context.ts';
 import { findHost, parseNewName } from './find.ts';
 import { commaListOption, parseOrThrow, portOption, repeatedOption } from './options.ts';
 import { readCertificateFiles } from './text-input.ts';
@@ -178,11 +178,6 @@ export function checkOptionsMatchCluster(fleet: Fleet, cluster: Existing, given:
 }
 
 const namesOf = (hosts: readonly HostView[]): string => formatList(hosts.map(({ name }) => name));
-
-/** An engine of an earlier release would create the cluster without the given CAs. Throws UsageError. */
-export function checkEngineSupportsCaOptions(client: EngineClient, given: NewClusterOptionValues): void {
-  checkEngineSupportsOptions(client, { '--ca': given.ca, '--client-ca': given.clientCa });
-}
 
 /** Like `checkOptionsMatchCluster`, for the options that name CAs. */
 export async function checkCaOptionsMatchCluster(

@@ -40,14 +40,11 @@ export async function readSecretFile(given: string, option: string): Promise<str
 
 /** The first line of stdin. At a terminal, asks for it without echo. Throws UsageError if there is none. */
 export async function secretFromStdin(option: string, question: string): Promise<string> {
-  return (await readSecretDecodings(option, question)).secret;
+  return (await readSecretInput(option, question)).secret;
 }
 
-/** `undecoded`: the secret as earlier releases read it. They decoded all input as UTF-8, and kept a byte order mark. */
-export async function readSecretDecodings(
-  option: string,
-  question: string,
-): Promise<{ secret: string; undecoded?: string }> {
+/** Like `secretFromStdin`, with the bytes that were piped. */
+export async function readSecretInput(option: string, question: string): Promise<{ secret: string; bytes?: Buffer }> {
   if (isAtTerminal()) {
     const secret = await withPromptLock(() => askUser({ text: question, echo: false }));
     if (secret) return { secret };
@@ -56,8 +53,7 @@ export async function readSecretDecodings(
   const bytes = await readInputBytes('-', MAX_SECRET_FILE_BYTES, `the input for ${option}`);
   const [secret = ''] = decodeText(bytes).split('\n');
   if (secret === '') throw new UsageError(`${option}: stdin was empty`);
-  const [undecoded = ''] = String(bytes).split(/\r?\n/);
-  return undecoded === secret ? { secret } : { secret, undecoded };
+  return { secret, bytes };
 }
 
 /** A file with certificates or a key, as the engine takes it. */

@@ -37,10 +37,6 @@ it('adds each command once, for the same state folder, with names quoted and pla
   expect(nextStepWithHints({ ...failure, nextStep }, ['--state', 'dir'])).toBe(nextStep);
 });
 
-it('leaves out remedies of a later release', () => {
-  expect(remedyHintsFor({ remedies: [{ kind: 'later' as Remedy['kind'] }] }, typed)).toEqual([]);
-});
-
 /** Parses a hint's command like the real program, without running it. Rejects if the parser refuses it. */
 async function parse(hint: string): Promise<void> {
   const program = createCliProgram('', { writeErr: () => {} });

@@ -10,7 +10,7 @@ const routesAt = (level: ClusterView['health']['level']) =>
   recoveryHints(
     {
       name: 'orders',
-      health: { level, headline: '', detail: '' },
+      health: { level, headline: '', detail: '', points: [], pointKinds: [] },
       wayOut: { nextStep: '', remedies, isOfChange: false },
     },
     [],

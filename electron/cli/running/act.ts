@@ -31,7 +31,10 @@ const PASSING = new Set<Action['kind']>(['nodeRestart', 'nodeKill', 'clusterDest
 export async function runAction(
   client: EngineClient,
   action: Action,
-  given: ConsentOptions & { readonly shown?: ActionConsequence['consent']; readonly why?: string | undefined },
+  given: ConsentOptions & {
+    readonly shown?: ActionConsequence['consent'] | undefined;
+    readonly why?: string | undefined;
+  },
 ): Promise<Operation> {
   const consequence = await client.actions.preview(action);
   throwIfRefused(consequence);

@@ -44,7 +44,7 @@ interface Mode {
   readonly needsStdout?: true;
 }
 
-/** The consent modes differ because scripts rely on each command's behaviour in earlier releases. */
+/** The consent modes differ because scripts rely on how each command behaves without a terminal. */
 const modes = {
   question: { by: ['yes', 'confirm'], otherwise: 'refuse', lead: 'To confirm' },
   warning: { by: ['yes', 'confirm'], otherwise: 'warn' },

@@ -66,8 +66,7 @@ export async function awaitProbedClusters(
     nameOrId === undefined ? null : { clusterIds: [findCluster(await client.fleet.get(), nameOrId).clusterId] };
   // The status says itself that the console is behind.
   const observed = narrowed(await readAndWait(client, scope), scope).clusters;
-  // An engine of an earlier release makes no probes.
-  if (!observed.some(({ clients }) => clients !== undefined)) return observed;
+  if (observed.length === 0) return observed;
   await client.probes.settle(nameOrId === undefined ? undefined : { clusterId: observed[0]?.clusterId });
   const { clusters } = await client.fleet.get();
   return clusters.filter(({ clusterId }) => observed.some((one) => one.clusterId === clusterId));

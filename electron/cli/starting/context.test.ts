@@ -1,19 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { ORPCError } from '@orpc/client';
 import { expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { FailureError } from '../../engine/state/failures/failure.ts';
-import { toCliFailure, printFailure, UsageError, withEngine, type withReadOnlyEngine } from './context.ts';
-
-it('keeps a failure and its known remedies if a later release adds a kind of remedy', () => {
-  const { failure } = new FailureError({ kind: 'refused', message: 'No.', host: 'db1', nextStep: 'Remove it.' });
-  const data = { ...failure, remedies: [{ kind: 'later' }, { kind: 'removeLab' }] };
-  expect(toCliFailure(new ORPCError('FAILED', { message: 'No.', data }))).toEqual({
-    ...failure,
-    nextStep: expect.stringMatching(/^Remove it\.\nTo remove the lab: synod .*lab down$/),
-    remedies: [{ kind: 'removeLab' }],
-  });
-});
+import { printFailure, UsageError, withEngine, type withReadOnlyEngine } from './context.ts';
 
 it('indents the lines of a log in a message, and writes their control characters out', () => {
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);

@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import { ORPCError } from '@orpc/client';
 import { optionalWhySchema } from '../../contract/model/call.ts';
 import { type Failure, failureSchema, type HostView } from '../../contract/model/model.ts';
-import { remedySchema } from '../../contract/model/remedies.ts';
 import { type FailureFacts, failureOf } from '../../engine/state/failures/failure.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatRerunCommand, withActualCommandName, type OptionOverrides } from '../printing/rerun-command.ts';
@@ -84,15 +83,6 @@ export class Interrupted extends CommandFailure {
 /** How Ctrl-C stops an operation, by engine client. */
 const stopping = new WeakMap<EngineClient, EngineHandle['stop']>();
 export const engineStopFunctionOf = (client: EngineClient): EngineHandle['stop'] | undefined => stopping.get(client);
-
-const earlier = new WeakSet<EngineClient>();
-
-/** Throws UsageError if any of `options` is set and the running console is an earlier release, which would ignore it. */
-export function checkEngineSupportsOptions(client: EngineClient, options: Record<string, unknown>): void {
-  const given = Object.keys(options).find((flag) => options[flag] !== undefined);
-  if (given !== undefined && earlier.has(client))
-    throw new UsageError(`the running console is an earlier release that does not support ${given}; close it first`);
-}
 
 const repeating = new WeakMap<EngineClient, OptionOverrides>();
 
@@ -176,15 +166,12 @@ async function withEngineOf<T>(
   // Imported late, so that commands without an engine start fast.
   const { joinOrOpenEngine } = await import('./engine.ts');
   for (let attempt = 1; ; attempt++) {
-    const { client, close, stop, isOver, isOfCommand, isEarlier, ignoresReason } = await joinOrOpenEngine(stateDir, {
+    const { client, close, stop, isOver, isOfCommand } = await joinOrOpenEngine(stateDir, {
       canAnswer: isAtTerminal(),
       isOnDemand,
       why,
     });
     stopping.set(client, stop);
-    if (isEarlier) earlier.add(client);
-    if (why && ignoresReason)
-      printNote('warning: the running console is an earlier release, which does not record --why for every command.');
     try {
       await provideSudoPassword(client, { isOnDemand });
       return await answering(client, work);
@@ -251,16 +238,10 @@ export function toCliFailure(error: unknown): Failure {
 function thrownFailure(error: unknown): Failure {
   if (error instanceof CommandFailure) return error.failure;
   if (error instanceof ORPCError) {
-    const parsed = failureSchema.safeParse(withKnownRemedies(error.data));
+    const parsed = failureSchema.safeParse(error.data);
     if (parsed.success) return parsed.data;
   }
   return failureOf(error);
-}
-
-/** A running engine of a later release may know more kinds of remedies. They must not hide the rest of its failure. */
-function withKnownRemedies(data: unknown): unknown {
-  if (typeof data !== 'object' || data === null || !('remedies' in data) || !Array.isArray(data.remedies)) return data;
-  return { ...data, remedies: data.remedies.filter((remedy) => remedySchema.safeParse(remedy).success) };
 }
 
 export function printFailure({ nodeErrors, host, step, command, exitCode, stderr, nextStep, ...full }: Failure): void {

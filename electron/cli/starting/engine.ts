@@ -60,8 +60,6 @@ export interface EngineHandle {
   /** Whether the engine of another process has stopped. */
   readonly isOver: () => boolean;
   readonly isOfCommand: boolean;
-  readonly isEarlier?: boolean;
-  readonly ignoresReason?: boolean;
 }
 
 export async function joinOrOpenEngine(

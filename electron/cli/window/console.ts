@@ -18,7 +18,6 @@ import { openElectronWindow } from './electron-window.ts';
 import { distDir, openEngine, shareEngineUntilClosed } from '../starting/engine.ts';
 import { splitLines } from '../printing/lines.ts';
 import { openAppWindow } from './open-window.ts';
-import { loadEngineResources } from '../starting/resources.ts';
 import { waitForInterrupt } from '../starting/signals.ts';
 import { resolveStateDir } from '../starting/state-dir.ts';
 import { becomeOwnerOfStateDir } from '../starting/state-owner.ts';
@@ -70,7 +69,7 @@ interface Backing {
 function backingOf(stateDir: string, newUrl: () => string | null, onEnd: () => void): Promise<Backing> {
   return retryJoinOrOpenEngine<Backing>(
     async () => {
-      const life = await keepEngineAlive(stateDir, loadEngineResources(distDir).nodeBundleVersion);
+      const life = await keepEngineAlive(stateDir);
       life?.on('close', onEnd);
       return life && { admit: (browser) => relayToEngine(browser, stateDir), close: () => life.terminate() };
     },

@@ -115,8 +115,8 @@ export const actionConsequenceSchema = objectionsSchema.extend({
   undo: z.string().nullable(),
   /** Links that the action cuts, for the diagram. */
   cutLinks: z.array(linkSchema),
-  /** Pass this back with the request. Engines of earlier releases do not report this. */
-  consent: consentSchema.optional(),
+  /** Pass this back with the request. */
+  consent: consentSchema,
 });
 export type ActionConsequence = z.infer<typeof actionConsequenceSchema>;
 

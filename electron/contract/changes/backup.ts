@@ -45,7 +45,7 @@ export type BackupManifest = z.infer<typeof backupManifestSchema>;
 const savedSnapshotSchema = backupManifestSchema
   .pick({ slot: true, revision: true, snapshotBytes: true, snapshotSha256: true })
   .extend({
-    /** `synod`: the file came from a node of an earlier release, and etcd cannot read it. */
+    /** `synod`: the file is in the format of a node's own snapshots, which etcd cannot read. */
     format: z.enum(['etcd', 'synod']),
     /** Numbers of users and roles. null: not read. */
     auth: z.object({ isEnabled: z.boolean(), users: z.number(), roles: z.number() }).nullable(),

@@ -24,7 +24,7 @@ export const hostCheckResultSchema = z.object({
 });
 export type HostCheckResult = z.infer<typeof hostCheckResultSchema>;
 
-/** The name that is shown for a check. `check` itself is a released identifier in `--json` output. */
+/** The name that is shown for a check. `check` itself is an identifier that scripts read in `--json` output. */
 export const hostCheckTitle = (check: string) => (check === 'disk sync' ? 'sync latency' : check);
 
 /** Whether one host reaches another on a port that the cluster would use. */

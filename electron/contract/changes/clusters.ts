@@ -1,5 +1,4 @@
 /** Calls that plan, create, change and share clusters. */
-import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
 import { paxosTimingBounds, boundedIntSchema } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
 import {
@@ -20,7 +19,6 @@ import { clusterIdSchema, folderSchema, hostIdSchema, nameSchema, installModeSch
 import { operationStartedSchema } from '../state/operations.ts';
 import { hostPlanSchema } from './plan.ts';
 import { objectionsSchema, changePreviewSchema } from './preview.ts';
-import { seriesBatchSchema } from '../monitoring/series.ts';
 import { settingsChangeSchema, configuredSettingsSchema } from '../model/settings.ts';
 import { domainToleranceSchema } from '../model/survival.ts';
 
@@ -45,11 +43,11 @@ export const clusterPlanSchema = objectionsSchema.extend({
   hash: z.string().nullable(),
   /** Empty when there are refusals. Hosts are changed in parallel, but running nodes are restarted one at a time. */
   hosts: z.array(hostPlanSchema),
-  /** Missing when there are refusals, and from engines of earlier releases. */
+  /** Missing when there are refusals. */
   runs: changePreviewSchema.shape.runs.optional(),
   /** The restarts may lose the quorum, even with three or more voters. The consent must accept that. */
   stopsWrites: z.boolean().optional(),
-  /** One line for each setting that changes. Missing for a new cluster, and from engines of earlier releases. */
+  /** One line for each setting that changes. Missing for a new cluster. */
   settingChanges: z.array(z.string()).optional(),
   /** Number of steps on all hosts. 0: nothing to do. */
   changes: z.number().int(),
@@ -135,8 +133,6 @@ export const clusterCalls = {
   create: baseCall
     .input(newClusterRequestSchema.extend({ why: optionalWhySchema }))
     .output(operationStartedSchema.extend({ clusterId: clusterIdSchema })),
-  /** Continues provisioning from the step that failed. */
-  resume: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(operationStartedSchema),
   /** Restarts the nodes one at a time, the leader last. Refused while changes are pending. */
   restart: baseCall
     .input(z.object({ clusterId: clusterIdSchema, why: z.string().max(500).nullable(), consent }))
@@ -193,11 +189,4 @@ export const clusterCalls = {
   importKeys: baseCall
     .input(z.object({ sealed: encryptedCaKeySchema, passphrase: z.string().max(1000) }))
     .output(z.object({ clusterId: clusterIdSchema, name: nameSchema, authority: z.string() })),
-  /**
-   * First the history of the last `windowMs`, then one sample a second. The console itself calls `history.live`; this
-   * call is kept for other clients.
-   */
-  series: baseCall
-    .input(z.object({ clusterId: clusterIdSchema, windowMs: z.number().int().min(60_000).max(3_600_000) }))
-    .output(eventIterator(seriesBatchSchema)),
 };

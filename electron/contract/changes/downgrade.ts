@@ -1,7 +1,7 @@
-/** A change that takes nodes back to an earlier release. It needs a confirmation of its own. */
+/** A downgrade of the nodes, which needs a confirmation of its own. */
 import * as z from 'zod';
 
-/** A version without its build suffix: 0.6.0. */
+/** A version without its build suffix: 1.2.3. */
 const version = z.string().regex(/^\d+\.\d+\.\d+$/);
 
 export const downgradeSchema = z.object({ from: version, to: version });
@@ -24,5 +24,5 @@ export function downgradeTo(release: string, present: readonly string[]): Downgr
 }
 
 export function describeDowngrade({ from, to }: Downgrade): string {
-  return `This is a downgrade from Synod ${from} to ${to}, because this console is older than the nodes. The earlier release may be unable to read their data.`;
+  return `This is a downgrade from Synod ${from} to ${to}, because this console is older than the nodes. Synod ${to} may be unable to read their data.`;
 }

@@ -36,10 +36,9 @@ export type HostChange = z.infer<typeof hostChangeSchema>;
 export const hostChangePreviewSchema = changePreviewSchema.extend({
   /** Writes stop while the change is made. */
   stopsWrites: z.boolean(),
-  /** Absent: the engine is of an earlier release. */
-  restartsNodes: z.boolean().optional(),
-  /** One for each cluster whose nodes restart, to pass back with the request. Absent for earlier releases. */
-  consents: z.array(consentSchema).optional(),
+  restartsNodes: z.boolean(),
+  /** One for each cluster whose nodes restart, to pass back with the request. */
+  consents: z.array(consentSchema),
 });
 export type HostChangePreview = z.infer<typeof hostChangePreviewSchema>;
 

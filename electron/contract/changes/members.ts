@@ -50,8 +50,8 @@ export const membershipPreviewSchema = changePreviewSchema.extend({
   survival: z.array(domainToleranceSchema).optional(),
   /** Writes stop while the change is made, so it requires `acceptOutage`. */
   stopsWrites: z.boolean(),
-  /** Pass this back with the request. Engines of earlier releases do not report this. */
-  consent: consentSchema.optional(),
+  /** Pass this back with the request. */
+  consent: consentSchema,
 });
 export type MembershipPreview = z.infer<typeof membershipPreviewSchema>;
 

@@ -10,14 +10,14 @@ export const objectionsSchema = z.object({
   warnings: z.array(z.string()),
   /** The warnings that describe a loss for clients or data. Missing: none. */
   losses: z.array(z.string()).optional(),
-  /** The change installs an earlier release. The warnings say so too, and the call must accept it. */
+  /** The change is a downgrade. The warnings say so too, and the call must accept it. */
   downgrade: downgradeSchema.optional(),
   remedies: remediesSchema,
   /** How the call would fail, if not as `refused`. */
   failure: failureSchema.optional(),
 });
 
-/** The common form of previews. Those that were released with a different title or steps extend `objectionsSchema` instead. */
+/** The common form of previews. Those with a different title or steps extend `objectionsSchema` instead. */
 export const changePreviewSchema = z.object({
   title: z.string(),
   /** What the plan's steps do, in their order. */

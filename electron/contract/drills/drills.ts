@@ -213,8 +213,8 @@ const drillMetricsSchema = z.object({
   errorKinds: z.array(z.object({ text: z.string(), count: z.number().int() })),
   /** Longest time without an acknowledged write. */
   writeGapMs: z.number(),
-  /** The longest times without an acknowledged write, the longest first. Missing in reports of earlier releases. */
-  writeGaps: z.array(z.object({ fromMs: z.number(), toMs: z.number() })).optional(),
+  /** The longest times without an acknowledged write, the longest first. */
+  writeGaps: z.array(z.object({ fromMs: z.number(), toMs: z.number() })),
   p50Ms: z.number().nullable(),
   p99Ms: z.number().nullable(),
   leaderChanges: z.number().int(),
@@ -222,9 +222,8 @@ const drillMetricsSchema = z.object({
   lostWrites: z.number().int().nullable(),
   /**
    * Failed writes that took effect after a later write to their key had succeeded. No verdict depends on them. null: unknown.
-   * Missing in reports of earlier releases.
    */
-  lateWrites: z.number().int().nullable().optional(),
+  lateWrites: z.number().int().nullable(),
   /** null: the checker gave up. */
   linearizable: z.boolean().nullable(),
   /** Writes of a lock holder that took effect after another client had the lock. null: not measured. */
@@ -236,7 +235,7 @@ const drillMetricsSchema = z.object({
   /** The fewest calls that show a violation. Empty: there is none. */
   counterexample: z.array(counterexampleCallSchema),
   seconds: z.array(secondSchema),
-  /** Missing in predictions, and in reports of earlier releases. */
+  /** Missing: no application was probed. */
   probes: z.array(probeMetricsSchema).optional(),
   /** Missing: no host went down after a command of the drill. */
   disks: z.array(diskAfterBootSchema).optional(),
@@ -266,8 +265,8 @@ export type DrillOutcome = z.infer<typeof drillOutcomeSchema>;
 export const drillPredictionSchema = drillOutcomeSchema.extend({
   /** What the simulator assumed, and what it left out. */
   limits: z.array(z.string()),
-  /** Every step was played, and the cluster recovered. Missing in reports of earlier releases. */
-  isWhole: z.boolean().optional(),
+  /** Every step was played, and the cluster recovered. null: unknown. */
+  isWhole: z.boolean().nullable(),
 });
 export type DrillPrediction = z.infer<typeof drillPredictionSchema>;
 
@@ -281,9 +280,9 @@ export const drillRunSchema = drillOutcomeSchema.pick({ verdict: true, summary: 
   startedAtUnixMs: z.number(),
 });
 
-/** What a list shows of a report. Engines of earlier releases list no figures. */
+/** What a list shows of a report. */
 const listedRunSchema = drillRunSchema.extend({
-  writeGapMs: z.number().optional(),
+  writeGapMs: z.number(),
   probes: z.array(probeSummarySchema).optional(),
 });
 export type DrillRun = z.infer<typeof listedRunSchema>;
@@ -296,8 +295,8 @@ export const drillReportSchema = drillRunSchema.extend({
   who: z.string(),
   why: z.string().nullable(),
   endedAtUnixMs: z.number(),
-  /** How the clients reached each node. Missing in reports of earlier releases. */
-  clientWays: z.array(z.object({ node: z.string(), way: z.enum(['direct', 'ssh']) })).optional(),
+  /** How the clients reached each node. Empty: unknown. */
+  clientWays: z.array(z.object({ node: z.string(), way: z.enum(['direct', 'ssh']) })),
   /** The drill's steps were aborted. A broken guarantee makes the verdict `fail` nevertheless. */
   wasAborted: z.boolean().optional(),
   /** The checks after the last step. `holds` false: the expected state was not observed. */
@@ -330,7 +329,7 @@ const drillPageSchema = z.object({
   /** The whole report as a page that needs no other file. */
   html: z.string(),
   /** The run as JUnit XML. */
-  junit: z.string().optional(),
+  junit: z.string(),
   pictures: z.array(drillPictureSchema),
   /** This run beside the prediction and the last run. */
   comparison: z.object({ head: z.array(z.string()), rows: z.array(z.array(z.string())), notes: z.array(z.string()) }),
@@ -350,13 +349,12 @@ const liveDrillSchema = drillMetricsSchema.pick({ writes: true, errors: true, wr
   gapMs: z.number(),
   /** The expectations that can be judged before the end, by the figures so far. */
   expectations: z.array(drillExpectationSchema),
-  // Engines of earlier releases lack the next three fields.
-  seconds: z.array(secondSchema).optional(),
-  faults: drillOutcomeSchema.shape.faults.optional(),
+  seconds: z.array(secondSchema),
+  faults: drillOutcomeSchema.shape.faults,
   /** How long the remaining `wait` steps take. The other steps add to this. */
-  waitsLeftMs: z.number().optional(),
+  waitsLeftMs: z.number(),
   chart: drillPictureSchema,
-  probeCharts: z.array(drillPictureSchema).optional(),
+  probeCharts: z.array(drillPictureSchema),
 });
 export type LiveDrill = z.infer<typeof liveDrillSchema>;
 

@@ -3,6 +3,7 @@
  * the reader limits its size and validates all of it.
  */
 import * as z from 'zod';
+import { migrateBundle } from '../migrations/bundle.ts';
 import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { baseCall } from '../model/call.ts';
 import { incidentExplanationSchema } from './causes.ts';
@@ -80,7 +81,7 @@ export async function readBundle(file: Blob): Promise<IncidentBundle> {
     throw new Error(
       `The bundle is damaged: its lists and objects are nested more than ${MAX_BUNDLE_NESTING} levels deep.`,
     );
-  const parsed = incidentBundleSchema.safeParse(content);
+  const parsed = incidentBundleSchema.safeParse(migrateBundle(content));
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
   throw new Error(`The bundle is damaged at "${String(issue?.path[0] ?? 'its times')}": ${issue?.message}.`);

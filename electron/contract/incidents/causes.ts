@@ -90,7 +90,7 @@ export const incidentFactsSchema = z.object({
       nodeId: nodeIdSchema.nullable(),
       who: z.string(),
       why: z.string().nullable(),
-      /** Missing for a part of an operation, and in bundles of earlier releases. */
+      /** Missing for a part of an operation. */
       hasSucceeded: z.boolean().optional(),
       ...period,
     }),
@@ -129,9 +129,8 @@ export const causeFindingSchema = consideredSchema.extend({
   nodeIds: z.array(nodeIdSchema),
   hostIds: z.array(hostIdSchema),
   evidence: z.array(causeEvidenceSchema),
-  // Bundles of earlier releases lack the following fields.
   /** false: the finding occurred in the period, but does not account for the main effect. */
-  explains: z.boolean().optional(),
+  explains: z.boolean(),
   /** An injected fault caused this finding, so it is not a separate cause. */
   isConsequence: z.boolean().optional(),
   /** The finding is routine or normal variation, so a summary omits it. */
@@ -166,8 +165,7 @@ const signalChangeSchema = z.object({
 export type IncidentSignalChange = z.infer<typeof signalChangeSchema>;
 
 /**
- * The counts are lower bounds, because nodes record only the most affected clients. null: not counted by nodes of
- * earlier releases.
+ * The counts are lower bounds, because nodes record only the most affected clients. null: not counted.
  */
 const clientExperienceSchema = z.object({
   client: z.string(),
@@ -194,7 +192,6 @@ const incidentReportSchema = z.object({
   ),
   /** The series of the charts that support the explanation. */
   series: z.array(z.string()),
-  // Reports of earlier releases lack the following fields.
   /** The durations among `figures`, as numbers. Missing if nothing happened, or if no node has a record. */
   impact: z
     .object({
@@ -206,9 +203,9 @@ const incidentReportSchema = z.object({
       isLowerBound: z.boolean(),
     })
     .optional(),
-  /** The strongest first. */
+  /** The strongest first. Missing: the signals were not examined. */
   changes: z.array(signalChangeSchema).optional(),
-  /** The most affected first, over the whole period. */
+  /** The most affected first, over the whole period. Missing: the clients were not examined. */
   clients: z.array(clientExperienceSchema).optional(),
   /** Why `clients` is empty although there was an effect, as a sentence. */
   clientsNote: z.string().optional(),
@@ -221,7 +218,7 @@ export const incidentExplanationSchema = z.object({
   /** `quiet`: the records cover the period and show nothing wrong. `unknown`: they do not tell. */
   verdict: z.enum(['explained', 'quiet', 'unknown']),
   sentence: z.string(),
-  /** Missing for an empty period, and in bundles of earlier releases. */
+  /** Missing for an empty period. */
   report: incidentReportSchema.optional(),
   /** What clients noticed; null: nothing, as far as recorded. */
   effect: causeEvidenceSchema.nullable(),

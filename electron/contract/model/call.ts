@@ -5,7 +5,7 @@ import { clusterIdSchema, failureSchema } from './model.ts';
 /** The input of a call that waits for hosts. With a cluster, it waits only for that cluster's hosts. */
 export const optionalClusterInputSchema = z.object({ clusterId: clusterIdSchema.optional() }).nullish();
 
-/** The reason for a change, for the audit log. Callers of earlier releases omit it. */
+/** The reason for a change, for the audit log. */
 export const optionalWhySchema = z.string().max(500).nullish();
 
 /** Every failed call reports this error, with host, command, cause and next step. */

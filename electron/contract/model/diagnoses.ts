@@ -11,10 +11,10 @@ export const healthSchema = z.object({
   headline: z.string(),
   /** How many nodes may fail, which are missing, and what else was found. */
   detail: z.string(),
-  /** `detail` as a list. Engines of earlier releases do not report this. */
-  points: z.array(z.string()).optional(),
-  /** For each point, the kind of its diagnosis or incident. Engines before 0.7.0 do not report this. */
-  pointKinds: z.array(z.string()).optional(),
+  /** `detail` as a list. */
+  points: z.array(z.string()),
+  /** For each point, the kind of its diagnosis or incident. */
+  pointKinds: z.array(z.string()),
   /** Remedies for clients that are not served, and for certificate problems. */
   remedies: remediesSchema,
   /** Hosts that are short of CPU. This affects neither `level` nor the exit code until clients notice it. */
@@ -22,7 +22,7 @@ export const healthSchema = z.object({
 });
 
 export const diagnosisSchema = z.object({
-  kind: z.enum(diagnosisKinds).catch('alarm'),
+  kind: z.enum(diagnosisKinds),
   level: z.enum(['warn', 'bad']),
   /** The affected nodes. Empty: no node is at fault. */
   nodeIds: z.array(z.string()),
@@ -33,20 +33,18 @@ export const diagnosisSchema = z.object({
 });
 export type Diagnosis = z.infer<typeof diagnosisSchema>;
 
-/** A future risk, which does not affect the health. An unknown kind from a later release is read as the milder kind. */
+/** A future risk, which does not affect the health. */
 export const healthCautionSchema = diagnosisSchema.omit({ level: true }).extend({
-  kind: z
-    .enum([
-      'endsAtLogout',
-      'downAfterReboot',
-      'alertsFail',
-      'alertsSilenced',
-      'dutiesMissing',
-      'maintenance',
-      'drivesUnread',
-      'backupFolder',
-    ])
-    .catch('downAfterReboot'),
+  kind: z.enum([
+    'endsAtLogout',
+    'downAfterReboot',
+    'alertsFail',
+    'alertsSilenced',
+    'dutiesMissing',
+    'maintenance',
+    'drivesUnread',
+    'backupFolder',
+  ]),
 });
 export type HealthCaution = z.infer<typeof healthCautionSchema>;
 
@@ -54,7 +52,7 @@ export type HealthCaution = z.infer<typeof healthCautionSchema>;
 export const managedChangeStatusSchema = z.object({
   /** The change's position in the cluster's list `unfinished`, if it is there. */
   unfinishedAt: z.number().int().optional(),
-  state: z.enum(['running', 'blocking', 'interrupted', 'unapplied', 'maintenance']).catch('interrupted'),
+  state: z.enum(['running', 'blocking', 'interrupted', 'unapplied', 'maintenance']),
   text: z.string(),
   /** The first remedy continues the change, or ends the maintenance. `abandonChange` follows where that is possible. */
   remedies: remediesSchema,

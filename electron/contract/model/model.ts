@@ -274,8 +274,8 @@ export const clusterViewSchema = z.object({
   name: nameSchema,
   origin: z.enum(['operator', 'lab']),
   createdAtUnixMs: z.number(),
-  /** Rises with each recovery and restore in place. Engines of earlier releases do not report this. */
-  generationNumber: z.number().int().optional(),
+  /** Rises with each recovery and restore in place. */
+  generationNumber: z.number().int(),
   /** State of provisioning, not of health. */
   lifecycle: z.enum(['provisioning', 'provisioned', 'incomplete', 'destroying']),
   place: installModeSchema,
@@ -286,10 +286,10 @@ export const clusterViewSchema = z.object({
   health: healthSchema,
   /** The keys of the incident symptoms that the health headline describes. */
   symptomKeys: z.array(z.string()).optional(),
-  /** Whether clients are served. `health` includes it. Engines of earlier releases do not report this. */
-  clients: clientServiceViewSchema.optional(),
-  /** The most serious first. Engines of earlier releases do not report this. */
-  diagnoses: z.array(diagnosisSchema).optional(),
+  /** Whether clients are served. `health` includes it. */
+  clients: clientServiceViewSchema,
+  /** The most serious first. */
+  diagnoses: z.array(diagnosisSchema),
   /** Missing: there is nothing to do. */
   wayOut: recommendedStepSchema.optional(),
   change: managedChangeStatusSchema.optional(),
@@ -330,8 +330,7 @@ export const clusterViewSchema = z.object({
   keys: clusterKeysViewSchema.optional(),
   /** Missing: alerts were never configured. */
   ...alertViewFields,
-  /** Engines of earlier releases do not report this. */
-  backups: backupsViewSchema.optional(),
+  backups: backupsViewSchema,
   /** What will hurt later: nodes that a logout or a reboot would leave down, alerts that would not arrive. */
   cautions: z.array(healthCautionSchema).optional(),
   /** Fault tolerance with the nodes that work now. It does not affect the health. Missing: no labels or no quorum. */

@@ -119,7 +119,7 @@ export function withoutStartOrHealRemedies(remedies: readonly Remedy[] = []): Re
 }
 
 /**
- * In the order of the texts that they accompany. Missing if there are none, or if an older release wrote the data. A
- * list with a kind from a later release is dropped, so that the enclosing failure or operation still parses.
+ * In the order of the texts that they accompany. Missing if there are none. A list with an unknown kind is dropped, so
+ * that a stored failure or operation still parses after a downgrade.
  */
 export const remediesSchema = z.array(remedySchema).readonly().optional().catch(undefined);

@@ -79,8 +79,7 @@ export const backupsViewSchema = backupReportSchema
     problem: z.object({ text: z.string(), nextStep: z.string() }).optional(),
     /** Says that the archive has recently forked, or why expired backups are still at the destination. */
     warning: z.string().optional(),
-    /** Engines of earlier releases leave it out. */
-    loss: dataAtRiskSchema.optional(),
+    loss: dataAtRiskSchema,
     /** A node reports that log archiving is on. */
     isLogSent: z.boolean().optional(),
   });
@@ -131,8 +130,8 @@ export const scheduledBackupsSchema = z.object({
   backups: z.array(scheduledBackupSchema),
   /** Locations that could not be read. They may hold more backups. */
   unknown: z.array(z.object({ place: z.string(), reason: z.string() })),
-  /** What can be restored from the destinations alone. Engines of earlier releases omit these fields. */
-  ...restorableRangesSchema.partial().shape,
+  /** What can be restored from the destinations alone. */
+  ...restorableRangesSchema.shape,
 });
 export type ScheduledBackups = z.infer<typeof scheduledBackupsSchema>;
 

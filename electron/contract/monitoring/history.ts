@@ -67,11 +67,11 @@ export const chartMarkSchema = z.object({
 });
 export type ChartMark = z.infer<typeof chartMarkSchema>;
 
-/** When a fault was active. Bundles of earlier releases lack its kind and the nodes that held it. */
+/** When a fault was active. An unknown kind is read as a command, whose effects Synod does not know. */
 export const faultPeriodSchema = chartMarkSchema.extend({
   faultId: faultIdSchema,
-  kind: faultViewSchema.shape.kind.optional().catch(undefined),
-  nodeIds: z.array(z.string()).optional(),
+  kind: faultViewSchema.shape.kind.catch('command'),
+  nodeIds: z.array(z.string()),
 });
 export type FaultPeriod = z.infer<typeof faultPeriodSchema>;
 
@@ -152,7 +152,7 @@ export const historyCalls = {
   faults: baseCall.input(faultPeriodsQuerySchema).output(z.array(faultPeriodSchema)),
   /** The cluster's latest changes, such as restores, replacements, upgrades and reboots. */
   marks: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(z.array(chartMarkSchema)),
-  /** Like `clusters.series`, but for any series. */
+  /** First the history of the last `windowMs`, then one sample a second. */
   live: baseCall
     .input(
       z.object({

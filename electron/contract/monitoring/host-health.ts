@@ -73,15 +73,14 @@ const hardwareMonitoringSchema = z.object({
   cluster: z.string(),
   /** The node's cluster has an alert receiver other than a heartbeat. */
   sendsAlerts: z.boolean(),
-  /** null: the node does not answer, or runs an earlier release. */
+  /** null: the node does not answer. */
   report: hostReportSchema.nullable(),
 });
 export type HardwareMonitoring = z.infer<typeof hardwareMonitoringSchema>;
 
 export function describeHardwareMonitoring({ node, cluster, sendsAlerts, report }: HardwareMonitoring): string {
   const who = `${node} of ${cluster}`;
-  if (report === null)
-    return `It is unknown what ${who} monitors: the node does not respond or runs an earlier release.`;
+  if (report === null) return `It is unknown what ${who} monitors: the node does not respond.`;
   const { drives, unknown } = report.smart;
   const smart = drives === 0 ? '' : `, and the SMART data of ${drives === 1 ? 'one drive' : `${drives} drives`}`;
   return [
@@ -105,8 +104,7 @@ export const hostHealthSchema = hostHealthSummarySchema.extend({
   /** One for each node on the host. Missing: not read, or too long ago. */
   devices: z.array(hostDevicesSchema).optional(),
   devicesAtUnixMs: z.number().optional(),
-  /** Missing for engines of earlier releases. */
-  watches: z.array(hardwareMonitoringSchema).optional(),
+  watches: z.array(hardwareMonitoringSchema),
   /** How long each node waits for a sync, compared with its device. */
   syncs: z.array(
     z.object({

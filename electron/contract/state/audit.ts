@@ -34,7 +34,7 @@ export const auditEntrySchema = z.object({
   isCancelled: z.literal(true).optional(),
   /** One sentence. */
   outcome: z.string().nullable(),
-  /** What the failure recommended at that time. Missing if there was no failure, and in entries of older releases. */
+  /** What the failure recommended at that time. Missing if it recommended nothing. */
   nextStep: z.string().optional(),
   remedies: remediesSchema,
   steps: z

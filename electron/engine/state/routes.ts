@@ -30,7 +30,6 @@ export function operationHandlers(operations: OperationManager, audit: AuditLog,
 export function eventHandlers(store: FleetStore) {
   const os = implement(eventCalls);
   return os.router({
-    list: os.list.handler(({ input }) => store.listEvents(input)),
     watch: os.watch.handler(({ input, signal }) => watchTimeline(store, { ...input, signal })),
   });
 }

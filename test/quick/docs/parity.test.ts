@@ -55,12 +55,6 @@ const onlyOnTheCommandLine: Readonly<Record<string, string>> = {
   'probes.settle': 'a command that has just started the engine waits for its first probes',
 };
 
-const inNeither = {
-  'clusters.resume': 'released; it also continues a destruction, so the shells call clusters.apply',
-  'clusters.series': 'released; replaced by history.live',
-  'events.list': 'released; replaced by events.watch',
-};
-
 const calls = Object.entries(contract).flatMap(([group, own]) => Object.keys(own).map((name) => `${group}.${name}`));
 /** Forms and options for faults are derived from one description, so both have all of them. */
 const actions = [...actionSchema.options, ...accessChangeSchema.options]
@@ -96,5 +90,5 @@ it('the console can do what the command line can', () => {
 
 it('equivalent calls are really used, and so is every other call', () => {
   expect(equivalents.filter(([one, other]) => !inConsole.has(one) || !onCommandLine.has(other))).toEqual([]);
-  expect(all.filter((name) => !inConsole.has(name) && !onCommandLine.has(name))).toEqual(listed(inNeither));
+  expect(all.filter((name) => !inConsole.has(name) && !onCommandLine.has(name))).toEqual([]);
 });

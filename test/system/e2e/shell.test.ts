@@ -264,11 +264,10 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
 
   it('calls an outage one on every screen of the cluster and on its card, and leads to its end', async () => {
     const band = page.getByTestId('outage');
-    // "changes" is the address of a tab of earlier releases.
-    for (const tab of [...clusterTabs, 'changes'] as const) {
+    for (const tab of clusterTabs) {
       await page.goto(`${engine.url}/${cluster}/${tab}`);
       const current = () => page.locator('main [aria-current=page]').allInnerTexts();
-      await expect.poll(current, PATIENCE).toEqual(clusterTabNames[tab === 'changes' ? 'settings' : tab]);
+      await expect.poll(current, PATIENCE).toEqual(clusterTabNames[tab]);
       await shown(band, /Writes have stopped[^]*node-1, node-2 and node-3 on .* are stopped/);
       const { bandTop, emptyBelow, sideways } = (await page.evaluate(SCROLLED_DOWN)) as Record<string, number>;
       expect({ bandTop, sideways }, tab).toEqual({ bandTop: 0, sideways: 0 });

@@ -15,6 +15,7 @@ import {
   startEngine,
   succeeded,
   withSmallRuntime,
+  eventsOf,
 } from '../../fixtures/engine/engine-under-test.ts';
 
 const PATIENCE_MS = 90_000;
@@ -47,7 +48,7 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
       return !explanation.notKnown.join().includes('could not be read') && explanation;
     });
   const timelineOf = async ({ nodeId }: Node) => {
-    const events = await under.client.events.list({ clusterId, beforeEventId: null, limit: 500 });
+    const events = await eventsOf(under.client, clusterId);
     return events
       .filter((event) => event.nodeId === nodeId && event.atUnixMs >= closed.fromUnixMs)
       .map(({ text }) => text);

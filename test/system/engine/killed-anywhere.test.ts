@@ -88,10 +88,11 @@ describe.skipIf(!hasSshd)(
       await inEngine(async (client) => {
         const [cluster] = (await client.fleet.get()).clusters;
         if (!cluster) return;
-        const { operationId } =
-          cluster.lifecycle === 'destroying'
-            ? await client.clusters.resume({ clusterId: cluster.clusterId })
-            : await client.actions.run({ kind: 'clusterDestroy', clusterId: cluster.clusterId, confirmName: 'solo' });
+        const { operationId } = await client.actions.run({
+          kind: 'clusterDestroy',
+          clusterId: cluster.clusterId,
+          confirmName: 'solo',
+        });
         const { outcome } = await succeeded(client, operationId);
         expect(outcome).toContain('alpha matches its state');
       });

@@ -22,6 +22,7 @@ import {
   startEngine,
   succeeded,
   withSmallRuntime,
+  eventsOf,
 } from '../../fixtures/engine/engine-under-test.ts';
 import { until } from '../../fixtures/until.ts';
 import { describeKeyValues, readWithoutMajority } from './key-values.ts';
@@ -53,7 +54,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
   const follower = (view: ClusterView) => view.nodes.find((node) => node.nodeId !== view.leader?.nodeId)!;
   const eventAbout = (subject: RegExp, text: RegExp): Promise<TimelineEvent> =>
     until(`event ${subject} ${text}`, async () => {
-      const events = await under.client.events.list({ clusterId, beforeEventId: null, limit: 200 });
+      const events = await eventsOf(under.client, clusterId);
       return events.find((event) => subject.test(event.subject) && text.test(event.text));
     });
 
@@ -81,8 +82,8 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     expect(hosts.every((host) => host.sample !== null && Math.abs(host.clockOffsetMs ?? 9999) < 1000)).toBe(true);
     const key = seriesKey(view.nodes[0]!.nodeId, 'decidedUpTo');
     let rows = 0;
-    for await (const batch of (await under.client.clusters.series({
-      clusterId,
+    for await (const batch of (await under.client.history.live({
+      keys: [key],
       windowMs: 60_000,
     })) as AsyncIterable<SeriesBatch>) {
       rows += batch.series[key]?.filter((value) => value !== null).length ?? 0;

@@ -47,9 +47,9 @@ export function VerifyBackupDialog({ cluster, onClose }: ClusterDialogProps) {
       ) : (
         <StartedOperationView operation={operation} />
       );
-    if (backups?.loss?.kind === 'everything' && backups.loss.cause === 'nothingSent')
+    if (backups.loss.kind === 'everything' && backups.loss.cause === 'nothingSent')
       return <p>The destination has no backup of this data yet.</p>;
-    const isEncrypted = backups?.settings.recipients !== undefined;
+    const isEncrypted = backups.settings.recipients !== undefined;
     return (
       <>
         {isEncrypted && <AgeIdentityField value={identity} onChange={setIdentity} />}
@@ -68,7 +68,7 @@ export function VerifyBackupDialog({ cluster, onClose }: ClusterDialogProps) {
       buttons={[
         !isChoosing && { label: 'Back', isAside: true, disabled: isTesting, onClick: () => show(0) },
         { label: 'Close', onClick: onClose },
-        backups?.settings.store !== undefined && {
+        backups.settings.store !== undefined && {
           label: attempt === 0 ? 'Rehearse a restore' : 'Rehearse again',
           title: 'Downloads the latest backup and the writes archived after it, and restores them on this computer.',
           needsEngine: true,

@@ -33,7 +33,7 @@ const REFRESH_MS = 30_000;
 
 export function RestoreCard({ cluster }: { cluster: ClusterView }) {
   const { clusterId, backups } = cluster;
-  const { loss = { kind: 'unknown' }, problem, trouble } = backups ?? {};
+  const { loss, problem, trouble } = backups;
   const { data: { periods = [], gaps = [] } = {} } = useScheduledBackups(cluster);
   const isCurrent = useEngineConnected();
   const buttons = (
@@ -64,7 +64,7 @@ export function RestoreCard({ cluster }: { cluster: ClusterView }) {
       <div className="grid gap-1.5 [overflow-wrap:anywhere]">
         <p className="text-dim">
           Data at risk if all hosts are lost: {isCurrent ? <Cost loss={loss} /> : <UnknownValue />}
-          {backups?.ownDiskOfHost !== undefined && !trouble && ` ${MOUNT_SHARE_ADVICE}`}
+          {backups.ownDiskOfHost !== undefined && !trouble && ` ${MOUNT_SHARE_ADVICE}`}
         </p>
         {/* The cluster's header reports a problem that lasts. */}
         {problem && !trouble && (
@@ -72,7 +72,7 @@ export function RestoreCard({ cluster }: { cluster: ClusterView }) {
             <span className="font-medium text-warn">{problem.text}</span> <TextWithInlineCode text={problem.nextStep} />
           </p>
         )}
-        {backups?.settings.store && <LastCheck cluster={cluster} />}
+        {backups.settings.store && <LastCheck cluster={cluster} />}
         {couldArchiveLog(cluster) && (
           <p className="flex items-center gap-3 text-dim">
             Point-in-time restore is off.
@@ -102,7 +102,7 @@ function LastCheck({ cluster: { clusterId, backups, generationNumber } }: { clus
     input: { clusterId },
     refetchInterval: REFRESH_MS,
   });
-  const { data, error } = useQuery(refetchOnChange(JSON.stringify([backups?.settings, generationNumber]), options));
+  const { data, error } = useQuery(refetchOnChange(JSON.stringify([backups.settings, generationNumber]), options));
   if (data === undefined) return <FailureNote failure={error} />;
   const { succeeded, failed, isOutdated } = data;
   if (failed)

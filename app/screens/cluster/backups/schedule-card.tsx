@@ -33,7 +33,7 @@ import { TextField } from '../../../ui/field.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 
 export function BackupScheduleCard({ cluster }: { cluster: ClusterView }) {
-  const { clusterId, backups = { settings: {} } } = cluster;
+  const { clusterId, backups } = cluster;
   const isOn = takesBackups(backups);
   const buttons = (
     <span className="flex gap-1.5">
@@ -112,7 +112,7 @@ export function BackupScheduleDialog({ cluster, onClose, turnsOn }: ClusterDialo
 
 /** Sets where scheduled backups are sent, and who can read them. */
 export function BackupDestinationDialog({ cluster, onClose }: ClusterDialogProps) {
-  const { recipients: keys = [], store: before } = cluster.backups?.settings ?? {};
+  const { recipients: keys = [], store: before } = cluster.backups.settings;
   const savedLogin: S3LoginForm =
     before?.kind === 's3' ? { ...EMPTY_S3_LOGIN, ...before, ca: before.ca ?? '' } : EMPTY_S3_LOGIN;
   const form = useForm(

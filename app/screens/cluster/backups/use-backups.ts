@@ -24,7 +24,7 @@ export function useScheduledBackups({ clusterId, backups }: ClusterView) {
   });
   return useQuery(
     refetchOnChange(
-      `${backups?.lastAtUnixMs} ${backups?.loss?.kind} ${describeBackupSettings(backups?.settings ?? {})}`,
+      `${backups.lastAtUnixMs} ${backups.loss.kind} ${describeBackupSettings(backups.settings)}`,
       options,
     ),
   );

@@ -72,7 +72,7 @@ function Live({ operation }: { operation: Operation }) {
     engineCalls.drills.live.queryOptions({ input: { operationId }, refetchInterval: 1000 }),
   );
   if (!live) return <BusyIndicator>Waiting for the drill's figures…</BusyIndicator>;
-  const { seconds = [], faults = [], waitsLeftMs = 0, probeCharts = [] } = live;
+  const { seconds, faults, waitsLeftMs, probeCharts } = live;
   const atUnixMs = toEngineTime(dataUpdatedAt);
   const exceeded = live.expectations.filter(({ holds }) => holds === false).map(({ name }) => expectationTitle(name));
   const stepsLeft = countStepsLeft(operation.steps);
@@ -103,6 +103,7 @@ function Live({ operation }: { operation: Operation }) {
           <DrillThroughputChart
             seconds={seconds}
             faults={faults}
+            writeGaps={[]}
             startedAtUnixMs={operation.steps[0]?.startedAtUnixMs ?? operation.startedAtUnixMs}
           />
           {probeCharts.map((chart) => (

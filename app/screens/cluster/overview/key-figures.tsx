@@ -33,7 +33,7 @@ function Quota({ cluster, href }: FigureProps) {
     return quotaBytes === null ? [] : [{ quotaBytes, ratio: bytes / quotaBytes }];
   });
   const [fullest] = uses.sort((a, b) => a.quotaBytes - b.quotaBytes);
-  const tone = cluster.diagnoses?.find(({ kind }) => kind === 'quotaReached')?.level;
+  const tone = cluster.diagnoses.find(({ kind }) => kind === 'quotaReached')?.level;
   const [filling] = cluster.nodes
     .flatMap(({ sample }) => sample?.growth?.quota ?? [])
     .sort((a, b) => a.fullInMs - b.fullInMs);

@@ -45,10 +45,10 @@ export function ClusterStatusHeader({ cluster, children }: { cluster: ClusterVie
       : level === 'bad'
         ? 'bad'
         : 'warn';
-  const isImpaired = level === 'warn' && cluster.clients?.state === 'impaired';
+  const isImpaired = level === 'warn' && cluster.clients.state === 'impaired';
   const { cause, nextStep, actions, runbook, drillId } = recommended;
   // For a healthy cluster, the only entry of `points` is the node count.
-  const problem = cause ?? (cluster.health.level === 'ok' && health.points?.length === 1 ? '' : health.detail);
+  const problem = cause ?? (cluster.health.level === 'ok' && health.points.length === 1 ? '' : health.detail);
   // A cause replaces the health's detail, which lists the limits.
   const limitNote = cause === null ? '' : describeClientLimits(cluster);
   const isOneLine = useEngineConnected() && outage === null && drillId === undefined && affectsNoClient(cluster);
@@ -86,7 +86,7 @@ export function ClusterStatusHeader({ cluster, children }: { cluster: ClusterVie
           <p className="min-w-0 flex-1 truncate text-dim" data-testid="status-cause">
             {/* Otherwise the headline names the problem. The node count would push it out of the line. */}
             {cluster.health.level === 'ok' && (
-              <TextWithInlineCode text={cause ?? health.points?.slice(1).join(' ') ?? problem} />
+              <TextWithInlineCode text={cause ?? (health.points.slice(1).join(' ') || problem)} />
             )}
           </p>
         )}
@@ -185,7 +185,7 @@ function FaultCountdown({ cluster }: { cluster: ClusterView }) {
 }
 
 /** One sentence on the client limits that no diagnosis reports. Empty: there are none. */
-export function describeClientLimits({ nodes, diagnoses = [] }: ClusterView): string {
+export function describeClientLimits({ nodes, diagnoses }: ClusterView): string {
   const remedies = diagnoses.flatMap((one) => one.remedies ?? []);
   const limits = activeClientLimitsIn(nodes.map(({ sample }) => sample?.serving)).filter(
     (limit) => !remedies.some(({ kind, client }) => kind === 'unlimitClient' && client === limit.client),

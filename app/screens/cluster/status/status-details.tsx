@@ -14,7 +14,7 @@ import { TextWithInlineCode } from '../../../ui/prose.tsx';
 export function ClusterStatusDetails({ cluster, offersHealing }: { cluster: ClusterView; offersHealing: boolean }) {
   const [open, setOpen] = useState(false);
   const { headline, detail, points = [detail], remedies, overload } = useClusterHealth(cluster);
-  const { diagnoses = [] } = cluster;
+  const { diagnoses } = cluster;
   const advised = diagnoses.flatMap((one) => one.remedies ?? []);
   const forClients = remedies?.filter(
     ({ kind, client }) => client !== undefined && !advised.some((one) => one.kind === kind && one.client === client),

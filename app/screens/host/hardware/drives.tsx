@@ -19,7 +19,7 @@ import { HardwareSectionCard } from './section-card.tsx';
 const severity = { bad: 0, warn: 1, unknown: 2, ok: 3 } as const;
 
 export function DriveList(props: { host: HostView; details: HostHealth; onAccepted: () => void }) {
-  const { drives, drivesAtUnixMs: at, drivesUnknown, watches = [] } = props.details;
+  const { drives, drivesAtUnixMs: at, drivesUnknown, watches } = props.details;
   const worstFirst = [...drives].sort((a, b) => severity[a.level] - severity[b.level]);
   const foundByNodes = watches.flatMap(({ report }) => report?.findings ?? []);
   const changed =

@@ -161,7 +161,7 @@ describe('faults', () => {
   };
   const reported = () =>
     store
-      .listEvents({ clusterId, beforeEventId: null, limit: 9 })
+      .listEvents({ clusterId, limit: 9 })
       .map((event) => `${event.subject} ${event.text.split(':')[0]}`)
       .reverse();
 

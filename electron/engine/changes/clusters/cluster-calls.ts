@@ -2,7 +2,6 @@ import { implement } from '@orpc/server';
 import type { RestoreRequest } from '../../../contract/changes/backup.ts';
 import { clusterCalls } from '../../../contract/changes/clusters.ts';
 import type { Operation } from '../../../contract/model/model.ts';
-import { clusterSeries } from '../../monitoring/telemetry/series.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { previewAdoption } from '../adoption/adoption.ts';
 import type { ClusterRecordSyncer } from '../adoption/follower.ts';
@@ -10,7 +9,6 @@ import { adoptCluster, exportCaKey, importCaKey, recordCaKeyExport } from '../ad
 import { readBackup } from '../backup/backup-file.ts';
 import { certificateRotationChange } from '../certificates/rotation.ts';
 import { findStoredPlan } from '../install/cluster/planning.ts';
-import { destroyClusterChange } from '../install/cluster/removal.ts';
 import { rollingRestartChange } from '../install/cluster/restart.ts';
 import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import { beginMembershipChange, previewMembershipChange } from '../members/members.ts';
@@ -34,7 +32,6 @@ export function clusterHandlers(deps: ProvisioningDeps, follower: ClusterRecordS
       started(await beginChange(deps, createClusterChange, { order, why })),
     ),
     apply: os.apply.handler(async ({ input }) => started(await beginApply(deps, input))),
-    resume: os.resume.handler(({ input }) => resume(deps, input.clusterId)),
     restart: os.restart.handler(({ input }) => beginChange(deps, rollingRestartChange, { ...input, order: input })),
     previewMembers: os.previewMembers.handler(({ input }) => previewMembershipChange(deps, input)),
     changeMembers: os.changeMembers.handler(({ input }) => beginMembershipChange(deps, input)),
@@ -53,7 +50,6 @@ export function clusterHandlers(deps: ProvisioningDeps, follower: ClusterRecordS
     exportKeys: os.exportKeys.handler(({ input }) => exportCaKey(deps, input)),
     noteKeysSaved: os.noteKeysSaved.handler(({ input }) => recordCaKeyExport(deps, input)),
     importKeys: os.importKeys.handler(({ input }) => importCaKey(deps, input)),
-    series: os.series.handler(({ input, signal }) => clusterSeries(deps, { ...input, signal })),
   });
 }
 
@@ -79,14 +75,6 @@ function beginApply(
     nextStep: 'Create a plan first.',
     remedies: [{ kind: existing ? 'showPlan' : 'planNewCluster', cluster: name }],
   });
-}
-
-/** Resumes creating or destroying the cluster. A destruction was already confirmed when it began. */
-function resume(deps: ProvisioningDeps, clusterId: string): Promise<Operation> {
-  const { name, lifecycle } = deps.store.cluster(clusterId);
-  return lifecycle === 'destroying'
-    ? beginChange(deps, destroyClusterChange, { order: { clusterId }, confirmName: name })
-    : beginChange(deps, clusterApplyChange, { order: { clusterId, title: `Provision ${name} again` } });
 }
 
 /** Throws FailureError `badBackup`, `refused`, `busy`. */

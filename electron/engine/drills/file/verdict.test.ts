@@ -51,6 +51,8 @@ describe('the verdict', () => {
     errors: 0,
     errorKinds: [],
     writeGapMs: 20,
+    writeGaps: [],
+    lateWrites: 0,
     p50Ms: 2,
     p99Ms: 5,
     leaderChanges: 0,

@@ -107,7 +107,7 @@ export class DrillProbe {
   }
 
   /** How the clients have reached each node. A node that they never reached is left out. */
-  get routes(): NonNullable<DrillReport['clientWays']> {
+  get routes(): DrillReport['clientWays'] {
     return [...this.#opened.values()].flatMap(({ node: { name, routeTaken } }) => {
       const route = routeTaken();
       return route === null ? [] : { node: name, way: route === 'tunnel' ? 'ssh' : 'direct' };

@@ -22,7 +22,7 @@ const MARKED_GAP = { paces: 5, shareOfLongest: 0.2, ms: 50 };
 type Charted = Pick<DrillOutcome, 'figures' | 'faults'>;
 
 export function writesChart(run: Charted, title = 'Acknowledged writes per second'): DrillReportSvg {
-  const { seconds, writeGaps = [] } = run.figures;
+  const { seconds, writeGaps } = run.figures;
   const values = seconds.map(({ writes }) => writes);
   const [longest] = writeGaps;
   if (longest === undefined) return drawBars(run, title, { values });

@@ -32,13 +32,12 @@ export function diskDurabilityTable({ disks = [] }: Pick<DrillMetrics, 'disks'>)
   };
 }
 
-function noteOf({ node, host, holds, acknowledgedUpTo }: DiskCheckAfterBoot): string[] {
+function noteOf({ node, host, holds }: DiskCheckAfterBoot): string[] {
   if (holds) return [];
   if (holds === false)
     return [
       `${host} lost writes that it had reported as synced. Turn off the write cache of its drive or controller, or change the drive. Then replace ${node}.`,
     ];
-  if (acknowledgedUpTo === null) return [`${node} runs an earlier release, which does not report this. Upgrade it.`];
   return [
     `${host} or the data of ${node} could not be read. If the host boots slowly, end the drill with "until: healthy".`,
   ];

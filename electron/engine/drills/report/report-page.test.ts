@@ -36,6 +36,7 @@ const report: DrillReport = {
   expectations: [{ name: 'lost writes', wanted: '0', seen: '2', holds: false }],
   healing: [{ text: 'No node has an active fault.', holds: true }],
   figures,
+  clientWays: [],
   prediction: 'The drill was stopped.',
   previous: null,
 };
@@ -69,26 +70,46 @@ it('draws a gap that is shorter than a bar at its place and to scale', () => {
 });
 
 it('sets the prediction and the last run beside the figures', () => {
-  const prediction = { ...report, figures: { ...figures, writeGapMs: 350 }, limits: ['Not simulated: x.'] };
+  const prediction = {
+    ...report,
+    figures: { ...figures, writeGapMs: 350 },
+    limits: ['Not simulated: x.'],
+    isWhole: true,
+  };
   const previous = { ...report, figures: { ...figures, writeGapMs: 2000 }, isSameFile: false };
   const { html } = drillReportPage({ ...report, prediction, previous });
   expect(html).toContain('<td>write downtime<td>400 ms<td>350 ms<td>2 s');
   expect(html).toContain('another version of the file.<br>Not simulated: x.');
 });
 
-it('tells late writes that were counted from those that are unknown or were not recorded', () => {
-  const { lateWrites: _, ...earlier } = figures;
-  const prediction = { ...report, limits: [] };
-  const previous = { ...report, figures: earlier, isSameFile: true };
+it('tells late writes that were counted from those that are unknown', () => {
+  const prediction = { ...report, limits: [], isWhole: true };
+  const previous = { ...report, isSameFile: true };
   const pageOf = (lateWrites: number) =>
     drillReportPage(drillReportSchema.parse({ ...report, figures: { ...figures, lateWrites }, prediction, previous }))
       .html;
-  expect(pageOf(2)).toContain('<td>late writes<td>2<td>unknown<td>not recorded');
+  expect(pageOf(2)).toContain('<td>late writes<td>2<td>unknown<td>unknown');
   expect(pageOf(2)).toContain('do not affect the verdict');
   expect(pageOf(0)).not.toContain('do not affect the verdict');
 });
 
-it('says which way the clients took, unless the report is of an earlier release', () => {
+it('opens a report that 0.1.1 stored', () => {
+  const store = new FleetStore({ path: ':memory:', clock: () => 0 });
+  const { writeGaps: _gaps, lateWrites: _late, ...old } = figures;
+  const { clientWays: _ways, ...rest } = { ...report, figures: old };
+  const stored = { ...rest, prediction: { ...rest, limits: [] }, previous: { ...rest, isSameFile: true } };
+  store.putDocument('drillRun', report.operationId, stored);
+  const converted = { figures: { writeGapMs: 400, writeGaps: [], lateWrites: null } };
+  expect(getDrillReport(store, report.operationId)).toMatchObject({
+    ...converted,
+    clientWays: [],
+    prediction: { ...converted, isWhole: null },
+    previous: converted,
+  });
+  store.close();
+});
+
+it('says which way the clients took, if that is known', () => {
   const pageOf = (...routes: ('direct' | 'ssh')[]) =>
     drillReportPage({ ...report, clientWays: routes.map((way, at) => ({ node: `node-${at + 1}`, way })) }).html;
   expect(pageOf('direct', 'direct')).toContain('The clients connected directly');

@@ -35,8 +35,7 @@ const rows: Record<string, (run: Compared) => string> = {
   'leader changes': ({ figures }) => String(figures.leaderChanges),
   'failed requests': ({ figures }) => `${figures.errors} of ${figures.operations}`,
   'lost writes': ({ figures }) => `${figures.lostWrites ?? 'unknown'} of ${figures.writes}`,
-  'late writes': ({ figures: { lateWrites } }) =>
-    lateWrites === undefined ? 'not recorded' : String(lateWrites ?? 'unknown'),
+  'late writes': ({ figures: { lateWrites } }) => String(lateWrites ?? 'unknown'),
   'median latency': ({ figures }) => time(figures.p50Ms),
   'p99 latency': ({ figures }) => time(figures.p99Ms),
 };
@@ -54,9 +53,10 @@ export function drillReportPage(report: DrillReport): RenderedDrillReport {
     comparison: comparisonOf(report),
     outages: outagesOf(report),
     disks: diskDurabilityTable(figures),
+    junit: toJunitXml([report]),
     again: `synod drill run ${report.operationId} --cluster ${report.cluster} --seed ${report.seed}`,
   };
-  return { ...deps, html: htmlOf(report, deps), junit: toJunitXml([report]) };
+  return { ...deps, html: htmlOf(report, deps) };
 }
 
 function outagesOf({ figures: { probes = [] } }: DrillReport): RenderedDrillReport['outages'] {
@@ -150,7 +150,7 @@ function comparisonOf(report: DrillReport): RenderedDrillReport['comparison'] {
   };
 }
 
-function describeRoutes({ clientWays = [] }: DrillReport): string[] {
+function describeRoutes({ clientWays }: DrillReport): string[] {
   const by = (wanted: 'direct' | 'ssh') => clientWays.filter(({ way }) => way === wanted).map(({ node }) => node);
   const [direct, relayed] = [by('direct'), by('ssh')];
   if (relayed.length === 0) return direct.length === 0 ? [] : ['The clients connected directly to the client ports.'];

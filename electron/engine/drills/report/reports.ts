@@ -7,6 +7,7 @@ import {
   drillRunSchema,
   probeSummarySchema,
 } from '../../../contract/drills/drills.ts';
+import { storedDrillReportSchema } from '../../migrations/drill-report.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 
@@ -27,7 +28,7 @@ export function listDrillReports(store: FleetStore, clusterId: string | null): D
 
 /** Throws FailureError `notFound`. */
 export function getDrillReport(store: FleetStore, operationId: string): DrillReport {
-  const report = store.getDocument(KIND, operationId, drillReportSchema);
+  const report = store.getDocument(KIND, operationId, storedDrillReportSchema);
   if (report !== null) return report;
   throw new FailureError({
     kind: 'notFound',

@@ -5,7 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { FaultView } from '../../../contract/model/model.ts';
 import type { FaultAccess } from '../../changes/actions/fault-port.ts';
-import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 
 /** A host that hangs must not hold up the next step. */
@@ -72,10 +72,7 @@ export class ExternalHealDetector {
 
   /** null: it is not known yet. */
   async #isSameProcess({ hostId, nodeId, sample: before }: MemberStatus): Promise<boolean | null> {
-    const now = await this.#port.agents
-      .call(hostId, 'glance', { nodeId })
-      // Nodes of earlier releases have only their samples.
-      .catch(() => memberById(this.#status(), nodeId)?.sample);
+    const now = await this.#port.agents.call(hostId, 'glance', { nodeId }).catch(() => null);
     return now ? now.pid === before?.pid : null;
   }
 }

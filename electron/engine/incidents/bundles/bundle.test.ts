@@ -160,6 +160,24 @@ describe('a file from a stranger', () => {
 
   it('is read if it is a bundle', async () => expect(await readBundle(new Blob([packed({})]))).toEqual(bundle));
 
+  it('gets a report and explicit values if 0.3.0 wrote it', async () => {
+    const period = { fromUnixMs: bundle.fromUnixMs, toUnixMs: bundle.toUnixMs };
+    const proof = (key: string) => ({ ...period, text: 'Writes stopped.', link: { kind: 'chart', keys: [key] } });
+    const cause = { ...period, cause: 'slowDisk', title: 'Slow disk', text: '', nodeIds: [], hostIds: [] };
+    const { report: _, ...explanation } = bundle.explanations[0]!;
+    const { explanations, faults } = await readBundle(
+      new Blob([
+        packed({
+          explanations: [{ ...explanation, effect: proof('b'), causes: [{ ...cause, evidence: [proof('a')] }] }],
+          faults: [{ ...period, faultId: 'f-00000001', title: 'a | b' }],
+        }),
+      ]),
+    );
+    const report = { title: 'Slow disk', effect: 'Writes stopped.', series: ['a', 'b'] };
+    expect(explanations).toMatchObject([{ report, causes: [{ explains: true }] }]);
+    expect(faults).toMatchObject([{ kind: 'command', nodeIds: [] }]);
+  });
+
   it('is read if it was unpacked', async () => {
     expect(await readBundle(new Blob([JSON.stringify(bundle, null, 2)]))).toEqual(bundle);
     const fromWindows = Buffer.from(`\ufeff\r\n${JSON.stringify(bundle)}`, 'utf16le');

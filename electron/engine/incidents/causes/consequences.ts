@@ -22,7 +22,7 @@ const ofCpu: CauseName[] = ['cpuStarved', 'paused', 'slowDisk', 'linkSlow', 'cli
 const ofAny = new Set<CauseName>(['catchUp', 'majorityGone']);
 
 /** The causes that the rules find when a fault of each kind works. null: it can do anything. */
-const signs: Readonly<Record<NonNullable<FaultPeriod['kind']>, readonly CauseName[] | null>> = {
+const signs: Readonly<Record<FaultPeriod['kind'], readonly CauseName[] | null>> = {
   partition: ofLinks,
   slowLinks: ofLinks,
   lossyLinks: ofLinks,
@@ -56,7 +56,7 @@ export function isConsequence(one: NamedCause, source: NamedCause): boolean {
   if (fault === undefined || one.fault !== undefined) return false;
   if (!periodContains({ fromUnixMs: fromUnixMs - SAMPLE_SKEW_MS, toUnixMs: toUnixMs + AFTERMATH_MS }, one))
     return false;
-  const { kind = 'command', nodeIds = [] } = fault;
+  const { kind, nodeIds } = fault;
   // An injected delay can silence a link or cost the majority only when it begins.
   if (kind === 'slowLinks' && one.name !== 'linkSlow' && !beginsAtOnce(one, source)) return false;
   if (ofAny.has(one.name)) return signs[kind] !== ofClients;

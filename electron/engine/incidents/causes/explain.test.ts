@@ -84,8 +84,8 @@ test('the period of an incident is explained by that incident, not by something 
 test('of several faults, the one that held during the trouble is named first, not the longest', () => {
   suffer([1], { commitP99Ms: 800 });
   facts.faults = [
-    { faultId: 'f-00000001', title: 'long', fromUnixMs: at(1), toUnixMs: at(21) },
-    { faultId: 'f-00000002', title: 'timely', fromUnixMs: at(20), toUnixMs: at(30) },
+    { faultId: 'f-00000001', kind: 'command', nodeIds: [], title: 'long', fromUnixMs: at(1), toUnixMs: at(21) },
+    { faultId: 'f-00000002', kind: 'command', nodeIds: [], title: 'timely', fromUnixMs: at(20), toUnixMs: at(30) },
   ];
   expect(explainIncident(facts).sentence).toMatch(
     /14:02:20: an operator injected the fault "timely"; .* "long" for 20 s/,
@@ -250,7 +250,14 @@ test('the survivor is not blamed while the records of the silent majority are mi
 
 test('without any record, a known fault is not called harmless', () => {
   for (const one of facts.nodes) Object.assign(one, { samples: [], problem: 'It does not answer.' });
-  facts.faults.push({ faultId: 'f-00000001', title: 'node-1 (kill)', fromUnixMs: at(20), toUnixMs: at(30) });
+  facts.faults.push({
+    faultId: 'f-00000001',
+    kind: 'command',
+    nodeIds: [],
+    title: 'node-1 (kill)',
+    fromUnixMs: at(20),
+    toUnixMs: at(30),
+  });
   expect(explainIncident(facts).sentence).toMatch(
     /^It is unknown whether writes were affected, but an operator injected/,
   );
@@ -270,7 +277,9 @@ test('a member that was removed since is not known, so the period is not called 
 });
 
 test('a fault that still holds is not said to hold in the future', () => {
-  facts.faults = [{ faultId: 'f-00000001', title: 'a partition', fromUnixMs: at(20), toUnixMs: null }];
+  facts.faults = [
+    { faultId: 'f-00000001', kind: 'command', nodeIds: [], title: 'a partition', fromUnixMs: at(20), toUnixMs: null },
+  ];
   expect(explainIncident({ ...facts, toUnixMs: at(900) }).causes).toMatchObject([{ toUnixMs: at(60) }]);
   expect(explainIncident({ ...facts, fromUnixMs: at(600), toUnixMs: at(900) }).causes).toEqual([]);
 });

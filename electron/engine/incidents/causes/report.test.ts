@@ -9,7 +9,15 @@ import { causeRules } from './registry.ts';
 beforeEach(calmDown);
 
 function inject(fault: Partial<FaultPeriod>): void {
-  facts.faults.push({ faultId: 'f-00000001', title: 'a test', fromUnixMs: at(20), toUnixMs: at(30), ...fault });
+  facts.faults.push({
+    faultId: 'f-00000001',
+    kind: 'command',
+    nodeIds: [],
+    title: 'a test',
+    fromUnixMs: at(20),
+    toUnixMs: at(30),
+    ...fault,
+  });
 }
 
 function cutOff(): void {

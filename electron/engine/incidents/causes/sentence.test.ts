@@ -65,11 +65,20 @@ test('a node is not called frozen for what a peer recorded after it was read, or
 
 test('a blip is not blamed on a fault that came later, or counted with one that had ended', () => {
   Object.assign(node(1).samples[18] ?? {}, { commitP99Ms: 900 });
-  facts.faults = [{ faultId: 'f-00000001', title: 'later', fromUnixMs: at(19), toUnixMs: at(30) }];
+  facts.faults = [
+    { faultId: 'f-00000001', kind: 'command', nodeIds: [], title: 'later', fromUnixMs: at(19), toUnixMs: at(30) },
+  ];
   expect(sentence()).toBe('Commits took up to 900 ms for 1 s from 14:02:17, and the cause is not known.');
   expect(explainIncident(facts).causes).toMatchObject([{ cause: 'faultInjected', explains: false }]);
   Object.assign(node(1).samples[38] ?? {}, { commitP99Ms: 2000 });
-  facts.faults.push({ faultId: 'f-00000002', title: 'timely', fromUnixMs: at(37), toUnixMs: at(38) });
+  facts.faults.push({
+    faultId: 'f-00000002',
+    kind: 'command',
+    nodeIds: [],
+    title: 'timely',
+    fromUnixMs: at(37),
+    toUnixMs: at(38),
+  });
   expect(sentence()).toMatch(/: an operator injected the fault "timely"; node-1 was the leader\.$/);
 });
 
@@ -79,7 +88,16 @@ test('a fault ends when its nodes say so, and counts once however many hold it',
   expect(sentence()).toMatch(
     /but node-1, node-2 and node-3 had a fault injected by another console for 15 s from 14:02:05\.$/,
   );
-  facts.faults = [{ faultId: 'f-00000001', title: 'healed elsewhere', fromUnixMs: at(5), toUnixMs: null }];
+  facts.faults = [
+    {
+      faultId: 'f-00000001',
+      kind: 'command',
+      nodeIds: [],
+      title: 'healed elsewhere',
+      fromUnixMs: at(5),
+      toUnixMs: null,
+    },
+  ];
   expect(explainIncident({ ...facts, fromUnixMs: at(25) }).causes).toEqual([]);
 });
 

@@ -70,7 +70,7 @@ function save({ store }: Deps, clusterId: string, memberships: MembershipPeriod[
 
 /** Releases up to 0.5.0 kept no memberships. Their timeline has the first and the last event of each node. */
 function inTimeline({ store }: Deps, clusterId: string): MembershipPeriod[] {
-  const events = store.listEvents({ clusterId, beforeEventId: null, limit: MAX_SEARCHED_EVENTS });
+  const events = store.listEvents({ clusterId, limit: MAX_SEARCHED_EVENTS });
   return [...Map.groupBy(events, ({ nodeId }) => nodeId)].flatMap(([nodeId, own]) => {
     // A node's oldest event is its own start. Later events may have a peer as their subject.
     const { subject: name, hostId } = own.findLast((one) => one.hostId && /^node-\d+$/.test(one.subject)) ?? {};

@@ -1,7 +1,6 @@
 /** The subscription of charts: first the history of a time window, then one row per second. */
-import { type SeriesBatch, seriesKey } from '../../../contract/monitoring/series.ts';
+import type { SeriesBatch } from '../../../contract/monitoring/series.ts';
 import { streamLatestValues } from '../../state/basics/latest.ts';
-import type { FleetStore } from '../../state/store/store.ts';
 import type { MetricHistory } from './history.ts';
 import { queryHistory } from './query.ts';
 
@@ -10,61 +9,12 @@ export const MAX_SERIES_POINTS = 600;
 /** After this many appended rows, the whole window is sent again. This limits the reader's memory. */
 const APPENDS_BEFORE_RESET = 300;
 
-/** What the released call `clusters.series` returns. New metrics are not added here. */
-const nodeMetrics = [
-  'decidedUpTo',
-  'appliedUpTo',
-  'commitP50Ms',
-  'commitP99Ms',
-  'fsyncP50Ms',
-  'fsyncP99Ms',
-  'writesPerSecond',
-  'believedLeader',
-  'leaderBallot',
-  'callP50Ms',
-  'callP99Ms',
-  'clientReceiveBytesPerSecond',
-  'clientSendBytesPerSecond',
-  'connections',
-  'watchers',
-] as const;
-const hostMetrics = ['cpuRatio', 'memoryUsedRatio', 'diskUsedRatio', 'load1'] as const;
-const clusterMetrics = [
-  'writesPerSecond',
-  'leader',
-  'ballot',
-  'callsPerSecond',
-  'failedCallsPerSecond',
-  'refusedHandshakesPerSecond',
-  'clientService',
-] as const;
-
 export interface SeriesRequest {
   readonly history: MetricHistory;
   readonly keys: readonly string[];
   /** From 60,000 to 3,600,000. */
   readonly windowMs: number;
   readonly signal?: AbortSignal | undefined;
-}
-
-export interface ClusterSeriesRequest extends Omit<SeriesRequest, 'history' | 'keys'> {
-  readonly clusterId: string;
-}
-
-/** The series of a cluster, its nodes and their hosts. Throws FailureError `notFound`. */
-export function clusterSeries(
-  { history, store }: { readonly history: MetricHistory; readonly store: FleetStore },
-  { clusterId, ...request }: ClusterSeriesRequest,
-): AsyncGenerator<SeriesBatch, void, void> {
-  store.cluster(clusterId);
-  const members = store.listMembers(clusterId);
-  const hostIds = new Set(members.map(({ hostId }) => hostId));
-  const keys = [
-    ...clusterMetrics.map((metric) => seriesKey(clusterId, metric)),
-    ...members.flatMap(({ nodeId }) => nodeMetrics.map((metric) => seriesKey(nodeId, metric))),
-    ...[...hostIds].flatMap((hostId) => hostMetrics.map((metric) => seriesKey(hostId, metric))),
-  ];
-  return liveSeries({ history, keys, ...request });
 }
 
 /**

@@ -41,7 +41,7 @@ describe('the timeline', () => {
     timeline.takeNodeEvents({ hostId: `h-0000000${slot}`, nodeId: nodeIdOf(slot), boot: 1, events });
   const reported = () =>
     store
-      .listEvents({ clusterId, beforeEventId: null, limit: 50 })
+      .listEvents({ clusterId, limit: 50 })
       .map((one) => `${one.subject} ${one.text}`)
       .reverse();
 
@@ -115,7 +115,7 @@ describe('the timeline', () => {
       1,
       [false, true].map((isOver) => event('alarm', { alarm: { kind: 'logDamaged', isOver } })),
     );
-    const newestFirst = store.listEvents({ clusterId, beforeEventId: null, limit: 50 });
+    const newestFirst = store.listEvents({ clusterId, limit: 50 });
     expect(newestFirst.map(({ level }) => level)).toEqual(['info', 'bad']);
   });
 

@@ -10,7 +10,7 @@ export const failureMiddleware = os.middleware(async ({ next }) => {
   } catch (error) {
     const refused = error instanceof ORPCError ? inputValidationError(error) : error;
     if (refused === null) throw error;
-    throw failed(refused, error);
+    throw failedCallError(refused, error);
   }
 });
 
@@ -19,11 +19,11 @@ export async function* mapStreamErrors<T>(stream: AsyncIterable<T>): AsyncGenera
   try {
     yield* stream;
   } catch (error) {
-    throw failed(error, error);
+    throw failedCallError(error);
   }
 }
 
-function failed(error: unknown, cause: unknown) {
+export function failedCallError(error: unknown, cause = error) {
   const data = failureOf(error);
   return new ORPCError('FAILED', { message: data.message, data, defined: true, cause });
 }

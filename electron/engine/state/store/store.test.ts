@@ -81,11 +81,8 @@ describe('the fleet store', () => {
     expect(second.listHosts()).toEqual([host]);
     expect(second.listClusters()).toEqual([cluster]);
     expect(second.listMembers(cluster.clusterId)).toEqual([member]);
-    expect(second.listEvents({ clusterId: null, beforeEventId: null, limit: 9 }).map((e) => e.eventId)).toEqual([2, 1]);
-    expect(second.listEvents({ clusterId: null, beforeEventId: 2, limit: 9 })).toHaveLength(1);
-    expect(second.listEvents({ clusterId: cluster.clusterId, beforeEventId: null, limit: 9 })).toMatchObject([
-      { eventId: 2, atUnixMs: 77 },
-    ]);
+    expect(second.listEvents({ clusterId: null, limit: 9 }).map((e) => e.eventId)).toEqual([2, 1]);
+    expect(second.listEvents({ clusterId: cluster.clusterId, limit: 9 })).toMatchObject([{ eventId: 2, atUnixMs: 77 }]);
     second.removeCluster(cluster.clusterId);
     expect(second.listMembersOnHost(host.hostId)).toEqual([]);
     second.close();

@@ -11,7 +11,6 @@ import type { DatabaseSync, SQLInputValue } from 'node:sqlite';
 import type { z } from 'zod';
 import type { ClusterPeriod } from '../../../contract/incidents/incidents.ts';
 import { type FaultView, faultViewSchema, type Operation, operationSchema } from '../../../contract/model/model.ts';
-import type { TimelineEventQuery } from '../../../contract/state/events.ts';
 import { type TimelineEvent, timelineEventSchema } from '../../../contract/state/timeline-event.ts';
 import { Listeners } from '../basics/listeners.ts';
 import { FailureError } from '../failures/failure.ts';
@@ -309,15 +308,14 @@ export class FleetStore {
 
   // Timeline
 
-  /** Newest first. */
-  listEvents(query: TimelineEventQuery): TimelineEvent[] {
+  /** Newest first. `clusterId` null: of all clusters. */
+  listEvents({ clusterId, limit }: { clusterId: string | null; limit: number }): TimelineEvent[] {
     return this.#read(
       timelineEventSchema,
       `SELECT json_set(doc, '$.eventId', event_id) AS doc FROM events
-       WHERE (?1 IS NULL OR cluster_id = ?1) AND (?2 IS NULL OR event_id < ?2) ORDER BY event_id DESC LIMIT ?3`,
-      query.clusterId,
-      query.beforeEventId,
-      query.limit,
+       WHERE ?1 IS NULL OR cluster_id = ?1 ORDER BY event_id DESC LIMIT ?2`,
+      clusterId,
+      limit,
     );
   }
 

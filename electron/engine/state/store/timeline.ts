@@ -18,7 +18,7 @@ export interface TimelineRequest {
 export function watchTimeline(store: FleetStore, { clusterId, limit, signal }: TimelineRequest) {
   let waiting: TimelineEvent[] | null = null;
   const read = () => {
-    const batch = waiting ?? store.listEvents({ clusterId, beforeEventId: null, limit }).reverse();
+    const batch = waiting ?? store.listEvents({ clusterId, limit }).reverse();
     waiting = [];
     return batch;
   };

@@ -21,7 +21,7 @@ export interface Truth {
 }
 
 /** The health that an open console showed at one moment. */
-export type Glance = ClusterView['health'] & { readonly atUnixMs: number };
+export type Glance = Omit<ClusterView['health'], 'points' | 'pointKinds'> & { readonly atUnixMs: number };
 
 /** Everything that one incident is judged by. */
 export interface Evidence {

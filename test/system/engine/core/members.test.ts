@@ -18,6 +18,7 @@ import {
   snapshotWhere,
   succeeded,
   withSmallRuntime,
+  eventsOf,
 } from '../../../fixtures/engine/engine-under-test.ts';
 import { killAtStep } from '../../../fixtures/engine/kill-engine.ts';
 import { printed } from '../../../fixtures/engine/printed.ts';
@@ -127,7 +128,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
       expect(removed.steps.map(({ step }) => step)).toContain('Transfer leadership');
       expect(removed.outcome).toContain('matches its state before the installation');
     });
-    const told = (await at.client.events.list({ clusterId, beforeEventId: null, limit: 200 }))
+    const told = (await eventsOf(at.client, clusterId))
       .filter(({ subject }) => subject.endsWith(' is the leader'))
       .map(({ text }) => Number(/there was no leader for (\d+) ms/.exec(text)?.[1] ?? 0));
     expect(told.length).toBeGreaterThan(2);

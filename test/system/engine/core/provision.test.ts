@@ -24,6 +24,8 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
   let resources: EngineResources;
   let under: EngineUnderTest;
   let clusterId = '';
+  const applied = async () =>
+    succeeded(under.client, (await under.client.clusters.apply({ name: 'demo', plan: null, why: null })).operationId);
 
   beforeAll(async () => {
     const dist = join(stateDir, 'dist');
@@ -69,7 +71,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
   });
 
   it('finds nothing to do the second time', async () => {
-    const operation = await succeeded(under.client, (await under.client.clusters.resume({ clusterId })).operationId);
+    const operation = await applied();
     const onHosts = operation.steps.filter(
       (step) => step.hostId !== null && !['Connect', 'Check host'].includes(step.step),
     );
@@ -98,7 +100,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
     const home = lab.hosts[0]?.home ?? '';
     const release = join(home, '.synod/releases', resources.nodeBundleVersion, 'synod-node.cjs');
     writeFileSync(release, readFileSync(release, 'utf8').slice(0, -10));
-    const operation = await succeeded(under.client, (await under.client.clusters.resume({ clusterId })).operationId);
+    const operation = await applied();
     const states = operation.steps.filter((step) => step.step === 'Node program').map((step) => step.state);
     expect(states).toEqual(['succeeded', 'unchanged', 'unchanged']);
     expect(readFileSync(release).equals(readFileSync(resources.nodeBundlePath))).toBe(true);
@@ -115,15 +117,15 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
     if (serverPid === null || state === null) throw new Error('the lab runs');
     process.kill(serverPid);
     await snapshotWhere(under.client, (one) => one.hosts.every((host) => host.reachability.state !== 'reachable'));
-    const { operationId } = await under.client.actions.run({ kind: 'clusterDestroy', clusterId, confirmName: 'demo' });
-    const failed = await ended(under.client, operationId);
+    const destroy = () => under.client.actions.run({ kind: 'clusterDestroy', clusterId, confirmName: 'demo' });
+    const failed = await ended(under.client, (await destroy()).operationId);
     expect(failed.failure).toMatchObject({
       kind: 'incomplete',
       message: expect.stringMatching(/host-1: presumably ~\/\.synod\/nodes\/n-/),
     });
     expect((await under.client.fleet.get()).clusters).toMatchObject([{ lifecycle: 'destroying' }]);
     await succeeded(under.client, (await under.client.lab.up({ hosts: 3 })).operationId);
-    const resumed = await succeeded(under.client, (await under.client.clusters.resume({ clusterId })).operationId);
+    const resumed = await succeeded(under.client, (await destroy()).operationId);
     expect(resumed).toMatchObject({
       kind: 'clusterDestroy',
       outcome: expect.stringContaining('removed from all 3 hosts'),

@@ -65,10 +65,7 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
     const [cluster] = (await client.fleet.get()).clusters;
     if (!cluster) return '';
     const { clusterId } = cluster;
-    const { operationId } =
-      cluster.lifecycle === 'destroying'
-        ? await client.clusters.resume({ clusterId })
-        : await client.actions.run({ kind: 'clusterDestroy', clusterId, confirmName: 'orders' });
+    const { operationId } = await client.actions.run({ kind: 'clusterDestroy', clusterId, confirmName: 'orders' });
     return (await succeeded(client, operationId)).outcome ?? '';
   };
   const renew = async () => {

@@ -150,7 +150,7 @@ export class LastWrites {
     const places = all.filter(({ kind }) => kind !== 'host');
     const listings = await withArchivedSegments(await listBackupsPerLocation(places, cluster.clusterId));
     const unreadable = failureOfAllListings(listings)?.reason ?? undefined;
-    const { backups, periods = [] } = mergeBackupListings(listings);
+    const { backups, periods } = mergeBackupListings(listings);
     const current = generationIdOf(cluster);
     const ends = [
       ...backups.filter((one) => !one.isDiscarded && (generationOfBackup(one) ?? current) === current),

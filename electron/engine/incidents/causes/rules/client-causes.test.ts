@@ -167,7 +167,16 @@ test('ports that only the console could not reach blame no host, and are not tol
 test('a blocked port points to the fault that began with it, and to no older one', () => {
   hear(2, probed('rejected'));
   const adviceWith = (second: number) => {
-    facts.faults = [{ faultId: 'f-00000001', title: 'all clients', fromUnixMs: at(second), toUnixMs: at(30) }];
+    facts.faults = [
+      {
+        faultId: 'f-00000001',
+        kind: 'command',
+        nodeIds: [],
+        title: 'all clients',
+        fromUnixMs: at(second),
+        toUnixMs: at(30),
+      },
+    ];
     return explainIncident(facts).causes.find(({ cause }) => cause === 'clientPortBlocked')?.nextStep;
   };
   expect(adviceWith(18)).toContain('The fault "all clients" was injected');

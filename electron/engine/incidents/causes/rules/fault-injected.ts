@@ -83,7 +83,7 @@ function ofOtherConsoles(facts: IndexedIncidentFacts): DetectedCause[] {
     .map((episode) => ({
       ...toPeriod(episode),
       nodes: [],
-      fault: { nodeIds: episode.parts.map(({ node }) => node.nodeId) },
+      fault: { kind: 'command', nodeIds: episode.parts.map(({ node }) => node.nodeId) },
       text: `${nodeNamesOf(episode.parts.map(({ node }) => node))} had a fault injected by another console`,
       evidence: episode.parts.map((one) => journalEvidence(one, one.node, `${one.node.name} recorded: ${one.text}.`)),
       details: { isOver: episode.toUnixMs < facts.nowUnixMs },

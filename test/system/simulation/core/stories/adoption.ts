@@ -64,7 +64,7 @@ describe('the record of a cluster', () => {
       });
       expect(recordsOf(ann, stage)).toEqual([record, record, record]);
       expect(textsOf(ann, stage).join()).not.toMatch(/PRIVATE|clientKey|auth"/);
-      await ann.done(ann.calls.clusters.resume({ clusterId }));
+      await ann.done(ann.apply());
       expect(recordsOf(ann, stage)).toEqual([record, record, record]);
       expect(namesIn(stage, 'locks')).toEqual([[], [], []]);
     },
@@ -152,7 +152,7 @@ describe('a second console', () => {
       const recovery = await bob.calls.recoveries.preview({ clusterId, without: [] });
       expect(recovery).not.toHaveProperty('failure');
       expect(recovery.refusals).toEqual([expect.not.stringContaining('key'), saying('key')]);
-      const failure = await bob.failure(clusters.resume({ clusterId }));
+      const failure = await bob.failure(bob.apply());
       expect(failure).toMatchObject({ kind: 'noAuthorityKey' });
       expect(printed(failure)).toContain('synod cluster export-keys');
       await expect(clusters.access({ clusterId })).rejects.toMatchObject({ data: { kind: 'noAuthorityKey' } });

@@ -35,7 +35,7 @@ describe('an older console', () => {
     const plan = await ann.plan();
     expect(plan).toMatchObject(named);
     await expect(ann.apply(plan.hash)).rejects.toThrow(NOT_CONFIRMED);
-    await expect(ann.calls.clusters.resume({ clusterId: ann.clusterId })).rejects.toThrow(NOT_CONFIRMED);
+    await expect(ann.apply()).rejects.toThrow(NOT_CONFIRMED);
     await expect(applyAccepting(ann, { ...downgrade, from: '98.0.0' })).rejects.toThrow(NOT_CONFIRMED);
     expect(hostsOnLater(stage)).toBe(3);
     await ann.done(applyAccepting(ann));

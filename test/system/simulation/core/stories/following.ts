@@ -290,7 +290,6 @@ describe('a console stays behind, and changes nothing', () => {
       backups: () => calls.backups.scheduled({ clusterId }),
       plan: () => bob.plan(),
       apply: () => bob.ended(bob.apply()),
-      resume: () => bob.ended(calls.clusters.resume({ clusterId })),
       restart: () => bob.ended(bob.restart()),
       rotate: () => bob.ended(bob.rotate()),
       configure: () => configure(bob, { quotaBytes: 512 * MIB }),

@@ -18,7 +18,7 @@ async function destroy(ann: Desk, stage: Stage): Promise<void> {
 }
 
 describe('a new cluster', () => {
-  story('may have data folders for more hosts than it uses, as with earlier releases', async (ann) => {
+  story('may have data folders for more hosts than it uses', async (ann) => {
     const dataFolders = { [ann.hostId(5)]: '/srv' };
     expect((await ann.calls.clusters.plan({ ...requestFor(ann, [4]), dataFolders })).refusals).toEqual([]);
   });
@@ -36,7 +36,7 @@ describe('a new cluster', () => {
     });
     expect(four.files.exists(`${four.home}/.synod`)).toBe(false);
     expect(await ann.view()).toMatchObject({ lifecycle: 'incomplete' });
-    await ann.done(clusters.resume({ clusterId }));
+    await ann.done(clusters.apply({ name, plan: null, why: null }));
     expect(await ann.plan()).toMatchObject({ changes: 0, refusals: [] });
     expect(await ann.failure(clusters.apply({ name, plan: hash, why: null }))).toMatchObject({ kind: 'stalePlan' });
     expect(await ann.view()).toMatchObject({ lifecycle: 'provisioned' });
@@ -49,15 +49,18 @@ describe('a new cluster', () => {
 
   story("does not touch another cluster's data in its node's place", async (ann, stage) => {
     const { clusters } = ann.calls;
-    const clusterId = (ann.clusterId = (await ann.done(clusters.create(requestFor(ann, [4])))).clusterId ?? '');
+    ann.clusterId = (await ann.done(clusters.create(requestFor(ann, [4])))).clusterId ?? '';
     const { nodeId } = await ann.nodeOn(4);
     const [{ files }, { config }] = [stage.host(4), stage.place.node(nodeId)];
     const [own, other] = [files.text(config) ?? '', JSON.stringify({ clusterId: 'c-zzzzzzzz', nodeId })];
     files.write(config, other);
-    expect(await ann.failure(clusters.resume({ clusterId }))).toMatchObject({ kind: 'foreignData', host: 'host-4' });
+    expect(await ann.failure(clusters.apply({ name, plan: null, why: null }))).toMatchObject({
+      kind: 'foreignData',
+      host: 'host-4',
+    });
     expect(files.text(config)).toBe(other);
     files.write(config, own);
-    await ann.done(clusters.resume({ clusterId }));
+    await ann.done(clusters.apply({ name, plan: null, why: null }));
     await destroy(ann, stage);
   });
 });

@@ -229,7 +229,7 @@ describe('a restore as a new cluster', () => {
     for (const step of ['Configuration', 'Start node']) await ann.killedAt(step, ann.calls.backups.restore(order));
     renameSync(path, `${path}.away`);
     const { clusterId = '' } = (await ann.calls.fleet.get()).clusters.find(({ name }) => name === 'late') ?? {};
-    await ann.done(ann.calls.clusters.resume({ clusterId }));
+    await ann.done(ann.calls.clusters.apply({ name: 'late', plan: null, why: null }));
     const restored = stage.nodes.running().filter(({ node }) => node.config.clusterId === clusterId);
     expect(restored.map((process) => process.valueOf('k'))).toEqual(['old', 'old', 'old']);
   });

@@ -74,7 +74,7 @@ describe('changing a cluster that serves', () => {
   story('goes over to another release node by node, when that is what is at hand', async (ann, stage) => {
     const before = stage.nodes.running();
     await ann.reopen(2);
-    const { steps } = await stage.underLoad(() => ann.done(ann.calls.clusters.resume({ clusterId: ann.clusterId })));
+    const { steps } = await stage.underLoad(() => ann.done(ann.apply()));
     const times = steps
       .filter(({ step }) => step === 'Start node')
       .map((step) => [step.startedAtUnixMs ?? 0, step.endedAtUnixMs ?? 0] as const)

@@ -35,7 +35,7 @@ describe('nodes that load for minutes', () => {
 
   story('are waited for by an upgrade that is continued while one of them loads', async (ann, stage) => {
     const before = stage.nodes.running();
-    const upgrade = () => ann.calls.clusters.resume({ clusterId: ann.clusterId });
+    const upgrade = () => ann.apply();
     slowDown(stage);
     await ann.reopen(2);
     await ann.reaches('Catch up', upgrade());
