@@ -242,7 +242,7 @@ module.exports = {
       ({ name }) => name !== 'engine-order: migrations',
     ),
     forbid(
-      'migrations-import-types-only',
+      'engine-order: migrations',
       { path: '^electron/engine/migrations/', pathNot: tests },
       { path: '^electron/(?!(contract|engine/migrations)/)', dependencyTypesNot: ['type-only'] },
       "Every part may import a migration. A migration returns a part's type, but runs none of its code.",

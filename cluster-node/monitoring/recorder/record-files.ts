@@ -5,7 +5,7 @@ import {
   packedSampleSchema,
   type RecordedEvent,
   type RecordedSample,
-  recordedEventFields,
+  recordedEventSchema,
   unpackSample,
 } from '../../shared/contract/calls/recording.ts';
 import { type ClientTraffic, clientTrafficSchema } from '../../shared/contract/clients/traffic.ts';
@@ -160,7 +160,7 @@ const TRANSITIONS = Object.keys(nodeMetricAggregations).indexOf('transitions');
 /** Much cheaper than unpacking the sample. null: the sample is from 0.4.0 or earlier. */
 export const anomalyTransitionsIn = ([, values]: PackedSample) => values[TRANSITIONS] ?? null;
 
-const eventSchema = recordedEventFields.omit({ atUnixMs: true });
+const eventSchema = recordedEventSchema.omit({ atUnixMs: true });
 const listsSchema = clientTrafficSchema.omit({ atUnixMs: true });
 
 // These functions return undefined for a damaged line.

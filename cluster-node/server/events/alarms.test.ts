@@ -1,9 +1,4 @@
-import { pino } from 'pino';
 import { expect, it } from 'vitest';
-import { parseAlarmKind } from '../../shared/contract/calls/earlier-releases.ts';
-import { clientActivatedAlarm } from '../clients/client-port.ts';
-import { LogDiskMonitor } from '../loop/log-disk.ts';
-import { MemoryMonitor } from '../telemetry/memory-monitor.ts';
 import { AlarmRegistry } from './alarms.ts';
 import { alarmEvent, logMessageOf } from './event-text.ts';
 
@@ -37,19 +32,6 @@ it('ends an alarm that is not raised again in time', () => {
   alarms.tick(performance.now() + 3_600_000);
   expect(alarms.list()).toEqual([]);
   expect(events).toMatchObject([{ text: 'failed' }, { text: 'over: reads' }]);
-});
-
-it('keeps the words by which consoles of earlier releases know that votes or puts have stopped', () => {
-  const { alarms } = watched();
-  const logger = pino({ enabled: false });
-  new LogDiskMonitor({ dataDir: '/d', storage: { unsyncedBytes: 0 }, alarms, logger }).onStalled(true, null);
-  const memory = new MemoryMonitor({
-    quotaBytes: 1,
-    onChange: (_, text) => alarms.raise({ kind: 'memoryShort', text }),
-  });
-  memory.poll({ keys: 1, versions: 1, heapBytes: 1, totalBytes: 2 }, 0);
-  alarms.raise(clientActivatedAlarm);
-  expect(alarms.list().map(({ text }) => parseAlarmKind(text))).toEqual(['diskFull', 'memoryShort', 'activated']);
 });
 
 it('the log says that an alarm was cleared', () => {

@@ -1,7 +1,7 @@
 /** A node's alerts. An alert opens when a problem persists, and ends when no node has seen the problem for a while. */
 import { isOutage } from '../../shared/contract/common/conditions.ts';
 import type { AlertSilence } from '../../shared/contract/services/alert-settings.ts';
-import { healthConditionNames, healthConditions } from '../../shared/judgement/judge.ts';
+import { healthConditionNames } from '../../shared/judgement/judge.ts';
 import {
   MAX_OBSERVATION_SPAN_MS,
   MAX_PAUSE_UNITS,
@@ -239,7 +239,7 @@ export class AlertTable {
   #isRipe({ kind, condition, nodeIds }: LocatedHealthProblem, lastedMs: number, afterMs: number): boolean {
     const isAboutMissing = (alert: Alert) =>
       alert.endedAtUnixMs === null &&
-      (alertConditionOf(alert).kind === 'nodeDown' || alert.condition === 'alarmStopsVotes') &&
+      (alertConditionOf(alert).kind === 'nodeDown' || ['diskFull', 'alarmStopsVotes'].includes(alert.condition)) &&
       alert.nodeIds.length === 1 &&
       alert.nodeIds.some((nodeId) => nodeIds.includes(nodeId));
     if (kind === 'noMargin') return lastedMs >= afterMs / 2 && this.alerts.some(isAboutMissing);
@@ -293,7 +293,7 @@ function timesOf({ nowMs, unixMs }: ClockTimes): ClockTimes {
 function wordsOf({ condition, title, past, text, where, nodeIds, cause, advice }: LocatedHealthProblem) {
   const short = { text: text.slice(0, MAX_VITALS_TEXT_LENGTH), where: where.slice(0, MAX_VITALS_TEXT_LENGTH) };
   return {
-    condition: healthConditions[condition].formerly ?? condition,
+    condition,
     finding: condition,
     cause,
     advice,

@@ -25,7 +25,7 @@ export const alertSchema = z.object({
   /** Grows while any node sees the problem. Unlike a time, this needs no clocks that agree. */
   sightings: z.number().int(),
   condition: z.enum(healthConditionNames.filter((name) => healthConditions[name].incident !== undefined)),
-  /** The detected condition. `condition` holds a substitute if earlier releases do not know the detected one. */
+  /** The condition that was detected last. `condition` stays, because receivers identify the alert by it. */
   finding: z.enum(healthConditionNames).optional().catch(undefined),
   /** The main finding behind an outage. */
   cause: z.enum(healthConditionNames).optional().catch(undefined),

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { hourlyBackups } from '../../shared/contract/calls/sample-under-test.ts';
 import { Random } from '../../shared/basics/random.ts';
 import { START_UNIX_MS, Site } from './site.under-test.ts';
 
@@ -93,7 +94,7 @@ describe('one problem gives one message, and one when it ends', () => {
   test('a backup that fails is one problem, however many nodes say so', async () => {
     const site = await calm(3);
     const trouble = { condition: 'backupFailed', text: 'The store is down.', nextStep: 'Mend it.' } as const;
-    const backups = { lastAtUnixMs: null, lookedAtUnixMs: START_UNIX_MS, isSettled: false, trouble };
+    const backups = { ...hourlyBackups, lastAtUnixMs: null, lookedAtUnixMs: START_UNIX_MS, isSettled: false, trouble };
     for (const slot of [1, 2, 3]) site.extras.set(slot, { backups });
     await site.run(100);
     site.extras.clear();

@@ -177,11 +177,11 @@ test('a node that is down for just under a minute in every two is reported', asy
   expect(delivered(site, 'warning')[0]).toBe('+ node-3 of orders did not respond on several occasions');
 });
 
-test('a full disk pages nobody, and travels under the name that earlier releases know', async () => {
+test('a full disk pages nobody', async () => {
   const site = await calm();
   site.extras.set(3, { alarms: [{ kind: 'diskFull', text: 'full' }] });
   await site.run(30);
-  expect([delivered(site), site.told()]).toEqual([[], ['beginning alarmStopsVotes, beginning noMargin']]);
+  expect([delivered(site), site.told()]).toEqual([[], ['beginning diskFull, beginning noMargin']]);
 });
 
 test('a node whose cable flaps pages nobody', async () => {

@@ -5,7 +5,7 @@
  */
 import {
   type BackupMetadata,
-  type BackupReport,
+  type BackupFindings,
   type BackupProblem,
   DEFAULT_BACKUP_RETENTION,
 } from '../../shared/contract/services/backups.ts';
@@ -139,7 +139,7 @@ export class BackupScheduler {
     return this.#holding();
   }
 
-  report(): BackupReport {
+  report(): BackupFindings {
     const [text] = this.#troubles.values();
     const failed = text === undefined ? null : ({ condition: 'backupFailed', text, nextStep: NEXT_STEP } as const);
     return {

@@ -10,7 +10,6 @@ import {
 } from '../contract/clients/resource-use.ts';
 import { selectsKubeApiServer } from '../contract/clients/kubernetes.ts';
 import { kubeApiServersIn, activeClientLimitsIn } from '../contract/clients/serving.ts';
-import { formatList } from '../contract/common/wording.ts';
 import type { CauseName } from './causes/catalog.ts';
 import type { ClientDemand } from './causes/description.ts';
 import { type RequestRefusalKind, requestRefusalDescriptions } from './causes/refusals.ts';
@@ -76,13 +75,11 @@ export const clientDemandConditions = {
  */
 function limitsAt({ nodes }: ClusterSituation, { isHarmful }: { readonly isHarmful: boolean }): ConditionOccurrence[] {
   const reports = nodes.map(({ report }) => report?.serving);
-  const older = nodes.filter(({ report }) => report?.serving && !report.serving.limits).map(({ name }) => name);
-  const gap = older.length === 0 ? '' : ` It is not enforced on ${formatList(older)} until you upgrade the cluster.`;
   return activeClientLimitsIn(reports).flatMap((limit) => {
     const harms =
       Boolean(limit.failed) && (limit.rate > 0 || selectsKubeApiServer(limit.client, kubeApiServersIn(reports)));
     const sign = harms ? ({ name: 'requestRefused', details: { limit: limit.client } } as const) : undefined;
-    return harms === isHarmful ? { ...tenselessOccurrence(describeClientLimitEffect(limit) + gap), sign } : [];
+    return harms === isHarmful ? { ...tenselessOccurrence(describeClientLimitEffect(limit)), sign } : [];
   });
 }
 

@@ -7,7 +7,7 @@ import {
   type ClientServiceReport,
   clientServiceMetrics,
 } from '../contract/clients/serving.ts';
-import { judgeClientService, legacyClientServiceReport, judgeRecordedClientService } from './client-service.ts';
+import { judgeClientService, judgeRecordedClientService } from './client-service.ts';
 
 const SLOTS = [1, 2, 3];
 const quiet: ClientServiceReport = { probes: [], servedMsAgo: null, refusal: null, refusesPuts: false, stalledMs: 0 };
@@ -112,19 +112,13 @@ test('a flight record is judged like the live reports', () => {
   expect(judgeRecordedClientService(recorded)).toEqual(judgeClientService(live));
 });
 
-test('a record of an earlier release tells of writes and of a full store, and one without a leader of nothing', () => {
+test('a record without a leader tells nothing of the clients', () => {
   const stateOf = (figures: object | null) => {
     const sample = figures && recordedSampleSchema.parse({ atUnixMs: 0, spanMs: 1000, peers: [], ...figures });
     return judgeRecordedClientService([{ memberSlot: 1, sample }]).state;
   };
-  expect(stateOf({ believedLeader: 1, isMemoryShort: 1 })).toBe('stopped');
-  expect(stateOf({ believedLeader: 1, isMemoryShort: 0 })).toBe('served');
-  expect([stateOf({ believedLeader: 0, isMemoryShort: 1 }), stateOf(null)]).toEqual(['served', 'served']);
-  expect(legacyClientServiceReport(false, 3)).toEqual({ ...quiet, servedMsAgo: 0 });
-  expect([legacyClientServiceReport(true, 3).servedMsAgo, legacyClientServiceReport(false, 0).servedMsAgo]).toEqual([
-    null,
-    null,
-  ]);
+  expect(stateOf({ believedLeader: 1, refusesPuts: 1 })).toBe('stopped');
+  expect([stateOf({ believedLeader: 0, refusesPuts: 1 }), stateOf(null)]).toEqual(['served', 'served']);
 });
 
 test('nodes that refuse puts speak for silent ones only as a majority, and never for one that takes puts', () => {

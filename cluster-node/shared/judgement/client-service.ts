@@ -78,7 +78,9 @@ export function judgeRecordedClientService(
   nodes: readonly { readonly memberSlot: number; readonly sample: RecordedSample | null }[],
 ): ClientServiceStatus {
   const reporting = nodes.flatMap(({ memberSlot, sample }) =>
-    sample ? { memberSlot, isLed: Boolean(sample.believedLeader), report: recordedServiceOf(sample, memberSlot) } : [],
+    sample
+      ? { memberSlot, isLed: Boolean(sample.believedLeader), report: clientServiceReportIn(sample, memberSlot) }
+      : [],
   );
   const leaderless = reporting.filter(({ isLed }) => !isLed);
   return judgeClientService(
@@ -86,14 +88,6 @@ export function judgeRecordedClientService(
     [],
     leaderless,
   );
-}
-
-export const recordedServiceOf = (sample: RecordedSample, self: number) =>
-  clientServiceReportIn(sample, self) ?? legacyClientServiceReport(sample.isMemoryShort === 1, sample.writes);
-
-/** What is known of a node of an earlier release, which neither probes nor counts calls. */
-export function legacyClientServiceReport(refusesPuts: boolean, writes: number | null): ClientServiceReport {
-  return { probes: [], servedMsAgo: writes && !refusesPuts ? 0 : null, refusal: null, refusesPuts, stalledMs: 0 };
 }
 
 export function probedPathsOf(
@@ -203,7 +197,7 @@ function failingClients(nodes: readonly ServingNode[], counts: (failure: ClientL
   return { findings: [...findings.values()], isStopped: false };
 }
 
-/** Clients that keep calling a node that has no leader. Nodes of earlier releases do not name them. */
+/** Clients that keep calling a node that has no leader. A lasting refusal counts even if it names no client. */
 function strandedClients(leaderless: readonly ServingNode[]): Judged {
   const unnamed = leaderless.filter(({ report }) => report?.refusal?.reason === 'timedOut');
   const { findings } = failingClients(leaderless, isUnanswered);

@@ -296,7 +296,6 @@ export const warningConditions = {
     advice: () =>
       "Renew the certificate where it was issued, give the client the new files, and make the client reconnect. Replacing the cluster's certificates also renews the client certificates that Synod issued.",
     incident: ['certificates', 'warn'],
-    formerly: 'certificatesExpiring',
     diagnosis: ['certificatesExpiring', 'warn'],
   },
   clientCertificateShortLived: {

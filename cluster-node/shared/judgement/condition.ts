@@ -74,14 +74,6 @@ export interface HealthCondition {
   readonly incident?: readonly [IncidentKind, Level];
   /** The condition sends an alert after this many times the configured delay. Missing: `ifPlanned` decides. */
   readonly alertAfterUnits?: number;
-  /** Nodes of earlier releases drop an alert whose condition they do not know, so the alert is sent under this name. */
-  readonly formerly?:
-    | 'certificatesExpiring'
-    | 'alarm'
-    | 'alarmStopsVotes'
-    | 'alarmStopsPuts'
-    | 'nodeCutOff'
-    | 'nodeFrozen';
   /** The released kind and level in a status's diagnoses. Missing: the condition is an effect of others, or a note. */
   readonly diagnosis?: readonly [DiagnosisKind, Level];
   /**

@@ -247,12 +247,6 @@ it.each(healthConditionNames)('%s', (condition) => {
   expect(health === 'bad').toBe(incident !== undefined && isOutage({ kind: incident[0] }));
 });
 
-it('names the nodes whose release does not enforce a limit on a client', () => {
-  const limiting = serving({ limits: [{ client: 'shop', rate: 0, remainingMs: 1000 }] });
-  expect(JSON.stringify(verdictOn([limiting, serving({}), limiting]).findings)).toMatch(/not enforced on \S+ until/);
-  expect(JSON.stringify(verdictOn([limiting, limiting, limiting]).findings)).not.toContain('not enforced');
-});
-
 it('finds nothing just short of each limit', () => {
   const node = { ...serving({ stalledMs: 2999, writesTimeOutForMs: 6000 }), store: { bytes: 89, quotaBytes: 100 } };
   const certificatesExpireAtUnixMs = NOW + RENEW_CERTIFICATES_BEFORE_MS + 1;

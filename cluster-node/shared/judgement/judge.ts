@@ -11,13 +11,7 @@ import {
   type NodeLocation,
   underlyingSignOf,
 } from './causes/diagnosis.ts';
-import {
-  judgeClientService,
-  legacyClientServiceReport,
-  probedPathsOf,
-  poorlyConnectedNodes,
-  type ServingNode,
-} from './client-service.ts';
+import { judgeClientService, probedPathsOf, poorlyConnectedNodes, type ServingNode } from './client-service.ts';
 import { outageConditions, overridingConditions, warningConditions } from './cluster-conditions.ts';
 import type { HealthCondition, ConditionOccurrence, ClusterSituation } from './condition.ts';
 import { isSyncStalled } from './detectors/slow-disk.ts';
@@ -124,7 +118,7 @@ export function isCausedByChange({ condition, node }: HealthFinding, { change }:
 export function servingNodes({ nodes, voters }: HealthEvidence, { vouchedFor }: QuorumStatus): ServingNode[] {
   // An activated alarm is in the log, so it holds at the nodes that do not report, too.
   const isAlarmed = nodes.some(({ report }) => report?.alarms.some(({ kind }) => kind === 'activated'));
-  const unseen = isAlarmed ? legacyClientServiceReport(true, null) : null;
+  const unseen = isAlarmed ? { probes: [], servedMsAgo: null, refusal: null, refusesPuts: true, stalledMs: 0 } : null;
   return nodes
     .filter(
       ({ memberSlot, report }) =>

@@ -20,7 +20,6 @@ import { nodesCausingRefusals } from './peer-refusals.ts';
 const ofLink = {
   health: 'warn',
   incident: ['nodeDown', 'warn'],
-  formerly: 'nodeCutOff',
   diagnosis: ['cutOff', 'bad'],
 } as const;
 const refused = { ...ofLink, cause: 'peerRefused', ifPlanned: 'expected', alertAfterUnits: 1 } as const;

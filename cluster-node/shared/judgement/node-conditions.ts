@@ -46,7 +46,6 @@ export const nodeConditions = {
   diskFull: {
     ...alarmed,
     rule: underAlarm((kind) => kind === 'diskFull'),
-    formerly: 'alarmStopsVotes',
     cause: 'diskFull',
     says: ['has a full disk', 'had a full disk'],
     diagnosis: ['diskFull', 'bad'],
@@ -69,7 +68,6 @@ export const nodeConditions = {
   alarmActivated: {
     ...alarmed,
     rule: underAlarm((kind) => kind === 'activated'),
-    formerly: 'alarmStopsPuts',
     cause: 'alarmActivated',
     says: ['has an alarm that a client activated', 'had an alarm that a client activated'],
     diagnosis: ['alarmActivated', 'bad'],
@@ -78,7 +76,6 @@ export const nodeConditions = {
   recoveryHeldBack: {
     ...alarmed,
     rule: underAlarm((kind) => kind === 'formerQuorum'),
-    formerly: 'alarmStopsPuts',
     cause: 'alarmRaised',
     says: ['is waiting because former members are back', 'was waiting because former members were back'],
     diagnosis: ['alarm', 'bad'],
@@ -174,7 +171,6 @@ export const nodeConditions = {
   namesUnresolved: {
     ...alarmed,
     rule: underAlarm((kind) => kind === 'nameUnresolved'),
-    formerly: 'alarm',
     cause: 'nameUnresolved',
     says: ['cannot resolve a host name', 'could not resolve a host name'],
     diagnosis: ['alarm', 'warn'],
@@ -211,7 +207,6 @@ export const nodeConditions = {
     ...down,
     ...seeLog,
     rule: nodeHealthRule((node, now) => isLeftOut(node, now) && !isCutOff(node, now) && notCounted),
-    formerly: 'nodeCutOff',
     symptomOf: networkPathCauses,
     says: ['does not follow the leader', 'did not follow the leader'],
   },
@@ -226,7 +221,6 @@ export const nodeConditions = {
     rule: nodeHealthRule(
       ({ hasStoodStill }) => hasStoodStill && tenselessOccurrence('Its process stalled for several seconds.'),
     ),
-    formerly: 'nodeFrozen',
     says: ['has stalled', 'stalled'],
     advice: ({ hosts }) => `Check the load, the swap and the hypervisor of ${hosts}.`,
   },
@@ -242,7 +236,6 @@ export const nodeConditions = {
     says: ['keeps crashing', 'kept crashing'],
     incident: ['nodeDown', 'warn'],
     alertAfterUnits: 0,
-    formerly: 'nodeFrozen',
     diagnosis: ['alarm', 'warn'],
   },
   ...clientPortConditions,

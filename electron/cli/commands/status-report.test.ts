@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { hourlyBackups } from '../../../cluster-node/shared/contract/calls/sample-under-test.ts';
 import type { ClusterView } from '../../contract/model/model.ts';
 import { type Change, NOW, observedExample } from '../../engine/monitoring/status/observed-under-test.ts';
 import { clusterView } from '../../engine/monitoring/status/views.ts';
@@ -10,7 +11,9 @@ const DAY_MS = 86_400_000;
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
 const alone = { quorumConnected: false, believedLeader: 0, role: 'follower' } as const;
 const overdue = { condition: 'backupOverdue', text: 'The backup is overdue.', nextStep: 'Test it.' } as const;
-const failing = { backups: { lastAtUnixMs: NOW - DAY_MS, lookedAtUnixMs: NOW, isSettled: true, trouble: overdue } };
+const failing = {
+  backups: { ...hourlyBackups, lastAtUnixMs: NOW - DAY_MS, lookedAtUnixMs: NOW, isSettled: true, trouble: overdue },
+};
 
 function viewOf(change: Record<number, Change> = {}, certificatesExpireAtUnixMs = NOW + 300 * DAY_MS): ClusterView {
   const view = clusterView({ ...observedExample({ voters: 3, change }), certificatesExpireAtUnixMs });

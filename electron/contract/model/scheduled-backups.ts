@@ -51,7 +51,7 @@ const dataAtRiskSchema = z.discriminatedUnion('kind', [
     /** The node that has verified the files from a host other than the writer's. */
     verified: z.object({ by: z.string(), atUnixMs: z.number() }).optional(),
     /** Why no node can verify the files. */
-    unverified: z.enum(['singleNode', 'earlierRelease']).optional(),
+    unverified: z.literal('singleNode').optional(),
   }),
   z.object({
     kind: z.literal('unknown'),
@@ -198,11 +198,6 @@ const WHY_UNKNOWN = {
   rehearsalFailed: 'a restore rehearsal found damaged or missing files, and no newer backup is verified',
 };
 
-const WHY_UNVERIFIED = {
-  singleNode: 'a cluster with one node has no second host to check the backup destination',
-  earlierRelease: 'the backup destination is checked only once all nodes run 0.5.0 or later',
-};
-
 const timeSince = (unixMs: number, nowUnixMs: number) =>
   formatDuration(Math.max(1000, roundDuration(nowUnixMs - unixMs)));
 
@@ -211,11 +206,11 @@ export function describeDataAtRisk(loss: DataAtRisk, nowUnixMs: number): string 
   if (loss.kind === 'unknown') return `an unknown amount, because ${WHY_UNKNOWN[loss.cause ?? 'notReported']}`;
   if (loss.kind === 'everything')
     return `all data that you have not backed up manually, because ${WHY_EVERYTHING[loss.cause]}${loss.hosts ? ` (${loss.hosts.join(', ')})` : ''}`;
-  const { verified, unverified = 'earlierRelease', revisions } = loss;
+  const { verified, revisions } = loss;
   const cost = describeCost(loss, nowUnixMs);
   if (verified) return `${cost} (verified by ${verified.by} ${timeSince(verified.atUnixMs, nowUnixMs)} ago)`;
   const sent = revisions === 0 ? 'every change was sent' : `at least ${cost}`;
-  return `an unverified amount (${sent}), because ${WHY_UNVERIFIED[unverified]}`;
+  return `an unverified amount (${sent}), because a cluster with one node has no second host to check the backup destination`;
 }
 
 function describeCost({ sinceUnixMs, revisions }: Extract<DataAtRisk, { kind: 'since' }>, nowUnixMs: number): string {

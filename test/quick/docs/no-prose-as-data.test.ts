@@ -94,7 +94,7 @@ function offending(source: string, name = 'example.ts'): string[] {
 
 it('no code of the product reads the words of a message', () => {
   const files = globSync('{app,electron,cluster-node}/**/*.{ts,tsx}', { cwd: root }).filter(
-    (file) => !/\.test\.|contract\/etcd\/|\/earlier-releases\.ts$|\/migrations\//.test(file),
+    (file) => !/\.test\.|contract\/etcd\/|\/migrations\//.test(file),
   );
   expect(files.length).toBeGreaterThan(500);
   const found = files

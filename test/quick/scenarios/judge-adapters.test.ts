@@ -3,6 +3,7 @@
  * send alerts. All three get the same trouble, as the nodes' samples. Each gap has its reason.
  */
 import { expect, it } from 'vitest';
+import { hourlyBackups } from '../../../cluster-node/shared/contract/calls/sample-under-test.ts';
 import { healthEvidenceFromVitals } from '../../../cluster-node/services/alerts/findings.ts';
 import { nodeVitalsOf } from '../../../cluster-node/services/alerts/report.ts';
 import type { LinkProblem } from '../../../cluster-node/shared/contract/cluster/link-problems.ts';
@@ -100,6 +101,7 @@ const backup = (condition: 'backupFailed' | 'backupOverdue'): Example => ({
       backups: {
         lastAtUnixMs: null,
         lookedAtUnixMs: NOW,
+        ...hourlyBackups,
         isSettled: false,
         trouble: { condition, text: '', nextStep: '' },
       },

@@ -11,7 +11,6 @@ import {
   callOutcomeNames,
   handshakeRefusalNames,
 } from '../clients/client-calls.ts';
-import { withParsedEventFields } from './earlier-releases.ts';
 import { clientTrafficSchema } from '../clients/traffic.ts';
 import { exitReasonSchema } from '../common/exit-codes.ts';
 import { formatBytes, formatPercent } from '../common/wording.ts';
@@ -194,13 +193,13 @@ export function isCoarseSample({ spanMs, longestPauseMs }: Pick<UntimedSample, '
 /** A node keeps the one-second samples of commits that are slow by these thresholds. */
 export const SLOW_COMMIT_THRESHOLDS = { slowFactor: 4, slowFloorMs: 25 } as const;
 
-/** null: the node is of an earlier release. */
+/** null: not measured. */
 export function callCountsIn(sample: UntimedSample): CallCounts | null {
   if (sample.okCalls === null) return null;
   return Object.fromEntries(callOutcomeNames.map((name) => [name, sample[`${name}Calls`] ?? 0]));
 }
 
-/** Refused handshakes. null: the node is of an earlier release. */
+/** Refused handshakes. null: not measured. */
 export function handshakeCountsIn(sample: UntimedSample): HandshakeCounts | null {
   if (sample.okCalls === null) return null;
   return Object.fromEntries(handshakeRefusalNames.map((name) => [name, sample[`${name}Handshakes`] ?? 0]));
@@ -317,7 +316,7 @@ export type RecorderEventKind =
   | 'hostMended'
   | 'recordLost';
 
-export const recordedEventFields = z.object({
+export const recordedEventSchema = z.object({
   /** For an event with a duration, this is its end. */
   atUnixMs: z.number(),
   /** A `RecorderEventKind`, a kind of `NodeEvent`, or a kind of a later release. */
@@ -344,7 +343,6 @@ export const recordedEventFields = z.object({
   boot: z.number().optional(),
   ...nodeEventSchema.omit({ atUnixMs: true, kind: true, text: true }).partial().shape,
 });
-export const recordedEventSchema = recordedEventFields.overwrite(withParsedEventFields);
 export type RecordedEvent = z.infer<typeof recordedEventSchema>;
 
 export const recordedPeriodSchema = z.object({ fromUnixMs: z.number(), toUnixMs: z.number() });

@@ -1,7 +1,11 @@
 /** The sample of a node that has just started alone. Tests override the fields that matter to them. */
+import { summarizeBackupSettings } from '../services/backups.ts';
 import type { NodeSample } from './sample.ts';
 
 const latency = { p50Ms: null, p99Ms: null, count: 0 };
+
+/** The settings in a node's report on its backups. */
+export const hourlyBackups = { everyMs: 3_600_000, handling: summarizeBackupSettings() };
 
 export const idleNodeSample: NodeSample = {
   nodeId: 'n-00000001',

@@ -201,17 +201,16 @@ export const diskSampleSchema = z.object({
   writeBytesPerSecond: nullableCount,
   busyRatio: ratio.nullable(),
   holdsData: z.boolean(),
-  // Agents of earlier releases do not report the following fields.
   /** The kernel's name of the device, such as "sda1"; null: the kernel has no counters for it. */
-  name: z.string().nullable().default(null),
+  name: z.string().nullable(),
   /** The file system accepts no writes: it was mounted read-only, or became so after an error. */
-  readOnly: z.boolean().nullable().default(null),
-  inodesTotal: nullableCount.default(null),
-  inodesFree: nullableCount.default(null),
+  readOnly: z.boolean().nullable(),
+  inodesTotal: nullableCount,
+  inodesFree: nullableCount,
   /** Mean milliseconds of a cache flush of the device; null when there was none, or where the kernel does not count them. */
-  flushLatencyMs: z.number().min(0).nullable().default(null),
+  flushLatencyMs: z.number().min(0).nullable(),
   /** Mean number of requests in flight. */
-  queueDepth: z.number().min(0).nullable().default(null),
+  queueDepth: z.number().min(0).nullable(),
 });
 export type DiskSample = z.infer<typeof diskSampleSchema>;
 
@@ -229,9 +228,9 @@ export const hostSampleSchema = z.object({
   networkSendBytesPerSecond: nullableCount,
   disks: z.array(diskSampleSchema),
   /** Read every ten seconds; null: no new reading since the last one was sent. */
-  hardware: hardwareReadingsSchema.nullable().default(null),
+  hardware: hardwareReadingsSchema.nullable(),
   /** Read every ten minutes; null: no new reading since the last one was sent. */
-  drives: drivesSchema.nullable().default(null),
+  drives: drivesSchema.nullable(),
   /** One for each node. Missing: no new reading. */
   devices: z.array(hostDevicesSchema).optional(),
 });
@@ -274,7 +273,7 @@ export const agentSampleSchema = z.object({
       /** The size of the node's copy of the audit log, which tells a console when to read it. Missing: unknown. */
       auditBytes: z.number().optional(),
       /** Faults that the host holds on the node. The node's own are in `node.faults`. */
-      hostFaults: nodeSampleSchema.shape.faults.default([]),
+      hostFaults: nodeSampleSchema.shape.faults,
     }),
   ),
   /** The clusters that have a record in this installation, each with the record's SHA-256. Missing: unknown. */

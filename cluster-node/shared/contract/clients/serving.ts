@@ -96,12 +96,9 @@ export const clientServiceReportSchema = z.object({
   stalledMs: z.number().min(0),
   /** Clients that were served before and keep being refused, and revoked ones that keep trying. Missing: none. */
   lockedOut: z.array(clientLockoutSchema).optional(),
-  /**
-   * Clients that keep getting an error for some of their requests, or get no responses. Missing: none, or a release
-   * before 0.7.0, which would misread these errors in `lockedOut`.
-   */
+  /** Clients that keep getting an error for some of their requests, or get no responses. Missing: none. */
   failing: z.array(clientLockoutSchema).optional(),
-  /** Certificates that clients present and that expire within 30 days. Missing: none, or a release before 0.5.0. */
+  /** Certificates that clients present and that expire within 30 days. Missing: none. */
   expiringCertificates: z.array(expiringCertificateSchema).optional(),
   /** How long all writes at this node have been timing out. 0: writes do not time out. Missing: unknown. */
   writesTimeOutForMs: z.number().min(0).optional(),
@@ -109,9 +106,9 @@ export const clientServiceReportSchema = z.object({
   wroteMsAgo: z.number().min(0).optional(),
   /** Clients that hold a large part of a resource. Missing: none. */
   largeHolders: z.array(clientResourceUseSchema).optional(),
-  /** The operator's limits on clients. Missing: the node is of an earlier release, and enforces none. */
+  /** The operator's limits on clients. A flight record omits them. */
   limits: z.array(activeClientLimitSchema).optional(),
-  /** Connected Kubernetes API servers. Missing: the node's release neither recognises them nor delays limited requests. */
+  /** Connected Kubernetes API servers. A flight record omits them. */
   apiServers: z.array(clientSchema).optional(),
 });
 export type ClientServiceReport = z.infer<typeof clientServiceReportSchema>;
@@ -173,9 +170,8 @@ type RecordedReport = Readonly<Record<keyof ReturnType<typeof clientServiceMetri
   readonly peers: readonly { readonly memberSlot: number; readonly probe: number | null }[];
 };
 
-/** The report at the end of a recorded sample of the node `self`. null: the node is of an earlier release. */
-export function clientServiceReportIn(sample: RecordedReport, self: number): ClientServiceReport | null {
-  if (sample.stalledMs === null) return null;
+/** The report at the end of a recorded sample of the node `self`. */
+export function clientServiceReportIn(sample: RecordedReport, self: number): ClientServiceReport {
   const reason = clientRefusalReasons[(sample.clientRefusal ?? 0) - 1];
   const failure = lastingFailureOf(sample.lockout);
   const paths = sample.ownProbe ? [{ memberSlot: self, probe: sample.ownProbe }] : sample.peers;
@@ -187,7 +183,7 @@ export function clientServiceReportIn(sample: RecordedReport, self: number): Cli
         ? null
         : { reason, forMs: sample.clientRefusedForMs ?? 0, wasServed: sample.wasRefusedClientServed === 1 },
     refusesPuts: sample.refusesPuts === 1,
-    stalledMs: sample.stalledMs,
+    stalledMs: sample.stalledMs ?? 0,
     lockedOut: failure && [{ client: 'A client', failure }],
     writesTimeOutForMs: sample.writesTimeOutForMs ?? undefined,
     wroteMsAgo: sample.wroteMsAgo ?? undefined,

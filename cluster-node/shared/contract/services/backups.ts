@@ -198,9 +198,9 @@ export const backupReportSchema = z.object({
   /** When the node last compared its backups with a quorum, and whether no work was left then. */
   lookedAtUnixMs: z.number(),
   isSettled: z.boolean(),
-  /** The schedule that this node follows. Nodes of earlier releases do not report it. */
-  everyMs: z.number().optional(),
-  handling: backupSettingsSummarySchema.optional(),
+  /** The schedule that this node follows. */
+  everyMs: z.number(),
+  handling: backupSettingsSummarySchema,
   /** The member that last wrote to the destination folder, if that folder was on its host's local disk. */
   ownDiskOf: z.number().int().optional(),
   /** When the node last pruned the destination, and why expired backups are still there. */
@@ -209,13 +209,15 @@ export const backupReportSchema = z.object({
   sent: z.object({ atUnixMs: z.number(), revision: z.number().optional() }).optional(),
   /** Present only while log archiving is on. */
   log: archivingReportSchema.optional(),
-  /** Only with a destination. Missing before 0.5.0. */
+  /** Only with a destination. */
   verification: backupVerificationReportSchema.optional(),
 });
 export type BackupReport = z.infer<typeof backupReportSchema>;
+/** The report without the node's settings. */
+export type BackupFindings = Omit<BackupReport, 'everyMs' | 'handling'>;
 
 /** What opens an incident and sends an alert: a failure, or else a recent fork. */
-export function backupAlertIn(reports: readonly BackupReport[]): BackupProblem | null {
+export function backupAlertIn(reports: readonly BackupFindings[]): BackupProblem | null {
   const notice = reports.map(({ verification }) => verification?.forkNotice).find((one) => one?.isAlert);
   const ofFork = notice && ({ condition: 'backupFailed', text: notice.text, nextStep: notice.nextStep } as const);
   return backupProblemIn(reports) ?? ofFork ?? null;
@@ -225,8 +227,8 @@ export function backupAlertIn(reports: readonly BackupReport[]): BackupProblem |
  * The cluster's current backup problem. A node's problem is ignored if another node knows of a later backup, or has
  * since found that all is well.
  */
-export function backupProblemIn(reports: readonly BackupReport[]): BackupProblem | null {
-  const isOutdated = ({ trouble, lastAtUnixMs, lookedAtUnixMs }: BackupReport) =>
+export function backupProblemIn(reports: readonly BackupFindings[]): BackupProblem | null {
+  const isOutdated = ({ trouble, lastAtUnixMs, lookedAtUnixMs }: BackupFindings) =>
     reports.some((other) =>
       trouble?.condition === 'backupOverdue'
         ? (other.lastAtUnixMs ?? 0) > (lastAtUnixMs ?? 0)

@@ -1,9 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { implement } from '@orpc/server';
 import { ALERT_SEND_TIMEOUT_MS } from '../../../../cluster-node/shared/contract/services/alerts.ts';
-import type { NodeDuties } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { type AlertTestResult, alertCalls } from '../../../contract/changes/alerts.ts';
-import { ignoresSomeDuties } from '../../monitoring/status/alerts.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
@@ -32,7 +30,7 @@ export function alertHandlers(deps: ProvisioningDeps) {
         });
       const test = async () => {
         const { members } = nodes.status(clusterId);
-        return (await Promise.all(members.map((member) => testFrom(deps, member, { receiver, names, duties })))).flat();
+        return (await Promise.all(members.map((member) => testFrom(deps, member, { receiver, names })))).flat();
       };
       const say = (results: AlertTestResult[]) =>
         `${results.filter(({ failure }) => failure === null).length} of ${results.length} messages were accepted`;
@@ -45,12 +43,10 @@ export function alertHandlers(deps: ProvisioningDeps) {
 
 async function testFrom(
   { agents }: Pick<ProvisioningDeps, 'agents'>,
-  { hostId, nodeId, name: node, sample }: MemberStatus,
-  { receiver, names, duties }: { receiver: string | null; names: readonly string[]; duties: NodeDuties | undefined },
+  { hostId, nodeId, name: node }: MemberStatus,
+  { receiver, names }: { receiver: string | null; names: readonly string[] },
 ): Promise<AlertTestResult[]> {
   const failing = (failure: string) => names.map((name) => ({ node, receiver: name, failure }));
-  if ((sample !== null && sample.dutiesRevision === undefined) || (duties && ignoresSomeDuties(duties, { sample })))
-    return failing('the node runs an earlier release; apply the plan');
   try {
     const params = { nodeId, receiver, timeoutMs: ALERT_SEND_TIMEOUT_MS, testId: randomUUID() } as const;
     let { results } = await agents.call(hostId, 'testAlerts', params);

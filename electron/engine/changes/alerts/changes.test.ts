@@ -1,8 +1,5 @@
 import { expect, it } from 'vitest';
-import type { NewAlertReceiver } from '../../../contract/changes/alerts.ts';
-import { ignoresSomeDuties } from '../../monitoring/status/alerts.ts';
-import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { splitReceiverSecrets, describeAlertChange } from './changes.ts';
+import { describeAlertChange } from './changes.ts';
 import { withProxy } from './proxy.ts';
 
 const [ofAll, ofHost] = [{ untilUnixMs: 9 }, { untilUnixMs: 9, nodeId: 'n-1' }];
@@ -27,16 +24,4 @@ it("keeps the proxy's password only for the same proxy and user", () => {
   expect(withProxy(present, { ...proxy, except: ['a.test'] }).secrets).toEqual({ 'proxy/password': 'hush' });
   expect(() => withProxy(present, { ...proxy, url: 'http://other.test' })).toThrow('does not have the password');
   expect(withProxy(present, null)).toEqual({ duties: {}, secrets: {} });
-});
-
-it.for([
-  [{}, false],
-  [{ token: 'hush' }, true],
-  [{ format: 'discord' }, true],
-  [{ url: 'https://a.logic.azure.com' }, true],
-] as const)('an earlier release ignores a part of the webhook %j: %s', ([own, ignores]) => {
-  const given: NewAlertReceiver = { kind: 'webhook', url: 'https://chat.test', ...own };
-  const duties = { alerts: { receivers: [splitReceiverSecrets(given).receiver], silences: [] } };
-  const members = [{ sample: {} }, { sample: { knowsProxy: true } }] as MemberStatus[];
-  expect(members.map((member) => ignoresSomeDuties(duties, member))).toEqual([ignores, false]);
 });

@@ -13,8 +13,6 @@ import { formatDuration, formatList } from '../../../../cluster-node/shared/cont
 import { webhookFormatLabels } from '../../../contract/model/alert-view.ts';
 import { type AlertChange, parseMailServer, type NewAlertReceiver } from '../../../contract/changes/alerts.ts';
 import { describeProxy } from '../../../contract/basics/proxy.ts';
-import { ignoresSomeDuties } from '../../monitoring/status/alerts.ts';
-import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { tryOrNull } from '../../state/basics/attempt.ts';
 import { splitPemCertificates } from '../../state/certificates/certificates.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -39,7 +37,6 @@ interface Order {
 
 interface Facts extends DutiesFacts {
   readonly nowUnixMs: number;
-  readonly members: readonly Pick<MemberStatus, 'name' | 'sample'>[];
   /** All hosts of the fleet, by id. */
   readonly hostNames: ReadonlyMap<string, string>;
 }
@@ -50,7 +47,6 @@ export const alertSettingsChange: Change<Order, Facts, ProvisioningDeps> = {
   observe: async (deps, { clusterId }) => ({
     ...(await observeDuties(deps, clusterId)),
     nowUnixMs: deps.clock(),
-    members: deps.nodes.status(clusterId).members,
     hostNames: new Map(deps.store.listHosts().map(({ hostId, name }) => [hostId, name])),
   }),
   plan({ changes }, facts) {
@@ -65,15 +61,7 @@ export const alertSettingsChange: Change<Order, Facts, ProvisioningDeps> = {
     return planDuties(facts, {
       title: (words.length === 1 && words[0]?.title) || `Change the alerts of ${context.cluster}`,
       edit: (present) => changes.reduce((duties, change) => changed(duties, change, context), present),
-      outcome({ duties }) {
-        const done = words.map(({ outcome }) => outcome).join(' ');
-        const earlier = formatList(
-          facts.members.filter((one) => ignoresSomeDuties(duties, one)).map(({ name }) => name),
-        );
-        return earlier === ''
-          ? done
-          : `${done} The release on ${earlier} ignores proxies, tokens and formats: apply the plan to upgrade it.`;
-      },
+      outcome: () => words.map(({ outcome }) => outcome).join(' '),
     });
   },
 };

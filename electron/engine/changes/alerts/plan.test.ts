@@ -2,7 +2,6 @@
 import { expect, it, vi } from 'vitest';
 import { MAX_ALERT_RECEIVERS } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
 import type { AlertChange } from '../../../contract/changes/alerts.ts';
-import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { NO_DUTIES, planDuties, type WantedDuties } from '../install/cluster/duties.ts';
 import { cluster, nodes } from '../install/cluster/nodes-under-test.ts';
 import { alertSettingsChange } from './changes.ts';
@@ -10,17 +9,13 @@ import { alertSettingsChange } from './changes.ts';
 vi.mock('../install/cluster/duties.ts', () => ({ planDuties: vi.fn(), NO_DUTIES: { duties: {}, secrets: {} } }));
 
 const { hostId, nodeId } = nodes[0]!.member;
-const members = [
-  { name: 'older', sample: {} },
-  { name: 'newer', sample: { knowsProxy: true } },
-] as MemberStatus[];
 const add = (name: string, token?: string): AlertChange => ({
   kind: 'add',
   receiver: { kind: 'webhook', name, url: `https://chat.test/${name}`, token },
 });
 
 function after(changes: AlertChange[], present: WantedDuties = NO_DUTIES, nowUnixMs = 100) {
-  const facts = { cluster, nodes, present, nowUnixMs, members, hostNames: new Map([[hostId, 'db1']]) };
+  const facts = { cluster, nodes, present, nowUnixMs, hostNames: new Map([[hostId, 'db1']]) };
   alertSettingsChange.plan({ clusterId: cluster.clusterId, changes }, facts);
   const { title, edit, outcome } = vi.mocked(planDuties).mock.lastCall![1];
   const edited = edit(present);
@@ -64,7 +59,6 @@ it('leaves the settings that a change does not name', () => {
   expect(after([{ kind: 'configure', consoleUrl: null }], present).consoleUrl).toBeUndefined();
 });
 
-it('names only the nodes that would ignore a part', () => {
+it('names the receiver in its outcome', () => {
   expect(after([add('a')]).outcome).toBe('The nodes of orders send alerts to a.');
-  expect(after([add('a', 'hush')]).outcome).toContain('The release on older ignores');
 });

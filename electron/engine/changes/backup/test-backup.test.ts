@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
+import { hourlyBackups } from '../../../../cluster-node/shared/contract/calls/sample-under-test.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Example, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { chooseBackupTester } from './test-backup.ts';
 
-const backups = { lastAtUnixMs: null, trouble: null, lookedAtUnixMs: 0, isSettled: true };
+const backups = { ...hourlyBackups, lastAtUnixMs: null, trouble: null, lookedAtUnixMs: 0, isSettled: true };
 const at = (dutiesRevision: number) => ({ sample: { backups, dutiesRevision } });
 
 function tester(change: NonNullable<Example['change']>): string {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { pino } from 'pino';
 import { afterEach, describe, expect, it } from 'vitest';
+import { idleNodeSample } from '../../../../cluster-node/shared/contract/calls/sample-under-test.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
 import type { AgentChannel } from './agent-link.ts';
 import type { AgentState, ReceivedNodeEvents, ReceivedSample } from './agent-session.ts';
@@ -33,6 +34,8 @@ const sample = (capturedAtUnixMs: number) => ({
       networkReceiveBytesPerSecond: null,
       networkSendBytesPerSecond: null,
       disks: [],
+      hardware: null,
+      drives: null,
     },
     nodes: [],
   },
@@ -122,6 +125,24 @@ describe('a session with an agent', () => {
   let open: AgentPool | null = null;
   afterEach(() => open?.close());
 
+  it("takes a sample in which one node's figures are invalid, as if that node had not answered", async () => {
+    const fake = new FakeAgent();
+    const { agents, samples, until } = fleet([fake]);
+    open = agents;
+    const service = { nodeId, state: 'running', pid: 7, restarts: 0, reason: null };
+    const { serving: _, ...incomplete } = { ...idleNodeSample, nodeId };
+    const withNode = (node: object) => ({
+      kind: 'sample',
+      sample: { ...sample(1_005_000).sample, nodes: [{ service, node, hostFaults: [] }] },
+    });
+    fake.say(hello, withNode(incomplete), withNode({ ...idleNodeSample, nodeId }));
+    await until(() => samples.length === 2);
+    expect(samples.map(({ sample: { nodes } }) => nodes)).toMatchObject([
+      [{ service, node: null }],
+      [{ node: { nodeId } }],
+    ]);
+  });
+
   it('drops what a cloned host says of a node that belongs elsewhere', async () => {
     const fake = new FakeAgent();
     const { agents, samples, until } = fleet([fake]);
@@ -129,6 +150,7 @@ describe('a session with an agent', () => {
     const nodes = ['n-cloned00', nodeId].map((id) => ({
       service: { nodeId: id, state: 'failed', pid: null, restarts: 0, reason: null },
       node: null,
+      hostFaults: [],
     }));
     fake.say(hello, { kind: 'sample', sample: { ...sample(1_005_000).sample, nodes } });
     await until(() => samples.length === 1);

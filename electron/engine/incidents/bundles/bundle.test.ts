@@ -117,7 +117,7 @@ describe('what leaves the computer', () => {
 
   it('has no name of a host that has left the fleet', () => {
     const entry: Partial<AuditEntry> = { kind: 'hostAdd', host: 'db3', who: 'ann@desk', steps: [], commands: [] };
-    const added = { ...entry, outcome: 'ops@rack7.example.org, port 22' } as AuditEntry;
+    const added = { ...entry, address: 'rack7.example.org' } as AuditEntry;
     const replace = addressReplacer(machineNamesIn(added));
     expect(replace('db3 is rack7.example.org, says ann@desk')).toBe('address-1 is address-2, says ann@address-3');
   });

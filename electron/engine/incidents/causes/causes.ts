@@ -97,7 +97,7 @@ function presentState(
       ? isClusterCommitting(healthVerdictOf(nodes.status(clusterId)).situation)
       : undefined,
     isDiskReadOnly: disks.length > 0 && disks.every(({ readOnly }) => readOnly),
-    certificatesExpireAtUnixMs: seen.sample?.certificates?.expireAtUnixMs ?? null,
+    certificatesExpireAtUnixMs: seen.sample?.certificates.expireAtUnixMs ?? null,
   };
 }
 

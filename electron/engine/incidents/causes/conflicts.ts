@@ -2,6 +2,7 @@
 import type { ClientConflict } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Period } from '../../../contract/basics/period.ts';
 import { itemsDuring, periodsOverlap, toPeriod } from '../../../shared/periods.ts';
+import { hasClientDetails } from '../../migrations/flight-record.ts';
 import type { IndexedIncidentFacts } from './facts.ts';
 
 /** Covers a job that runs once a minute. */
@@ -18,12 +19,13 @@ export function clientConflictsIn(
     .filter((row) => row.kind === kind && (period === undefined || periodsOverlap(row, period)));
 }
 
-/** Earlier releases record neither rate-limited calls nor conflicts. Also, the traffic lists expire before the samples. */
+/** The traffic lists expire before the samples. */
 export function areClientConflictsRecorded(facts: IndexedIncidentFacts): boolean {
   return facts.nodes.every(({ samples, traffic: [oldest] }) =>
     itemsDuring(samples, facts).every(
-      ({ limitedCalls, leases, okCalls, toUnixMs }) =>
-        limitedCalls !== null && (!leases || !okCalls || toUnixMs >= (oldest?.fromUnixMs ?? Infinity)),
+      (sample) =>
+        hasClientDetails(sample) &&
+        (!sample.leases || !sample.okCalls || sample.toUnixMs >= (oldest?.fromUnixMs ?? Infinity)),
     ),
   );
 }

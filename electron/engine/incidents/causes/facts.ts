@@ -176,13 +176,12 @@ export function diskHangOf({ present, readAtUnixMs }: NodeIncidentFacts): Period
   return pendingMs >= DISK_HANGS_AFTER_MS ? periodEndingAt(readAtUnixMs, pendingMs) : null;
 }
 
-/** False if a node ran an earlier release, which measures less. */
-export const hasCurrentReleaseMetrics = ({ samples }: IndexedIncidentFacts) =>
-  samples.every(({ okCalls }) => okCalls !== null);
+/** False if a node did not measure its client port and its links for a part of the period. */
+export const wereCallsCounted = ({ samples }: IndexedIncidentFacts) => samples.every(({ okCalls }) => okCalls !== null);
 
-/** `text`, if every node has counted its calls. Those of earlier releases do not. */
+/** `text`, if every node has counted its calls. */
 export const textIfCallsCounted = (facts: IndexedIncidentFacts, text: string) =>
-  hasCurrentReleaseMetrics(facts) ? text : null;
+  wereCallsCounted(facts) ? text : null;
 
 /** The samples of all nodes, not in time order. */
 export const samplesIn = ({ nodes }: Pick<IndexedIncidentFacts, 'nodes'>, period: Period) =>
@@ -290,10 +289,9 @@ function alarmPeriodsOf(node: NodeRecording, absences: readonly NodeAbsence[], r
   }
   const last = node.samples.at(-1);
   const isWritten = last !== undefined && node.readAtUnixMs - last.atUnixMs < SAMPLE_PERSIST_LAG_MS;
-  // Add current alarms only if the record may lack them: it is no longer written, or an earlier release raised them long
-  // ago.
-  if (node.readAtUnixMs > read.toUnixMs || (isWritten && last.okCalls !== null)) return spans;
-  const fromUnixMs = isWritten || last === undefined ? startOfRun(node.readAtUnixMs) : last.atUnixMs;
+  // Add current alarms only if the record may lack them, because it is no longer written.
+  if (node.readAtUnixMs > read.toUnixMs || isWritten) return spans;
+  const fromUnixMs = last?.atUnixMs ?? startOfRun(node.readAtUnixMs);
   const unrecorded = (node.present?.alarms ?? []).filter(
     ({ kind, memberSlot }) => !standing(kind, memberSlot, fromUnixMs),
   );

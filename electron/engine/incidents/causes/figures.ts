@@ -161,7 +161,6 @@ function failuresOf(
   const elsewhere = failed > 2 * failedInEffect ? `; ${share} these ${count(failed)} failed at other times` : '';
   const answered = total(samples, ({ okCalls }) => okCalls);
   const comparisons = total(samples, ({ failedComparisons }) => failedComparisons);
-  // Nodes of earlier releases count only writes.
   if (calls.length < samples.length)
     return [{ label: 'Failed writes', value: recorded(total(samples, (one) => one.failedWrites)), note: '' }];
   return [

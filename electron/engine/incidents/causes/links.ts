@@ -35,7 +35,7 @@ import { alarmsFor } from './endings.ts';
 import {
   eventsOf,
   type IndexedIncidentFacts,
-  hasCurrentReleaseMetrics,
+  wereCallsCounted,
   longestPauseMs,
   type NodeIncidentFacts,
   type PeerReport,
@@ -233,9 +233,9 @@ export const hasLinkProblems = (facts: IndexedIncidentFacts) =>
     periodsOverlap(flaw, facts),
   );
 
-/** `text`, unless a link was silent and its nodes are of an earlier release, which does not record why. */
+/** `text`, unless a link was silent and its nodes did not measure why. */
 export function textIfLinksKnown(facts: IndexedIncidentFacts, text: string): string | null {
-  return hasCurrentReleaseMetrics(facts) || peerReportsIn(facts).every(({ heartbeats }) => heartbeats) ? text : null;
+  return wereCallsCounted(facts) || peerReportsIn(facts).every(({ heartbeats }) => heartbeats) ? text : null;
 }
 
 /** The longest time in the period without a heartbeat between two running nodes, if heartbeats were late or lost. */

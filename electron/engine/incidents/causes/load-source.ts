@@ -103,9 +103,8 @@ function isRetrying({ rows }: LoadSource): boolean {
   return total(rows, ({ calls }) => calls.unavailable ?? 0) > total(rows, admittedCalls) / 2;
 }
 
-/** Nodes of earlier releases count only the bytes of writes. */
-export const clientBytes = ({ requestBytes, receivedBytes, sentBytes, spanMs }: TimedSample) =>
-  (((receivedBytes ?? requestBytes ?? 0) + (sentBytes ?? 0)) * 1000) / spanMs;
+export const clientBytes = ({ receivedBytes, sentBytes, spanMs }: TimedSample) =>
+  (((receivedBytes ?? 0) + (sentBytes ?? 0)) * 1000) / spanMs;
 export const bytesReceived = ({ receivedBytes }: { readonly receivedBytes: number }) => receivedBytes;
 
 /** Requests that a limit refuses are not load. */

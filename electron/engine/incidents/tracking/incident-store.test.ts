@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { FleetStore } from '../../state/store/store.ts';
 import { IncidentStore } from './incident-store.ts';
 
-test('a growth incident is stored with a kind that 0.4.0 can read, and is read back unchanged', () => {
+test('a growth incident is read back unchanged, also as earlier releases stored it', () => {
   const folder = mkdtempSync(join(tmpdir(), 'incidents-'));
   const store = new FleetStore({ path: join(folder, 'fleet.db'), clock: () => 0 });
   onTestFinished(() => {
@@ -33,6 +33,8 @@ test('a growth incident is stored with a kind that 0.4.0 can read, and is read b
       told: 'nothing',
     }),
   );
-  expect(store.listDocuments('incident', z.object({ kind: z.string() }), 9)).toEqual([{ kind: 'alarm' }]);
+  expect(new IncidentStore(store).list()).toEqual(incidents.list());
+  const stored = store.getDocument('incident', '1', z.looseObject({ kind: z.literal('growth') }));
+  store.putDocument('incident', '1', { ...stored, kind: 'alarm', isGrowth: true });
   expect(new IncidentStore(store).list()).toEqual(incidents.list());
 });

@@ -4,14 +4,16 @@ import {
   type IncidentThresholds,
   incidentThresholdsSchema,
 } from '../../../contract/incidents/incidents.ts';
+import { migrateSymptom } from '../../migrations/incidents.ts';
 import { streamLatestValues } from '../../state/basics/latest.ts';
 import { Listeners } from '../../state/basics/listeners.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { IncidentLog } from './pure/incident-log.ts';
-import { type TrackedSymptom, storedSymptomSchema, toStoredSymptom } from './pure/tracked-symptom.ts';
+import { type TrackedSymptom, trackedSymptomSchema } from './pure/tracked-symptom.ts';
 import type { SymptomLog } from './pure/symptom-log.ts';
 
 const INCIDENT = 'incident';
+const storedSymptomSchema = trackedSymptomSchema.loose().transform(migrateSymptom).pipe(trackedSymptomSchema);
 const THRESHOLDS = ['setting', 'incidentThresholds'] as const;
 
 export class IncidentStore {
@@ -77,8 +79,7 @@ export class IncidentStore {
     const before = new Map(this.#saved.map((symptom) => [symptom.incidentId, symptom]));
     for (const symptom of symptoms) {
       const { incidentId } = symptom;
-      if (before.get(incidentId) !== symptom)
-        this.#store.putDocument(INCIDENT, String(incidentId), toStoredSymptom(symptom));
+      if (before.get(incidentId) !== symptom) this.#store.putDocument(INCIDENT, String(incidentId), symptom);
       before.delete(incidentId);
     }
     for (const incidentId of before.keys()) this.#store.removeDocument(INCIDENT, String(incidentId));

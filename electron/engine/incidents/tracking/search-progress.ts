@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { unsearchedPeriodSchema } from '../../../contract/incidents/incidents.ts';
 import type { Period } from '../../../contract/basics/period.ts';
 import { mergePeriods, subtractPeriod } from '../../../shared/periods.ts';
+import { migrateSearchProgress } from '../../migrations/incidents.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 
 const SEARCHED = 'incidentsSearched';
@@ -18,13 +19,9 @@ const progressSchema = z.object({
   upToUnixMs: z.number(),
   /** The usual latency of commits at that time. */
   usualMs: z.number().nullable(),
-  /** Missing if 0.4.0 or earlier wrote the document. */
-  gaps: z.array(gapSchema).optional(),
+  gaps: z.array(gapSchema),
 });
-type Progress = z.infer<typeof progressSchema> & { gaps: IncidentSearchGap[] };
-
-/** 0.4.0 searched only this far back, and did not store which periods it skipped. */
-const OLD_SEARCH_MS = 24 * 3_600_000;
+type Progress = z.infer<typeof progressSchema>;
 
 /** A period whose records are gone is reported for this long. */
 const REPORTED_MS = 30 * 24 * 3_600_000;
@@ -44,16 +41,9 @@ export class IncidentSearchProgress {
 
   /** The gaps are newest first. */
   read(): Progress {
-    const stored = this.#store.getDocument(SEARCHED, this.#clusterId, progressSchema);
-    if (stored === null) return { upToUnixMs: 0, usualMs: null, gaps: [] };
-    return { ...stored, gaps: stored.gaps ?? this.#possiblySkipped(stored.upToUnixMs) };
-  }
-
-  #possiblySkipped(upToUnixMs: number): IncidentSearchGap[] {
-    const fromUnixMs = this.#store.getCluster(this.#clusterId)?.createdAtUnixMs ?? upToUnixMs;
-    const toUnixMs = upToUnixMs - OLD_SEARCH_MS;
-    const text = 'An earlier release may have skipped parts of this period. The search has not finished yet.';
-    return fromUnixMs < toUnixMs ? [{ fromUnixMs, toUnixMs, reason: 'pending', text, notedAtUnixMs: upToUnixMs }] : [];
+    const createdAtUnixMs = this.#store.getCluster(this.#clusterId)?.createdAtUnixMs;
+    const schema = z.preprocess((doc) => migrateSearchProgress(doc, createdAtUnixMs), progressSchema);
+    return this.#store.getDocument(SEARCHED, this.#clusterId, schema) ?? { upToUnixMs: 0, usualMs: null, gaps: [] };
   }
 
   update(changes: Partial<Progress>): void {

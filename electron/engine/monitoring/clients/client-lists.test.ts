@@ -61,17 +61,17 @@ function listsOf(answer: (hostId: string) => unknown, recordings: NodeRecording[
   };
 }
 
-const earlierRelease = () =>
-  new AgentError({ kind: 'badRequest', host: 'db3', command: '', message: '', nextStep: '', outcomeUnknown: false });
+const notRunning = () =>
+  new AgentError({ kind: 'notRunning', host: 'db3', command: '', message: '', nextStep: '', outcomeUnknown: false });
 
 test('the last minute adds up the nodes whatever their clocks, and names one that counts nothing', async () => {
   const lists = listsOf((hostId) => {
-    if (hostId === 'h-00000003') throw earlierRelease();
+    if (hostId === 'h-00000003') throw notRunning();
     return trafficAt(hostId === 'h-00000001' ? 7 : 9e9);
   });
   const report = await fetchClientTraffic(lists, { clusterId });
   expect(report).toMatchObject({ fromUnixMs: NOW - 5000, toUnixMs: NOW, countedBy: ['node-1', 'node-2'] });
-  expect(report.notKnown).toEqual([expect.stringContaining('node-3 runs an earlier release')]);
+  expect(report.notKnown).toEqual([expect.stringContaining('node-3 is not running')]);
   expect(trafficTables(topTrafficRows(report, { by: 'errors', count: 1 }), String).clients.rows).toEqual([
     ['10.0.0.7', 'api', '–', '24', '200 B', '2 KiB', '4 overloaded'],
   ]);
@@ -111,14 +111,14 @@ test('a period takes its own lists only, dates requests, and says what the recor
   expect(report.countedBy).toEqual(['node-1']);
   expect(report.notKnown).toEqual([
     expect.stringContaining('node-2 no longer has'),
-    expect.stringContaining('node-3 ran an earlier'),
+    expect.stringContaining('node-3 did not count requests'),
   ]);
 });
 
 test('sizes come from the next node if one cannot tell, and are unknown if none can', async () => {
   const sizes = [{ prefix: 'a/', keys: 1, bytes: 9 }];
   const lists = listsOf((hostId) => {
-    if (hostId !== 'h-00000002') throw earlierRelease();
+    if (hostId !== 'h-00000002') throw notRunning();
     return sizes;
   });
   expect(await fetchPrefixSizes(lists, { clusterId })).toEqual({ sizes, notKnown: [] });

@@ -34,7 +34,6 @@ const SCAN_MS = 30_000;
 const LIST_GAP_MS = 20_000;
 /** A node's one-minute window advances in steps of this length. */
 const LIST_STEP_MS = 5000;
-const TOO_OLD = 'runs an earlier release, which does not count requests. Apply the plan to upgrade it.';
 
 export interface ClientListsDeps {
   readonly store: Pick<FleetStore, 'cluster' | 'listMembers'>;
@@ -135,10 +134,7 @@ async function lastMinute({ agents, clock }: ClientListsDeps, member: StoredMemb
   const late = sleep(PATIENCE_MS, null, { ref: false });
   try {
     const traffic = await Promise.race([agents.call(hostId, 'traffic', { nodeId }), late]);
-    const notKnown = traffic?.holdings
-      ? []
-      : [`${name} runs an earlier release, which does not report the resources that clients hold.`];
-    if (traffic !== null) return { name, traffic: [{ ...traffic, atUnixMs: clock() }], notKnown };
+    if (traffic !== null) return { name, traffic: [{ ...traffic, atUnixMs: clock() }], notKnown: [] };
     return { name, traffic: null, notKnown: [`${name} did not respond within ${formatDuration(PATIENCE_MS)}.`] };
   } catch (error) {
     return { name, traffic: null, notKnown: [problemOf(member, error)] };
@@ -166,7 +162,7 @@ function countedIn({ name, problem, ...recording }: NodeRecording, { fromUnixMs,
   if (problem !== null) return lacking(`${name}: ${problem}`);
   if (samples.length === 0) return lacking(`${name} has no flight record for this period.`);
   if (samples.some((sample) => callCountsIn(sample) === null))
-    return lacking(`${name} ran an earlier release in this period, which does not count requests.`);
+    return lacking(`${name} did not count requests in this period.`);
   const firstCall = samples.find((sample) => sumCounts(callCountsIn(sample) ?? {}) > 0);
   const listedFrom = recording.traffic?.[0]?.atUnixMs ?? recording.readAtUnixMs;
   if (firstCall !== undefined && listedFrom - firstCall.atUnixMs > LIST_GAP_MS)
@@ -186,7 +182,6 @@ function countedIn({ name, problem, ...recording }: NodeRecording, { fromUnixMs,
 }
 
 function problemOf({ name }: StoredMember, error: unknown): string {
-  if (error instanceof AgentError && error.kind === 'badRequest') return `${name} ${TOO_OLD}`;
   if (error instanceof AgentError && error.kind === 'notRunning') return `${name} is not running.`;
   return `${name}: ${failureOf(error).message.replace(/\.?$/, '.')}`;
 }

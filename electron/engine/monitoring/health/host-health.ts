@@ -112,9 +112,7 @@ export class HostHealthMonitor {
     const known = (value?.found ?? []).filter(({ unknown }) => unknown === null);
     for (const drive of known) this.#putBaseline(hostId, drive, atUnixMs);
     const seen = Object.fromEntries(known.map((drive) => [driveIdentityOf(drive), driveBaselineOf(drive, atUnixMs)]));
-    const tell = async ({ nodeId, node, cluster, report }: HardwareMonitoring) => {
-      const isOfEarlierRelease = report === null && this.#sampleOf(nodeId) !== null;
-      if (isOfEarlierRelease) return [];
+    const tell = async ({ nodeId, node, cluster }: HardwareMonitoring) => {
       try {
         this.#accepted.set(nodeId, {
           value: await agents.call(hostId, 'acceptDrives', { nodeId, seen }),
@@ -201,7 +199,7 @@ export class HostHealthMonitor {
   #reportOf(nodeId: string): HostReport | null {
     const seenAtUnixMs = this.#options.observations.node(nodeId)?.observedAtUnixMs ?? 0;
     const sample = this.#sampleOf(nodeId);
-    return sample && (this.#acceptedSince(nodeId, seenAtUnixMs) ?? sample.host ?? null);
+    return sample && (this.#acceptedSince(nodeId, seenAtUnixMs) ?? sample.host);
   }
 
   /** The node's reply to accepting its drives, if a reading from `atUnixMs` may predate that acceptance. */

@@ -39,7 +39,7 @@ async function unwatch({ probes, agents, nodes }: ProbeCallDeps, clusterId: stri
     slots.map((to) => `from ${proberName(from, nameOf)} to ${nameOf(to)}`);
   const ofNodes = await Promise.all(
     now.members
-      .filter(({ sample }) => sample?.serving?.probes.some(({ state }) => isProbeFailure(state)))
+      .filter(({ sample }) => sample?.serving.probes.some(({ state }) => isProbeFailure(state)))
       .map(async ({ hostId, nodeId, memberSlot }) =>
         named(memberSlot, (await agents.call(hostId, 'unwatchPorts', { nodeId })).memberSlots),
       ),

@@ -198,7 +198,7 @@ export class HistoryGapFiller {
     return Math.max(store.getCluster(clusterId)?.createdAtUnixMs ?? 0, clock() - HISTORY_RETENTION_SECONDS * 1000);
   }
 
-  /** Without a document, any period may be missing: the file is new, or 0.4.0 wrote it and skipped long gaps. */
+  /** Without a document, any period may be missing. */
   #backlog(clusterId: string): Record<string, Period[]> {
     const { store, clock } = this.#deps;
     const whole = { fromUnixMs: this.#oldestUnixMs(clusterId), toUnixMs: clock() };

@@ -9,10 +9,10 @@ import {
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../contract/incidents/causes.ts';
 import { HOUR_MS } from '../../../contract/basics/period.ts';
-import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
+import { migrateFlightRecord } from '../../migrations/flight-record.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { type Advice, advice, failureAsAdvice, remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
+import { failureAsAdvice, remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 
 const RECHECK_MS = 50;
@@ -44,7 +44,7 @@ export async function readClusterFlightRecords(
   const asked = request.stepMs || lengthMs <= MAX_UNCOMBINED_MS ? request : { ...request, stepMs, withDetail: true };
   const nodes = await Promise.all(members.map((member) => readNode(deps, member, asked)));
   for (const { nodeId, problem } of nodes) if (problem !== null) request.problems?.set(nodeId, problem);
-  return withCorrectedEndTimes(nodes, request.fromUnixMs);
+  return withCorrectedEndTimes(nodes.map(migrateFlightRecord), request.fromUnixMs);
 }
 
 async function readNode(
@@ -92,7 +92,7 @@ async function readNode(
     }
     return { ...node, readAtUnixMs: clock() };
   } catch (error) {
-    const problem = flightRecordProblemOf(error, hostName);
+    const problem = failureAsAdvice(failureOf(error, { host: hostName }));
     return { ...node, readAtUnixMs: clock(), problem: adviceText(problem), ...remediesOf([problem]) };
   }
 }
@@ -110,14 +110,6 @@ export async function clockOffsetMs({ agents, clock }: HostContext, hostId: stri
 /** An engine that has just started is still logging in. That attempt ends by itself if the host is dead. */
 async function untilTried(agents: HostContext['agents'], hostId: string): Promise<void> {
   while (agents.stateOf(hostId)?.kind === 'connecting') await sleep(RECHECK_MS);
-}
-
-export function flightRecordProblemOf(error: unknown, host: string): Advice {
-  if (error instanceof AgentError && error.kind === 'badRequest')
-    return advice(`${host} runs an older release, which has no flight recorder. Apply the plan to upgrade it.`, {
-      kind: 'applyPlan',
-    });
-  return failureAsAdvice(failureOf(error, { host }));
 }
 
 /** What a peer measured of the node in one sample. */

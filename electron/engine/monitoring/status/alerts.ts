@@ -1,18 +1,13 @@
 /** What the nodes report of their alerts, and what would keep an alert from arriving. Pure. */
 
 import { formatDuration, formatList, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import {
-  detectWebhookFormat,
-  type AlertReceiver,
-} from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
+import type { AlertReceiver } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
 import { DEFAULT_ALERT_AFTER_MS } from '../../../../cluster-node/shared/contract/services/alerts.ts';
-import type { NodeDuties } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { type AlertsView, webhookFormatLabels } from '../../../contract/model/alert-view.ts';
 import { mailServerText } from '../../../contract/changes/alerts.ts';
 import type { HealthCaution } from '../../../contract/model/diagnoses.ts';
 import { alertDeliveryAdvice } from '../../../shared/delivery-advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
-import type { MemberStatus } from './member-status.ts';
 
 /** undefined: nothing was ever set. */
 export function alertsOf({ cluster, members, hosts, nowUnixMs }: ClusterStatus): AlertsView | undefined {
@@ -52,22 +47,6 @@ function targetOf(receiver: AlertReceiver): string {
   return [origin, ...details.filter(Boolean)].join(', ');
 }
 
-/** The node's release loads these duties, but ignores their proxy, a token or a format. */
-export function ignoresSomeDuties(
-  { proxy, alerts }: Omit<NodeDuties, 'revision'>,
-  { sample }: Pick<MemberStatus, 'sample'>,
-): boolean {
-  if (sample === null || sample.knowsProxy) return false;
-  // Discord and Google Chat reject the body that earlier releases send, which shows as a failure. Teams drops it silently.
-  const isIgnored = (one: AlertReceiver) =>
-    one.kind !== 'mail' &&
-    (one.bearer ??
-      one.header ??
-      one.format ??
-      (one.kind === 'webhook' && detectWebhookFormat(new URL(one.origin)) === 'teams'));
-  return proxy !== undefined || (alerts?.receivers ?? []).some(isIgnored);
-}
-
 export function dutyCautions(status: ClusterStatus, alerts: AlertsView | undefined): HealthCaution[] {
   const { cluster, members, nowUnixMs } = status;
   if (cluster.duties === undefined || cluster.lifecycle === 'destroying') return [];
@@ -92,10 +71,7 @@ export function dutyCautions(status: ClusterStatus, alerts: AlertsView | undefin
       nextStep: `The silence expires in ${formatDuration(roundDuration(Math.max(1000, untilUnixMs - nowUnixMs)))}.`,
     }),
   );
-  const behind = members.filter(
-    ({ sample }) =>
-      sample !== null && ((sample.dutiesRevision ?? 0) < duties.revision || ignoresSomeDuties(duties, { sample })),
-  );
+  const behind = members.filter(({ sample }) => sample !== null && sample.dutiesRevision < duties.revision);
   const missing: HealthCaution = {
     kind: 'dutiesMissing',
     nodeIds: behind.map(({ nodeId }) => nodeId),

@@ -40,19 +40,17 @@ it('shows what each node does, and apart from it what is only wanted', () => {
   expect(describeEffectOnBackups(behind).join()).toContain('no node sends new backups there');
 });
 
-it('takes what was last applied for nodes that do not tell', () => {
+it('takes what was last applied if no node reports', () => {
   const changed = { ...hourly, settings: {}, lastApplied: hourly };
-  for (const status of [statusOf(changed), statusOf(changed, {})])
-    expect(backupsViewOf(status)).toMatchObject({ inEffect: [asWanted], notApplied: { everyMs: null } });
+  expect(backupsViewOf(statusOf(changed))).toMatchObject({ inEffect: [asWanted], notApplied: { everyMs: null } });
 });
 
-it('warns of a folder on the own disk until a newer backup has left it, and of an earlier unit', () => {
+it('warns of a folder on the own disk until a newer backup has left it', () => {
   const causes = (...reports: object[]) =>
     backupCautions(statusOf({ ...hourly, place: 'system' }, ...reports)).map(({ cause }) => cause);
   const stayed = { ...asWanted, ownDiskOf: 2 };
   expect(causes(stayed, asWanted)).toEqual([expect.stringContaining("a host's own disk")]);
   expect(causes(stayed, { ...asWanted, lastAtUnixMs: 6 })).toEqual([]);
-  expect(causes(asWanted, {})).toEqual([expect.stringContaining('node-2 cannot start')]);
 });
 
 it('names every host with the directory on its own disk, and warns only until the health does', () => {
@@ -83,15 +81,8 @@ it('says what a loss of all hosts would cost, and what it does not know', () => 
   expect(costOf(statusOf(hourly, { ...sent, ownDiskOf: 1 }))).toContain('own disk');
   expect(costOf(statusOf(hourly, { ...asWanted, lastAtUnixMs: null }))).toContain('has no backup');
   expect(costOf(statusOf(hourly, logged(1, 1300), logged(2, null)))).toContain('has no backup');
-  for (const reports of [[], [{}], [asWanted], [{ ...sent, handling: summarizeBackupSettings() }]])
+  for (const reports of [[], [asWanted], [sent], [logged(1, 1300)], [{ ...sent, handling: summarizeBackupSettings() }]])
     expect(costOf(statusOf(hourly, ...reports))).toContain('unknown');
-  expect(costOf(statusOf(hourly, sent))).toContain(
-    'an unverified amount (at least 1,200 revisions, written in the last 1 h)',
-  );
-  expect(costOf(statusOf(hourly, logged(1, 1000), logged(2, 1299)))).toContain(
-    '(at least 1 revision, written in the last 20 s)',
-  );
-  expect(costOf(statusOf(hourly, logged(1, 1300)))).toMatch(/^an unverified amount .*0\.5\.0/);
 
   const chain = {
     backup: 'c.c-aaaaaaaa.19700101T000010.000Z.backup',
@@ -106,6 +97,10 @@ it('says what a loss of all hosts would cost, and what it does not know', () => 
   expect(costOf(statusOf(hourly, checked(), checked()))).toBe('no key changes (verified by node-2 12 s ago)');
   expect(costOf(statusOf(hourly, checked(), checked()), false)).toMatch(/^writes from the last 20 s /);
   expect(costOf(statusOf(hourly, byWriter))).toMatch(/^an unverified amount .*with one node/);
+  const behind = { ...reading, isSecondHost: false, chain: { ...chain, end: { ...chain.end, revision: 100 } } };
+  expect(costOf(statusOf(hourly, checked({ reading: behind })))).toContain(
+    '(at least 1,200 revisions, written in the last 20 s)',
+  );
   expect(costOf(statusOf(hourly, byWriter, byWriter))).toContain('not been verified yet');
   expect(costOf(statusOf(hourly, checked(), checked({ doubtedVersion: 6, problem: { kind: 'broken' } })))).toContain(
     'has failed',

@@ -1,7 +1,6 @@
 /** What the nodes report of a cluster's scheduled backups, and what happens to the backups. Pure. */
 
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type BackupReport,
   backupProblemIn,
@@ -25,6 +24,8 @@ import {
 import { type ClusterStatus, hostNameOf, leaderMember } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 import type { DesiredCluster } from './observed-cluster.ts';
+
+const NOTHING_SENT = { kind: 'everything', cause: 'nothingSent' } as const;
 
 export function backupsViewOf(status: ClusterStatus): BackupsView {
   const hosts = membersWithOwnDisk(status).map((member) => hostNameOf(status, member));
@@ -60,10 +61,10 @@ function verificationsOf({ cluster, members }: ClusterStatus) {
     .flatMap(({ sample }) => sample?.backups?.verification ?? []);
 }
 
-function lossSince(status: ClusterStatus, sinceUnixMs: number, archived: number | undefined) {
+function lossSince(status: ClusterStatus, sinceUnixMs: number, archived: number) {
   // Another node may be behind.
   const now = leaderMember(status)?.sample?.revision;
-  const revisions = now === undefined || archived === undefined ? null : Math.max(0, now - archived);
+  const revisions = now === undefined ? null : Math.max(0, now - archived);
   return { kind: 'since', sinceUnixMs, revisions } as const;
 }
 
@@ -73,9 +74,8 @@ function lossOf(status: ClusterStatus): DataAtRisk {
   if (store === undefined) return { kind: 'everything', cause: 'noStore' };
   const reports = members
     .flatMap(({ sample }) => sample?.backups ?? [])
-    .filter(({ handling }) => handling?.location === formatBackupDestination(store));
-  const claimed = lossClaimedBySenders(status, reports);
-  if (reports.length === 0 || reports.some(({ verification }) => verification === undefined)) return claimed;
+    .filter(({ handling }) => handling.location === formatBackupDestination(store));
+  if (reports.length === 0) return isNothingSent(status, []) ? NOTHING_SENT : { kind: 'unknown' };
   const verifications = verificationsOf(status);
   const reading = bestVerifiedBackupRead(verifications);
   if (reading !== null && (reading.isSecondHost || members.length === 1)) {
@@ -88,21 +88,13 @@ function lossOf(status: ClusterStatus): DataAtRisk {
     return isSecondHost ? { ...loss, verified: { by, atUnixMs } } : { ...loss, unverified: 'singleNode' };
   }
   if (verifications.some(({ problem }) => problem !== null)) return { kind: 'unknown', cause: 'verificationFailed' };
-  return claimed.kind === 'everything' ? claimed : { kind: 'unknown', cause: 'notVerifiedYet' };
+  return isNothingSent(status, reports) ? NOTHING_SENT : { kind: 'unknown', cause: 'notVerifiedYet' };
 }
 
-/** This is all that nodes before 0.5.0 report. */
-function lossClaimedBySenders(status: ClusterStatus, reports: readonly BackupReport[]): DataAtRisk {
-  const since = (sinceUnixMs: number, archived: number | undefined): DataAtRisk => ({
-    ...lossSince(status, sinceUnixMs, archived),
-    unverified: 'earlierRelease',
-  });
+function isNothingSent(status: ClusterStatus, reports: readonly BackupReport[]): boolean {
   const [{ restorable } = {}] = reports.flatMap(({ log }) => log ?? []).sort((a, b) => b.version - a.version);
-  if (restorable) return since(restorable.untilUnixMs, restorable.revision);
-  const [sent] = reports.flatMap((report) => report.sent ?? []).sort((a, b) => b.atUnixMs - a.atUnixMs);
-  const hasNone = restorable === null || (sent === undefined && lastBackupOf(status).lastAtUnixMs === null);
-  if (hasNone) return { kind: 'everything', cause: 'nothingSent' };
-  return sent ? since(sent.atUnixMs, sent.revision) : { kind: 'unknown' };
+  if (restorable !== undefined) return restorable === null;
+  return reports.every(({ sent }) => sent === undefined) && lastBackupOf(status).lastAtUnixMs === null;
 }
 
 function schedulesOf({ cluster, members }: ClusterStatus): Pick<BackupsView, 'inEffect' | 'notApplied'> {
@@ -111,13 +103,8 @@ function schedulesOf({ cluster, members }: ClusterStatus): Pick<BackupsView, 'in
       ? { everyMs: null }
       : { everyMs: settings.backupEveryMs, handling: summarizeBackupSettings(cluster.duties?.backups) };
   const [wanted, applied] = [scheduleBy(cluster), scheduleBy(cluster.lastApplied ?? cluster)];
-  // Nodes of earlier releases say only whether they take backups, and which duties they have.
-  const scheduleIn = ({ backups, dutiesRevision = 0 }: NodeSample): BackupSchedule => {
-    if (backups === undefined) return { everyMs: null };
-    const known =
-      dutiesRevision === (cluster.duties?.revision ?? 0) ? summarizeBackupSettings(cluster.duties?.backups) : undefined;
-    return { everyMs: backups.everyMs ?? applied.everyMs ?? undefined, handling: backups.handling ?? known };
-  };
+  const scheduleIn = ({ backups }: NodeSample): BackupSchedule =>
+    backups === undefined ? { everyMs: null } : { everyMs: backups.everyMs, handling: backups.handling };
   const keyOf = ({ everyMs, handling }: BackupSchedule) => JSON.stringify({ everyMs, handling });
   const reported = members.flatMap(({ name, sample }) => (sample ? { name, schedule: scheduleIn(sample) } : []));
   const groups = [...Map.groupBy(reported, ({ schedule }) => keyOf(schedule)).values()].map((same) => ({
@@ -145,30 +132,14 @@ function membersWithOwnDisk(status: ClusterStatus): MemberStatus[] {
 }
 
 export function backupCautions(status: ClusterStatus): HealthCaution[] {
-  const { cluster, members } = status;
+  const { cluster } = status;
   const store = cluster.duties?.backups?.store;
   if (store?.kind !== 'folder' || cluster.lifecycle === 'destroying') return [];
-  const cautions: HealthCaution[] = [];
   const nodeIds = membersWithOwnDisk(status).map(({ nodeId }) => nodeId);
   // A lasting problem is part of the cluster's health, and is reported there.
   const isLasting = verificationsOf(status).some(({ problem }) => problem?.kind === 'ownDisk' && problem.isLasting);
-  if (nodeIds.length > 0 && !isLasting)
-    cautions.push({
-      kind: 'backupFolder',
-      nodeIds,
-      cause: describeLocalDiskRisk(store.path),
-      nextStep: MOUNT_SHARE_ADVICE,
-    });
-  const earlier = members.filter(({ sample }) => sample?.backups && sample.backups.everyMs === undefined);
-  if (cluster.place === 'system' && earlier.length > 0)
-    cautions.push({
-      kind: 'backupFolder',
-      nodeIds: earlier.map(({ nodeId }) => nodeId),
-      cause: `Until upgraded, ${formatList(earlier.map(({ name }) => name))} cannot start while the mount of ${store.path} hangs.`,
-      nextStep: 'Apply the plan.',
-      remedies: [{ kind: 'applyPlan', cluster: cluster.name }],
-    });
-  return cautions;
+  if (nodeIds.length === 0 || isLasting) return [];
+  return [{ kind: 'backupFolder', nodeIds, cause: describeLocalDiskRisk(store.path), nextStep: MOUNT_SHARE_ADVICE }];
 }
 
 /** For a cluster that is about to be destroyed. */

@@ -37,7 +37,7 @@ export function cautionsOf(status: ClusterStatus): HealthCaution[] {
 
 export function driveCautions({ cluster, members, hosts }: ClusterStatus): HealthCaution[] {
   return members
-    .filter(({ sample }) => sample?.host?.smart.isOverdue)
+    .filter(({ sample }) => sample?.host.smart.isOverdue)
     .map(({ nodeId, hostId }) => ({
       kind: 'drivesUnread',
       nodeIds: [nodeId],

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ClientServiceReport } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { adviceOnClientDemand } from '../../../../cluster-node/shared/judgement/causes/client-advice.ts';
-import { legacyClientServiceReport } from '../../../../cluster-node/shared/judgement/client-service.ts';
 import { adviceText } from '../../state/failures/pure/advice.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import { healthOf } from './cluster-health.ts';
@@ -9,6 +8,8 @@ import { diagnosesOf } from './diagnoses.ts';
 import { nextStepsOf } from './next-steps.ts';
 import { observedExample } from './observed-under-test.ts';
 import { healthVerdictOf } from './verdict.ts';
+
+const served = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: false, stalledMs: 0 };
 
 const shop = { address: '10.0.0.7', certificate: 'shop', user: null };
 const held = { connections: 1, watches: 9e4, leases: 0, bufferedBytes: 9e7 };
@@ -21,7 +22,7 @@ it.each([
   ['watches', [1], 1],
 ] as const)('for %s at node 1 while the disks %j are slow, %i clients are blamed', (resource, slow, count) => {
   const serving = {
-    ...legacyClientServiceReport(false, 1),
+    ...served,
     largeHolders: [{ ...shop, ...held, excessive: [resource] }],
   };
   const disks = Object.fromEntries(slow.map((slot) => [slot, { slowSyncMs: 900 }]));
@@ -33,7 +34,7 @@ it.each([
 it('advises on a full quota while a learner waits for a quorum', () => {
   const largeHolders = [{ ...shop, ...held, leases: 9e4, excessive: ['leases' as const] }];
   const sample = {
-    serving: { ...legacyClientServiceReport(false, 1), largeHolders },
+    serving: { ...served, largeHolders },
     activeAlarms: [{ kind: 'memoryShort' as const, text: 'the quota is full' }],
     configuration: { configId: 2, voters: [1, 2], learners: [3] },
     quorumConnected: false,
@@ -65,7 +66,7 @@ it.each<[string, Partial<ClientServiceReport>, number, string]>([
   ['a block', failing(0), 128, ''],
   ['a blocked API server', { ...failing(0), apiServers: [shop] }, 128, 'unlimitClient'],
 ])('advises on %s', (_, report, maxConnections, steps) => {
-  const serving = { ...legacyClientServiceReport(false, 1), ...report };
+  const serving = { ...served, ...report };
   const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });
   const status = clusterStatusOf({ ...observed, cluster: { ...observed.cluster, settings: { maxConnections } } });
   const changes = diagnosesOf(status)
@@ -83,7 +84,7 @@ it.each(['watches', 'bufferedBytes', 'history', 'requests', 'connections'] as co
 );
 
 it('does not raise a setting again before it is applied', () => {
-  const serving = { ...legacyClientServiceReport(false, 1), ...full };
+  const serving = { ...served, ...full };
   const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });
   const lastApplied = { heartbeatMs: 50, electionTimeoutMs: 300, settings: { maxConnections: 3000 } };
   const cluster = { ...observed.cluster, settings: { maxConnections: 6000 }, lastApplied };

@@ -90,7 +90,7 @@ function standingOf(memberSlot: number, configuration: Configuration | null): Me
 
 /** The nodes know the certificates that they use, and the console those that it hands to clients. */
 function firstExpiry(members: readonly MemberStatus[], onConsole: number | null): number | null {
-  const ends = [onConsole, ...members.map(({ sample }) => sample?.certificates?.expireAtUnixMs ?? null)];
+  const ends = [onConsole, ...members.map(({ sample }) => sample?.certificates.expireAtUnixMs ?? null)];
   const known = ends.filter((end) => end !== null);
   return known.length === 0 ? null : Math.min(...known);
 }

@@ -186,8 +186,7 @@ function atCluster(finding: HealthFinding, status: ClusterStatus): Diagnosis {
   const { condition, ofClients } = finding;
   const [cause] = finding.text;
   const isBlamed = ({ nodeId }: MemberStatus) => finding.diagnosis?.nodes.some((node) => node.nodeId === nodeId);
-  const hasExpired = ({ sample }: MemberStatus) =>
-    (sample?.certificates?.expireAtUnixMs ?? Infinity) < status.nowUnixMs;
+  const hasExpired = ({ sample }: MemberStatus) => (sample?.certificates.expireAtUnixMs ?? Infinity) < status.nowUnixMs;
   const members = status.members.filter(condition === 'certificatesExpired' ? hasExpired : isBlamed);
   const isFault = ofClients && isInjectedFailure(ofClients, status);
   const next = adviceForFinding(isFault ? { condition: 'faultInjected' } : finding, members, status);

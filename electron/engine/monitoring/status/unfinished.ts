@@ -48,7 +48,7 @@ export interface UnfinishedWork {
   /** For the headline. */
   readonly clause: string;
   readonly advice: Advice;
-  /** The runner's stored state of the change. Omitted if another console or an earlier release began it. */
+  /** The runner's stored state of the change. Omitted if another console began it. */
   readonly stored?: UnfinishedChange | undefined;
   /** The status omits this change, because another change comes first or none of its steps has begun. */
   readonly isHidden?: boolean;
@@ -132,7 +132,7 @@ function destruction(status: ClusterStatus): UnfinishedWork {
   const { members, voters, working } = status;
   const { name: cluster, beforeDestroy } = status.cluster;
   const destroy = { kind: 'destroyCluster', cluster } as const;
-  // A destruction by an earlier release or another console left no marker, but if all nodes work, the data is intact.
+  // A destruction by another console left no marker, but if all nodes work, the data is intact.
   const isWhole = voters.length > 0 && working.length === voters.length && members.length >= voters.length;
   const stored = storedAs(status, 'clusterDestroy');
   const found = { kind: 'destruction', clause: 'its destruction did not finish', isBlocking: true, stored } as const;
@@ -255,13 +255,9 @@ function certificates(status: ClusterStatus): UnfinishedWork[] {
   );
 }
 
-function whyKeysStay({ keys, members }: ClusterStatus): string | null {
-  if (!keys?.replacement) return null;
-  if (keys.ifAbandoned === undefined)
-    return 'This replacement cannot be abandoned, because this computer does not have the key of the other CA.';
-  const isEarlier = members.some(({ sample }) => sample !== null && sample.certificates === undefined);
-  return keys.ifAbandoned === 'newAuthority' && isEarlier
-    ? 'This replacement can no longer be abandoned, because nodes that run an earlier release must go through its stages.'
+function whyKeysStay({ keys }: ClusterStatus): string | null {
+  return keys?.replacement && keys.ifAbandoned === undefined
+    ? 'This replacement cannot be abandoned, because this computer does not have the key of the other CA.'
     : null;
 }
 

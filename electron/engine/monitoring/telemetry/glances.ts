@@ -22,7 +22,7 @@ interface PlacedNode {
 }
 
 export function pollBriefSamples(nodes: readonly PlacedNode[], deps: GlanceDeps, ended: AbortSignal): void {
-  // A node that is down or of an earlier release does not answer. Its samples say so.
+  // A node that is down does not answer. Its samples say so.
   for (const node of nodes) glanceAtNode(node, deps, ended).catch(() => undefined);
 }
 

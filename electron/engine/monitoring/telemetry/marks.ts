@@ -7,6 +7,7 @@ import type { Operation } from '../../../contract/model/model.ts';
 import { HISTORY_RETENTION_DAYS } from '../../../contract/basics/period.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
+import { withoutLoggedMarks } from '../../migrations/charts.ts';
 import { operationEndTime, type LoggedOperation } from '../../state/audit/pure/cluster-log.ts';
 
 /** A document for each cluster. `runs`: the last process that was seen of each node, by node id. */
@@ -45,9 +46,7 @@ export class ChartMarkStore {
   list(clusterId: string): ChartMark[] {
     const nowUnixMs = this.#deps.clock();
     const operations = this.#operations(clusterId).filter((one) => isKept(one.startedAtUnixMs, nowUnixMs));
-    // Earlier releases stored the marks of operations, too.
-    const logged = new Set(operations.map(({ operationId }) => operationId));
-    const stored = this.#read(clusterId).marks.flatMap(({ key, ...mark }) => (logged.has(key) ? [] : mark));
+    const stored = withoutLoggedMarks(this.#read(clusterId).marks, operations);
     const marks = [...stored, ...operations.map((operation) => markOf(operation, nowUnixMs))];
     return marks.sort((a, b) => a.fromUnixMs - b.fromUnixMs).slice(-MAX_MARKS);
   }

@@ -5,6 +5,7 @@ import type { NodeRecording } from '../../../contract/incidents/causes.ts';
 import { type MembershipPeriod, membershipPeriodSchema } from '../../../contract/monitoring/history.ts';
 import type { ClusterPeriod } from '../../../contract/incidents/incidents.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
+import { membershipsInTimeline } from '../../migrations/charts.ts';
 import { HISTORY_RETENTION_SECONDS } from './store/tiers.ts';
 
 /** A document for each cluster. */
@@ -12,7 +13,6 @@ const MEMBERSHIPS = 'memberships';
 const storedSchema = z.array(membershipPeriodSchema);
 /** A flight record that begins more than this long after its node joined is not the node's first record, which was lost. */
 const MAX_INSTALL_MS = 10 * 60_000;
-const MAX_SEARCHED_EVENTS = 20_000;
 
 type Deps = Pick<HostContext, 'store' | 'clock'>;
 type Placed = Pick<MembershipPeriod, 'nodeId' | 'hostId'>;
@@ -22,7 +22,7 @@ const isSame = (a: Placed, b: Placed) => a.nodeId === b.nodeId && a.hostId === b
 /** Present and former members, by member slot. A change that has not been saved yet is dated now. */
 export function membershipsOf(deps: Deps, clusterId: string): MembershipPeriod[] {
   const { store, clock } = deps;
-  const known = store.getDocument(MEMBERSHIPS, clusterId, storedSchema) ?? inTimeline(deps, clusterId);
+  const known = store.getDocument(MEMBERSHIPS, clusterId, storedSchema) ?? membershipsInTimeline(store, clusterId);
   const isFirstGeneration = store.getCluster(clusterId)?.generation === undefined;
   const present = store.listMembers(clusterId).map(({ memberSlot, nodeId, name, hostId, joined }): MembershipPeriod => {
     const member = { memberSlot, nodeId, name, hostId, hostName: store.getHost(hostId)?.name ?? hostId };
@@ -66,26 +66,6 @@ export function correctJoinTimes(
 function save({ store }: Deps, clusterId: string, memberships: MembershipPeriod[]): void {
   if (!isDeepStrictEqual(memberships, store.getDocument(MEMBERSHIPS, clusterId, storedSchema)))
     store.putDocument(MEMBERSHIPS, clusterId, memberships);
-}
-
-/** Releases up to 0.5.0 kept no memberships. Their timeline has the first and the last event of each node. */
-function inTimeline({ store }: Deps, clusterId: string): MembershipPeriod[] {
-  const events = store.listEvents({ clusterId, limit: MAX_SEARCHED_EVENTS });
-  return [...Map.groupBy(events, ({ nodeId }) => nodeId)].flatMap(([nodeId, own]) => {
-    // A node's oldest event is its own start. Later events may have a peer as their subject.
-    const { subject: name, hostId } = own.findLast((one) => one.hostId && /^node-\d+$/.test(one.subject)) ?? {};
-    if (!nodeId || !name || !hostId) return [];
-    const times = own.map(({ atUnixMs }) => atUnixMs);
-    return {
-      memberSlot: Number(name.slice('node-'.length)),
-      nodeId,
-      name,
-      hostId,
-      hostName: store.getHost(hostId)?.name ?? hostId,
-      ...(events.length < MAX_SEARCHED_EVENTS && { joinedAtUnixMs: Math.min(...times) }),
-      leftAtUnixMs: Math.max(...times),
-    };
-  });
 }
 
 /** The flight records of a period's members. Omits nodes that joined after it; nodes that have left are unreadable. */

@@ -5,6 +5,7 @@
  */
 
 import { type AuditEntry, type AuditQuery, auditEntrySchema } from '../../../contract/state/audit.ts';
+import { migrateAuditEntry } from '../../migrations/audit.ts';
 import type { Failure, Operation, OperationStep } from '../../../contract/model/model.ts';
 import { tryOrNull } from '../basics/attempt.ts';
 import { currentCaller } from '../computer/caller.ts';
@@ -19,6 +20,7 @@ import { type AuditLogExchange, AuditLogSharing } from './sharing.ts';
 import { localUserAtHost } from './this-console.ts';
 
 const AUDIT = 'audit';
+const storedEntrySchema = auditEntrySchema.transform(migrateAuditEntry);
 
 /** A change that is made immediately, without an operation. */
 export interface AuditedAction {
@@ -90,7 +92,7 @@ export class AuditLog {
   }
 
   #own(limit: number, isWanted: (entry: AuditEntry) => boolean): AuditEntry[] {
-    return this.#store.findDocuments({ kind: AUDIT, schema: auditEntrySchema, limit }, isWanted);
+    return this.#store.findDocuments({ kind: AUDIT, schema: storedEntrySchema, limit }, isWanted);
   }
 
   /** Another console may have other names for the cluster and its hosts. */
@@ -289,7 +291,7 @@ export class AuditLog {
   }
 
   #get(operationId: string): AuditEntry | null {
-    return this.#store.getDocument(AUDIT, operationId, auditEntrySchema);
+    return this.#store.getDocument(AUDIT, operationId, storedEntrySchema);
   }
 
   #put(operationId: string, entry: AuditEntry): void {

@@ -42,7 +42,16 @@ function operation(kind: Operation['kind'], ms: number, more: Partial<Operation>
 function row(more: Partial<OperationStep> = {}): OperationStep {
   const times = { startedAtUnixMs: NOW + 19, endedAtUnixMs: NOW + 20 };
   const rest = { detail: null, progressRatio: null, failure: null };
-  return { hostId: 'h-00000001', host: 'host-1', step: 'Start node', state: 'succeeded', ...times, ...rest, ...more };
+  return {
+    hostId: 'h-00000001',
+    host: 'host-1',
+    step: 'Start node',
+    verb: 'start',
+    state: 'succeeded',
+    ...times,
+    ...rest,
+    ...more,
+  };
 }
 
 const apply = (step: Partial<OperationStep>, more: Partial<Operation> = {}) =>
@@ -78,7 +87,7 @@ describe('a stop', () => {
     ['the late end of a start from before the stop', operation('nodeStart', 5), [a]],
     ['an apply that finds it running', apply({ state: 'unchanged' }), []],
     ['an apply that leaves it stopped', apply({ state: 'skipped' }), [a]],
-    ['another step on its host', apply({ step: 'Connect' }), [a]],
+    ['another step on its host', apply({ step: 'Connect', verb: undefined }), [a]],
     ['a start from before the stop', apply({ endedAtUnixMs: NOW + 5 }), [a]],
     ['a start of another node', operation('nodeStart', 20, { nodeId: b }), [a]],
     ['a start on another host', apply({ hostId: 'h-00000002' }), [a]],
@@ -143,13 +152,25 @@ it('counts an operation as running only while its console says so', async () => 
   expect(end()).toEqual([NOW + 2 * OPERATION_LIVENESS_TIMEOUT_MS - 1]);
 });
 
-it.for([{ step: 'in any words', verb: 'failover' }, { step: '2. failover follower' }])(
-  "keeps a drill's failover, also as earlier releases stored it: $step",
-  async (step) => {
-    await tell(operation('drillRun', 0, { steps: [row(step)] }));
-    expect(audit.logs.operations(clusterId)).toMatchObject([{ moves: [{ verb: 'failover' }] }]);
-  },
-);
+it("keeps a drill's failover, whatever its step is called", async () => {
+  await tell(operation('drillRun', 0, { steps: [row({ step: 'in any words', verb: 'failover' })] }));
+  expect(audit.logs.operations(clusterId)).toMatchObject([{ moves: [{ verb: 'failover' }] }]);
+});
+
+it('takes over the operations of an earlier release, whose steps have no verb', () => {
+  const unnamed = (step: string) => ({ steps: [row({ step, verb: undefined })] });
+  const stored = [operation('drillRun', 0, unnamed('2. failover follower')), apply({}, unnamed('Restart node'))];
+  store = storeWithCluster(() => nowUnixMs);
+  for (const one of stored) {
+    const entry = { ...one, steps: [], cluster: 'orders', who: 'ann@desk', why: null, plan: null, commands: [] };
+    store.putDocument('audit', one.operationId, { ...entry, result: 'succeeded' });
+    store.putOperation(one);
+  }
+  startEngine();
+  const operations = audit.logs.operations(clusterId);
+  expect(operations.flatMap(({ moves }) => moves)).toMatchObject([{ verb: 'failover' }]);
+  expect(entries().flatMap((entry) => entry.operation?.nodes ?? [])).toMatchObject([{ nodeId: a, isStopped: false }]);
+});
 
 it("shares neither a value's digest, nor commands, nor what looks like a secret", async () => {
   const about = { operationId: newId('a'), kind: 'keyPut', title: 'Write k', cluster: 'orders', plan: null };

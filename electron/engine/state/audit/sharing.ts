@@ -1,7 +1,7 @@
 /** Puts this console's audit entries into the logs of the clusters that they concern, and says when to send them. */
-import * as z from 'zod';
 import type { AuditEntry } from '../../../contract/state/audit.ts';
 import type { Operation } from '../../../contract/model/model.ts';
+import { migrateOperationsToAuditLogs } from '../../migrations/audit.ts';
 import type { FleetStore } from '../store/store.ts';
 import type { ClusterAuditLogs } from './cluster-logs.ts';
 import {
@@ -26,12 +26,6 @@ interface AuditLogSharingDeps {
 /** These operations leave the hosts untouched unless they say otherwise. Their entries go with the next change. */
 const MAY_ONLY_READ = new Set<Operation['kind']>(['clusterBackup', 'clusterCreate', 'labUp']);
 
-/** Exists once the operations of earlier releases are in the logs. */
-const IMPORTED = 'sharedAuditImported';
-/** When each stopped node was stopped, by node id. Release 0.5.0 writes it with every operation. */
-const STOPPED = 'stoppedNodes';
-const MAX_IMPORTED = 1000;
-
 export class AuditLogSharing {
   send: AuditLogExchange = async () => {};
   readonly #deps: AuditLogSharingDeps;
@@ -44,38 +38,14 @@ export class AuditLogSharing {
 
   /** Call it once, before the first operation. */
   takeOver(): void {
-    const { store, logs, clock } = this.#deps;
+    const { logs, clock } = this.#deps;
     for (const { entry, receivedAtUnixMs } of logs.all()) {
       const { operation, endedAtUnixMs } = entry;
       const wasKilled = receivedAtUnixMs === null && endedAtUnixMs === null && operation !== undefined;
       if (wasKilled && operation.activeUntilUnixMs > clock())
         logs.write({ ...entry, operation: { ...operation, activeUntilUnixMs: clock() } });
     }
-    const stopped = store.getDocument(STOPPED, STOPPED, z.record(z.string(), z.number()));
-    if (stopped !== null || store.getDocument(IMPORTED, IMPORTED, z.boolean()) === null)
-      store.transaction(() => this.#import(stopped ?? {}));
-  }
-
-  #import(stopped: Readonly<Record<string, number>>): void {
-    const { store, logs } = this.#deps;
-    const known = new Set(logs.all().map(({ entry }) => entry.operationId));
-    const operations = store.listOperations(MAX_IMPORTED).reverse();
-    for (const operation of operations.filter(({ operationId }) => !known.has(operationId)))
-      this.#share({ operation, hasBegun: false, activeUntilUnixMs: operation.endedAtUnixMs ?? 0 });
-    // A node can stay stopped after its stop operation is gone, because the store keeps only the newest operations.
-    for (const [nodeId, atUnixMs] of Object.entries(stopped)) {
-      const member = store.getMember(nodeId);
-      if (member === null || logs.stops(member.clusterId).has(nodeId)) continue;
-      const entry = this.#deps.stopAt(atUnixMs);
-      if (entry === null || known.has(entry.operationId)) continue;
-      const { operationId, title, startedAtUnixMs, endedAtUnixMs, outcome } = entry;
-      const { clusterId } = member;
-      const about = { operationId, title, startedAtUnixMs, endedAtUnixMs, outcome, clusterId, nodeId };
-      const operation: Operation = { ...about, kind: 'nodeStop', state: 'succeeded', steps: [], failure: null };
-      this.#share({ operation, hasBegun: false, activeUntilUnixMs: atUnixMs });
-    }
-    store.removeDocument(STOPPED, STOPPED);
-    store.putDocument(IMPORTED, IMPORTED, true);
+    migrateOperationsToAuditLogs(this.#deps, (progress) => this.#share(progress));
   }
 
   /** For a change without an operation. Returns a function that sends it. */

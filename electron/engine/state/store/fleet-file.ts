@@ -42,7 +42,7 @@ function refuseEmptied(path: string): void {
 
 function keepPrivate(path: string): void {
   makePrivateFile(path);
-  // A killed engine may have left these, with the umask's mode if it was an old version.
+  // A killed engine may have left these, and SQLite keeps their mode.
   for (const beside of [`${path}-wal`, `${path}-shm`]) if (existsSync(beside)) makePrivateFile(beside);
 }
 

@@ -165,7 +165,7 @@ export const storedClusterSchema = z.object({
   releaseVersion: z.string(),
   heartbeatMs: z.number().int(),
   electionTimeoutMs: z.number().int(),
-  /** Absent in clusters of older releases, which therefore keep their whole history. */
+  /** Absent: the cluster has no settings, and keeps its whole history. */
   settings: clusterSettingsSchema.optional(),
   /** The nodes' alerts and backups. Each host keeps a copy beside its node, so the cluster record omits them. */
   duties: nodeDutiesSchema.optional(),
@@ -204,16 +204,16 @@ export const storedClusterSchema = z.object({
 });
 export type StoredCluster = z.infer<typeof storedClusterSchema>;
 
-/** A change that has begun and not succeeded. The defaults are for what earlier releases have stored. */
+/** A change that has begun and not succeeded. */
 export const unfinishedChangeSchema = z.object({
   kind: z.string().optional(),
-  title: z.string().default(''),
+  title: z.string(),
   /** The command that resumes the change. */
   order: remedySchema.optional(),
   consent: engineConsentSchema.optional(),
   /** The change's steps cannot detect whether they were done, so the runner skips those in `done`. */
-  skipsDone: z.boolean().default(true),
-  done: z.array(z.string()).default([]),
+  skipsDone: z.boolean(),
+  done: z.array(z.string()),
   /** The title of the last finished step that its preview has shown. */
   reached: z.string().optional(),
   /** The hosts that a reboot has prepared, by id. `bootId` is from before the reboot. */
@@ -221,8 +221,6 @@ export const unfinishedChangeSchema = z.object({
   atUnixMs: z.number(),
 });
 export type UnfinishedChange = z.infer<typeof unfinishedChangeSchema>;
-/** Earlier releases stored one change, and no list. */
-export const unfinishedChangesSchema = z.preprocess((doc) => [doc].flat(), z.array(unfinishedChangeSchema));
 
 /** The number of the cluster's present generation. */
 export function generationOf({ generation }: Pick<StoredCluster, 'generation'>): number {

@@ -8,10 +8,11 @@
  */
 import { statSync } from 'node:fs';
 import type { DatabaseSync, SQLInputValue } from 'node:sqlite';
-import type { z } from 'zod';
+import * as z from 'zod';
 import type { ClusterPeriod } from '../../../contract/incidents/incidents.ts';
 import { type FaultView, faultViewSchema, type Operation, operationSchema } from '../../../contract/model/model.ts';
 import { type TimelineEvent, timelineEventSchema } from '../../../contract/state/timeline-event.ts';
+import { migrateUnfinishedChanges, UNFINISHED_CHANGE_KINDS } from '../../migrations/unfinished-changes.ts';
 import { Listeners } from '../basics/listeners.ts';
 import { FailureError } from '../failures/failure.ts';
 import { corruptFleetFileError, openFleetFile } from './fleet-file.ts';
@@ -23,11 +24,11 @@ import {
   storedHostSchema,
   storedMemberSchema,
   type UnfinishedChange,
-  unfinishedChangesSchema,
+  unfinishedChangeSchema,
 } from './records.ts';
 
-/** Earlier releases stored actions and reboots as kinds of their own. */
-const UNFINISHED = "FROM documents WHERE kind IN ('unfinishedChange', 'actionProgress', 'reboot') AND key = ?";
+const UNFINISHED = `FROM documents WHERE kind IN ('${UNFINISHED_CHANGE_KINDS.join("', '")}') AND key = ?`;
+const unfinishedChangesSchema = z.preprocess(migrateUnfinishedChanges, z.array(unfinishedChangeSchema));
 
 export type NewTimelineEvent = Omit<TimelineEvent, 'eventId' | 'atUnixMs'> & { atUnixMs?: number };
 

@@ -1,5 +1,4 @@
 /** Replaces addresses in texts by "address-1", "address-2" and so on. The same address always gets the same name. */
-import { parseAddedHostAddress } from '../../../../../cluster-node/shared/contract/calls/earlier-releases.ts';
 import type { AuditEntry } from '../../../../contract/state/audit.ts';
 
 const IPV4 = /(?<!\d\.?)\d{1,3}(?:\.\d{1,3}){3}(?!\.?\d)/;
@@ -27,8 +26,7 @@ export function addressReplacer(names: readonly string[]): (text: string) => str
 }
 
 /** The machines that an audit entry names. Only the audit log still knows a host that has left the fleet. */
-export function machineNamesIn({ kind, who, host, address, steps, commands, outcome }: AuditEntry): string[] {
-  const added = address ?? (kind === 'hostAdd' ? parseAddedHostAddress(outcome ?? '') : null);
+export function machineNamesIn({ who, host, address, steps, commands }: AuditEntry): string[] {
   const hosts = [...steps, ...commands].map((part) => part.host);
-  return [who.split('@').at(-1), host, added, ...hosts].flatMap((name) => name ?? []);
+  return [who.split('@').at(-1), host, address, ...hosts].flatMap((name) => name ?? []);
 }

@@ -25,7 +25,7 @@ export const certificatesExpiredRule: CauseRule = {
   against: (facts) => textIfCallsCounted(facts, 'No handshake or probe failed because of an expired certificate.'),
 };
 
-/** When the node's certificates expire. A node of an earlier release does not say, but the console has copies. */
+/** When the node's certificates expire. A node that is down does not say, but the console has copies. */
 const endOf = (facts: IndexedIncidentFacts, { present }: NodeIncidentFacts) =>
   present?.certificatesExpireAtUnixMs ?? facts.certificatesExpireAtUnixMs ?? Number.POSITIVE_INFINITY;
 

@@ -64,12 +64,6 @@ test('an activated alarm counts for more than a slow commit, also if it was rais
   expect(sentence()).toMatch(/^Puts were refused for at least 5 min 45 s from .* until now/);
 });
 
-test('an alarm that a node of an earlier release raised long ago is known from its status', () => {
-  for (const sample of node(1).samples) sample.okCalls = null;
-  node(1).present = { ...present, alarms: [{ kind: 'activated', text: '' }] };
-  expect(named()).toEqual(['alarmActivated']);
-});
-
 test('huge reads at one node that slow the writes at another are a load, with its client and prefix', () => {
   suffer([2], { writes: 0, commitP99Ms: null, reads: 2, sentBytes: 40 * 2 ** 20, longestPauseMs: 400, cpuRunMs: 850 });
   suffer([1], { commitP99Ms: 583 });

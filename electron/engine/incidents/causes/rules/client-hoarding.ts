@@ -17,6 +17,7 @@ import {
   TRAFFIC_WINDOW_MS,
 } from '../facts.ts';
 import { occurrenceCountText } from '../words.ts';
+import { hasClientDetails } from '../../../migrations/flight-record.ts';
 
 const charts = {
   watches: 'watchers',
@@ -65,10 +66,10 @@ export const clientHoardingRule: CauseRule = {
       ? 'requests accumulated while writes were delayed'
       : null,
   against: (facts) => {
-    // The traffic lists expire before the samples, and earlier releases do not record what each client holds.
+    // The traffic lists expire before the samples.
     const isRecorded = facts.nodes.every(({ traffic, samples }) => {
       const own = itemsDuring(samples, facts);
-      if (own.length === 0 || own.some(({ limitedCalls }) => limitedCalls === null)) return false;
+      if (own.length === 0 || !own.every(hasClientDetails)) return false;
       return (
         itemsDuring(traffic, facts).length > 0 ||
         own.every(({ watchers, overloadedCalls }) => !watchers && !overloadedCalls)

@@ -40,7 +40,7 @@ import {
   describeWorstValue,
   eventsOf,
   type IndexedIncidentFacts,
-  hasCurrentReleaseMetrics,
+  wereCallsCounted,
   longestPauseMs,
   type NodeIncidentFacts,
   type TimedSample,
@@ -82,7 +82,7 @@ const NEW_WRITES_RATIO = 0.5;
 /** Opening a watch and closing its stream count as one call each. */
 const CALLS_PER_WATCH = 2;
 
-/** All requests, except those that a limit refuses. Older nodes count only reads and writes of keys. */
+/** All requests, except those that a limit refuses. Where calls were not counted, only reads and writes are known. */
 function requests(sample: TimedSample): number {
   const calls = sumCounts(callCountsIn(sample) ?? {}) - (sample.limitedCalls ?? 0);
   return (Math.max(calls, (sample.writes ?? 0) + (sample.reads ?? 0)) * 1000) / sample.spanMs;
@@ -139,7 +139,7 @@ export const clientsLoadRule: CauseRule = {
   },
   against: (facts) =>
     // Under steady heavy load, the records cannot show how fast the cluster would be without it.
-    hasCurrentReleaseMetrics(facts) &&
+    wereCallsCounted(facts) &&
     facts.nodes.every(({ samples }) => (lowerQuartile(samples, requests) ?? 0) < 2 * FLOOD.perSecond)
       ? describeWorstValue(facts, requests, (rate) => {
           const most = `${Math.round(rate)} requests of all kinds and ${formatBytes(highest(facts.samples, clientBytes) ?? 0)} per second`;
@@ -237,7 +237,7 @@ function load(
         : []),
       chartEvidence(
         period,
-        nodeSeriesKeys(facts.nodes, hasCurrentReleaseMetrics(facts) ? 'callsPerSecond' : 'writesPerSecond'),
+        nodeSeriesKeys(facts.nodes, wereCallsCounted(facts) ? 'callsPerSecond' : 'writesPerSecond'),
         `Clients usually send ${Math.round(usualRequests)} requests per second.`,
       ),
       chartEvidence(

@@ -10,6 +10,7 @@ import { eventCountOf } from '../experience.ts';
 import { type IndexedIncidentFacts, extendPeriod, TRAFFIC_WINDOW_MS } from '../facts.ts';
 import { mainLoadSource } from '../load-source.ts';
 import { durationText, occurrenceCountText } from '../words.ts';
+import { hasClientDetails } from '../../../migrations/flight-record.ts';
 
 /** If this much history remains, the fault lies with the client that asks for older revisions. Kubernetes keeps 5 min. */
 const RECENT_MS = 30_000;
@@ -57,11 +58,10 @@ export const historyCompactedRule: CauseRule = {
     return count > 0 ? `clients asked for a compacted revision ${occurrenceCountText(count)}` : null;
   },
   against: (facts) =>
-    // Earlier releases count neither rate-limited calls nor cancelled watches. Also, the traffic lists expire before the
-    // samples.
+    // The traffic lists expire before the samples.
     facts.nodes.every(({ samples, traffic }) =>
       itemsDuring(samples, facts).every(
-        (sample) => sample.limitedCalls !== null && (!sample.rejectedCalls || itemsDuring(traffic, sample).length > 0),
+        (sample) => hasClientDetails(sample) && (!sample.rejectedCalls || itemsDuring(traffic, sample).length > 0),
       ),
     )
       ? 'No watch or read asked for a compacted revision.'

@@ -57,7 +57,7 @@ function holdsIn(facts: IndexedIncidentFacts): DetectedCause[] {
       const who = clientName(holder);
       const events = (...kinds: ClientEventKind[]) =>
         clientEventsIn(facts, episode, ...kinds).filter((one) => one.prefix === prefix);
-      // Earlier releases record a holder only when a request gives up.
+      // A row without a prefix counts only the requests that gave up.
       const abandoned = prefix === undefined ? waits : total(events('abandonedLockWaits'), eventCountOf);
       const waiter = dominantClient(events('abandonedLockWaits', 'lockWaitSeconds', 'busyLocks')).who;
       const waited = `${waiter} ${abandoned > 0 ? `gave up waiting for the lock ${occurrenceCountText(abandoned)}` : 'waited for the lock'}`;

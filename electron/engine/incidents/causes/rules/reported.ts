@@ -9,7 +9,7 @@ import {
   hasFailedNodeRun,
   textIfExitsKnown,
 } from '../endings.ts';
-import { textIfCallsCounted, hasCurrentReleaseMetrics, type NodeIncidentFacts } from '../facts.ts';
+import { textIfCallsCounted, wereCallsCounted, type NodeIncidentFacts } from '../facts.ts';
 import { textIfLinksKnown } from '../links.ts';
 import { cannotConnectHarm } from '../refusals.ts';
 import { signOfHostProblem } from '../signs.ts';
@@ -67,9 +67,7 @@ export const exitCauseRules = {
   dataLost: {
     find: (facts) => findExitAndAlarmCauses(facts, 'dataLost'),
     against: (facts) =>
-      hasCurrentReleaseMetrics(facts)
-        ? textIfExitsKnown(facts, 'No node reported a missing file or refused its data.')
-        : null,
+      wereCallsCounted(facts) ? textIfExitsKnown(facts, 'No node reported a missing file or refused its data.') : null,
   },
   killed: {
     find: (facts) => [...findExitCauses(facts, 'killed', ['nodeKill']), ...findAuditedExits(facts, 'killed')],

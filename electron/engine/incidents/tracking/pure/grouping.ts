@@ -23,7 +23,7 @@ const MAX_REPEATS = 20;
 const rankOf = ({ condition }: TrackedSymptom) =>
   condition ? healthConditionNames.indexOf(condition) : healthConditionNames.length;
 const endOf = ({ endedAtUnixMs }: TrackedSymptom) => endedAtUnixMs ?? Number.POSITIVE_INFINITY;
-/** Symptoms stored by an earlier release are not regrouped. Certificate, backup and growth problems are independent. */
+/** A symptom of an unknown condition cannot be grouped. Certificate, backup and growth problems are independent. */
 const standsAlone = ({ condition, kind }: TrackedSymptom) =>
   condition === undefined || kind === 'certificates' || kind === 'backup' || kind === 'growth';
 

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { CauseName } from '../../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { HealthConditionName } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type ProblemSubject, healthProblemOf } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
+import { migrateSymptom } from '../../../migrations/incidents.ts';
 import { IncidentLog } from './incident-log.ts';
 import { trackedSymptomSchema } from './tracked-symptom.ts';
 
@@ -169,7 +170,7 @@ describe('an incident', () => {
     const kept = watch(new IncidentLog(), outage, [0, 70]).symptoms.map(
       ({ condition: _condition, past: _past, partOf: _partOf, ...one }) => one,
     );
-    const log = new IncidentLog(kept);
+    const log = new IncidentLog(kept.map(migrateSymptom));
     expect(log.incidents).toEqual(kept);
     expect(reported(watch(log, [['noMargin', orders, 100, 200]], [100, 110]))[0]).toBe(
       '5 orders tolerates no further failure 100-',

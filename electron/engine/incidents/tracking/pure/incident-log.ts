@@ -2,7 +2,7 @@
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Incident } from '../../../../contract/incidents/incidents.ts';
 import { type SymptomGroup, groupSymptoms, incidentOfGroup } from './grouping.ts';
-import { type TrackedSymptom, incidentNumberOf } from './tracked-symptom.ts';
+import type { TrackedSymptom } from './tracked-symptom.ts';
 import { newestFirst, SymptomLog } from './symptom-log.ts';
 
 /** Outages and other incidents are counted separately, so that a recurring minor problem cannot evict an outage. */
@@ -68,7 +68,7 @@ export class IncidentLog {
     const owners = new Map([...this.#worst].map(([number, { incidentId }]) => [number, byWorst.get(incidentId)]));
     for (const group of groups) {
       const free = group
-        .flatMap((one) => incidentNumberOf(one) ?? [])
+        .flatMap((one) => one.partOf ?? [])
         .filter((number) => !taken.has(number) && (owners.get(number) ?? group) === group);
       if (free.length === 0) continue;
       numbers.set(group, Math.min(...free));
@@ -79,7 +79,7 @@ export class IncidentLog {
       .toSorted((a, b) => newestFirst(b[0], a[0]))
       .map((group) => {
         const partOf = numbers.get(group) ?? ++this.#lastNumber;
-        const joined = (one: TrackedSymptom) => (incidentNumberOf(one) === partOf ? one : { ...one, partOf });
+        const joined = (one: TrackedSymptom) => (one.partOf === partOf ? one : { ...one, partOf });
         return [joined(group[0]), ...group.slice(1).map(joined)];
       });
   }

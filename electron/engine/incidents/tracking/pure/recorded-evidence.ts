@@ -1,10 +1,7 @@
 /** Builds `HealthEvidence` from what the nodes recorded at one point in time. */
 import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import { clientServiceReportIn } from '../../../../../cluster-node/shared/contract/clients/serving.ts';
 import { isStoppedByAlarm } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
-import {
-  recordedServiceOf,
-  REQUESTS_STALLED_AFTER_MS,
-} from '../../../../../cluster-node/shared/judgement/client-service.ts';
 import { peerSilenceLimitMs } from '../../../../../cluster-node/shared/judgement/detectors/links.ts';
 import { waitsForCpu } from '../../../../../cluster-node/shared/judgement/detectors/shortage.ts';
 import {
@@ -88,11 +85,8 @@ function leads({ node, sample }: ReplayedNodeState): boolean {
 }
 
 function reportOf(state: ReplayedNodeState, sample: RecordedSample, electionTimeoutMs: number): NodeHealthReport {
-  const { node, alarms, isStill } = state;
+  const { node, alarms } = state;
   const patienceMs = Math.max(peerSilenceLimitMs(electionTimeoutMs), sample.spanMs / 2);
-  const serving = recordedServiceOf(sample, node.memberSlot);
-  // Nodes of earlier releases do not record a stall.
-  const isStalled = sample.stalledMs === null && leads(state) && isStill && (sample.undecidedSlots ?? 0) > 0;
   return {
     ...state.verdicts,
     believedLeader: sample.believedLeader === node.memberSlot && !leads(state) ? 0 : (sample.believedLeader ?? 0),
@@ -107,7 +101,7 @@ function reportOf(state: ReplayedNodeState, sample: RecordedSample, electionTime
     alarms,
     refusals: state.refusals,
     pathFlaws: state.pathFlaws,
-    serving: isStalled ? { ...serving, stalledMs: REQUESTS_STALLED_AFTER_MS } : serving,
+    serving: clientServiceReportIn(sample, node.memberSlot),
   };
 }
 

@@ -135,7 +135,10 @@ describe('recordings', () => {
   });
 
   it('show that all voters refuse puts, whatever a learner does', () => {
-    const nodes = [...[1, 2, 3].map((slot) => recording(slot, meanwhile({ isMemoryShort: 1 }))), recording(4)];
+    const nodes = [
+      ...[1, 2, 3].map((slot) => recording(slot, meanwhile({ isMemoryShort: 1, refusesPuts: 1 }))),
+      recording(4),
+    ];
     const facts = { nodes, acts: [], fromUnixMs: 1000, toUnixMs: 100_000, heartbeatMs: 50, electionTimeoutMs: 300 };
     const growing = { ...cluster, nodes: [{ memberSlot: 4, standing: 'learner' } as NodeView] };
     const symptoms = replaySymptoms({ facts, cluster: growing, trend: new ClusterTrend(4), thresholds });

@@ -132,10 +132,7 @@ function paceOf(
   given: SymptomReplayInput,
 ): CommitLatencySample {
   const samples = states.map(({ sample }) => sample).filter((sample) => sample !== null);
-  // Nodes of earlier releases count only writes.
-  const served = samples
-    .map(({ stalledMs, servedMsAgo, writes }) => (stalledMs === null && writes ? 0 : servedMsAgo))
-    .filter((ms) => ms !== null);
+  const served = samples.flatMap(({ servedMsAgo }) => servedMsAgo ?? []);
   const latencies = samples.map((sample) => latencyOf(sample, given)).filter((ms) => ms !== null);
   return {
     atUnixMs,

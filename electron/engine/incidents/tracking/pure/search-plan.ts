@@ -17,10 +17,7 @@ import {
 
 export interface IncidentSearch {
   readonly period: Period;
-  readonly surveys: readonly (Omit<FlightRecordSummary, 'nextUnixMs'> & {
-    isOldAgent: boolean;
-    problem: string | null;
-  })[];
+  readonly surveys: readonly (Omit<FlightRecordSummary, 'nextUnixMs'> & { problem: string | null })[];
   readonly createdAtUnixMs: number;
   readonly thresholds: IncidentThresholds;
   /** The times at which an operation's grace period ended. The nodes do not know these times. */
@@ -30,8 +27,6 @@ export interface IncidentSearch {
 const LEAD_MS = 30_000;
 /** The first minutes of a cluster are replayed as a whole, so that the first start of its nodes is recognised. */
 export const CLUSTER_SETUP_WINDOW_MS = 10 * MINUTE_MS;
-/** The records of 0.4.0 and earlier hold less than this. */
-const OLD_RECORD_MS = 7 * 24 * HOUR_MS;
 const WINDOWS_PER_BATCH = 24;
 
 /** Oldest first, each at most an hour long. Between these windows, no node saw anything begin or end. */
@@ -50,12 +45,9 @@ export function incidentSearchWindows({
     ...[period.fromUnixMs, ...deadlines].map((atUnixMs) => periodEndingAt(atUnixMs, 0)),
     periodEndingAt(period.toUnixMs, isMoreSensitive ? 24 * HOUR_MS : 5 * MINUTE_MS),
     periodEndingAt(createdAtUnixMs + CLUSTER_SETUP_WINDOW_MS, CLUSTER_SETUP_WINDOW_MS),
-    ...surveys.flatMap(({ isOldAgent, recorded, transitions, summarized }) =>
-      isOldAgent
-        ? clipPeriods(recorded, periodEndingAt(period.toUnixMs, OLD_RECORD_MS))
-        : // A problem that began in a summarized period may have lasted beyond it.
-          [...transitions, ...summarized.map(({ toUnixMs }) => periodEndingAt(toUnixMs + 2 * LEAD_MS, 0))],
-    ),
+    ...surveys.flatMap(({ transitions }) => transitions),
+    // A problem that began in a summarized period may have lasted beyond it.
+    ...surveys.flatMap(({ summarized }) => summarized.map(({ toUnixMs }) => periodEndingAt(toUnixMs + 2 * LEAD_MS, 0))),
   ].map(({ fromUnixMs, toUnixMs }) => ({ fromUnixMs: fromUnixMs - LEAD_MS, toUnixMs: toUnixMs + tailMs }));
   return clipPeriods(mergePeriods(wanted, tailMs), period).flatMap((window) => splitPeriod(window, HOUR_MS));
 }

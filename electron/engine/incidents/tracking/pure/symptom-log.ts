@@ -4,7 +4,7 @@ import { type ProblemRecurrence, RecurrenceTracker } from '../../../../../cluste
 import type { HealthProblem } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
 import type { Symptom } from '../../../../contract/incidents/incidents.ts';
 import { isSameCrashSeries, mergeCrashSeries } from './crashes.ts';
-import { type TrackedSymptom, incidentNumberOf } from './tracked-symptom.ts';
+import type { TrackedSymptom } from './tracked-symptom.ts';
 
 /** The problems at one point in time. */
 export interface ProblemSnapshot {
@@ -115,7 +115,7 @@ export class SymptomLog {
     ) {
       // A warning that has become a failure is reported again.
       const marks = open.level === 'warn' && trouble.level === 'bad' ? UNREPORTED : {};
-      this.put({ ...open, ...seen, ...worstOf(open, trouble), ...marks, partOf: incidentNumberOf(open) ?? undefined });
+      this.put({ ...open, ...seen, ...worstOf(open, trouble), ...marks });
     }
   }
 

@@ -115,10 +115,7 @@ function circumstancesOf(cluster: ClusterView, atUnixMs: number, { observedOf, t
 
 function paceOf({ commitP99Ms, leader, nodes }: ClusterView, atUnixMs: number): CommitLatencySample {
   const leading = nodes.find(({ nodeId }) => nodeId === leader?.nodeId)?.sample;
-  // Nodes of earlier releases count only writes.
-  const served = nodes.flatMap(({ sample, writesPerSecond }) =>
-    sample?.serving ? (sample.serving.servedMsAgo ?? []) : writesPerSecond ? 0 : [],
-  );
+  const served = nodes.flatMap(({ sample }) => sample?.serving.servedMsAgo ?? []);
   const isWaiting = (leading?.queues.undecidedSlots ?? 0) > 0;
   return { atUnixMs, commitP99Ms, isWaiting, servedMsAgo: served.length === 0 ? null : Math.min(...served) };
 }

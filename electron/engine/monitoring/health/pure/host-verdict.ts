@@ -228,9 +228,7 @@ function unknownsOf({ hardware, devices, drives, verdicts, clock }: HostFindings
     { subject: 'drives', why: drives ? drives.unknown : late },
     { subject: 'clock', why: clock.doubtMs === null ? 'its offset was measured in one direction only' : null },
     ...unknownDrives(verdicts),
-    ...(devices
-      ? unknownLayers(devices)
-      : [{ subject: 'storage and network', why: `${late}, or the host runs an earlier release` }]),
+    ...(devices ? unknownLayers(devices) : [{ subject: 'storage and network', why: late }]),
   ];
   return sections.flatMap(({ subject, why }) => (why === null ? [] : [{ subject, why }]));
 }

@@ -77,7 +77,7 @@ export class MetricRowLayout {
     return this.fields.every((_, index) => Number.isNaN(this.read(from, row, index)));
   }
 
-  /** NaN: unknown, or missing in a row of an earlier version. `at` and `rowBytes`: position and length of the row. */
+  /** NaN: unknown, or beyond the end of the row. `at` and `rowBytes`: position and length of the row. */
   read(from: DataView, row: { readonly at: number; readonly rowBytes: number }, index: number): number {
     const value = this.readUnrounded(from, row, index);
     return this.fields[index]?.bytes === 8 ? value : shortened(value);

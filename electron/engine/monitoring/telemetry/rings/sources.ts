@@ -100,12 +100,7 @@ export const nodeMetricSources: Record<MetricName<'node'>, Source<NodeSample, No
   },
   // A recorded sample has a hundred ticks, so the longest delay is the 99th percentile.
   eventLoopLagMs: { live: 'eventLoopLagMs', recorded: 'longestPauseMs' },
-  // Older nodes report the data folder's size under etcd's metric name, which newer nodes use for memory.
-  dataBytes: {
-    live: 'dataBytes',
-    recorded: 'dataBytes',
-    prometheus: newest('(synod_data_folder_bytes or etcd_mvcc_db_total_size_in_bytes)'),
-  },
+  dataBytes: { live: 'dataBytes', recorded: 'dataBytes', prometheus: newest('synod_data_folder_bytes') },
   residentBytes: {
     live: 'residentBytes',
     recorded: 'residentBytes',
@@ -120,34 +115,34 @@ export const nodeMetricSources: Record<MetricName<'node'>, Source<NodeSample, No
   failedCallsPerSecond: { prometheus: perSecond(`synod_client_calls_total{outcome=~"${failures}"}`) },
   refusedHandshakesPerSecond: { prometheus: perSecond('synod_client_refused_handshakes_total') },
   callP50Ms: {
-    live: (sample) => sample.callLatency?.p50Ms,
+    live: (sample) => sample.callLatency.p50Ms,
     recorded: 'callP50Ms',
     prometheus: quantile(0.5, 'grpc_server_handling_seconds'),
   },
   callP99Ms: {
-    live: (sample) => sample.callLatency?.p99Ms,
+    live: (sample) => sample.callLatency.p99Ms,
     recorded: 'callP99Ms',
     prometheus: quantile(0.99, 'grpc_server_handling_seconds'),
   },
   clientReceiveBytesPerSecond: { prometheus: perSecond('etcd_network_client_grpc_received_bytes_total') },
   clientSendBytesPerSecond: { prometheus: perSecond('etcd_network_client_grpc_sent_bytes_total') },
   connections: {
-    live: (sample) => sample.clients?.connections,
+    live: (sample) => sample.clients.connections,
     recorded: 'connections',
     prometheus: newest('synod_client_connections'),
   },
   watchers: {
-    live: (sample) => sample.clients?.watchers,
+    live: (sample) => sample.clients.watchers,
     recorded: 'watchers',
     prometheus: highest('etcd_debugging_mvcc_watcher_total'),
   },
   databaseBytes: {
-    live: (sample) => sample.store?.bytes,
+    live: (sample) => sample.store.bytes,
     recorded: 'storeBytes',
     prometheus: ({ node, peakOf }) => `max((${peakOf(DATABASE)} and synod_data_folder_bytes) ${node})`,
   },
   quotaUsedRatio: {
-    live: (sample) => (sample.store?.quotaBytes ? sample.store.bytes / sample.store.quotaBytes : null),
+    live: (sample) => (sample.store.quotaBytes ? sample.store.bytes / sample.store.quotaBytes : null),
     recorded: (sample) =>
       sample.storeBytes !== null && sample.quotaBytes ? sample.storeBytes / sample.quotaBytes : null,
     prometheus: ({ node, peakOf }) => `max((${peakOf(DATABASE)} / etcd_server_quota_backend_bytes) ${node})`,

@@ -5,26 +5,14 @@
 import { existsSync, renameSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { metricsOf, metricSubjectKinds } from '../../../../contract/monitoring/metrics.ts';
+import { HISTORY_FILE_STEPS } from '../../../migrations/history-file.ts';
 import { makePrivateFile } from '../../../state/computer/private-files.ts';
 
-const VERSION = 2;
+const VERSION = HISTORY_FILE_STEPS.length;
 /** Maximum size of the file: 8 GiB in pages of 4 KiB. Further data is dropped and counted. */
 const MAX_PAGES = 2 * 1024 * 1024;
 /** SQLITE_BUSY, SQLITE_FULL and SQLITE_IOERR_SHMSIZE: the file is intact, but it is locked or its disk is full. */
 const TRANSIENT_ERRORS: ReadonlySet<unknown> = new Set([5, 13, 4874]);
-
-const schema = `
-  CREATE TABLE layout (kind TEXT PRIMARY KEY, fields TEXT NOT NULL);
-  CREATE TABLE subjects (subject_id INTEGER PRIMARY KEY, key TEXT NOT NULL UNIQUE, kind TEXT NOT NULL);
-  CREATE TABLE seconds (at INTEGER PRIMARY KEY, rows BLOB NOT NULL);
-  CREATE TABLE tens (subject_id INTEGER NOT NULL, at INTEGER NOT NULL, row BLOB NOT NULL,
-    PRIMARY KEY (subject_id, at)) WITHOUT ROWID;
-  CREATE TABLE minutes (subject_id INTEGER NOT NULL, at INTEGER NOT NULL, row BLOB NOT NULL,
-    PRIMARY KEY (subject_id, at)) WITHOUT ROWID;`;
-
-const hoursSchema = `
-  CREATE TABLE hours (subject_id INTEGER NOT NULL, at INTEGER NOT NULL, row BLOB NOT NULL,
-    PRIMARY KEY (subject_id, at)) WITHOUT ROWID;`;
 
 export interface OpenedHistoryDatabase {
   readonly database: DatabaseSync;
@@ -74,7 +62,7 @@ function prepareSchema(database: DatabaseSync): void {
   const version = Number(database.prepare('PRAGMA user_version').get()?.['user_version']);
   if (version > VERSION)
     throw new Error(`a later version of Synod wrote it: schema ${version}, known up to ${VERSION}`);
-  const missing = [schema, hoursSchema].slice(version).join('');
+  const missing = HISTORY_FILE_STEPS.slice(version).join('');
   if (missing !== '') database.exec(`BEGIN IMMEDIATE; ${missing} PRAGMA user_version = ${VERSION}; COMMIT`);
   const put = database.prepare('INSERT OR REPLACE INTO layout (kind, fields) VALUES (?, ?)');
   for (const kind of metricSubjectKinds) {

@@ -86,7 +86,7 @@ export class MetricRollup {
   }
 }
 
-/** The three rows within a combined row, which an earlier version may have written. */
+/** The three rows within a combined row. They may be shorter than today's layout. */
 export function rollupStatsOf(bytes: Uint8Array) {
   const rowBytes = bytes.length / ROLLUP_STAT_COUNT;
   return {

@@ -3,7 +3,6 @@
  * they are large and may quote what an operator has typed. Any host can write such an entry, so every field is bounded.
  */
 import * as z from 'zod';
-import { parseStepVerb } from '../../../../../cluster-node/shared/contract/calls/earlier-releases.ts';
 import { type AuditEntry, auditEntrySchema } from '../../../../contract/state/audit.ts';
 import { auditSignatureSchema } from '../../../../contract/model/authors.ts';
 import { unixMsSchema } from '../../../../contract/incidents/incidents.ts';
@@ -146,14 +145,14 @@ function orderFor({ nodeId, hostId }: Member, operation: Operation): AuditedOper
   if (operation.nodeId === nodeId && ['nodeStop', 'nodeStart', 'nodeRestart', 'nodeKill'].includes(kind))
     return [{ nodeId, isStopped: kind === 'nodeStop', atUnixMs: startedAtUnixMs }];
   const start = operation.steps.findLast(
-    ({ step, verb = parseStepVerb(step), state, ...on }) =>
+    ({ verb, state, ...on }) =>
       on.hostId === hostId && (verb === 'start' || verb === 'restart') && ['succeeded', 'unchanged'].includes(state),
   );
   return start ? [{ nodeId, isStopped: false, atUnixMs: start.endedAtUnixMs ?? 0 }] : [];
 }
 
 function moveOf(row: OperationStep): AuditedOperation['moves'] {
-  const { step, verb = parseStepVerb(step), startedAtUnixMs, endedAtUnixMs } = row;
+  const { verb, startedAtUnixMs, endedAtUnixMs } = row;
   const isMove = (verb === 'failover' || verb === 'restart') && startedAtUnixMs !== null;
   return isMove ? [{ verb, startedAtUnixMs, endedAtUnixMs }] : [];
 }

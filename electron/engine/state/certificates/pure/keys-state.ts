@@ -52,7 +52,7 @@ export function memberWithNewerCa<Member extends { readonly sample: Pick<NodeSam
   keys: ClusterTlsKeysState | null | undefined,
 ): Member | undefined {
   const known = keys?.ifAbandoned === undefined ? keys?.newestSinceUnixMs : undefined;
-  return members.find(({ sample }) => known !== undefined && (sample?.certificates?.trustsSinceUnixMs ?? 0) > known);
+  return members.find(({ sample }) => known !== undefined && (sample?.certificates.trustsSinceUnixMs ?? 0) > known);
 }
 
 export function describeNewerCa(cluster: string, host: string | undefined): Advice {
