@@ -143,10 +143,7 @@ export function printStepsBeforeConsent(given: ConsentOptions, runs: readonly st
   if (shouldPrintSteps(given) && !isShortForm('stderr')) printNote(...numberedLines(runs));
 }
 
-/**
- * Like `printStepsBeforeConsent`, but fetches the steps. Ignores errors: the change's own call reports invalid input, and an older
- * console provides no steps.
- */
+/** Like `printStepsBeforeConsent`, but fetches the steps. Ignores errors, which the change's own call reports. */
 export async function printPlannedSteps(
   given: ConsentOptions,
   client: EngineClient,

@@ -204,9 +204,7 @@ const rows = {
     read: (text) => (['on', 'true', 'yes'].includes(text) ? true : ['off', 'false', 'no'].includes(text) ? null : text),
     show: ({ recordChanges }) => (recordChanges ? 'on' : 'off'),
     lossOf: ({ recordChanges }) =>
-      recordChanges
-        ? 'the cluster and its later backups can never again be read by Synod 0.3.0 or earlier. If a backup destination is set, the nodes also archive their log there'
-        : 'later changes have no time and no author, and can be restored only from a backup',
+      !recordChanges && 'later changes have no time and no author, and can be restored only from a backup',
     recordFormat: 3,
   },
   leaderSite: {

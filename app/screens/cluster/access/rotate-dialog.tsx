@@ -12,7 +12,6 @@ import { Collapsible } from '../../../ui/collapsible.tsx';
 import { Link } from '../../../ui/link.tsx';
 import { MessageList } from '../../../ui/message-list.tsx';
 import { useForm } from '../../../ui/use-form.ts';
-import { RollingRestartNotice } from '../rolling-restart-notice.tsx';
 
 /** Replaces certificates. What it offers depends on the state of the keys when it opens. */
 export function RotateCertificatesDialog(props: ClusterDialogProps) {
@@ -125,9 +124,8 @@ function Rotation(
   },
 ) {
   const { cluster, order, children, ...dialog } = props;
-  const { clusterId, nodes } = cluster;
+  const { clusterId } = cluster;
   const [ca, setCa] = useState<CertificateRotationRequest['ca']>();
-  const isEarlier = nodes.some(({ sample }) => sample !== null && sample.certificates === undefined);
   return (
     <ChangeDialog
       {...dialog}
@@ -153,15 +151,6 @@ function Rotation(
           replacement. Then give every client its new certificate files.
         </p>
       </Collapsible>
-      {isEarlier && (
-        <>
-          <p>
-            This cluster runs an old Synod release that must restart to load certificates, so each node may restart
-            several times. The nodes restart one by one, or all together if their certificates have expired.
-          </p>
-          <RollingRestartNotice cluster={cluster} />
-        </>
-      )}
     </ChangeDialog>
   );
 }

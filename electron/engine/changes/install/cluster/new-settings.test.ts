@@ -53,9 +53,9 @@ it.each<[ClusterSettings, ClusterSettings]>([
   expect(routes.map((route) => settingLossWarnings(route).length)).toEqual([1, 0, 0]);
 });
 
-it('names what recording changes ends, and what it costs to stop', () => {
+it('warns when the recording of changes stops, but not when it begins', () => {
   const routes = [changed({}, { recordChanges: true }), changed({ recordChanges: true }, {})];
-  expect(routes.map((route) => settingLossWarnings(route).length)).toEqual([1, 1]);
+  expect(routes.map((route) => settingLossWarnings(route).length)).toEqual([0, 1]);
 });
 
 it.each([
