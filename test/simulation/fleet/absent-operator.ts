@@ -68,15 +68,15 @@ export class AbsentOperator {
   /** With a host away, the two consoles may rightly know different things. */
   async compare(): Promise<void> {
     const [world, checks] = [this.#world, this.#checks];
-    if (!world.isWhole || checks.hasTwoClusters) return;
+    if (!world.isWhole || checks.hasTwoClusters) return void this.#skip('a host is away, or two clusters serve');
     const newcomer = new Operator(`dee-${++this.#returns}`, { world, checks });
     const fromMs = world.scheduler.nowMs;
     const difference = await this.#differenceTo(newcomer).catch((error: unknown) => {
       if (error instanceof ORPCError && !world.isUnchangedSince(fromMs)) return null;
       throw error;
     });
-    if (difference !== null && world.isUnchangedSince(fromMs) && !checks.hasTwoClusters)
-      world.story.fail('every console gives the same answers', difference);
+    if (!world.isUnchangedSince(fromMs) || checks.hasTwoClusters) this.#skip('something has failed meanwhile');
+    else if (difference !== null) world.story.fail('every console gives the same answers', difference);
     newcomer.close();
     if (!this.#keepsWatching) this.close();
   }
@@ -84,17 +84,14 @@ export class AbsentOperator {
   async #differenceTo(newcomer: Operator): Promise<string | null> {
     const returned = this.#operator;
     await Promise.all([returned.look(), newcomer.addHosts()]);
-    if ((await newcomer.give(adopt())).state !== 'succeeded') return null;
+    if ((await newcomer.give(adopt())).state !== 'succeeded') return this.#skip('the new console cannot adopt');
     let difference: string | null = null;
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
       await sleep(ATTEMPT_MS);
       const [{ found, hosts }, { found: adopted }] = await Promise.all([returned.look(), newcomer.look()]);
       // A destroyed cluster may have been created again under its name.
-      if (found === null || found.clusterId !== adopted?.clusterId) return null;
-      if (await this.#knowsLostRecord(found)) {
-        this.#world.story.count('answers not compared: no host has the newest record');
-        return null;
-      }
+      if (found === null || found.clusterId !== adopted?.clusterId) return this.#skip('they know different clusters');
+      if (await this.#knowsLostRecord(found)) return this.#skip('no host has the newest record');
       const remedy = found.remedies?.find(({ kind }) => kind === 'adoptCluster');
       const hasNewCa = this.#authorities !== this.#trustedNow();
       // A node that was added, and whose host then got another address, is on no host that she knows.
@@ -126,6 +123,11 @@ export class AbsentOperator {
       difference = `${name}: cy has ${hers[name]}, and ${newcomer.name} has ${his[name]}`;
     }
     return difference;
+  }
+
+  #skip(why: string): null {
+    this.#world.story.count(`answers not compared: ${why}`);
+    return null;
   }
 
   /** What she may have seen, and neither the record nor a running node can tell a new console. */

@@ -1,22 +1,16 @@
 /** Holds what really happens on the hosts to what operators have accepted. It believes nothing that a console says. */
 import { readFileSync } from 'node:fs';
-import {
-  generationHasServed,
-  parseGenerationId,
-  isLaterGeneration,
-} from '../../../cluster-node/shared/contract/cluster/generation.ts';
-import type { ClusterView } from '../../../electron/contract/model/model.ts';
-import { type Holding, holdingsOf } from './holdings.ts';
+import { parseGenerationId } from '../../../cluster-node/shared/contract/cluster/generation.ts';
 import { type Tls, tlsErrorOf } from './node/certificates.ts';
 import type { AcknowledgedWrite, LockHold } from './node/clients.ts';
 import type { NodeProcess } from './node/process.ts';
 import type { Loss, Preview } from './order.ts';
+import { type RecoveryAttempt, RecoveryChecks } from './recovery-checks.ts';
+import { ServedGenerations } from './served-generations.ts';
 import { inSeconds } from './story.ts';
 import { BEGIN_UNIX_MS } from './virtual/timers.ts';
 import type { World } from './world.ts';
 
-/** No console can know at once that a host is back. */
-const UNNOTICED_MS = 6000;
 /** A host may fail between the nodes' consent to a stop and the stop, which first hands over the lead. */
 const STOP_WITHIN_MS = 2000;
 /** What a killed console has sent may still be carried out. */
@@ -28,9 +22,6 @@ const ON_ITS_WAY_MS = 100;
 const SERVED_WITHIN_MS = 20_000;
 
 interface AcceptedLoss extends Loss {
-  readonly shownAtMs: number;
-  /** What reachable hosts held at the preview. None of it may be lost. */
-  readonly held: readonly Holding[];
   /** When its command ended. */
   untilMs: number;
 }
@@ -38,12 +29,11 @@ interface AcceptedLoss extends Loss {
 export class Checks {
   /** Whether outages are put down to commands. The other checks always apply. */
   checksOutages = true;
+  readonly recoveries: RecoveryChecks;
   readonly #world: World;
+  /** Those of restores. */
   readonly #losses: AcceptedLoss[] = [];
-  /** When each generation was first seen to have served. */
-  readonly #servedAtMs = new Map<string, { generation: number; atMs: number }>();
-  /** When a node of each generation was first seen to run, by the generation's id. */
-  readonly #startedAtMs = new Map<string, number>();
+  readonly #served: ServedGenerations;
   #outagesAccepted = 0;
   /** Since then, nothing has kept clients from writing. */
   #ableSinceMs = 0;
@@ -55,42 +45,15 @@ export class Checks {
 
   constructor(world: World) {
     this.#world = world;
-  }
-
-  /** Reads the hosts before a recovery's preview does. The returned function holds that preview to them, and gives what must be kept. */
-  async beforeSalvage({
-    generationNumber: generation = 1,
-    nodes,
-  }: ClusterView): Promise<(preview: Preview) => Holding[]> {
-    const { scheduler, story, clients } = this.#world;
-    const fromMs = scheduler.nowMs;
-    const holdings = await holdingsOf(this.#world, { generation, nodeIds: nodes.map(({ nodeId }) => nodeId) });
-    const isAlone = this.#outagesAccepted === 0;
-    return ({ loss, refusals = [] }) => {
-      const isSteady = isAlone && this.#outagesAccepted === 0 && this.#world.isUnchangedSince(fromMs - 1000);
-      if (typeof loss !== 'object' || loss.kept === undefined || refusals.length > 0 || !isSteady) return [];
-      story.count("checks of a recovery's preview");
-      const held = holdings.filter((one) =>
-        clients.acknowledged.some(({ generationId, key }) => generationId === one.generationId && one.keys.has(key)),
-      );
-      const keptUpTo = loss.kept.generation < generation ? 0 : loss.kept.keptUpTo;
-      const more = held.find(({ chosenUpTo }) => chosenUpTo > keptUpTo);
-      if (more)
-        story.fail(
-          'acknowledged writes are kept',
-          `the preview keeps ${keptUpTo} slots, and ${more.host} has ${more.chosenUpTo}`,
-        );
-      return held;
-    };
+    this.#served = new ServedGenerations(world);
+    const isGivenUp = this.#isGivenUp.bind(this);
+    this.recoveries = new RecoveryChecks({ world, served: this.#served, isGivenUp });
   }
 
   /** The operator says yes. Returns a function to call when the command has ended. */
-  accept(
-    { outage, loss }: Preview,
-    { clusterId, ...shown }: Pick<AcceptedLoss, 'shownAtMs' | 'held'> & { clusterId: string | undefined },
-  ) {
+  accept({ outage, loss }: Preview, clusterId: string | undefined) {
     const { scheduler } = this.#world;
-    const accepted = typeof loss === 'object' ? { ...loss, ...shown, untilMs: Number.POSITIVE_INFINITY } : null;
+    const accepted = typeof loss === 'object' ? { ...loss, untilMs: Number.POSITIVE_INFINITY } : null;
     if (accepted !== null) this.#losses.push(accepted);
     if (loss === 'cluster' && clusterId !== undefined) this.#destroyed.add(clusterId);
     const count = Number(outage === true);
@@ -106,22 +69,27 @@ export class Checks {
     return this.#destroyed.has(clusterId);
   }
 
+  /** A recovery was refused because no loss was accepted. A restore or a destruction may have left nothing to recover. */
+  async checkLossRefusal(attempt: RecoveryAttempt): Promise<void> {
+    this.#world.story.count('recoveries that need consent to a loss');
+    if (this.#losses.length === 0 && this.#destroyed.size === 0) await this.recoveries.checkRefusal(attempt);
+  }
+
   get generationsServed(): number {
-    this.#noteServed();
-    return this.#servedAtMs.size;
+    this.#served.poll();
+    return this.#served.ids.length;
   }
 
   /** Two consoles have recovered the cluster on different hosts, and both results have served. */
   get hasTwoClusters(): boolean {
-    this.#noteServed();
-    const numbered = [...this.#servedAtMs.keys()].map(parseGenerationId).map((id) => `${id.clusterId} ${id.number}`);
-    return new Set(numbered).size < numbered.length;
+    this.#served.poll();
+    return this.#served.haveRivals;
   }
 
   /** Whoever sees former members may fence them, but only for a generation that has served. */
   get mayFence(): boolean {
-    this.#noteServed();
-    return [...this.#servedAtMs.values()].some(({ generation }) => generation > 1);
+    this.#served.poll();
+    return this.#served.ids.some((id) => parseGenerationId(id).number > 1);
   }
 
   /** Call it after each event. The checks of writes and generations rely on what it has seen. */
@@ -130,7 +98,7 @@ export class Checks {
     const { nowMs } = scheduler;
     if (nodes.world.network.processes.size === this.#seen.running.length && nowMs < this.#seen.atMs + LOOK_EVERY_MS)
       return;
-    this.#noteServed();
+    this.#served.poll();
     const hasCrashed = this.#seen.running.some((one) => !one.isAlive && this.#world.doomed.has(one));
     this.#seen = { running: nodes.running(), atMs: nowMs };
     if (this.checksOutages) this.#checkOutages(hasCrashed);
@@ -141,7 +109,7 @@ export class Checks {
     const { nowMs } = scheduler;
     const before = this.#withQuorum;
     this.#withQuorum = this.#world.generationsWithQuorum();
-    const newest = this.#newest;
+    const { newest } = this.#served;
     const isExcused = hasCrashed || this.#outagesAccepted > 0 || nowMs < hostFailedAtMs + STOP_WITHIN_MS;
     const hasClients = this.#world.clients.acknowledged.at(-1)?.generationId === newest;
     if (!before.has(newest)) this.#quorumSinceMs = nowMs;
@@ -151,7 +119,7 @@ export class Checks {
       !this.#world.clients.acknowledged.some(({ atMs }) => atMs >= this.#quorumSinceMs && atMs < nowMs - ON_ITS_WAY_MS);
     if (before.has(newest) && !this.#withQuorum.has(newest) && hasClients && !isExcused && !isSameOutage)
       story.fail('no outage without consent', 'too few voters run for a quorum, and no preview said so');
-    const { isWhole, hasLostDisk, hasOutgrownQuota, clients } = this.#world;
+    const { isWhole, hasOutgrownQuota, clients } = this.#world;
     if (!hasOutgrownQuota && this.#seen.running.some(({ deps }) => deps.memory.isShort))
       story.fail('no outage without consent', 'a node has got a quota below its data');
     if (
@@ -160,12 +128,23 @@ export class Checks {
       clients.areIdle ||
       !hasClients ||
       !isWhole ||
-      hasLostDisk ||
-      !this.#withQuorum.has(newest)
+      !this.#withQuorum.has(newest) ||
+      this.#hasMemberWithoutDisk(newest)
     )
       this.#ableSinceMs = nowMs;
     if (nowMs > Math.max(this.#ableSinceMs, clients.acknowledged.at(-1)?.atMs ?? 0) + SERVED_WITHIN_MS)
       story.fail('no outage without consent', 'a quorum runs and all hosts are there, but no client can write');
+  }
+
+  /** Such a node runs and counts towards the quorum, but its peers refuse it until it is replaced. */
+  #hasMemberWithoutDisk(generationId: string): boolean {
+    const beganAtMs = parseGenerationId(generationId).startedAtUnixMs - BEGIN_UNIX_MS;
+    const lost = this.#world.nodesThatLostDisks.filter(({ atMs }) => atMs >= beganAtMs);
+    return this.#seen.running.some(
+      ({ node, deps }) =>
+        node.generationId === generationId &&
+        deps.membership.members.some((member) => lost.some(({ nodeId }) => nodeId === member.nodeId)),
+    );
   }
 
   /** The files that a console hands to clients must not be refused by a quorum, wherever that is. */
@@ -179,11 +158,12 @@ export class Checks {
         ({ certificates: { client } }) =>
           client && (tlsErrorOf(tls.cert, client.ca) ?? tlsErrorOf(client.cert, tls.ca)),
       );
-    if (this.#world.generationsWithQuorum(refusing).has(this.#newest))
+    if (this.#world.generationsWithQuorum(refusing).has(this.#served.newest))
       story.fail('no outage without consent', "a quorum refuses the clients' new files");
   }
 
   checkWrites(): void {
+    this.#served.poll();
     for (const process of this.#world.nodes.running()) this.#checkReplica(process);
   }
 
@@ -197,7 +177,11 @@ export class Checks {
     const missing = clients
       .missingAt(witness)
       .filter(({ atMs, generation }) => atMs < last.calledAtMs && generation <= witness.generation);
-    const lost = missing.filter((write) => !this.#mayBeLost(write, witness));
+    const { generationId } = witness.node;
+    const lost = missing.filter(
+      (write) =>
+        !this.#isGivenUp(write, parseGenerationId(generationId)) && !this.recoveries.excuses(write, generationId),
+    );
     story.count('checks of the writes');
     if (missing.length > lost.length) story.count('checks with an accepted loss');
     const [first] = lost;
@@ -215,72 +199,36 @@ export class Checks {
   }
 
   checkLock(): void {
-    // Where writes were given up, a holder learns of that only when it next asks a node of the new generation.
-    const isExcused = (...both: LockHold[]) =>
-      this.#losses.some(({ upToGeneration }) => both.filter((one) => one.generation > upToGeneration).length === 1);
+    const isExcused = (one: LockHold, other: LockHold) => this.#isCutOff(one, other) || this.#isCutOff(other, one);
     const [earlier, later] = this.#world.clients.doubleHold(isExcused) ?? [];
     if (earlier === undefined || later === undefined) return;
     const detail = `${earlier.client} and ${later.client} both hold it at ${inSeconds(later.fromMs)}`;
     this.#world.story.fail('one holder of the lock', detail);
   }
 
-  /** The id of the generation that counts. A former member may begin to serve after the one that supersedes it. */
-  get #newest(): string {
-    const ids = [...this.#servedAtMs.keys()];
-    return ids.findLast((id) => !ids.some((other) => isLaterGeneration(other, id))) ?? '';
+  /**
+   * After a rollback, a holder learns of its loss only when it next asks a node of the new generation. Its hold ends one
+   * TTL after its own generation last confirmed it.
+   */
+  #isCutOff(older: LockHold, newer: LockHold): boolean {
+    const [from, to] = [parseGenerationId(older.generationId).number, parseGenerationId(newer.generationId).number];
+    const isRestored = ({ upToGeneration, untilMs }: AcceptedLoss) =>
+      from <= upToGeneration && upToGeneration < to && older.confirmedAtMs < untilMs;
+    return this.#losses.some(isRestored) || this.recoveries.hasRolledBack(older, newer);
   }
 
-  /** A process that has just ended may have been the only one to know. */
-  #noteServed(): void {
-    const { nodes, scheduler } = this.#world;
-    for (const { node } of nodes.running())
-      if (!this.#startedAtMs.has(node.generationId)) this.#startedAtMs.set(node.generationId, scheduler.nowMs);
-    for (const { node, deps, generation } of [...this.#seen.running, ...nodes.running()])
-      if (
-        !this.#servedAtMs.has(node.generationId) &&
-        generationHasServed(deps.loop.status().decidedUpTo, node.config.seed)
-      )
-        this.#servedAtMs.set(node.generationId, { generation, atMs: scheduler.nowMs });
-  }
-
-  #mayBeLost(write: AcknowledgedWrite, { node, generation }: NodeProcess): boolean {
+  /** Whether an accepted restore or destruction lets this generation lack the write. */
+  #isGivenUp(write: AcknowledgedWrite, by: { clusterId: string; number: number }): boolean {
     const { clusterId } = parseGenerationId(write.generationId);
     // What is left of a cluster that was to be destroyed must still have everything.
-    if (clusterId !== node.config.clusterId) return this.#destroyed.has(clusterId);
-    return this.#losses.some((loss) => {
-      const { upToGeneration, afterGeneration = 0, sinceMs = 0 } = loss;
-      // Another console has recovered the cluster on the hosts that are given up.
-      const isOfRival =
-        loss.needsLostMajority && write.generation === generation && write.generationId !== node.generationId;
-      const isNamed =
-        write.generation > afterGeneration &&
-        (write.generation <= upToGeneration || isOfRival) &&
-        write.atMs >= sinceMs;
-      if (!isNamed || generation <= upToGeneration) return false;
-      if (!loss.needsLostMajority) return write.atMs < loss.untilMs;
-      return (
-        this.#hasBegunGeneration(loss) &&
-        !loss.held.some(({ keys }) => keys.has(write.key)) &&
-        !this.#wasBack(write, loss)
-      );
-    });
-  }
-
-  /**
-   * A recovery that ended without a generation of its own excuses nothing. It takes over the generation's id from an
-   * interrupted attempt.
-   */
-  #hasBegunGeneration({ shownAtMs, untilMs }: AcceptedLoss): boolean {
-    return [...this.#startedAtMs].some(([id, startedAtMs]) => {
-      const { number, startedAtUnixMs } = parseGenerationId(id);
-      return number > 1 && startedAtUnixMs - BEGIN_UNIX_MS <= untilMs && startedAtMs >= shownAtMs;
-    });
-  }
-
-  /** The lost majority served again, within the consoles' reach, well before the recovered data did. */
-  #wasBack({ atMs, generation, node }: AcknowledgedWrite, { shownAtMs, knownNodes }: AcceptedLoss): boolean {
-    if (knownNodes?.includes(node) === false) return false;
-    const next = [...this.#servedAtMs.values()].find((served) => served.generation > generation)?.atMs ?? 0;
-    return atMs > shownAtMs && atMs < next - UNNOTICED_MS && this.#world.wasCalm({ fromMs: atMs, toMs: next });
+    if (clusterId !== by.clusterId) return this.#destroyed.has(clusterId);
+    return this.#losses.some(
+      ({ upToGeneration, afterGeneration = 0, sinceMs = 0, untilMs }) =>
+        afterGeneration < write.generation &&
+        write.generation <= upToGeneration &&
+        upToGeneration < by.number &&
+        sinceMs <= write.atMs &&
+        write.atMs < untilMs,
+    );
   }
 }

@@ -2,6 +2,8 @@
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { AvailableAction } from '../../../electron/contract/changes/actions.ts';
 import { type Backup, deleteSetAside, recover, restore, undoRestore } from './data-orders.ts';
+import { FIRST_FRESH_SEED } from './fleet-seeds.ts';
+import { interruptedRecovery } from './interrupted-recovery.ts';
 import { restoreToMoments } from './moment-opening.ts';
 import { OPENINGS, type Opening } from './openings.ts';
 import type { Order, Seat } from './order.ts';
@@ -29,6 +31,7 @@ const OFF_THEME_CHANCE = 0.2;
 const OPENING_EVERY = 5;
 const INCIDENT_EVERY = 5;
 const MOMENTS_EVERY = 13;
+const INTERRUPTED_RECOVERY_EVERY = 3;
 
 /** The arguments that a command may take, already drawn. */
 export interface Choice {
@@ -142,13 +145,16 @@ function drawOffered({ offers, random }: Choice): Order {
   return plain.length === 0 ? order.look : order.offered(random.pick(plain));
 }
 
+export const interruptsRecovery = (seed: number) => seed >= FIRST_FRESH_SEED && seed % INTERRUPTED_RECOVERY_EVERY === 0;
+
 /** Seeds take the themes and the openings in turn. `action`: a kind of action to draw most of the time instead. */
 export function themeOf(seed: number, action?: string): Theme {
   const draw: Draw = (choice) =>
     drawOffered({ ...choice, offers: choice.offers.filter((one) => one.action.kind === action) });
   if (action !== undefined) return { ...USUAL, steps: [[1, 4]], commands: [draw] };
   const other = seed % MOMENTS_EVERY === 4 ? restoreToMoments : undefined;
-  const opening = seed % OPENING_EVERY === 0 ? OPENINGS.at((seed / OPENING_EVERY) % OPENINGS.length) : other;
+  const usual = seed % OPENING_EVERY === 0 ? OPENINGS.at((seed / OPENING_EVERY) % OPENINGS.length) : other;
+  const opening = interruptsRecovery(seed) ? interruptedRecovery : usual;
   return { ...(THEMES.at(seed % THEMES.length) as Theme), opening, endsWithIncident: seed % INCIDENT_EVERY === 2 };
 }
 

@@ -1,10 +1,11 @@
 /** A console: the engine's real store, status, runner and changes on a state folder, reaching only simulated hosts. */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createRouterClient, os } from '@orpc/server';
 import { pino } from 'pino';
 import { VERSION } from '../../../cluster-node/shared/basics/version.ts';
+import { generationIdOf } from '../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { Operation } from '../../../electron/contract/model/model.ts';
 import { caHandlers } from '../../../electron/engine/changes/access/ca-calls.ts';
 import { OPERATION_LOCK_TTL_SECONDS } from '../../../electron/engine/changes/cluster-record/lock-file.ts';
@@ -83,6 +84,20 @@ export class SimulatedConsole {
   /** The number of the newest record that it has seen. 0: none. */
   knownSequenceOf(clusterId: string): number {
     return knownClusterRecord(this.#engine.store, clusterId)?.sequence ?? 0;
+  }
+
+  /** What its store says of the cluster. null: it is killed, or does not know the cluster. */
+  stored(clusterId: string) {
+    const { store, seeds } = this.#engine;
+    const cluster = this.isAlive ? store.listClusters().find((one) => one.clusterId === clusterId) : undefined;
+    if (cluster === undefined) return null;
+    return {
+      generationId: generationIdOf(cluster),
+      seedSha256: cluster.beginnings?.at(-1)?.seed.sha256,
+      isRecovered: cluster.beginnings?.at(-1)?.kind === 'recover',
+      nodeIds: store.listNodes(clusterId).flatMap((one) => (one.isLeaving && !one.former ? [] : one.nodeId)),
+      readSeed: () => readFileSync(seeds.pathOf(clusterId, cluster.generation?.number)),
+    };
   }
 
   get isAlive(): boolean {
@@ -201,8 +216,8 @@ function startEngine({ name, world, watcher, release }: ConsoleDeps, process: Vi
       .use(control.following)
       .router({ ...handlers, clusterFiles }),
   );
-  const { operations, observations } = control.changing;
-  return { calls, store, fleet: control.fleet, operations, observations, close: control.close, outlived };
+  const { operations, observations, seeds } = control.changing;
+  return { calls, store, seeds, fleet: control.fleet, operations, observations, close: control.close, outlived };
 }
 
 function noSsh(): never {

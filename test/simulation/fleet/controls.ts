@@ -19,9 +19,11 @@ import { settingRefusals } from '../../../electron/engine/changes/install/cluste
 import { destroyClusterChange } from '../../../electron/engine/changes/install/cluster/removal.ts';
 import type { ProvisioningDeps } from '../../../electron/engine/changes/install/cluster/rollout.ts';
 import { wipedMembers } from '../../../electron/engine/changes/install/plan/wiped-hosts.ts';
+import type { SurveyedDisk } from '../../../electron/engine/changes/generations/data-folders/salvage.ts';
 import { dataLossReportOf } from '../../../electron/engine/changes/generations/recover/account.ts';
 import { findNodeDisks } from '../../../electron/engine/changes/generations/recover/find-disks.ts';
 import { refuseIfMajorityReturned } from '../../../electron/engine/changes/generations/recover/majority-lost.ts';
+import { decideRecovery } from '../../../electron/engine/changes/generations/recover/pure/decision.ts';
 import { findSurvivingData } from '../../../electron/engine/changes/generations/recover/remains.ts';
 import { unfinishedReseedRefusals } from '../../../electron/engine/changes/generations/recover/unfinished.ts';
 import {
@@ -51,6 +53,12 @@ const stopAtOnce = <T>(_port: Port, _stop: NodeStopRequest, work: () => Promise<
 const stopWithoutTurn = <T>(port: Port, stop: NodeStopRequest, work: () => Promise<T>) =>
   checkNodeCanStop(port, stop).then(work);
 const onlyStop = exclusive(fenceNodeData, ({ stopNode }, { node }) => stopNode(node.member.nodeId).then(() => true));
+const decideWith = (replace: (real: typeof decideRecovery) => typeof decideRecovery) => swap(decideRecovery, replace);
+const finishRegardless = () => [
+  decideWith((real) => (question) => ({ ...real(question), droppedByFinishing: [] })),
+  swap(unfinishedReseedRefusals, () => () => []),
+];
+const isOnHost = (disk: object) => 'on' in (disk as SurveyedDisk).source;
 
 /** Each returns the functions that switch the guards on again. */
 export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
@@ -69,7 +77,7 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
   conflictsIgnored: () => [swap(conflictsWithOperation, () => () => false)],
   returnedMajorityIgnored: () => [
     swap(refuseIfMajorityReturned, () => async () => undefined),
-    swap(unfinishedReseedRefusals, () => () => []),
+    ...finishRegardless(),
     swapProperty(FormerQuorumDetector.prototype, 'isBack', () => false),
   ],
   supersededDataStarts: () => [
@@ -106,6 +114,12 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
     })),
     swap(findSurvivingData, (real) => (deps, cluster, look) => real(deps, cluster, { ...look, isStopped: true })),
   ],
+  droppedWritesIgnored: () => [decideWith((real) => (question) => ({ ...real(question), dropped: [] }))],
+  finishingIgnoresReturnedWrites: finishRegardless,
+  interruptedRecoveryForgotten: () => [
+    decideWith((real) => (question) => real({ ...question, sources: question.sources.filter(isOnHost) })),
+  ],
+  everyRecoveryLoses: () => [decideWith((real) => (question) => ({ ...real(question), losesAll: true }))],
   recordsNotFollowed: () => [swap(syncClusterRecord, () => async () => undefined)],
   settingsUnchecked: () => [swap(settingRefusals, () => () => [])],
   progressIgnored: () => [swapProperty(NodeProgressMonitor.prototype, 'hasProgressed', () => false)],

@@ -81,25 +81,27 @@ async function previewRestore(
   };
 }
 
+/** The operator accepts a loss only after the engine has demanded that. */
 export function recover(without: readonly string[] = []): Order {
+  return { ...recoverOnce(without, false), acceptingLoss: recoverOnce(without, true) };
+}
+
+function recoverOnce(without: readonly string[], acceptLoss: boolean): Order {
   return {
-    title: without.length === 0 ? 'recover' : `recover without ${without.join(', ')}`,
-    salvages: true,
-    preview: atCluster(async ({ calls, cluster, clusterId }) => {
-      const wish = { clusterId, without: [...without] };
-      const { refusals, remedies, consent, nodes, account, losesAll } = await calls.recoveries.preview(wish);
+    title: `recover${without.length === 0 ? '' : ` without ${without.join(', ')}`}${acceptLoss ? ', accepting the loss' : ''}`,
+    preview: atCluster(async ({ calls, clusterId }) => {
+      const request = { clusterId, without: [...without] };
+      const { refusals, remedies, consent, nodes, account, savesMemory } = await calls.recoveries.preview(request);
       const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
-      const knownUntilUnixMs = account?.isComplete ? Date.now() : (account?.knownUntilUnixMs ?? BEGIN_UNIX_MS);
-      // Another command may have abandoned a generation while the preview waited for a host.
-      const shown = (await calls.fleet.get()).clusters.find((one) => one.clusterId === clusterId) ?? cluster;
-      const upToGeneration = shown.generationNumber ?? 1;
-      const loss = { upToGeneration, sinceMs: knownUntilUnixMs - BEGIN_UNIX_MS, needsLostMajority: true } as const;
+      const untilUnixMs = account?.isComplete ? Date.now() : (account?.knownUntilUnixMs ?? null);
+      // The report counts on a node's memory, and the consent covers a failure to save that.
+      const isDated = untilUnixMs !== null && !(acceptLoss && savesMemory);
       return {
         refusals,
         remedies,
         outage: true,
-        loss: account === null ? undefined : { ...loss, kept: consent, knownNodes: nodes.map(({ name }) => name) },
-        run: () => calls.recoveries.run({ ...wish, survivors, consent, acceptLoss: losesAll, ...confirmed }),
+        recovery: { acceptsLoss: acceptLoss, keepsUntilMs: isDated ? untilUnixMs - BEGIN_UNIX_MS : undefined },
+        run: () => calls.recoveries.run({ ...request, survivors, consent, acceptLoss, ...confirmed }),
       };
     }),
   };

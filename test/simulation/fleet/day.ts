@@ -91,7 +91,7 @@ export class Day {
       .shuffled(found?.nodes ?? [])
       .map((node) => ({ ...node, host: hosts.find(({ hostId }) => hostId === node.hostId)?.name ?? '' }));
     const play = (given: Order, mishaps: Mishaps) => this.#playOrder(operator, given, mishaps);
-    await opening.play({ world, operator, nodes, backup: this.#backup, play });
+    await opening.play({ world, operator, nodes, backup: this.#backup, play, addOperator: () => this.#addOperator() });
   }
 
   /** After a destruction. It comes after the check of the lock, because leases go on in a new cluster. */
@@ -276,12 +276,13 @@ export class Day {
     return random.chance(0.75) ? { step: random.integer(from, to) } : { script: random.integer(from, 3 * to) };
   }
 
-  async #addOperator(): Promise<void> {
+  async #addOperator(): Promise<Operator> {
     const second = new Operator('bob', { world: this.#world, checks: this.#checks });
     this.#operators.push(second);
     await second.addHosts();
     await shareKey(this.#first, second);
     await second.give(order.adopt());
+    return second;
   }
 }
 

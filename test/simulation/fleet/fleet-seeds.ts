@@ -1,7 +1,10 @@
 /** Plays seeds of the simulated fleet in worker threads. */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import type { Broken } from './story.ts';
+import { type Broken, breaksSafety } from './story.ts';
+
+/** From this seed on, every third one opens with an interrupted recovery. Lower seeds keep the days that tests pin. */
+export const FIRST_FRESH_SEED = 1_000_000_000;
 
 export interface FleetJob {
   readonly seed: number;
@@ -27,6 +30,8 @@ export interface FleetRange extends Partial<FleetJob> {
   /** No more seeds are begun once this many have failed, or this many milliseconds have passed. */
   readonly maxFailures?: number;
   readonly forMs?: number;
+  /** Only a broken safety check counts towards `maxFailures`. */
+  readonly isSafetyOnly?: boolean;
 }
 
 /** Most of a seed's objects then die before their first collection. */
@@ -57,7 +62,7 @@ async function run(workers: readonly Worker[], range: FleetRange): Promise<Fleet
     while (begun < count && failures < maxFailures && performance.now() < endMs) {
       worker.postMessage({ seed: range.seed + begun++, control, action: range.action, hasTrace } satisfies FleetJob);
       const outcome = await answerOf<FleetOutcome>(worker);
-      if (outcome.violation !== null) failures += 1;
+      if (range.isSafetyOnly ? breaksSafety(outcome.violation) : outcome.violation !== null) failures += 1;
       outcomes.push(outcome.violation === null && !hasTrace ? { ...outcome, lines: [] } : outcome);
     }
   };

@@ -1,75 +1,62 @@
-/** What the hosts within the consoles' reach hold, read from their files and processes. No code of a recovery takes part. */
+/** The keys on raw disks and in memory. No code of a recovery takes part, and no gap, fence or generation hides a key. */
 import { posix } from 'node:path';
+import { slotValueKindOf } from '../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import { RangeRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { parseGenerationId } from '../../../cluster-node/shared/contract/cluster/generation.ts';
+import { decodeCommand } from '../../../cluster-node/kv/command.ts';
 import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
-import { jsonAt } from './node/data-folder.ts';
+import type { SimulatedHost } from './host/host.ts';
+import { dataOwnerIn } from './host/observe-scripts.ts';
 import { LOG_FILE, LogContent } from './node/log-file.ts';
-import { type Files, textAt } from './node/machine.ts';
-import { reaches } from './node/network.ts';
-import { snapshotsIn } from './node/snapshot-bytes.ts';
-import type { World } from './world.ts';
+import type { NodeProcess } from './node/process.ts';
+import { type Snapshot, snapshotsIn } from './node/snapshot-bytes.ts';
 
-/** One data folder, or the memory of one node. */
+/** One log, one snapshot, or the memory of one node. */
 export interface Holding {
-  readonly host: string;
-  readonly generationId: string;
-  /** It has every slot up to this one, and knows that they are chosen. */
-  readonly chosenUpTo: number;
+  /** For messages. */
+  readonly where: string;
+  /** null: a log, which has only writes of its own generation. */
+  readonly generationId: string | null;
   readonly keys: ReadonlySet<string>;
 }
 
-/** Only what these nodes hold of this generation. */
-export async function holdingsOf(
-  world: World,
-  { generation, nodeIds }: { generation: number; nodeIds: readonly string[] },
-): Promise<Holding[]> {
-  const hosts = world.hosts.all.filter((host) => reaches({ isReachable: true }, host));
-  const isWanted = (generationId: string, nodeId: string) =>
-    parseGenerationId(generationId).number === generation && nodeIds.includes(nodeId);
-  const memories = world.nodes
-    .running()
-    .filter(
-      ({ node, machine }) =>
-        hosts.some(({ name }) => name === machine.name) && isWanted(node.generationId, node.self.nodeId),
-    )
-    // Such a node ends at its next write, perhaps before anybody can ask it.
-    .filter((process) => !world.doomed.has(process))
-    .map(({ node, machine: { name: host }, deps: { state } }) => ({
-      host,
-      generationId: node.generationId,
-      chosenUpTo: 0,
-      keys: keysOf(state.machine),
-    }));
-  const disks = hosts.flatMap(({ name: host, files }) =>
-    files
-      .find('/')
-      .filter((path) => posix.basename(path) === 'superblock')
-      .map((path) => ({
-        dataDir: posix.dirname(path),
-        ...(jsonAt(files, path) as { clusterId: string; nodeId: string }),
-      }))
-      .filter(({ clusterId, nodeId }) => isWanted(clusterId, nodeId))
-      .map(async ({ dataDir, clusterId }) => ({
-        host,
-        generationId: clusterId,
-        ...(await readFolder(files, dataDir)),
-      })),
-  );
-  return [...memories, ...(await Promise.all(disks))];
+/** Everything that these nodes have left on the host. It reads all files before it first waits. */
+export function holdingsOn({ name, files }: SimulatedHost, nodeIds: readonly string[]): Promise<Holding[]> {
+  const folders = files
+    .find('/')
+    .filter((path) => ['log', 'snapshots'].includes(posix.basename(path)))
+    .map((path) => posix.dirname(path));
+  // While data is set aside, its superblock may still be in the folder above.
+  const ownerOf = (folder: string) => (dataOwnerIn(files, folder) ?? dataOwnerIn(files, posix.dirname(folder)))?.nodeId;
+  const holdings = [...new Set(folders)]
+    .filter((folder) => nodeIds.includes(ownerOf(folder) ?? ''))
+    .flatMap((folder) => {
+      const where = `${name}:${folder}`;
+      const log = { where, generationId: null, keys: keysInLog(files.text(`${folder}/${LOG_FILE}`) ?? '') };
+      const snapshots = snapshotsIn(files, folder).map(async (snapshot) => ({
+        where,
+        generationId: snapshot.clusterId,
+        keys: await keysInSnapshot(snapshot),
+      }));
+      return [Promise.resolve<Holding>(log), ...snapshots];
+    });
+  return Promise.all(holdings);
 }
 
-async function readFolder(files: Files, dataDir: string): Promise<Pick<Holding, 'chosenUpTo' | 'keys'>> {
-  const log = new LogContent(textAt(files, `${dataDir}/${LOG_FILE}`) ?? '');
-  const snapshot = snapshotsIn(files, dataDir).at(-1);
-  const machine = snapshot ? await KeyValueMachine.restore(snapshot.chunks) : new KeyValueMachine();
-  // A write that was acknowledged may be only accepted here.
-  for (let entry = log.entry(machine.appliedUpTo + 1); entry; entry = log.entry(entry.slot + 1))
-    machine.apply(entry.slot, entry.value);
-  return {
-    chosenUpTo: Math.min(machine.appliedUpTo, Math.max(log.knownDecidedUpTo, snapshot?.slot ?? 0)),
-    keys: keysOf(machine),
-  };
+export function memoryOf({ node, deps }: NodeProcess): Holding {
+  const where = `the memory of ${node.self.name}`;
+  return { where, generationId: node.generationId, keys: keysOf(deps.state.machine) };
+}
+
+export async function keysInSnapshot({ chunks }: Snapshot): Promise<Set<string>> {
+  return keysOf(await KeyValueMachine.restore(chunks));
+}
+
+function keysInLog(text: string): Set<string> {
+  const operations = new LogContent(text)
+    .recover(0)
+    .accepted.filter(({ value }) => slotValueKindOf(value) === 'command')
+    .map(({ value }) => decodeCommand(value).operation);
+  return new Set(operations.flatMap((one) => (one.kind === 'put' ? Buffer.from(one.request.key).toString() : [])));
 }
 
 function keysOf(machine: KeyValueMachine): Set<string> {

@@ -17,6 +17,8 @@ export interface Stage {
   readonly backup: Backup;
   /** In a random order. */
   readonly nodes: readonly (NodeView & { readonly host: string })[];
+  /** A second operator adopts the cluster, and takes part in the rest of the day. */
+  readonly addOperator: () => Promise<Operator>;
   /** Gives the order, and after a kill mostly gives it again. */
   readonly play: (given: Order, mishaps: Mishaps) => Promise<void>;
 }

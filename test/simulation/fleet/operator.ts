@@ -8,6 +8,7 @@ import type { Checks } from './checks.ts';
 import { type Calls, ConsoleKilled, SimulatedConsole, type Watcher } from './console.ts';
 import { type Order, type Seat } from './order.ts';
 import { abandon } from './orders.ts';
+import type { RecoveryAttempt } from './recovery-checks.ts';
 import { CLUSTER, type World } from './world.ts';
 
 const COMMAND_WITHIN_MS = 30 * 60_000;
@@ -42,6 +43,7 @@ interface UnderWay {
   /** Whether the engine has admitted the command. Until then, another command may overtake it. */
   isAdmitted: boolean;
   readonly ended: Promise<void>;
+  readonly recovery: RecoveryAttempt | undefined;
 }
 
 /** One person, with one state folder. */
@@ -114,7 +116,8 @@ export class Operator {
     story.tell(`${this.name}:   ${result.state} ${result.text}`.trimEnd());
     story.count(`commands ${result.state}`);
     this.#checks.checkWrites();
-    return result;
+    if (result.failureKind !== 'lossNotAccepted' || order.acceptingLoss === undefined) return result;
+    return this.give(order.acceptingLoss, { killAt: mishaps.killAt, killsAtNewSteps: mishaps.killsAtNewSteps });
   }
 
   async addHosts(): Promise<void> {
@@ -136,11 +139,12 @@ export class Operator {
   }
 
   close(): void {
+    this.#watchRecoveries({});
     this.#console?.kill();
   }
 
   async #give(order: Order, mishaps: Mishaps): Promise<Result> {
-    const { story, scheduler } = this.#world;
+    const { story } = this.#world;
     const { release = 0 } = order;
     if (release > this.#release && this.#giving === 1) {
       this.close();
@@ -150,10 +154,7 @@ export class Operator {
     story.tell(`${this.name}: ${order.title}`);
     if (order.offered !== undefined) story.count(`orders of ${order.offered}`);
     const seat = await console.use(seatAt);
-    const judge = order.salvages && seat.found ? await this.#checks.beforeSalvage(seat.found) : null;
     const preview = await console.use(() => order.preview(seat));
-    const held = judge?.(preview) ?? [];
-    const shownAtMs = scheduler.nowMs;
     if (
       order === abandon &&
       preview.refusals?.length &&
@@ -171,14 +172,17 @@ export class Operator {
     if (mishaps.beforeAnswer || preview.outage)
       story.tell(`${this.name}:   yes${preview.outage ? ', to an outage' : ''}`);
     const { promise: ended, resolve } = Promise.withResolvers<void>();
-    const underWay = { order, mishaps, steps: [], scripts: 0, isAdmitted: false, ended };
-    const end = this.#checks.accept(preview, { shownAtMs, held, clusterId: seat.found?.clusterId });
+    const clusterId = seat.found?.clusterId;
+    const recovery = preview.recovery && this.#checks.recoveries.begin(console, clusterId ?? '', preview.recovery);
+    const underWay = { order, mishaps, steps: [], scripts: 0, isAdmitted: false, ended, recovery };
+    const end = this.#checks.accept(preview, clusterId);
     this.#underWay.add(underWay);
     try {
       const started = await console.use(preview.run);
       underWay.isAdmitted = true;
       if (started === null) return { state: 'succeeded', text: '' };
       const { failure, outcome, remedies } = await console.follow(started.operationId);
+      if (recovery && failure?.kind === 'lossNotAccepted') await this.#checks.checkLossRefusal(recovery);
       // The operator hands out no files while the result advises a recovery first.
       if (failure === null && order.renewsClients && !remedies?.some(({ kind }) => kind === 'recoverCluster')) {
         const { tls } = await console.use(({ clusters }) =>
@@ -205,11 +209,15 @@ export class Operator {
     const { story } = this.#world;
     const watcher: Watcher = {
       onPlanned: (step) => story.count(`begun ${step}`, 0),
-      onStep: (step) => this.#reach(step),
+      onStep: (step) => {
+        this.#watchRecoveries({ step });
+        this.#reach(step);
+      },
       onScript: ({ name, effect, host }) => {
         story.note(`${this.name}:       ${name} on ${host}`);
         if (effect === 'changes' && this.#underWay.size === 0 && !(name === 'fenceData' && this.#checks.mayFence))
           story.fail('looking changes nothing', `${this.name} ran ${name} on ${host} without an order`);
+        this.#watchRecoveries({ script: name, host });
         this.#reach(null);
       },
       onError: (error) => story.fail('no internal error', stackOf(error)),
@@ -227,6 +235,11 @@ export class Operator {
       await sleep(250);
     }
     return console;
+  }
+
+  #watchRecoveries(next: Parameters<Checks['recoveries']['watch']>[1]): void {
+    for (const { recovery, isAdmitted } of this.#underWay)
+      if (recovery && isAdmitted) this.#checks.recoveries.watch(recovery, next);
   }
 
   /** `step` null: a script is sent. */
@@ -253,7 +266,7 @@ export class Operator {
     const step = underWay.steps.at(-1);
     story.tell(`${this.name}'s console is killed${step === undefined ? '' : ` at "${step}"`}`);
     if (step !== undefined) story.count(`interrupted ${step}`);
-    this.#console.kill();
+    this.close();
   }
 }
 

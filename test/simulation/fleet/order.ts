@@ -18,22 +18,21 @@ export interface SeatAtCluster extends Seat {
   readonly clusterId: string;
 }
 
-/** The acknowledged writes that the operator gives up, should a later generation serve. */
+/** The acknowledged writes that the operator gives up with a restore, should a later generation serve. */
 export interface Loss {
   readonly upToGeneration: number;
   /** The writes of this generation and of earlier ones stay. */
   readonly afterGeneration?: number;
   /** Writes that were acknowledged before this virtual time stay. */
   readonly sinceMs?: number;
-  /**
-   * It is accepted only because the majority is lost, whose nodes may go on serving out of reach. Other losses include
-   * no write from after the command's end.
-   */
-  readonly needsLostMajority?: true;
-  /** What a recovery's preview promises to keep. */
-  readonly kept?: { readonly generation: number; readonly keptUpTo: number } | undefined;
-  /** Names of the nodes that the console knows. It cannot see that others serve. */
-  readonly knownNodes?: readonly string[];
+}
+
+/** What the operator agrees to with one attempt at a recovery. */
+export interface RecoveryTerms {
+  /** The same command has just been refused without this consent. */
+  readonly acceptsLoss: boolean;
+  /** The report says that all writes that were acknowledged before this virtual time are kept. */
+  readonly keepsUntilMs: number | undefined;
 }
 
 export interface Preview {
@@ -43,6 +42,7 @@ export interface Preview {
   readonly outage?: boolean | undefined;
   /** `cluster`: all of it. */
   readonly loss?: Loss | 'cluster' | undefined;
+  readonly recovery?: RecoveryTerms;
   /** Says yes, with the preview's consent. Returns the operation to follow, if there is one. */
   readonly run: () => Promise<{ readonly operationId: string } | null>;
 }
@@ -58,8 +58,8 @@ export interface Order {
   readonly stops?: string | undefined;
   /** On a healthy cluster of three voters or more, writes pause for less than a second. */
   readonly keepsWriting?: boolean;
-  /** It may lose only what no reachable host holds. */
-  readonly salvages?: true;
+  /** What the operator gives next if this order fails because no loss was accepted. */
+  readonly acceptingLoss?: Order;
   /** Clients are to use new files after its success. */
   readonly renewsClients?: true;
   /** Whatever happens between its repetitions, at most one new generation serves. */

@@ -1,13 +1,19 @@
 /**
  * Plays one seed. It replaces the thread's timers meanwhile, so it runs in a worker (`fleet-worker.ts`).
  *
- * The output names these checks, each listed here with its failure condition:
- * - acknowledged writes are kept: A replica lacks a write whose loss was not accepted in a preview. The check also
- *   fails if a recovery or its preview discards data that a reachable host had (`holdings.ts`), unless a failure or
- *   another outage occurred during the preview.
+ * The output names these checks, each listed here with its failure condition. `story.ts` says which are safety checks.
+ * - acknowledged writes are kept: A replica lacks a write that neither an accepted restore nor a recovery has left out.
+ *   The check also fails if a recovery leaves out a write that it could read, unless that attempt was first refused
+ *   without consent to a loss (`recovery-checks.ts`). A recovery can read every log and snapshot on the hosts that stay
+ *   reachable, the memory of the nodes that it stops, and the seed of its console's interrupted recovery. Data that a
+ *   later generation has superseded by serving does not count. In addition, the check fails if a recovery leaves out a
+ *   write from before the date in its report, or from a former quorum that served within reach 6 s before it did.
+ * - only a loss needs consent: A first recovery from undamaged disks is refused without consent to a loss.
+ * - one seed for each generation: Two nodes start with the same generation id, but from different seeds.
  * - no outage without consent: A command causes a loss of quorum, a running quorum serves no client, or planned work on
  *   a healthy cluster stops writes for a second.
- * - one holder of the lock: Two clients hold the lock at the same time, except as a result of an accepted data loss.
+ * - one holder of the lock: Two clients hold the lock at the same time, unless a restore or recovery has rolled back
+ *   the generation of one of them. That hold ends one TTL after its generation last confirmed it.
  * - looking changes nothing: A host is modified without an operator's request, except to fence a former member.
  * - run again ends like one run: A command that is killed and repeated leaves a healthy cluster in a different state
  *   than an uninterrupted command does.
@@ -40,7 +46,8 @@
  * - A run ends early if two consoles have each recovered the cluster, because a person must then choose between the two
  *   clusters. The writes of both clusters are checked.
  * - A recovery may lose the writes of nodes that were never known to its console.
- * - A host that loses power keeps its files. Torn and lost writes are covered by the protocol simulations.
+ * - A host that loses power keeps its files. At most one log record in a run is damaged, and no snapshot. Torn and lost
+ *   writes are covered by the protocol simulations.
  */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

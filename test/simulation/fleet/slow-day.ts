@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Checks } from './checks.ts';
-import { drawCommand, type Theme } from './commands.ts';
+import { drawCommand, interruptsRecovery, type Theme } from './commands.ts';
 import { backUp, recover } from './data-orders.ts';
 import { Operator } from './operator.ts';
 import type { Order } from './order.ts';
@@ -18,7 +18,7 @@ const SETTLE_MS = 20_000;
 /** For a store of 100 MB. */
 const LOAD_MS = 800;
 
-export const isSlowSeed = (seed: number) => seed % SLOW_EVERY === 8;
+export const isSlowSeed = (seed: number) => seed % SLOW_EVERY === 8 && !interruptsRecovery(seed);
 
 /** The commands of a day, by their titles. */
 export type Results = { readonly title: string; readonly hasSucceeded: boolean }[];

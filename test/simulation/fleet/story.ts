@@ -4,6 +4,8 @@ import type { VirtualTimeScheduler } from '../../../cluster-node/programs/simula
 export type Invariant =
   | 'acknowledged writes are kept'
   | 'no outage without consent'
+  | 'only a loss needs consent'
+  | 'one seed for each generation'
   | 'one holder of the lock'
   | 'looking changes nothing'
   | 'run again ends like one run'
@@ -14,6 +16,19 @@ export type Invariant =
   | 'no command fails for slowness'
   | 'every command ends'
   | 'no internal error';
+
+/** These protect the data and the operator's consent. The others concern progress, messages and speed. */
+const SAFETY = new Set<Invariant>([
+  'acknowledged writes are kept',
+  'no outage without consent',
+  'one seed for each generation',
+  'one holder of the lock',
+  'looking changes nothing',
+  'run again ends like one run',
+  'a stopped node stays stopped',
+]);
+
+export const breaksSafety = (violation: Broken | null) => violation !== null && SAFETY.has(violation.invariant);
 
 export interface Broken {
   readonly invariant: Invariant;

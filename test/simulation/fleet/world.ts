@@ -8,10 +8,10 @@ import { type AgentChannel, mutatingAgentCalls } from '../../../electron/engine/
 import type { AgentTarget } from '../../../electron/engine/hosts/agents/agent-session.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import type { Caller, Fate } from './host/connection.ts';
-import type { SimulatedHost } from './host/host.ts';
+import { BOOT_MS, type SimulatedHost } from './host/host.ts';
 import { type SimulatedCall, SimulatedHosts } from './host/hosts.ts';
 import { Clients } from './node/clients.ts';
-import { LOG_FILE } from './node/log-file.ts';
+import { LOG_FILE, LogContent, withDamagedRecord } from './node/log-file.ts';
 import { reaches } from './node/network.ts';
 import { SimulatedNodes } from './node/nodes.ts';
 import type { NodeProcess } from './node/process.ts';
@@ -22,7 +22,7 @@ export const CLUSTER = 'main';
 
 /** `apart`: in a network of its own with the others that are apart, and with some clients. */
 type Absence = 'loses power' | 'is cut off' | 'is apart';
-const ABSENCES: readonly Absence[] = ['loses power', 'is cut off', 'is apart'];
+export const ABSENCES: readonly Absence[] = ['loses power', 'is cut off', 'is apart'];
 const FAR_ZONE = 1;
 const SERVED_WITHIN_MS = 2500;
 
@@ -43,9 +43,12 @@ export class World {
   readonly farSide = { isReachable: true, zone: FAR_ZONE };
   /** These end by themselves at their next write. */
   readonly doomed = new Set<NodeProcess>();
+  readonly nodesThatLostDisks: { readonly nodeId: string; readonly atMs: number }[] = [];
   /** Decides how scripts and calls fare. It is apart from `random`, so that one more script does not change the whole day. */
   readonly #wire: Random;
   readonly #disturbances: { readonly atMs: number; readonly hostsAway: number }[] = [];
+  /** The times at which a console could not rely on reading a host. */
+  readonly #blackouts: { readonly host: string; readonly fromMs: number; toMs: number }[] = [];
   /** Each absence has its own object, so that a planned return ends no later one. */
   readonly #away = new Map<string, { readonly how: Absence }>();
   readonly #watchers = new WeakMap<Caller, OnCall>();
@@ -54,6 +57,7 @@ export class World {
   /** The chance that a script or its answer is late, or the answer lost. */
   flakiness = 0;
   #hasGrown = false;
+  #hasDamagedRecord = false;
   /** When a host last went away or lost its disk. */
   hostFailedAtMs = Number.NEGATIVE_INFINITY;
   /** How long a lost majority stays away at least. The longer time outlasts a command. */
@@ -74,11 +78,14 @@ export class World {
     this.clients = new Clients(this.nodes, CLUSTER);
     this.names = Array.from({ length: (size ?? (this.random.chance(0.15) ? 5 : 3)) + 1 }, (_, at) => `host-${at + 1}`);
     this.#lostForMs = this.random.pick([20_000, 120_000]);
-    for (const name of this.names) this.hosts.add(name);
+    for (const name of this.names) {
+      const host = this.hosts.add(name);
+      host.onCut(() => this.#blackOut(name, host.isRebooting ? BOOT_MS : 0));
+    }
     this.hosts.onCall = (call) => {
       // A killed console still runs its `finally` blocks, but their scripts reach no host.
       if (call.caller.isAlive()) inWorld(() => this.#watchers.get(call.caller)?.(call));
-      return this.#fate();
+      return this.#fate(call.host);
     };
     EtcdClient.openChannel = (endpoint, timeouts) => {
       const process = currentProcess();
@@ -125,7 +132,7 @@ export class World {
     if (this.#away.size > 0 && random.chance(0.5)) return this.returnAll();
     const name = random.pick(this.names);
     if (this.#away.has(name)) return this.#return(name);
-    if (random.chance(0.15) && this.#mayLoseDisk()) return this.#loseDisk(name);
+    if (random.chance(0.15) && this.#mayLoseDisk()) return this.loseDisk(name);
     this.#leave(name, random.pick(ABSENCES), random.gap(40_000));
   }
 
@@ -136,7 +143,7 @@ export class World {
     const [how, forMs] = [random.pick(ABSENCES), this.#lostForMs + random.gap(60_000)];
     const areDisksLost = random.chance(diskChance) && used.length > 1;
     for (const name of random.shuffled(used).slice(0, Math.ceil(used.length / 2)))
-      if (areDisksLost && this.#lostDisks < used.length - 1) this.#loseDisk(name);
+      if (areDisksLost && this.#lostDisks < used.length - 1) this.loseDisk(name);
       else if (!this.#away.has(name)) this.#leave(name, how, forMs);
   }
 
@@ -154,6 +161,26 @@ export class World {
     node.files.remove(`${node.dataDir}/${LOG_FILE}`);
   }
 
+  /** The host loses power for a moment, and one value in its node's log is unreadable afterwards. */
+  damageRecord(name: string): void {
+    const host = this.#host(name);
+    const { files, isUp } = host;
+    host.powerOff();
+    this.hostFailedAtMs = this.scheduler.nowMs;
+    for (const path of files.find('/').filter((one) => one.endsWith(`/${LOG_FILE}`))) {
+      const text = files.text(path) ?? '';
+      const { slot } = this.random.pick(new LogContent(text).recover(0).accepted);
+      files.write(path, withDamagedRecord(text, slot));
+      this.#hasDamagedRecord = true;
+      this.#happen(`the record of slot ${slot} is damaged on ${name}`, 'gets a damaged record');
+    }
+    if (isUp) host.powerOn();
+  }
+
+  get hasDamagedLog(): boolean {
+    return this.#hasDamagedRecord || this.doomed.size > 0;
+  }
+
   growStore(bytes: number): void {
     this.#happen(`the store grows to ${bytes >> 20} MiB`, 'gets a larger store');
     this.nodes.world.network.ballastBytes = bytes;
@@ -165,14 +192,19 @@ export class World {
     return this.#hasGrown && this.nodes.running().some(({ deps }) => deps.memory.isShort);
   }
 
-  takeAway(name: string, forMs: number): void {
-    this.#leave(name, this.random.pick(['loses power', 'is cut off']), forMs);
+  takeAway(name: string, forMs: number, how = this.random.pick<Absence>(['loses power', 'is cut off'])): void {
+    this.#leave(name, how, forMs);
+  }
+
+  bringBack(name: string): void {
+    if (this.#away.has(name)) this.#return(name);
   }
 
   /** No script reaches its host before that time has passed. */
   slowDown(forMs: number): void {
     this.#happen(`scripts are held up for ${inSeconds(forMs)}`, 'gets a script late');
     this.#slowUntilMs = this.scheduler.nowMs + forMs;
+    for (const name of this.names) this.#blackOut(name, forMs);
   }
 
   /** Each host has two. */
@@ -204,6 +236,11 @@ export class World {
   wasCalm({ fromMs, toMs }: { fromMs: number; toMs: number }): boolean {
     const last = this.#disturbances.findLast(({ atMs }) => atMs <= toMs);
     return last === undefined || (last.atMs <= fromMs && last.hostsAway === 0);
+  }
+
+  /** Consoles reached the host all the time, and none of its answers was lost or late. */
+  wasReachable(name: string, { fromMs, toMs }: { fromMs: number; toMs: number }): boolean {
+    return !this.#blackouts.some((one) => one.host === name && one.fromMs <= toMs && one.toMs >= fromMs);
   }
 
   /** Nothing has befallen a host or a script since then. Hosts may be away all the time. */
@@ -243,7 +280,12 @@ export class World {
     return host;
   }
 
-  #fate(): Partial<Fate> | undefined {
+  #blackOut(name: string, forMs: number): void {
+    const [host, fromMs] = [this.#host(name), this.scheduler.nowMs];
+    this.#blackouts.push({ host: host.name, fromMs, toMs: fromMs + forMs });
+  }
+
+  #fate(host: string): Partial<Fate> | undefined {
     const [random, scheduler] = [this.#wire, this.scheduler];
     if (scheduler.nowMs < this.#slowUntilMs) return { arrivesAfterMs: this.#slowUntilMs - scheduler.nowMs };
     const { hosts, line } = this.nodes.world.network.slowness;
@@ -259,7 +301,9 @@ export class World {
       isAnswerLost ? 'an answer is lost' : 'an answer is late',
       isAnswerLost ? 'loses an answer' : 'answers late',
     );
-    return isAnswerLost ? { isAnswerLost } : { answersAfterMs: random.gap(5000) };
+    const answersAfterMs = isAnswerLost ? 0 : random.gap(5000);
+    this.#blackOut(host, answersAfterMs);
+    return isAnswerLost ? { isAnswerLost } : { answersAfterMs };
   }
 
   /** Shorter than the time that the checks allow for a stop. */
@@ -271,6 +315,7 @@ export class World {
     const absence = { how };
     this.hostFailedAtMs = this.scheduler.nowMs;
     this.#away.set(name, absence);
+    this.#blackOut(name, Number.POSITIVE_INFINITY);
     this.#happen(`${name} ${how}`, how);
     const host = this.#host(name);
     if (how === 'loses power') host.powerOff();
@@ -286,6 +331,8 @@ export class World {
     // It leaves the others that are apart, and may take their quorum.
     if (this.#away.get(name)?.how === 'is apart') this.hostFailedAtMs = this.scheduler.nowMs;
     this.#away.delete(name);
+    for (const one of this.#blackouts)
+      if (one.host === name && one.toMs === Number.POSITIVE_INFINITY) one.toMs = this.scheduler.nowMs;
     this.#happen(`${name} returns`, 'returns');
     const host = this.#host(name);
     host.zone = 0;
@@ -302,11 +349,13 @@ export class World {
     return this.#lostDisks === 0 && this.nodes.running().length >= 3;
   }
 
-  #loseDisk(name: string): void {
+  loseDisk(name: string): void {
     this.#lostDisks += 1;
     this.hostFailedAtMs = this.scheduler.nowMs;
     this.#happen(`${name} loses its disk`, 'loses its disk');
     const host = this.#host(name);
+    for (const nodeId of host.services.nodeIdsIn('home'))
+      this.nodesThatLostDisks.push({ nodeId, atMs: this.scheduler.nowMs });
     host.loseDisk();
     if (this.#away.get(name)?.how !== 'loses power') host.powerOn();
   }

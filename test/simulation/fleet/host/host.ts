@@ -8,7 +8,7 @@ import type { SimulatedNodes } from '../node/nodes.ts';
 import { HostFiles } from './files.ts';
 
 const GIB = 2 ** 30;
-const BOOT_MS = 20_000;
+export const BOOT_MS = 20_000;
 /** Folders of a fresh installation. */
 const SYSTEM_FOLDERS = ['/etc/systemd/system/multi-user.target.wants', '/opt', '/run', '/srv', '/var/lib'];
 
@@ -35,6 +35,7 @@ export class SimulatedHost implements Machine {
   /** Only those of one zone reach each other. */
   zone = 0;
   loadMs = 0;
+  isRebooting = false;
   /** Grows at each loss of power or network. No connection outlasts that. */
   cuts = 0;
   /** Grows at each loss of power. */
@@ -97,11 +98,13 @@ export class SimulatedHost implements Machine {
   powerOn(): void {
     if (this.isUp) return;
     this.isUp = true;
+    this.isRebooting = false;
     this.#bootedAtMs = this.#scheduler.nowMs;
     this.services.boot();
   }
 
   reboot(): void {
+    this.isRebooting = true;
     this.powerOff();
     const { boots } = this;
     this.#scheduler.after(BOOT_MS, () => boots === this.boots && this.powerOn());

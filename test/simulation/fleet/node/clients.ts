@@ -23,7 +23,8 @@ export interface AcknowledgedWrite {
   readonly revision: number;
   readonly generationId: string;
   readonly generation: number;
-  readonly node: string;
+  readonly nodeId: string;
+  readonly host: string;
 }
 
 /** From the first failed call of a writer to its next acknowledged one. `toMs` null: it lasts. */
@@ -36,8 +37,9 @@ export interface Outage {
 /** As the holder sees it: until it releases the lock, learns of its loss, or its lease may have ended. */
 export interface LockHold {
   readonly client: string;
-  /** The generation that has last confirmed it. */
-  generation: number;
+  /** The generation that has last confirmed it, and when. */
+  generationId: string;
+  confirmedAtMs: number;
   readonly fromMs: number;
   toMs: number;
 }
@@ -116,8 +118,8 @@ export class Clients {
         if (outage === null) this.outages.push((outage = { client: session.name, fromMs: calledAtMs, toMs: null }));
         return;
       }
-      const { node, generation } = session.process;
-      const where = { generationId: node.generationId, generation, node: node.self.name };
+      const { node, generation, machine } = session.process;
+      const where = { generationId: node.generationId, generation, nodeId: node.self.nodeId, host: machine.name };
       const revision = Number(result.response.header?.revision);
       this.acknowledged.push({ key, calledAtMs, atMs: scheduler.nowMs, revision, ...where });
       if (outage !== null) outage.toMs = scheduler.nowMs;
@@ -141,14 +143,16 @@ export class Clients {
         if (hold !== null) hold.toMs = scheduler.nowMs;
         lease = null;
       } else if (hold === null) {
-        const generation = await this.#takeLock(session, ID);
-        if (generation === null || toMs <= scheduler.nowMs) return;
-        this.lockHolds.push((hold = { client: session.name, generation, fromMs: scheduler.nowMs, toMs }));
+        const generationId = await this.#takeLock(session, ID);
+        const { nowMs } = scheduler;
+        if (generationId === null || toMs <= nowMs) return;
+        this.lockHolds.push((hold = { client: session.name, generationId, confirmedAtMs: nowMs, fromMs: nowMs, toMs }));
       } else if (random.chance(RELEASE_CHANCE)) {
         hold.toMs = scheduler.nowMs;
         // A release that may still happen would end the next turn.
         if (!(await this.#release(session, ID))) lease = null;
-      } else Object.assign(hold, { toMs, generation: session.process?.generation });
+      } else
+        Object.assign(hold, { toMs, generationId: session.process?.node.generationId, confirmedAtMs: scheduler.nowMs });
     });
   }
 
@@ -158,8 +162,8 @@ export class Clients {
     return grant?.kind === 'leaseGrant' ? ID : null;
   }
 
-  /** Returns the generation that has given the lock. null: another client has it, or a call has failed. */
-  async #takeLock(session: Session, lease: bigint): Promise<number | null> {
+  /** Returns the id of the generation that has given the lock. null: another client has it, or a call has failed. */
+  async #takeLock(session: Session, lease: bigint): Promise<string | null> {
     // Looking first keeps the log short. The transaction decides.
     const seen = await this.#call(session, async (process) => process.valueOf(LOCK_KEY.toString()));
     if (seen !== null && seen !== `${lease}`) return null;
@@ -168,7 +172,7 @@ export class Clients {
       success: [{ request: { $case: 'requestPut', value: { key: LOCK_KEY, value: Buffer.from(`${lease}`), lease } } }],
     });
     const result = await this.#propose(session, { kind: 'txn', request });
-    return result?.kind === 'txn' && result.response.succeeded ? (session.process?.generation ?? null) : null;
+    return result?.kind === 'txn' && result.response.succeeded ? (session.process?.node.generationId ?? null) : null;
   }
 
   async #release(session: Session, lease: bigint): Promise<boolean> {

@@ -1,6 +1,7 @@
 /** A node's log: the simulator's disk, whose synced records are also the lines of a file in the data folder. */
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import type { DurablePaxosRecord } from '../../../../cluster-node/paxos/interface.ts';
+import type { FaultySlot } from '../../../../cluster-node/shared/contract/cluster/peer.ts';
+import type { DurablePaxosRecord, RecoveredPaxosState } from '../../../../cluster-node/paxos/interface.ts';
 import type { CoreLoopDeps } from '../../../../cluster-node/server/loop/core-loop.ts';
 import { MemoryDisk } from '../../../../cluster-node/programs/simulator/memory-disk.ts';
 import type { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
@@ -9,28 +10,41 @@ import { type Files, textAt } from './machine.ts';
 
 export const LOG_FILE = logSegmentPath(1);
 const MEAN_SYNC_MS = 2;
+const DAMAGED = /^damaged (\d+) (\d+)$/;
 
 /** What a log's text holds. */
 export class LogContent extends MemoryDisk {
   text: string;
   /** The number of records. */
   syncedUpTo = 0;
+  /** The ballot of each damaged record, by its slot. */
+  readonly #damaged = new Map<number, number>();
 
   constructor(text: string) {
     super();
     this.text = text;
     for (const line of text.split('\n').slice(0, -1)) {
-      super.keep(recordIn(line));
+      const [, slot, ballot] = DAMAGED.exec(line) ?? [];
+      if (slot === undefined) super.keep(recordIn(line));
+      else this.#damaged.set(Number(slot), Number(ballot));
       this.syncedUpTo += 1;
     }
   }
 
   get acceptedUpTo(): number {
-    return Math.max(0, this.entries.length - 1);
+    return Math.max(0, this.entries.length - 1, ...this.#damaged.keys());
   }
 
   get knownDecidedUpTo(): number {
     return this.decidedUpTo;
+  }
+
+  override recover(decidedUpTo = this.decidedUpTo): RecoveredPaxosState {
+    const faulty: FaultySlot[] = [...this.#damaged]
+      .filter(([slot]) => slot > decidedUpTo && this.entry(slot) === undefined)
+      .map(([slot, ballot]) => ({ slot, ballot }))
+      .toSorted((one, other) => one.slot - other.slot);
+    return { ...super.recover(decidedUpTo), faulty };
   }
 
   protected override keep(record: DurablePaxosRecord): void {
@@ -38,6 +52,11 @@ export class LogContent extends MemoryDisk {
     this.text += `${lineOf(record)}\n`;
     this.syncedUpTo += 1;
   }
+}
+
+/** The text with the slot's value lost. Its slot and ballot stay known, as the real log repeats them in its next batch. */
+export function withDamagedRecord(text: string, slot: number): string {
+  return text.replaceAll(new RegExp(`^accepted (${slot} \\d+) .*$`, 'gm'), 'damaged $1');
 }
 
 function lineOf(record: DurablePaxosRecord): string {

@@ -45,6 +45,7 @@ export function survey(files: Files, { dataDir }: SalvageSource): SalvageSurvey 
   const snapshot = snapshotsIn(files, dataDir).at(-1);
   const chosenUpTo = Math.max(log?.knownDecidedUpTo ?? 0, snapshot?.slot ?? 0);
   const generationId = identity?.clusterId ?? snapshot?.clusterId ?? null;
+  const { accepted = [], faulty = [] } = log?.recover(snapshot?.slot ?? 0) ?? {};
   const found: SalvageSurvey = {
     generationId,
     nodeId: identity?.nodeId ?? null,
@@ -53,7 +54,7 @@ export function survey(files: Files, { dataDir }: SalvageSource): SalvageSurvey 
     chosen: [],
     accepted: [],
     damaged: [],
-    isWhole: log !== null,
+    isWhole: log !== null && faulty.length === 0,
     ...(identity && log && { mark: { incarnation: identity.incarnation, syncedUpTo: log.syncedUpTo } }),
     peerMarks: knownDisksIn(files, dataDir),
     differsFrom: [],
@@ -64,9 +65,12 @@ export function survey(files: Files, { dataDir }: SalvageSource): SalvageSurvey 
     nowUnixMs: Date.now(),
     troubles: identity === null ? ['its superblock is lost'] : [],
   };
+  for (const { slot, ballot } of faulty) addSlotToRanges(found.damaged, slot, { ballot });
+  if (faulty.length > 0)
+    found.troubles.push(`its log has lost ${faulty.length === 1 ? 'a value' : `${faulty.length} values`}`);
   const inSnapshot = snapshot && barrierInSnapshot(snapshot.chunks[0] as Uint8Array, snapshot.clusterId);
   if (inSnapshot) found.barriers?.push({ slot: snapshot.slot, ballot: inSnapshot });
-  for (const { slot, ballot, value } of log?.recover(snapshot?.slot ?? 0).accepted ?? []) {
+  for (const { slot, ballot, value } of accepted) {
     const isChosen = slot <= chosenUpTo;
     if (isChosen) addSlotToRanges(found.chosen, slot, {});
     else addSlotToRanges(found.accepted, slot, { ballot });

@@ -47,6 +47,7 @@ async function give(desk: Desk, order: Order): Promise<Answer> {
     if (refusals.length > 0) return { state: 'refused', message: refusals.join(' '), remedies };
     const begun = await desk.use(run);
     const ended = begun && (await desk.ended(Promise.resolve(begun)));
+    if (ended?.failure?.kind === 'lossNotAccepted' && order.acceptingLoss) return await give(desk, order.acceptingLoss);
     return ended?.failure ? { ...ended.failure, state: 'failed' } : { state: 'succeeded', remedies: ended?.remedies };
   } catch (error) {
     if (!(error instanceof ORPCError)) throw error;

@@ -1,6 +1,6 @@
 import assert from 'node:assert';
 import { afterAll, expect, test } from 'vitest';
-import { startFleetSeeds } from '../../../simulation/fleet/fleet-seeds.ts';
+import { FIRST_FRESH_SEED, startFleetSeeds } from '../../../simulation/fleet/fleet-seeds.ts';
 import { KNOWN_SEEDS } from '../../../simulation/fleet/known-seeds.ts';
 
 /** Nothing here waits for real time, so this only ends a simulation that hangs. */
@@ -42,6 +42,15 @@ test('days with restores to a moment break no promise', options, async () => {
   expect(checks).toBeGreaterThan(0);
 });
 
+test('days with an interrupted recovery break no promise', options, async () => {
+  const outcomes = [];
+  for (const day of [8, 17, 62]) outcomes.push(...(await seeds.run({ seed: FIRST_FRESH_SEED + day, count: 1 })));
+  expect(outcomes.filter(({ violation }) => violation !== null)).toEqual([]);
+  expect(outcomes.flatMap(({ seen }) => Object.keys(seen))).toEqual(
+    expect.arrayContaining(['a host gets a damaged record', 'recoveries that drop readable writes with consent']),
+  );
+});
+
 test.for(seeds.controls)('the known seed of %s finds its harm, and passes with the guard', options, async (control) => {
   const [seed, invariant] = KNOWN_SEEDS[control] ?? assert.fail('the control has no known seed');
   expect(await seeds.run({ seed, count: 1, control })).toMatchObject([{ violation: { invariant } }]);
@@ -72,7 +81,7 @@ test.for([
   ['a host reports again soon after a cut during which its agent was restarted', 40_912_932],
   ['a new console watches a wiped host that it knows under two addresses', 812_423_533],
   ['writes go on while the leader returns to its first address', 812_423_659],
-  ['the loss that a second attempt at a recovery has shown counts as accepted', 812_424_118],
+  ['a second attempt at a recovery keeps what it can read', 812_424_118],
   ['only a watching console knows of a destruction that missed one host', 619_208_449],
   ['only an earlier console knows of a recovery whose record a partial destruction has deleted', 998_635_438],
   ['a stop that leaves as the first write ends an outage begins no new one', 321_737_906],

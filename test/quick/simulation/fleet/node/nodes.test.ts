@@ -18,6 +18,8 @@ import { healthOf } from '../../../../../electron/engine/monitoring/status/clust
 import { nodeIdOf } from '../../../../../electron/engine/monitoring/status/observed-under-test.ts';
 import { VirtualTime } from '../../../../simulation/fleet/virtual/virtual-time.ts';
 import { Clients } from '../../../../simulation/fleet/node/clients.ts';
+import { LOG_FILE, withDamagedRecord } from '../../../../simulation/fleet/node/log-file.ts';
+import { textAt } from '../../../../simulation/fleet/node/machine.ts';
 import {
   CLUSTER,
   KEYS,
@@ -90,6 +92,32 @@ test('the engine finds three nodes healthy, and all have what was acknowledged',
   expect(clients.outages).toEqual([]);
   expect(clients.acknowledged.length).toBeGreaterThan(10);
   expect(SLOTS.flatMap((slot) => clients.missingAt(fleet.process(slot)))).toEqual([]);
+});
+
+test('a survey reports a damaged record and the values behind it, until peers have repaired it', async () => {
+  const { fleet, clients } = await threeNodes();
+  clients.addWriter({ everyMs: 500 });
+  await fleet.wait(5000);
+  clients.stop();
+  await fleet.call(1, 'stop', {});
+  const [{ files }, source] = [fleet.machine(1), placeOf(1)];
+  const { chosenUpTo } = survey(files, source);
+  const path = `${source.dataDir}/${LOG_FILE}`;
+  files.write(path, withDamagedRecord(textAt(files, path) ?? '', 3));
+  expect(salvageSurveySchema.parse(survey(files, source))).toMatchObject({
+    chosenUpTo,
+    chosen: [
+      { from: 1, upTo: 2 },
+      { from: 4, upTo: chosenUpTo },
+    ],
+    damaged: [{ from: 3, upTo: 3 }],
+    isWhole: false,
+    troubles: ['its log has lost a value'],
+  });
+  await fleet.call(1, 'start', {});
+  await fleet.wait(SETTLE_MS);
+  expect(clients.missingAt(fleet.process(1))).toEqual([]);
+  expect(survey(files, source)).toMatchObject({ damaged: [], isWhole: true, troubles: [] });
 });
 
 test('a seed gives the same history twice, and another seed another', async () => {

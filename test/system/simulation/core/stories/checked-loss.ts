@@ -4,49 +4,60 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
 import { Checks } from '../../../../simulation/fleet/checks.ts';
 import { recover } from '../../../../simulation/fleet/data-orders.ts';
-import { seatAt } from '../../../../simulation/fleet/operator.ts';
-import type { Loss } from '../../../../simulation/fleet/order.ts';
+import { Operator } from '../../../../simulation/fleet/operator.ts';
+import type { Seat } from '../../../../simulation/fleet/order.ts';
+import { adopt } from '../../../../simulation/fleet/orders.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
 import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
 import { until } from '../../../../fixtures/until.ts';
 
-/** The only survivor was stopped while clients went on writing. `accepted` is the loss that the operator agrees to. */
-async function recoverFromStoppedNode(ann: Desk, stage: Stage, accepted: (previewed: Loss) => Loss) {
-  const { clients, scheduler } = stage;
+const AWAY_MS = 3_600_000;
+
+/** The only survivor was stopped while clients went on writing. `keepsUntilMs` replaces the date in the report. */
+async function recoverFromStoppedNode(ann: Desk, stage: Stage, keepsUntilMs?: () => number) {
+  const { clients } = stage;
   const checks = new Checks(stage);
   // As in a slow run.
   checks.checksOutages = false;
   const watching = setInterval(() => checks.watch(), 100);
+  const bob = new Operator('bob', { world: stage, checks });
+  const passphrase = 'a simulated passphrase';
+  const { sealed } = await ann.calls.clusters.exportKeys({ clusterId: ann.clusterId, passphrase });
+  await bob.addHosts();
+  await bob.use((calls) => calls.clusters.importKeys({ sealed, passphrase }));
+  await bob.give(adopt());
   clients.addWriter({ everyMs: 500 });
   await sleep(5000);
   await ann.done(ann.act('nodeStop', 1));
   await sleep(5000);
-  stage.powerOff(2, 3);
-  await ann.reopen();
+  for (const host of ['host-2', 'host-3']) stage.takeAway(host, AWAY_MS, 'loses power');
+  ann.close();
+  bob.close();
 
-  const judge = await checks.beforeSalvage(await ann.view());
-  const preview = await recover().preview(await seatAt(ann.calls));
-  const { loss } = preview;
-  assert(typeof loss === 'object');
-  const shown = { shownAtMs: scheduler.nowMs, held: judge(preview), clusterId: ann.clusterId };
-  checks.accept({ ...preview, loss: accepted(loss) }, shown);
-  await ann.done(preview.run().then((begun) => begun ?? assert.fail('no recovery has begun')));
+  let reportedMs: number | undefined;
+  const preview = async (seat: Seat) => {
+    const shown = await recover().preview(seat);
+    reportedMs = keepsUntilMs?.() ?? shown.recovery?.keepsUntilMs;
+    return { ...shown, recovery: { acceptsLoss: false, keepsUntilMs: reportedMs } };
+  };
+  assert.equal((await bob.give({ title: 'recover', preview })).state, 'succeeded');
   await until('a write to the recovered cluster', () => clients.acknowledged.at(-1)?.generation === 2);
   clearInterval(watching);
   checks.checkWrites();
-  return { loss, lost: stage.nodes.running().flatMap((survivor) => clients.missingAt(survivor)) };
+  bob.close();
+  return { reportedMs, lost: stage.nodes.running().flatMap((survivor) => clients.missingAt(survivor)) };
 }
 
 describe('a recovery from one stopped node', () => {
   story('loses only the writes that its preview names, which the check accepts', async (ann, stage) => {
-    const { loss, lost } = await recoverFromStoppedNode(ann, stage, (previewed) => previewed);
-    expect(lost[0]?.atMs).toBeGreaterThan(loss.sinceMs ?? Infinity);
+    const { reportedMs, lost } = await recoverFromStoppedNode(ann, stage);
+    expect(lost[0]?.atMs).toBeGreaterThan(reportedMs ?? Infinity);
     expect(stage.story.violation).toBeNull();
   });
 
   story('fails the check if the preview dates the loss too late', async (ann, stage) => {
-    await recoverFromStoppedNode(ann, stage, (previewed) => ({ ...previewed, sinceMs: stage.scheduler.nowMs }));
+    await recoverFromStoppedNode(ann, stage, () => stage.scheduler.nowMs);
     expect(stage.story.violation).toEqual({ invariant: 'acknowledged writes are kept', detail: saying('lacks') });
     stage.story.violation = null;
   });

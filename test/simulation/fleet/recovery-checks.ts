@@ -1,0 +1,226 @@
+/**
+ * Holds each attempt at a recovery to one rule: its seed has every acknowledged write that the attempt could read,
+ * unless the operator had to accept a loss for this very attempt. The evidence is the clients' record and the raw files.
+ *
+ * An attempt is judged when it stores a new generation, or when it starts the nodes of a stored generation.
+ */
+import { isLaterGeneration, parseGenerationId } from '../../../cluster-node/shared/contract/cluster/generation.ts';
+import { startNodes } from '../../../electron/engine/changes/install/cluster/phases.ts';
+import type { SimulatedConsole } from './console.ts';
+import { type Holding, holdingsOn, keysInSnapshot, memoryOf } from './holdings.ts';
+import type { AcknowledgedWrite, LockHold } from './node/clients.ts';
+import { parseSnapshot } from './node/snapshot-bytes.ts';
+import type { RecoveryTerms } from './order.ts';
+import type { ServedGenerations } from './served-generations.ts';
+import { inSeconds } from './story.ts';
+import type { World } from './world.ts';
+
+/** A console connects to a host that has been back for this long. */
+const CONNECTS_WITHIN_MS = 1000;
+/** No console or node can know at once that former members serve again. */
+const UNNOTICED_MS = 6000;
+
+export interface RecoveryAttempt extends RecoveryTerms {
+  readonly console: SimulatedConsole;
+  readonly clusterId: string;
+  /** When the operator said yes. */
+  readonly fromMs: number;
+  /** The console's generation at that time, if a recovery has begun it. */
+  readonly earlier: Recovered | null;
+  /** The members and former members that the console knows. */
+  readonly nodeIds: readonly string[];
+  /** What the nodes had in memory when it stopped them. */
+  readonly memories: (Holding & { readonly host: string })[];
+  isJudged: boolean;
+}
+
+/** A generation that a recovery has begun. */
+interface Recovered {
+  readonly id: string;
+  readonly seedSlot: number;
+  /** In its seed. */
+  readonly keys: ReadonlySet<string>;
+  readonly begunBy: RecoveryAttempt;
+  /** The last attempt that went on with it before it served. */
+  last: RecoveryAttempt;
+}
+
+type Stored = NonNullable<ReturnType<SimulatedConsole['stored']>>;
+
+/** Two consoles that continue the same stored request give their generations the same id. */
+const keyOf = ({ generationId, seedSha256 }: Pick<Stored, 'generationId' | 'seedSha256'>) =>
+  `${generationId} ${seedSha256}`;
+
+interface RecoveryChecksDeps {
+  readonly world: World;
+  readonly served: ServedGenerations;
+  /** Whether an accepted restore or destruction lets this generation lack the write. */
+  readonly isGivenUp: (write: AcknowledgedWrite, by: { clusterId: string; number: number }) => boolean;
+}
+
+export class RecoveryChecks {
+  readonly #deps: RecoveryChecksDeps;
+  /** By `keyOf`. null: its seed is being read. */
+  readonly #recovered = new Map<string, Recovered | null>();
+  /** Names of the consoles whose recoveries have fenced a node. */
+  readonly #fencers = new Set<string>();
+
+  constructor(deps: RecoveryChecksDeps) {
+    this.#deps = deps;
+  }
+
+  /** The operator says yes. */
+  begin(console: SimulatedConsole, clusterId: string, terms: RecoveryTerms): RecoveryAttempt {
+    const stored = console.stored(clusterId);
+    const [nodeIds, earlier] = [stored?.nodeIds ?? [], (stored && this.#recovered.get(keyOf(stored))) ?? null];
+    const fromMs = this.#deps.world.scheduler.nowMs;
+    return { ...terms, console, clusterId, fromMs, earlier, nodeIds, memories: [], isJudged: false };
+  }
+
+  /** Call it before each of the attempt's steps and scripts, and before its console is killed. */
+  watch(attempt: RecoveryAttempt, next: { step?: string; script?: string; host?: string } = {}): void {
+    const { world, served } = this.#deps;
+    const stored = attempt.isJudged ? null : attempt.console.stored(attempt.clusterId);
+    if (stored === null) return;
+    if (next.script === 'fenceData') {
+      this.#fencers.add(attempt.console.name);
+      const isStopped = (host: string, nodeId: string) => host === next.host && attempt.nodeIds.includes(nodeId);
+      const stopped = world.nodes.running().filter(({ machine, node }) => isStopped(machine.name, node.self.nodeId));
+      attempt.memories.push(...stopped.map((one) => ({ ...memoryOf(one), host: one.machine.name })));
+    }
+    const recovered = this.#recovered.get(keyOf(stored));
+    if (recovered === undefined && stored.isRecovered) void this.#judgeNew(attempt, stored);
+    else if (recovered && next.step === `recover: ${startNodes.title}`) {
+      served.poll();
+      if (served.sinceMs(recovered.id) === undefined) void this.#judgeFinishing(attempt, recovered);
+    }
+  }
+
+  /** The attempt has failed for lack of consent to a loss. A first recovery from undamaged disks loses nothing that it reads. */
+  async checkRefusal(attempt: RecoveryAttempt): Promise<void> {
+    const { world } = this.#deps;
+    const isFirst = this.#recovered.size === 0 && [...this.#fencers].every((name) => name === attempt.console.name);
+    if (!isFirst || world.hasDamagedLog) return;
+    const holdings = await this.#readableBy(attempt);
+    if (world.clients.acknowledged.some(({ key }) => holdings.some(({ keys }) => keys.has(key))))
+      world.story.fail('only a loss needs consent', 'a first recovery from undamaged disks is refused without it');
+  }
+
+  /** Whether a recovery has rightly left this write out of the generation, or out of one that preceded it. */
+  excuses(write: AcknowledgedWrite, generationId: string): boolean {
+    if (this.#started(generationId)?.keys.has(write.key)) return false;
+    const upTo = parseGenerationId(generationId).number;
+    const first = this.#inEffect().find(({ id, keys }) => {
+      const { number } = parseGenerationId(id);
+      return write.generation <= number && number <= upTo && id !== write.generationId && !keys.has(write.key);
+    });
+    return first !== undefined && !this.#wasBack(write, first);
+  }
+
+  /** Whether a recovery has cut the older hold off: it lacks slots of that hold's generation, or left that generation running. */
+  hasRolledBack(older: LockHold, newer: LockHold): boolean {
+    const { served, world } = this.#deps;
+    return this.#inEffect().some(({ id, seedSlot, keys, begunBy }) => {
+      const { number } = parseGenerationId(id);
+      if (number <= parseGenerationId(older.generationId).number) return false;
+      if (number > parseGenerationId(newer.generationId).number) return false;
+      return (
+        older.confirmedAtMs > begunBy.fromMs ||
+        seedSlot < served.decidedUpTo(older.generationId) ||
+        world.clients.acknowledged.some(
+          ({ generationId, key }) => generationId === older.generationId && !keys.has(key),
+        )
+      );
+    });
+  }
+
+  /** Those that have served, or whose set-aside data a restore may have served. */
+  #inEffect(): Recovered[] {
+    const { ids } = this.#deps.served;
+    const restored = ids.filter((id) => this.#started(id) === undefined);
+    return [...this.#recovered.values()]
+      .filter((one) => one !== null)
+      .filter((one) => one === this.#started(one.id))
+      .filter(({ id }) => ids.includes(id) || restored.some((other) => isLaterGeneration(other, id)));
+  }
+
+  /** The recovery from whose seed this generation's nodes have started. */
+  #started(generationId: string): Recovered | undefined {
+    const seedSha256 = this.#deps.served.seedSha256Of(generationId);
+    return this.#recovered.get(keyOf({ generationId, seedSha256 })) ?? undefined;
+  }
+
+  /** The lost majority served again, within the console's reach, well before the recovered data did. */
+  #wasBack({ atMs, nodeId, host }: AcknowledgedWrite, { id, last }: Recovered): boolean {
+    const toMs = this.#deps.served.sinceMs(id) ?? 0;
+    return (
+      last.nodeIds.includes(nodeId) &&
+      atMs > last.fromMs &&
+      atMs < toMs - UNNOTICED_MS &&
+      this.#deps.world.wasReachable(host, { fromMs: atMs, toMs })
+    );
+  }
+
+  async #judgeNew(attempt: RecoveryAttempt, stored: Stored): Promise<void> {
+    const { world, served, isGivenUp } = this.#deps;
+    const { generationId: id } = stored;
+    attempt.isJudged = true;
+    this.#recovered.set(keyOf(stored), null);
+    served.poll();
+    const seed = parseSnapshot(stored.readSeed());
+    const writes = [...world.clients.acknowledged];
+    const [keys, holdings] = await Promise.all([keysInSnapshot(seed), this.#readableBy(attempt)]);
+    const { clusterId, number } = parseGenerationId(id);
+    const missing = writes.filter((one) => !keys.has(one.key) && !isGivenUp(one, { clusterId, number: number - 1 }));
+    this.#checkKept(attempt, missing, holdings);
+    const { keepsUntilMs = 0 } = attempt;
+    if (keepsUntilMs > 0) world.story.count("checks of a report's date");
+    const early = missing.find((one) => one.atMs < keepsUntilMs && one.generation <= number && !this.excuses(one, id));
+    if (early !== undefined) {
+      const detail = `the report keeps all writes until ${inSeconds(keepsUntilMs)}, and the seed lacks one of ${inSeconds(early.atMs)}`;
+      world.story.fail('acknowledged writes are kept', detail);
+    }
+    this.#recovered.set(keyOf(stored), { id, seedSlot: seed.slot, keys, begunBy: attempt, last: attempt });
+  }
+
+  async #judgeFinishing(attempt: RecoveryAttempt, recovered: Recovered): Promise<void> {
+    const { world, isGivenUp } = this.#deps;
+    attempt.isJudged = true;
+    recovered.last = attempt;
+    world.story.count('checks of a finishing recovery');
+    const { clusterId, number } = parseGenerationId(recovered.id);
+    const missing = world.clients.acknowledged.filter(
+      (one) =>
+        one.atMs <= attempt.fromMs &&
+        !recovered.keys.has(one.key) &&
+        !isGivenUp(one, { clusterId, number: number - 1 }),
+    );
+    this.#checkKept(attempt, missing, await this.#readableBy(attempt));
+  }
+
+  #checkKept({ acceptsLoss }: RecoveryAttempt, missing: AcknowledgedWrite[], holdings: readonly Holding[]): void {
+    const { world, served } = this.#deps;
+    world.story.count('checks of what a recovery could read');
+    for (const { where, generationId, keys } of holdings) {
+      const lost = missing.filter((one) => keys.has(one.key) && !served.isSuperseded(generationId ?? one.generationId));
+      const [first] = lost;
+      if (first === undefined) continue;
+      if (acceptsLoss) return world.story.count('recoveries that drop readable writes with consent');
+      const detail = `a recovery needs no consent to drop ${lost.length} writes that are intact in ${where}; the first was acknowledged at ${inSeconds(first.atMs)} in generation ${first.generation}`;
+      return world.story.fail('acknowledged writes are kept', detail);
+    }
+  }
+
+  /** The disks that were reachable throughout the attempt, and the seed of an interrupted recovery of the same console. */
+  async #readableBy({ console, fromMs, earlier, nodeIds, memories }: RecoveryAttempt): Promise<Holding[]> {
+    const { world, served } = this.#deps;
+    const period = { fromMs: fromMs - CONNECTS_WITHIN_MS, toMs: world.scheduler.nowMs };
+    const hosts = world.hosts.all.filter(({ name }) => world.wasReachable(name, period));
+    const seeds =
+      earlier?.begunBy.console.name === console.name && served.sinceMs(earlier.id) === undefined
+        ? [{ where: 'the seed of an interrupted recovery', generationId: earlier.id, keys: earlier.keys }]
+        : [];
+    const disks = await Promise.all(hosts.map((host) => holdingsOn(host, nodeIds)));
+    return [...disks.flat(), ...memories.filter(({ host }) => world.wasReachable(host, period)), ...seeds];
+  }
+}
