@@ -1,8 +1,7 @@
 /** `npm run test:long [-- GROUP [OPTIONS]]`: what is too slow for every change. */
-import { randomInt } from 'node:crypto';
 import { Argument, Command } from 'commander';
 import { trials } from '../long/trials/trials.ts';
-import { SIMULATIONS, SIMULATOR } from './simulations.ts';
+import { drawFirstSeed, SIMULATIONS, SIMULATOR } from './simulations.ts';
 import { BUILD, runScript, say, testRun, VITEST } from './test-run.ts';
 
 interface Group {
@@ -10,7 +9,7 @@ interface Group {
   readonly scripts: readonly (readonly string[])[];
 }
 
-const firstSeed = randomInt(1e6, 1e9);
+const firstSeed = drawFirstSeed();
 
 const groups: Readonly<Record<string, Group>> = {
   seeds: {

@@ -1,13 +1,12 @@
 /** Everything that a release needs, with the quick stages first. */
 import { spawnSync } from 'node:child_process';
-import { randomInt } from 'node:crypto';
 import { goObstacle } from '../../bench/load/program.ts';
 import { root } from '../../fixtures/built.ts';
 import { hasReleased, PREVIOUS_RELEASE } from '../../fixtures/released-bundle.ts';
 import { modelObstacle } from '../../long/model/spin.ts';
 import { releaseFiles, systemFiles, testFiles } from '../groups.ts';
 import { resumeScript, resumeTestFiles } from '../results/resume.ts';
-import { SIMULATIONS, SIMULATOR } from '../simulations.ts';
+import { drawFirstSeed, FLEET_SIMULATION, SIMULATIONS, SIMULATOR } from '../simulations.ts';
 import { withEmptyHome } from '../test-run.ts';
 import type { Stage } from './verdict.ts';
 
@@ -42,13 +41,22 @@ function unitStage(): Stage {
   };
 }
 
+function freshSeedsScript({ words, seeds }: (typeof SIMULATIONS)[number]): string[] {
+  return [SIMULATOR, ...words, `--seed=${drawFirstSeed()}`, `--seeds=${Math.round(seeds * SEEDS_RATIO)}`];
+}
+
 function seedsStage(): Stage {
-  const firstSeed = randomInt(1e6, 1e9);
-  const scripts = SIMULATIONS.map(({ words, seeds }): [string, string[]] => [
-    ['seeds', ...words].join(' '),
-    [SIMULATOR, ...words, `--seed=${firstSeed}`, `--seeds=${Math.round(seeds * SEEDS_RATIO)}`],
+  const scripts = SIMULATIONS.filter((one) => one !== FLEET_SIMULATION).map((one): [string, string[]] => [
+    ['seeds', ...one.words].join(' '),
+    freshSeedsScript(one),
   ]);
-  return scriptStage('seeds', 'fresh seeds of both simulators', Object.fromEntries(scripts));
+  return scriptStage('seeds', "fresh seeds of the protocol's simulator", Object.fromEntries(scripts));
+}
+
+/** Its line in the verdict lists every seed that failed. The pinned seeds are system tests, and must pass all checks. */
+function fleetStage(): Stage {
+  const scripts = { 'seeds fleet': [...freshSeedsScript(FLEET_SIMULATION), '--safety'] };
+  return scriptStage('fleet', 'the safety checks of fresh seeds of the simulated fleet', scripts);
 }
 
 function modelStage(): Stage {
@@ -72,6 +80,7 @@ export const releaseStages = (): Stage[] => [
   systemStage('system', 'the test files of "npm run test:system"', systemFiles),
   systemStage('release', 'older releases, packages, third-party programs and the test tools', releaseFiles),
   seedsStage(),
+  fleetStage(),
   modelStage(),
   comparisonStage(),
 ];
