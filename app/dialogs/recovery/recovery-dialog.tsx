@@ -49,7 +49,7 @@ function RecoveryOf({ cluster: { clusterId, name, remedies }, onClose }: Cluster
             {found.account !== null && <AccountView account={found.account} />}
             <RefusalsAndWarnings {...found} />
             {found.refusals.length === 0 && <ChangeStepList runs={found.runs} />}
-            {found.refusals.length === 0 && found.savesMemory && !found.needsAcceptLoss && (
+            {found.refusals.length === 0 && found.savesMemory && (
               <CheckboxField
                 label="Continue even if writes that exist only in memory cannot be saved"
                 hint="A running node holds writes that are on none of the remaining disks. Synod tries to save them first, and by default stops the recovery if it cannot. If you continue instead, those writes are lost."
@@ -65,11 +65,11 @@ function RecoveryOf({ cluster: { clusterId, name, remedies }, onClose }: Cluster
         { shown: { nodes, consent, needsAcceptLoss, savesMemory, downgrade: acceptDowngrade }, confirmName, why },
       ) => {
         const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
-        const acceptLoss = needsAcceptLoss || (savesMemory && disksSuffice);
         return engineCalls.recoveries.run.call({
           ...order,
           survivors,
-          acceptLoss,
+          acceptLoss: needsAcceptLoss,
+          acceptMemoryLoss: savesMemory && disksSuffice,
           acceptDowngrade,
           consent,
           confirmName,

@@ -230,6 +230,7 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
         consent: preview.consent,
         // A user who has typed the name has also seen the warning.
         acceptLoss: given.acceptLoss === true || (preview.needsAcceptLoss && !hasConsent(given)),
+        acceptMemoryLoss: given.acceptLoss === true,
         why: given.why ?? null,
       });
       await followAndPrintOperation(given, client, started, { clusterId, preview });

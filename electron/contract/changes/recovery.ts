@@ -52,7 +52,7 @@ const recoveryPreviewSchema = changePreviewSchema.extend({
   losesAll: z.boolean(),
   /** The recovery requires `acceptLoss`, because of `losesAll` or because it cannot keep writes that it has read. */
   needsAcceptLoss: z.boolean(),
-  /** A running node has data in memory that no disk has. If saving that data fails, the recovery requires `acceptLoss`. */
+  /** A running node has data in memory that no disk has. If saving that data fails, the recovery requires `acceptMemoryLoss`. */
   savesMemory: z.boolean(),
   consent: recoveryConsentSchema,
 });
@@ -71,6 +71,8 @@ const recoveryRequestSchema = recoverySchema.extend({
   /** The cluster's name. */
   confirmName: z.string().max(100),
   acceptLoss: z.boolean().default(false),
+  /** Continue even if a node's memory cannot be saved. Missing: as `acceptLoss`. */
+  acceptMemoryLoss: z.boolean().optional(),
   /** The preview's consent. Without it, the state at the time of the call is accepted. */
   consent: recoveryConsentSchema.optional(),
   why: z.string().max(500).nullable(),

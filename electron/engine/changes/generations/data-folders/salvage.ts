@@ -30,7 +30,7 @@ export interface SurveyedDisk {
   /** A backup or a seed on this computer counts as a disk that has only a snapshot. For `copy`, see kept-inputs.ts. */
   readonly source:
     | RemoteDataFolder
-    | { readonly backup: string }
+    | { readonly backup: string; readonly node: string | null }
     | { readonly seed: string; readonly revisionBump: number }
     | { readonly copy: ReturnType<typeof downloadedFiles>; readonly node: string | null };
 }

@@ -46,7 +46,7 @@ export function dataLossReportOf(facts: Facts): DataLossReport {
   const unread = facts.nodes.flatMap(({ trouble, host }) => (trouble === null ? [] : host));
   const lostLabel = unread.length === 0 ? 'Certainly lost' : 'Possibly lost';
   const notRead = `The data on ${formatList(waiting)}. The recovery first installs a runtime there, then reads that data and uses it too. Until then, it is unknown which writes are kept.`;
-  const notKept = 'Some writes that may have been acknowledged are on the disks, but cannot be used.';
+  const notKept = 'Some writes that may have been acknowledged were read, but cannot be used.';
   const dropped = facts.dropped.length === 0 ? [] : [entry('Not kept', notKept, describeDropped(facts.dropped))];
   if (waiting.length > 0) {
     const read = chosenUpTo === 0 ? [] : [entry('Certainly chosen', describeChosen(facts))];
@@ -129,7 +129,7 @@ function describeLost({ lostSlots }: Figures, upTo: number, unread: readonly str
 function describeUnknown({ isComplete, knownUntilUnixMs }: Figures, nowUnixMs: number): string {
   if (isComplete) return 'Nothing: the disks that were read form a quorum, so no acknowledged write is lost.';
   if (knownUntilUnixMs === null)
-    return 'Any writes that the other nodes acknowledged after that are lost, and they may be of any age: no flight record shows when a node with this data had every acknowledged write.';
+    return 'Any writes that the other nodes acknowledged after that are lost, and they may be of any age: it is unknown when this data last had every acknowledged write.';
   const ago = formatDuration(Math.max(1000, roundDuration(nowUnixMs - knownUntilUnixMs)));
   return `Everything after ${formatZonedTime(knownUntilUnixMs)} (${ago} ago). All writes that were acknowledged before then are kept. Later writes that reached only the other nodes are lost.`;
 }

@@ -7,7 +7,9 @@ import type { SurvivingData } from './remains.ts';
 export function recoveryConsentOf(remains: SurvivingData, continues: boolean): DataLossConsent {
   const { generation, lostSlots, isComplete } = dataLossReportOf(remains);
   const away = remains.nodes.filter(({ trouble }) => trouble?.kind === 'away').map(({ member }) => member.nodeId);
-  const unused = remains.plan.unused.map(({ disk }) => disk.memberSlot).toSorted((a, b) => a - b);
+  const unused = remains.plan.unused
+    .flatMap(({ disk }) => ('on' in disk.source ? disk.memberSlot : []))
+    .toSorted((a, b) => a - b);
   const droppedSlots = countSlots(
     (continues ? remains.droppedByFinishing : remains.dropped).flatMap(({ slots }) => slots),
   );

@@ -12,7 +12,7 @@ const MAX_LISTED_RANGES = 5;
 const REASONS = {
   behindGap: 'an earlier write is damaged or missing on every disk that was read',
   divergentLog: 'that log differs from the log that is kept',
-  otherGeneration: 'they cannot be combined with the data that is kept, which is of another generation',
+  otherGeneration: 'they do not belong to the generation that is kept',
 } as const;
 
 /** One sentence for each source. */
@@ -27,7 +27,7 @@ export function describeDropped(dropped: Dropped): string[] {
 
 /** What the operator can do instead of accepting the loss. `away`: the hosts that did not answer. */
 export function adviceOnDropped(dropped: Dropped, away: readonly string[]): Advice {
-  const text = 'The recovery loses writes that may have been acknowledged. The old data stays on the hosts.';
+  const text = "The recovery loses writes that may have been acknowledged. The nodes' old data stays on their hosts.";
   if (dropped.some(({ why }) => why === 'divergentLog'))
     return advice(text, { kind: 'readRunbook', runbook: 'replicas-differ' });
   if (away.length === 0 || !dropped.some(({ why }) => why === 'behindGap')) return text;
@@ -38,5 +38,7 @@ export function adviceOnDropped(dropped: Dropped, away: readonly string[]): Advi
 function locationOf({ source }: SurveyedDisk): string {
   if ('on' in source) return `of ${source.on.member.name} on ${source.on.host.name}`;
   if ('copy' in source) return `that this console has copied from ${source.node ?? "a node's memory"}`;
-  return 'seed' in source ? 'of the snapshot that the current generation began with' : "of a node's memory";
+  return 'seed' in source
+    ? 'of the snapshot that the current generation began with'
+    : `in the memory of ${source.node ?? 'a node'}`;
 }

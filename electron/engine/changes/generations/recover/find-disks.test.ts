@@ -16,7 +16,7 @@ it.for([
     const facts = { home: '/home/ops' };
     const port = { connect() {}, read, gather: async () => ({ facts }) };
     const deps = { hosts: { get: () => ({ ...host, facts }) }, port };
-    const search = { cluster, signal: new AbortController().signal, withSetAside: false } as DiskSearchOptions;
+    const search = { cluster, signal: new AbortController().signal, since: 1 } as DiskSearchOptions;
     const found = await findNodeDisks(deps as unknown as ClusterContext, { ...member, dataFolder }, search);
     expect(found.trouble?.kind).toBe(trouble);
   },
@@ -35,7 +35,7 @@ it('finds the data in a home folder that has moved since the console last asked'
     }),
   };
   const deps = { hosts: { get: () => ({ ...host, facts }) }, port } as unknown as ClusterContext;
-  const search = { cluster, signal: new AbortController().signal, withSetAside: false } as DiskSearchOptions;
+  const search = { cluster, signal: new AbortController().signal, since: 1 } as DiskSearchOptions;
   expect((await findNodeDisks(deps, { ...member, dataFolder: null }, search)).unread).toEqual({
     generationId: member.clusterId,
   });

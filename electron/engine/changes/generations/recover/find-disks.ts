@@ -1,6 +1,9 @@
 /** Asks the hosts of a cluster what is left of each node. Changes nothing. */
 import { generationIdOf, parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
-import { oldGenerationFolder } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import {
+  OLD_GENERATION_PREFIX,
+  oldGenerationFolder,
+} from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { hasFolderScript } from '../../../hosts/port/probes.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
@@ -35,8 +38,8 @@ export interface SurveyedNode {
 
 export interface DiskSearchOptions extends RemoteReadOptions {
   readonly cluster: StoredCluster;
-  /** Also reads the set-aside data of other generations. The current generation's data is always read. */
-  readonly withSetAside: boolean;
+  /** The number of the oldest generation whose set-aside data is read. The data directory is always read. */
+  readonly since: number;
   readonly isRepeated?: true;
 }
 
@@ -48,14 +51,14 @@ export async function findNodeDisks(
   member: StoredMember,
   search: DiskSearchOptions,
 ): Promise<SurveyedNode> {
-  const { cluster, signal, withSetAside } = search;
+  const { cluster, signal, since } = search;
   let on: ConnectedNode | null = null;
   try {
     on = await connectToNodeHost(deps, { cluster, member }, signal);
     const { place, dataDir, login } = on;
     const { paths, isWritable, supersededBy, closed, withoutRuntime } = await deps.port.read(
       listDataFolders,
-      { place, dataDir, generation: generationOf(cluster), withSetAside },
+      { place, dataDir, generation: generationOf(cluster), withSetAside: since < generationOf(cluster) },
       { login, signal },
     );
     const unreadable = (text: string) => unreadableNode(deps, member, { kind: 'unreadable', text });
@@ -84,7 +87,9 @@ export async function findNodeDisks(
       return { member, host: on.host.name, trouble: null, isWritable, supersededBy, unread, disks: [] };
     }
     const disks: FolderDisk[] = [];
-    for (const path of paths) {
+    const aside = `${dataDir}/${OLD_GENERATION_PREFIX}`;
+    const isTooOld = (path: string) => path.startsWith(aside) && Number.parseInt(path.slice(aside.length), 10) < since;
+    for (const path of paths.filter((one) => !isTooOld(one))) {
       const source = { on, path };
       disks.push({ memberSlot: member.memberSlot, source, survey: await surveyDataFolder(deps, source, search) });
     }

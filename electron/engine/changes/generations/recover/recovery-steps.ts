@@ -102,12 +102,9 @@ export function newRecoverySteps(
         const salvaged = await buildSeed(work, remains());
         const { plan, origin, nodes } = remains();
         const away = nodes.flatMap(({ member, trouble }) => (trouble?.kind === 'away' ? member.nodeId : []));
-        next = {
-          nodeIds,
-          isComplete: plan.isComplete,
-          origin: { ...origin, away },
-          ...recoverySeedOf(salvaged, facts),
-        };
+        // Slots and ballots cannot tell the sides of divergent logs apart.
+        const from = plan.isOneSide ? {} : { origin: { ...origin, away } };
+        next = { nodeIds, isComplete: plan.isComplete, ...from, ...recoverySeedOf(salvaged, facts) };
         setKept(
           ` It has ${pluralize(salvaged.keys, 'key')} as of revision ${salvaged.revision}, and continues from revision ${next.revision}.`,
         );

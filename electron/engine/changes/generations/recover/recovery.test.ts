@@ -370,13 +370,17 @@ describe('the plan of a recovery', () => {
       claim: {},
       run: { step, signal: new AbortController().signal },
     } as unknown as ClusterStepContext;
-    const save = async (acceptLoss: boolean) => {
-      const { steps } = planOf({ ...alone, toRescue: alone.nodes[0]?.member ?? null }, { acceptLoss });
+    const save = async (acceptLoss: boolean, acceptMemoryLoss?: boolean) => {
+      const { steps } = planOf(
+        { ...alone, toRescue: alone.nodes[0]?.member ?? null },
+        { acceptLoss, acceptMemoryLoss },
+      );
       await steps[0]?.run(work);
       return steps.find(({ title }) => title.startsWith('Save'))?.run(work);
     };
     await expect(save(false)).rejects.toMatchObject({ failure: { kind: 'lossNotAccepted' } });
     await expect(save(true)).resolves.toBe(false);
+    await expect(save(true, false)).rejects.toMatchObject({ failure: { kind: 'lossNotAccepted' } });
   });
 
   it('goes on above the revision that a lost node was last seen at', () => {

@@ -30,7 +30,7 @@ import { newRecoverySteps, resumedRecoverySteps } from './recovery-steps.ts';
 import { recoveryCandidatesOf } from './remains.ts';
 import { type RecoveryVerdict, recoveryVerdictOf } from './verdict.ts';
 
-type Agreed = Pick<RecoveryRequest, 'survivors' | 'acceptLoss'>;
+type Agreed = Pick<RecoveryRequest, 'survivors' | 'acceptLoss' | 'acceptMemoryLoss'>;
 
 interface Order extends RecoveryPreviewRequest {
   /** Omitted for a preview. */
@@ -76,7 +76,7 @@ export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningDeps> = {
     const lost = facts.nodes
       .filter(({ trouble, member }) => trouble?.kind === 'away' && (member.isLeaving || !continues))
       .map(({ member }) => member);
-    const acceptLoss = agreed?.acceptLoss === true;
+    const acceptLoss = (agreed?.acceptMemoryLoss ?? agreed?.acceptLoss) === true;
     const { steps, outcome } = continues
       ? resumedRecoverySteps(facts, survivors)
       : newRecoverySteps(facts, { survivors, acceptLoss });
@@ -167,7 +167,7 @@ function whatIsNotAgreed(
     message: `${losses.join(' ')} Nothing was changed.`,
     nextStep: lacksData
       ? `Bring back a disk that has the missing data, or accept the loss${losesAll ? ' and restore a backup afterwards' : ''}.`
-      : 'Accept the loss. The data that is not kept stays on the hosts, and you can save it as a backup afterwards.',
+      : "Accept the loss. The nodes' old data stays on their hosts.",
   });
 }
 

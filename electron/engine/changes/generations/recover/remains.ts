@@ -6,8 +6,9 @@ import {
   parseGenerationId,
   isLaterGeneration,
 } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import type { SalvageSurvey } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
-import { isUnprovenGeneration } from '../../../state/store/pure/reseed-states.ts';
+import { newestServedGeneration } from '../../../monitoring/status/generations.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
 import { readBackup } from '../../backup/backup-file.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
@@ -56,27 +57,27 @@ export function recoveryCandidatesOf({ store }: ClusterContext, { clusterId }: S
 export async function findSurvivingData(
   deps: ClusterContext,
   cluster: StoredCluster,
-  look: SurvivorSearchOptions,
+  options: SurvivorSearchOptions,
 ): Promise<SurvivingData> {
-  const search = (asks: SurvivorSearchOptions['asks'], withSetAside: boolean) =>
+  const search = (asks: SurvivorSearchOptions['asks'], since: number) =>
     Promise.all(
       recoveryCandidatesOf(deps, cluster).map(async (member) =>
         asks(member)
-          ? findNodeDisks(deps, member, { ...look, cluster, withSetAside })
+          ? findNodeDisks(deps, member, { ...options, cluster, since })
           : unreadableNode(deps, member, { kind: 'away', text: 'no response' }),
       ),
     );
-  // Set-aside data is slow to read, and matters only if the current generation has not served or nothing is left of it.
-  const withSetAside = isUnprovenGeneration(cluster);
-  const nodes = await search(look.asks, withSetAside);
+  // Set-aside data is slow to read. If it is superseded, it matters only when nothing newer is left.
+  const since = newestServedGeneration(cluster, []);
+  const nodes = await search(options.asks, since);
   const answered = new Set(nodes.filter(({ trouble }) => trouble?.kind !== 'away').map(({ member }) => member.nodeId));
   const isHeard = ({ members }: ClusterStatus) => members.every(({ nodeId, fresh }) => fresh || !answered.has(nodeId));
-  const status = await awaitHostReports(deps.nodes, { ...cluster, signal: look.signal }, isHeard);
-  const found = await decideOn(deps, { cluster, status, nodes }, look);
-  if (withSetAside || !found.losesAll || generationOf(cluster) === 1) return found;
-  const again = await search(({ nodeId }) => answered.has(nodeId), true);
+  const status = await awaitHostReports(deps.nodes, { ...cluster, signal: options.signal }, isHeard);
+  const found = await withDecision(deps, { cluster, status, nodes }, options);
+  if (!found.losesAll || since === 1) return found;
+  const again = await search(({ nodeId }) => answered.has(nodeId), 1);
   const all = nodes.map((node, at) => (answered.has(node.member.nodeId) ? (again[at] ?? node) : node));
-  return decideOn(deps, { cluster, status, nodes: all }, look);
+  return withDecision(deps, { cluster, status, nodes: all }, options);
 }
 
 /** The time at which another console began a later generation and fenced these disks. null: no such generation is known. */
@@ -89,61 +90,86 @@ export function rivalGenerationSince({ cluster, nodes }: Pick<SurvivingData, 'cl
   return later.length === 0 ? null : Math.min(...later.map((id) => parseGenerationId(id).startedAtUnixMs));
 }
 
-type Found = Pick<SurvivingData, 'cluster' | 'nodes' | 'status'>;
+type Survey = Pick<SurvivingData, 'cluster' | 'nodes' | 'status'>;
 
-async function decideOn(deps: ClusterContext, found: Found, look: SurvivorSearchOptions): Promise<SurvivingData> {
+/** Adds the sources on this computer and in the nodes' memory, and decides. */
+async function withDecision(
+  deps: ClusterContext,
+  found: Survey,
+  options: SurvivorSearchOptions,
+): Promise<SurvivingData> {
   const { cluster, nodes, status } = found;
-  const sources = [...nodes.flatMap(({ disks }) => disks), ...(await sourcesOnThisComputer(deps, found))];
-  const ids = sources.flatMap(({ survey }) => survey.generationId ?? []);
+  const disks = nodes.flatMap((node) => node.disks);
+  const copies = await keptInputsIn(deps.seeds.inputsDir(cluster.clusterId));
+  const idsOf = (some: readonly SurveyedDisk[]) => some.flatMap(({ survey }) => survey.generationId ?? []);
   const unreadIds = nodes.flatMap(({ unread }) => unread?.generationId ?? []);
   const samples = status.members.flatMap(({ observation }) => observation?.sample ?? []);
-  const question = {
-    generations: knownGenerationsOf(cluster, { ids, unreadIds, samples, seed: deps.seeds.of(cluster) }),
-    first: firstConfigurationOf(deps, cluster),
-    without: nodes.flatMap(({ member }) => (look.without?.includes(member.nodeId) ? member.memberSlot : [])),
+  const evidence = { ids: idsOf([...disks, ...copies]), unreadIds, samples, seed: deps.seeds.of(cluster) };
+  const generations = knownGenerationsOf(cluster, evidence);
+  const sources = [
+    ...disks,
+    ...(await snapshotsOnThisComputer(deps, found)),
+    // The other copies are of generations that were abandoned.
+    ...copies.filter(({ survey }) => generations.some(({ id }) => id === survey.generationId)),
+  ];
+  const decideWith = (memory: readonly SurveyedDisk[]) =>
+    decideRecovery({
+      generations,
+      sources: [...sources, ...memory],
+      first: firstConfigurationOf(deps, cluster),
+      without: nodes.flatMap(({ member }) => (options.without?.includes(member.nodeId) ? member.memberSlot : [])),
+    });
+  const memory = options.isStopped ? [] : unsavedMemory(deps, found, decideWith([]));
+  const decision = decideWith(memory);
+  const rescued = memory.find((one) => one === decision.plan.base);
+  return {
+    ...found,
+    ...decision,
+    toRescue: nodes.find(({ member }) => member.memberSlot === rescued?.memberSlot)?.member ?? null,
+    isBehind: [...idsOf(disks), ...unreadIds].some((id) => isLaterGeneration(id, generationIdOf(cluster))),
   };
-  const isBehind = [...ids, ...unreadIds].some((id) => isLaterGeneration(id, generationIdOf(cluster)));
-  const stored = decideRecovery({ ...question, sources });
-  const { empty, upTo } = stored.plan;
-  const intactUpTo = stored.generation === generationOf(cluster) ? (empty[0]?.from ?? upTo + 1) - 1 : 0;
-  const running = look.isStopped ? [] : status.members.flatMap(({ sample }) => sample ?? []);
-  for (const { nodeId, appliedUpTo } of running.toSorted((a, b) => b.appliedUpTo - a.appliedUpTo)) {
-    if (appliedUpTo <= intactUpTo) break;
-    const node = nodes.find(({ member }) => member.nodeId === nodeId);
-    const memory = memoryOf(deps, found, { node, slot: appliedUpTo });
-    const decision = decideRecovery({ ...question, sources: [...sources, ...memory] });
-    if (node && memory.some((one) => one === decision.plan.base))
-      return { ...found, ...decision, isBehind, toRescue: node.member };
-  }
-  return { ...found, ...stored, isBehind, toRescue: null };
+}
+
+/** The running nodes that have executed slots whose chosen values may be on no other source. */
+function unsavedMemory(deps: ClusterContext, found: Survey, { generation, plan }: RecoveryDecision<SurveyedDisk>) {
+  const { cluster, nodes, status } = found;
+  return status.members.flatMap(({ nodeId, sample }) => {
+    if (sample === null) return [];
+    const [node, slot] = [nodes.find(({ member }) => member.nodeId === nodeId), sample.appliedUpTo];
+    // Another node's accepted value may be a deposed leader's. A node's own intact log has the values that it executed.
+    const hasExecuted = ({ isWhole, chosenUpTo, accepted }: SalvageSurvey) =>
+      isWhole && (accepted.at(-1)?.upTo ?? chosenUpTo) >= slot;
+    const isInOwnLog = node?.disks.some((disk) => hasExecuted(disk.survey) && plan.takes.has(disk));
+    const savedUpTo = isInOwnLog ? (plan.empty[0]?.from ?? plan.upTo + 1) - 1 : plan.chosenUpTo;
+    return generation === generationOf(cluster) && slot <= savedUpTo ? [] : memoryOf(deps, found, { node, slot });
+  });
 }
 
 /** Each of them may be the only copy of data that an interrupted recovery read from a node that is now lost. */
-async function sourcesOnThisComputer(deps: ClusterContext, found: Found): Promise<SurveyedDisk[]> {
+async function snapshotsOnThisComputer(deps: ClusterContext, found: Survey): Promise<SurveyedDisk[]> {
   const { cluster, nodes } = found;
   const [seed, rescued] = [await deps.seeds.here(cluster), rescuedStatePath(deps, cluster)];
   const saved = existsSync(rescued) ? await readBackup(rescued) : null;
   const node = nodes.find(({ member }) => saved !== null && 'nodeName' in saved && member.name === saved.nodeName);
   return [
     ...(seed ? [snapshotOnly(cluster, { seed: seed.path, revisionBump: seed.revisionBump }, seed.slot)] : []),
-    ...(saved ? memoryOf(deps, found, { node, slot: saved.slot }) : []),
-    ...(await keptInputsIn(deps.seeds.inputsDir(cluster.clusterId))),
+    ...(saved ? [memoryOf(deps, found, { node, slot: saved.slot })] : []),
   ];
 }
 
-/** If logs diverge, a node's memory is on the same side as its disk. Without that disk, it cannot be combined. */
+/** If logs diverge, a node's memory is on the side of its disk. Without that disk, it is taken to differ. */
 function memoryOf(
   deps: ClusterContext,
-  { cluster, nodes }: Found,
+  { cluster, nodes }: Survey,
   { node, slot }: { node: SurveyedNode | undefined; slot: number },
-): SurveyedDisk[] {
+): SurveyedDisk {
   const isCurrent = ({ survey }: SurveyedDisk) => survey.generationId === generationIdOf(cluster);
   const differs = ({ survey }: SurveyedDisk) => survey.differsAt !== undefined || survey.differsFrom?.length;
-  const own = node?.disks.find(isCurrent)?.survey;
-  if (own === undefined && nodes.some(({ disks }) => disks.filter(isCurrent).some(differs))) return [];
-  const { survey, source } = snapshotOnly(cluster, { backup: rescuedStatePath(deps, cluster) }, slot);
-  const side = { differsAt: own?.differsAt, differsFrom: own?.differsFrom };
-  return [{ memberSlot: node?.member.memberSlot ?? 0, source, survey: { ...survey, ...side } }];
+  const mayDiffer = nodes.some(({ disks }) => disks.filter(isCurrent).some(differs));
+  const { differsAt, differsFrom } = node?.disks.find(isCurrent)?.survey ?? { differsAt: mayDiffer ? slot : undefined };
+  const source = { backup: rescuedStatePath(deps, cluster), node: node?.member.name ?? null };
+  const { survey } = snapshotOnly(cluster, source, slot);
+  return { memberSlot: node?.member.memberSlot ?? 0, source, survey: { ...survey, differsAt, differsFrom } };
 }
 
 function snapshotOnly(cluster: StoredCluster, source: SurveyedDisk['source'], slot: number): SurveyedDisk {

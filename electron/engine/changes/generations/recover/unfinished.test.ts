@@ -96,7 +96,13 @@ describe('a recovery beside an interrupted one', () => {
 
   it('goes on with the returned majority if the host of one of its own nodes was emptied', () => {
     const back = { answer: [1, 2, 3, 4, 5], emptied: 2, more: 'kept' as const };
-    expect(routesOf(back)).toEqual(['abandonChange', ['n-1', 'n-2']]);
+    expect(routesOf(back)).toEqual([['n-1', 'n-2']]);
+    expect(routesOf({ ...back, without: ['n-1', 'n-2'] })).toBeNull();
+  });
+
+  it('goes on with a returned node that has more, if an accepted write prevents abandoning', () => {
+    const back = { answer: [1, 2, 3], served: 'maybe', more: 'kept' } as const;
+    expect(routesOf(back)).toEqual([['n-1', 'n-2']]);
     expect(routesOf({ ...back, without: ['n-1', 'n-2'] })).toBeNull();
   });
 
@@ -118,7 +124,6 @@ describe('a recovery beside an interrupted one', () => {
     ['it could not read either', { cluster: withAway('n-4'), unreadable: 3 }],
     ['has writes that no recovery can keep', { cluster: withAway('n-4'), more: 'lost' }],
     ['is back only after the first write', { served: 'yes' }],
-    ['is back when abandoning could lose a write', { served: 'maybe', more: 'kept' }],
     ['has nothing more, if abandoning may fail', { emptied: 2 }],
   ])('finishes it beside a node that %s', (_, situation) => {
     expect(routesOf({ answer: [1, 2, 3], ...situation })).toBeNull();

@@ -19,16 +19,17 @@ export function unfinishedReseedRefusals(facts: Facts, continues: boolean): Advi
   const said = [assessUnfinishedReseed({ ...status, cluster })?.said ?? []].flat();
   if (command !== undefined && unfinishedGenerationAdvice(cluster) !== null) {
     const isSame = isSameReseedCommand(command, { kind: 'recover', without: [...without] }) && stage !== 'abandoning';
-    // Allow a different recovery if the begun generation has lost a node: it then cannot be abandoned, and may be
-    // impossible to finish.
+    // Allow a different recovery if the begun generation has lost a node or accepted a write: it then cannot be
+    // abandoned, and may be impossible to finish.
     const hasLostNode = nodes.some((node) => !node.member.isLeaving && (isUnread(node) || !node.isWritable));
-    if (!isSame && !(stage === 'begun' && hasLostNode)) return said;
+    const isStuck = hasLostNode || (command.kind === 'recover' && facts.served === 'maybe');
+    if (!isSame && !(stage === 'begun' && isStuck)) return said;
   }
   const canBePutBack = ({ member, trouble, isWritable }: SurveyedNode) =>
     nodesAwaitingDataRollback(cluster).includes(member.nodeId) && trouble === null && isWritable;
   if (nodes.some(canBePutBack)) return said;
   if (facts.served === 'yes') return [];
-  if (continues) return returned(facts);
+  if (continues) return refusalsToFinish(facts);
   // The generation cannot be abandoned without its lost node, and its other nodes must not replace a serving cluster.
   const goesOn = ({ member, trouble, isWritable }: SurveyedNode) =>
     !member.isLeaving && !trouble && isWritable && !without.includes(member.nodeId);
@@ -40,23 +41,27 @@ export function unfinishedReseedRefusals(facts: Facts, continues: boolean): Advi
  * Refuses to finish the recovery if former members have returned, and there is a way to keep their writes. If there is
  * none, the recovery is finished, and what that drops must be accepted.
  */
-function returned(facts: Facts): Advice[] {
+function refusalsToFinish(facts: Facts): Advice[] {
   const { cluster, nodes, serving, served } = facts;
   const former = nodes.filter(({ member }) => member.former?.hasStoodDown === false);
   const drops = (dropped: Facts['dropped'], { disks }: SurveyedNode) =>
     dropped.some(({ source }) => disks.includes(source));
   const hasMore = (node: SurveyedNode) =>
     serving.includes(node.member.name) || (drops(facts.droppedByFinishing, node) && !drops(facts.dropped, node));
-  const back = former.filter((node) => hasMore(node) || (node.trouble?.kind !== 'away' && wasAway(cluster, node)));
-  const abandon = [describeBack(back), abandonRecoveryAdvice(cluster.name)];
-  const unread = unreadMembers(facts);
-  if (unread.length === 0) return back.length > 0 && served === 'no' ? [joinAdvice(abandon)] : [];
-  const doubt = `Abandoning may fail, because no data from ${formatList(unread)} was found. In that case, there is one alternative.`;
-  return back.some(hasMore) ? [joinAdvice([...abandon, doubt, withoutMembers(facts)])] : [];
+  const back = former.filter(
+    (node) => hasMore(node) || (node.trouble?.kind !== 'away' && wasAwayForSeed(cluster, node)),
+  );
+  if (back.length > 0 && served === 'no' && unreadMembers(facts).length === 0)
+    return [joinAdvice([describeBack(back), abandonRecoveryAdvice(cluster.name)])];
+  const canReplace = back.some((node) => hasMore(node) && (node.isWritable || node.trouble !== null));
+  return canReplace ? [joinAdvice([describeBack(back), withoutMembers(facts)])] : [];
 }
 
 /** Without the seed's origin, only a node that was fenced and can be read is taken to have been there. */
-function wasAway({ beginnings, order }: Facts['cluster'], { member: { nodeId }, trouble }: SurveyedNode): boolean {
+function wasAwayForSeed(
+  { beginnings, order }: Facts['cluster'],
+  { member: { nodeId }, trouble }: SurveyedNode,
+): boolean {
   const isFenced = order?.fenced.some((one) => one.nodeId === nodeId);
   return beginnings?.at(-1)?.origin?.away.includes(nodeId) ?? (!isFenced || trouble !== null);
 }

@@ -53,7 +53,7 @@ export function planGenerationRollback(order: StoredReseedRequest): {
     {
       title: 'End the order',
       risk: 'none',
-      async run({ deps: { store, seeds }, cluster: { clusterId } }) {
+      run({ deps: { store }, cluster: { clusterId } }) {
         const ended = withAbandonEnded(
           store.cluster(clusterId),
           order,
@@ -64,8 +64,6 @@ export function planGenerationRollback(order: StoredReseedRequest): {
           store.listUnfinishedChanges(clusterId).filter((one) => !one.order?.command),
         );
         store.putCluster(ended);
-        // Every disk that was read is in place again.
-        if (ended.order === undefined) await seeds.discardInputs(clusterId);
       },
     },
   ];

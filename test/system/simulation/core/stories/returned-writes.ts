@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
 import { OPERATION_LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/cluster-record/lock-file.ts';
+import { until } from '../../../../fixtures/until.ts';
 import { LOG_FILE } from '../../../../simulation/fleet/node/log-file.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
@@ -13,9 +14,16 @@ const inputsDir = ({ stateDir, clusterId }: Desk) => join(stateDir, 'clusters', 
 const previewAt = ({ calls, clusterId }: Desk, without: string[] = []) =>
   calls.recoveries.preview({ clusterId, without });
 
-async function lead(ann: Desk, host: number): Promise<void> {
-  const { nodeId: target } = await ann.nodeOn(host);
+/** Node 1 is switched off with six proposals that are not chosen. The others then write "late" in one of these slots. */
+async function depose(ann: Desk, stage: Stage): Promise<void> {
+  const { nodeId: target } = await ann.nodeOn(1);
   await ann.done(ann.calls.actions.run({ kind: 'failover', clusterId: ann.clusterId, target }));
+  await stage.put(1, 'early');
+  stage.powerOff(2, 3);
+  await Promise.allSettled([1, 2, 3, 4, 5, 6].map((at) => stage.client(1).put(`unchosen ${at}`, 'new')));
+  stage.powerOff(1);
+  stage.powerOn(2, 3);
+  await stage.put(2, 'late');
 }
 
 /** Returns a function that boots the host with an early record of its log lost. */
@@ -68,15 +76,36 @@ story('a recovery drops the writes behind a lost record only if that loss is acc
   expect(await stage.get(1, 'late')).toBeNull();
 });
 
+story("a recovery prefers a node's memory to a deposed leader's longer log", async (ann, stage) => {
+  const { dataDir } = stage.place.node((await ann.nodeOn(2)).nodeId);
+  await depose(ann, stage);
+  await ann.view(({ nodes }) => nodes.filter(({ sample }) => sample?.keys === 2).length === 2);
+  stage.powerOff(3);
+  // The node would end at its next write.
+  await ann.view(({ hasLostMajority }) => hasLostMajority === true);
+  stage.host(2).files.remove(`${dataDir}/${LOG_FILE}`);
+  stage.powerOn(1);
+  stage.host(1).services.powerOff();
+  await ann.reopen();
+  expect((await previewAt(ann)).savesMemory).toBe(true);
+  await ann.done(ann.recover());
+  await expectBoth(stage, 1);
+});
+
+story("an abandoned recovery's copy is deleted only when the cluster serves", async (ann, stage) => {
+  await leaveBehind(ann, stage);
+  await ann.killedAt('Begin the generation', ann.recover());
+  await ann.done(ann.abandon());
+  await ann.reopen();
+  expect(existsSync(inputsDir(ann))).toBe(true);
+  stage.powerOn(2, 3);
+  await ann.whole();
+  await until('the copy is deleted', () => !existsSync(inputsDir(ann)));
+});
+
 describe('after the node of an interrupted recovery is lost, the next recovery', () => {
   story("keeps a chosen write in place of a deposed leader's proposals", async (ann, stage) => {
-    await lead(ann, 1);
-    await stage.put(1, 'early');
-    stage.powerOff(2, 3);
-    await Promise.allSettled([1, 2, 3, 4, 5, 6].map((at) => stage.client(1).put(`unchosen ${at}`, 'new')));
-    stage.powerOff(1);
-    stage.powerOn(2, 3);
-    await stage.put(2, 'late');
+    await depose(ann, stage);
     stage.powerOff(2, 3);
     stage.powerOn(1);
     await ann.reopen();
@@ -172,7 +201,7 @@ story('a former member that returns with writes replaces recovered nodes that la
   await ann.reopen();
   await ann.view(({ quorum }) => quorum.working === 2);
   const { remedies } = await previewAt(ann);
-  expect(remedies).toMatchObject([{ kind: 'abandonChange' }, { command: { without: members } }]);
+  expect(remedies).toMatchObject([{ command: { without: members } }]);
   await ann.done(ann.recover({ without: members }));
   expect(stage.nodes.running().map((process) => process.valueOf('late') !== null)).toEqual([true]);
 });

@@ -64,7 +64,7 @@ export interface RecoveryDecision<Source> {
   readonly dropped: readonly DroppedValues<Source>[];
   /** What is dropped if the current generation only continues, with the seed and the logs that it has. */
   readonly droppedByFinishing: readonly DroppedValues<Source>[];
-  /** None of the writes of the newest generation that has served is left. */
+  /** Nothing is left of what was last restored, or written to the newest generation that has served. */
   readonly losesAll: boolean;
   /** Whether the current generation has served. */
   readonly served: ServedState;
@@ -83,10 +83,11 @@ export function decideRecovery<Source extends RecoverySource>(
   const current = all.at(-1) as Candidate<Source>;
   const hasData = ({ plan, isUnread }: Candidate<Source>) => plan.upTo > 0 || isUnread === true;
   const newestWithData = all.findLastIndex(hasData);
-  const floor = all.findLastIndex(({ served }, at) => at === 0 || (served === 'yes' && at <= newestWithData));
-  const open = all.slice(floor);
-  const restoredAt = open.findLastIndex((one) => one.isRestore && hasData(one));
-  const candidates = open.slice(Math.max(0, restoredAt)).filter(hasData);
+  // A generation that has served supersedes the earlier ones, unless nothing is left of it and its successors.
+  const open = all.slice(all.findLastIndex(({ served }, at) => at === 0 || (served === 'yes' && at <= newestWithData)));
+  const restoredAt = open.findLastIndex(({ isRestore }) => isRestore);
+  const sinceRestore = open.slice(Math.max(0, restoredAt)).filter(hasData);
+  const candidates = sinceRestore.length > 0 ? sinceRestore : open.filter(hasData);
   const droppedBy = (kept: Candidate<Source>) =>
     droppedValues(kept, { ...question, all, oldest: open[0]?.number ?? 1 });
 
@@ -97,18 +98,18 @@ export function decideRecovery<Source extends RecoverySource>(
       (a, b) => Math.sign(a.dropped.length) - Math.sign(b.dropped.length) || b.kept.plan.upTo - a.kept.plan.upTo,
     );
   const { id, number, disks, plan, seed, served, isUnread } = best.kept;
-  const newestServed = all.findLast((one) => one.served === 'yes')?.number ?? 1;
+  const wanted = all.findLast((one) => one.served === 'yes' || one.isRestore)?.number ?? 1;
   const hasNoWrites = plan.upTo <= (number > 1 && served === 'yes' ? seed.slot : 0) && !isUnread;
   return {
     generation: number,
     disks,
-    // A generation that has not served lacks whatever its seed lacks, and `first` is only the current one's.
+    // Only the current generation's quorum is known, and it says nothing about what an unused seed lacks.
     plan: { ...plan, isComplete: plan.isComplete && best.kept === current && served === 'yes' },
     origin: { generationId: id, values: valuesOfPlan(plan) },
     dropped: best.dropped,
     droppedByFinishing:
       current.served === 'yes' ? [] : droppedBy(current).filter(({ source }) => !current.disks.includes(source)),
-    losesAll: number < newestServed || hasNoWrites,
+    losesAll: number < wanted || hasNoWrites,
     served: current.served,
   };
 }
@@ -149,7 +150,9 @@ function droppedValues<Source extends RecoverySource>(
     // Equal slots and ballots prove nothing about a log that differs.
     const proof = accountedFor.filter((one) => !isDivergent(source) || one.generationId !== generationId);
     const slots = valuesNotIn(held, proof);
-    const why = isDivergent(source) ? 'divergentLog' : generationId === kept.id ? 'behindGap' : 'otherGeneration';
+    const logEnd = all.find(({ id }) => id === generationId)?.plan.upTo ?? Infinity;
+    const isBehindGap = slots.some(({ upTo }) => upTo > logEnd);
+    const why = isDivergent(source) ? 'divergentLog' : isBehindGap ? 'behindGap' : 'otherGeneration';
     return slots.length === 0 ? [] : [{ source, slots, why }];
   });
 }

@@ -39,10 +39,10 @@ export function valuesNotIn(values: readonly HeldValues[], others: readonly Held
     }
     if (from <= upTo) missing.push({ from, upTo });
   }
-  return joined(missing);
+  return mergeRanges(missing);
 }
 
-function joined(ranges: readonly SlotRange[]): SlotRange[] {
+function mergeRanges(ranges: readonly SlotRange[]): SlotRange[] {
   const result: SlotRange[] = [];
   for (const range of ranges.toSorted((a, b) => a.from - b.from)) {
     const last = result.at(-1);
