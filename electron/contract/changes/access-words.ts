@@ -20,8 +20,8 @@ export function describePermission({ right, scope }: Permission): string {
   return `${accessRightLabels[right]} ${describeKeyScope(scope)}`;
 }
 
-export function loginMethodLabel(hasPassword: boolean | null): string {
-  return hasPassword === null ? 'unknown' : hasPassword ? 'password or certificate' : 'certificate only';
+export function loginMethodLabel(hasPassword: boolean): string {
+  return hasPassword ? 'password or certificate' : 'certificate only';
 }
 
 export const callerVerdictLabels: Record<AffectedCaller['verdict'], string> = {

@@ -34,8 +34,8 @@ const accessStateSchema = z.object({
   /** The node that answered. */
   node: nameSchema,
   isEnabled: z.boolean(),
-  /** `hasPassword` false: the user can only use a certificate. null: a node of an earlier release does not tell. */
-  users: z.array(z.object({ name: z.string(), hasPassword: z.boolean().nullable(), roles: z.array(z.string()) })),
+  /** `hasPassword` false: the user can only use a certificate. */
+  users: z.array(z.object({ name: z.string(), hasPassword: z.boolean(), roles: z.array(z.string()) })),
   roles: z.array(z.object({ name: z.string(), permissions: z.array(storedPermissionSchema) })),
 });
 export type AccessState = z.infer<typeof accessStateSchema>;

@@ -6,7 +6,11 @@ import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { RevisionSpans } from '../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import type { KeyValue } from '../../../cluster-node/shared/contract/etcd/kv.ts';
-import { CompactionRequest, type RequestOp } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
+import {
+  CompactionRequest,
+  LeaseRevokeRequest,
+  type RequestOp,
+} from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { runKeyUndo } from '../../../electron/contract/changes/kv/key-undo.ts';
 import { deleteOp, putOp } from '../../../electron/engine/changes/kv/guarded-change.ts';
 import { DEFAULT_ETCD_TIMEOUTS, EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
@@ -143,7 +147,7 @@ async function clientAction(
   if (action === 'delete' || action === 'putAndDelete') await marked(del(key));
   if (action !== 'leaseAndRevoke') return;
   watcher.revoked.add(lease);
-  await client.revokeLease(lease);
+  await call(random.pick(site.routes), 'Lease/LeaseRevoke', LeaseRevokeRequest.encode({ ID: lease }).finish());
 }
 
 const restarting = new Set<object>();
@@ -161,9 +165,14 @@ async function changeLeader({ cluster }: Site, random: Random): Promise<void> {
 }
 
 async function compact({ routes }: Site, revision: number): Promise<void> {
-  const channel = EtcdClient.openChannel(routes[0] as Site['routes'][number], DEFAULT_ETCD_TIMEOUTS);
   const request = CompactionRequest.encode({ revision: BigInt(revision), physical: false }).finish();
-  await channel.unary('/etcdserverpb.KV/Compact', request).finally(() => channel.close());
+  await call(routes[0] as Site['routes'][number], 'KV/Compact', request);
+}
+
+/** For the methods of etcd that the engine's client lacks. */
+async function call(route: Site['routes'][number], method: string, request: Uint8Array): Promise<void> {
+  const channel = EtcdClient.openChannel(route, DEFAULT_ETCD_TIMEOUTS);
+  await channel.unary(`/etcdserverpb.${method}`, request).finally(() => channel.close());
 }
 
 /** Clients write the marker in each transaction. Every other revision is a revocation, or the undo's. */

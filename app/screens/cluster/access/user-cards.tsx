@@ -44,9 +44,7 @@ export function UsersCard({
         <div className="flex items-center gap-3">
           <div className="min-w-0 flex-1">
             <Name text={user} />
-            <p className="text-xs text-dim">
-              {hasPassword === null ? 'password status unknown' : loginMethodLabel(hasPassword)}
-            </p>
+            <p className="text-xs text-dim">{loginMethodLabel(hasPassword)}</p>
           </div>
           <div className="flex min-w-0 flex-1 flex-wrap justify-end gap-1">
             {roles.length === 0 && <span className="text-xs text-faint">no role</span>}

@@ -17,28 +17,27 @@ export type WriteIfUnchangedResult = z.infer<typeof writeIfUnchangedCall.answer>
 
 /**
  * Revokes a bounded number of a client's leases, and only what a preview has covered. Only the leader accepts it.
- * Older consoles and nodes omit the optional fields, and the corresponding checks are then skipped.
  */
 export const revokeClientLeasesCall = {
   path: '/synod.Console/RevokeGranted',
   request: leaseGrantorFilterSchema.extend({
-    generation: count.optional(),
+    generation: count,
     /** Leases that were granted after this slot stay. */
     grantedUpTo: count,
     /** Leases that gained a key after this revision stay. */
-    attachedUpTo: count.optional(),
+    attachedUpTo: count,
     /** The maximum number of leases that may match. */
     total: count,
     /** Leases whose grantor was unknown during the preview. */
-    unattributed: count.optional(),
+    unattributed: count,
   }),
   answer: z.object({
     revoked: count,
     isComplete: z.boolean(),
     /** Nothing was revoked, because the generation differs or more than `total` leases match. */
-    isOutdated: z.boolean().optional(),
+    isOutdated: z.boolean(),
     /** Leases that stay because they gained a key. Exact only if `isComplete`. */
-    spared: count.optional(),
+    spared: count,
     /** The client's leases that still exist, including those granted after `grantedUpTo`. */
     remaining: count,
     /** Leases whose grantor this node does not know. */

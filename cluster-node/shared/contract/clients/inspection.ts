@@ -203,8 +203,8 @@ export const inspectionCalls = {
     }),
     /** If there are `writes`, `next` is the key of the first write, so that the next page reads those keys back. */
     answer: scanned.pick({ next: true }).extend({
-      /** `writes` are right for keys that have not changed since this revision. Missing: the node runs 0.4.0. */
-      revision: count.optional(),
+      /** `writes` are right for keys that have not changed since this revision. */
+      revision: count,
       /** Counts the keys before `next`. While writing, a key restored since the preview keeps its previewed outcome. */
       tallies: undoCountsSchema,
       /** The common prefix of the counted keys. null: there are none. */
@@ -234,9 +234,9 @@ export const inspectionCalls = {
     request: reading.extend(leaseGrantorFilterSchema.shape),
     answer: z.object({
       grantedUpTo: count,
-      /** The revision at `grantedUpTo`. Older nodes omit it and the generation. */
-      attachedUpTo: count.optional(),
-      generation: count.optional(),
+      /** The revision at `grantedUpTo`. */
+      attachedUpTo: count,
+      generation: count,
       /** Every client that matches, by its number of leases, descending. */
       grantors: z.array(z.object({ name: z.string(), leases: count })),
       keyCount: count,
@@ -270,13 +270,7 @@ export const inspectionCalls = {
   /** Lists leases in the order of their grants. `text` must occur in the id or a key. `lease` selects one lease. */
   Leases: {
     request: window.extend({ lease: leaseIdSchema.nullable(), keysUpTo: count.max(500) }),
-    /** Nodes that lack the `RevokeUnchanged` call omit the generation. */
-    answer: z.object({
-      revision: count,
-      generation: count.optional(),
-      total: count,
-      leases: z.array(listedLeaseSchema),
-    }),
+    answer: z.object({ revision: count, generation: count, total: count, leases: z.array(listedLeaseSchema) }),
   },
   /**
    * Lists locks by name. `text` must occur in the name, or equal it if `isWholeName`. `lease` selects the locks that

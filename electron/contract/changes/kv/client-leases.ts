@@ -16,7 +16,7 @@ const questionSchema = leaseGrantorFilterSchema.extend({ clusterId: clusterIdSch
 export type LeaseRevocationRequest = z.infer<typeof questionSchema>;
 
 /** The consent: what the preview covered, and how many leases had an unknown grantor. */
-const planSchema = revokeClientLeasesCall.request.extend({ unattributed: count.optional() });
+const planSchema = revokeClientLeasesCall.request;
 
 const revocationPreviewSchema = changePreviewSchema.extend({
   plan: planSchema,

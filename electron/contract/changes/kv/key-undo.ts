@@ -60,8 +60,6 @@ const undoPlanSchema = z.object({
   seen: revisionSchema,
   /** The number of keys that the preview found to write. */
   total: count,
-  /** False: the preview warned of the weaker guarantee of older nodes. Missing: use whatever the node supports. */
-  isAtomic: z.boolean().optional(),
 });
 export type KeyUndoPlan = z.infer<typeof undoPlanSchema>;
 
@@ -92,8 +90,6 @@ const undoProgressSchema = z.object({
   revisions: revisionSpansSchema,
   /** Revisions that count as part of this undo if their remaining keys also turn out to be restored by it. */
   undecided: inspectionCalls.Undo.answer.shape.undoneAt,
-  /** The revision of the last transaction. null: there was none, or the undo is complete. */
-  wroteAt: revisionSchema.nullable(),
   /** The size of the next transaction. */
   pageBytes: count.max(MAX_INSPECTION_PAGE_BYTES),
   /** The undo's progress, in a sentence. */

@@ -48,8 +48,8 @@ const leaseReadSchema = kvReadResultSchema.extend({
   found: listedLeaseSchema.nullable(),
   /** The locks that the lease holds or waits for. */
   locks: z.array(listedLockSchema),
-  /** What revoking the lease would do, in sentences. `plan` is missing for nodes before 0.6.0, which cannot check it. */
-  revocation: z.object({ runs: z.array(z.string()), warnings: z.array(z.string()), plan: planSchema.optional() }),
+  /** What revoking the lease would do, in sentences. */
+  revocation: z.object({ runs: z.array(z.string()), warnings: z.array(z.string()), plan: planSchema }),
 });
 export type LeaseReadResult = z.infer<typeof leaseReadSchema>;
 
@@ -57,8 +57,8 @@ const leaseRevokeSchema = keyWriteRequestSchema.omit({ key: true }).extend({
   lease: leaseIdSchema,
   /** Must repeat the id. */
   confirmLease: z.string(),
-  /** The preview's plan. Without it, the lease is revoked whatever keys it has. */
-  plan: planSchema.optional(),
+  /** The preview's plan. */
+  plan: planSchema,
 });
 export type RevokeLeaseRequest = z.infer<typeof leaseRevokeSchema>;
 

@@ -10,15 +10,9 @@ import { listCertificates } from './certificate-list.ts';
 const os = implement(accessCalls);
 
 export function accessHandlers(deps: LiveFleetContext & KvDeps) {
-  const { store, keysOf, observations, clock } = deps;
-  // With the CA key, the console can sign itself a root certificate. Otherwise it needs the nodes' local socket. That
-  // socket came in the same release as `sample.certificates`, so check for that field.
-  const staysRoot = async (clusterId: string) =>
-    (await keysOf(clusterId).authorityHere()).pair !== null ||
-    store.listMembers(clusterId).every(({ nodeId }) => observations.node(nodeId)?.sample?.certificates !== undefined);
+  const { store, keysOf, clock } = deps;
   const access: AccessControlDeps = {
     ...deps,
-    staysRoot,
     trafficOf: (question) => fetchClientTraffic(clientListsDependenciesOf(deps), question),
   };
   return os.router({

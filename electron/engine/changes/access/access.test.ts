@@ -6,8 +6,6 @@ import { partsFor } from '../../../../test/fixtures/fake-engine/keys.ts';
 import type { AccessChange, Permission } from '../../../contract/changes/access.ts';
 import type { AuditEntry } from '../../../contract/state/audit.ts';
 import type { ClientTrafficReport } from '../../../contract/monitoring/clients.ts';
-import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
-import { EtcdClient } from '../../hosts/etcd/client.ts';
 import { type AccessControlDeps, applyAccessChange, getAccessState, previewAccessChange } from './access.ts';
 
 const clusterId = 'c-aaaaaaaa';
@@ -43,15 +41,14 @@ const traffic: ClientTrafficReport = {
 let node: SingleMachinePort;
 let access: AccessControlDeps;
 let audit: Partial<AuditEntry>[];
-let staysRoot: boolean;
 let close: () => Promise<void>;
 
 beforeEach(async () => {
-  [node, audit, staysRoot] = [new SingleMachinePort(), [], true];
+  [node, audit] = [new SingleMachinePort(), []];
   const served = await partsFor(node, (entry) => audit.push(entry));
   ({ close } = served);
   const trafficOf = () => Promise.resolve(traffic);
-  access = { ...served.deps, trafficOf, staysRoot: () => Promise.resolve(staysRoot), clock: () => 4e6 };
+  access = { ...served.deps, trafficOf, clock: () => 4e6 };
 });
 afterEach(async () => {
   vi.restoreAllMocks();
@@ -67,7 +64,7 @@ async function addUser(user: string, permissions: Permission[]): Promise<void> {
   await make({ kind: 'userAdd', user, hasPassword: false, roles: [user] });
 }
 
-it('reads back each kind of permission as it was given, also from a node of an earlier release', async () => {
+it('reads back each kind of permission as it was given', async () => {
   const permissions: Permission[] = [
     below('', 'read'),
     below('a/', 'write'),
@@ -80,10 +77,6 @@ it('reads back each kind of permission as it was given, also from a node of an e
     users: [{ name: 'app', hasPassword: false, roles: ['app'] }],
     roles: [{ permissions }],
   });
-  vi.spyOn(EtcdClient.prototype, 'inspect').mockRejectedValue(
-    new EtcdCallError('refused', 'unknown method', { refusal: 'unknownMethod' }),
-  );
-  expect(await state()).toMatchObject({ users: [{ hasPassword: null, roles: ['app'] }], roles: [{ permissions }] });
   for (const { scope } of permissions) await make({ kind: 'roleRevoke', role: 'app', scope });
   expect((await state()).roles).toEqual([{ name: 'app', permissions: [] }]);
 });
@@ -105,11 +98,7 @@ it('says who would be refused, and what it does not know, without changing anyth
   expect(await state()).toMatchObject({ isEnabled: false, users: { length: 3 } });
 });
 
-it('does not turn authentication on if that would lock the console out', async () => {
-  staysRoot = false;
-  await expect(make(enable)).rejects.toThrow(/would lock itself out/);
-  expect(node.machine.admin.isUsed).toBe(false);
-  staysRoot = true;
+it('adds the user root when it turns authentication on', async () => {
   await make(enable);
   expect(node.machine.admin.auth.content()).toMatchObject({
     isEnabled: true,

@@ -12,14 +12,12 @@ import { newId } from '../../state/store/ids.ts';
 import { askNodes, type NodesToAsk } from '../kv/ask-nodes.ts';
 import type { KvDeps } from '../kv/nodes-to-ask.ts';
 import { findAffectedCallers } from './callers.ts';
-import { type AccessPlan, planAccessChange } from './plan.ts';
+import { planAccessChange } from './plan.ts';
 import { type AccessRules, readAccessRules } from './read-access.ts';
 import type { AccessStep } from './steps.ts';
 
 export interface AccessControlDeps extends KvDeps {
   readonly trafficOf: (question: ClientTrafficQuery) => Promise<ClientTrafficReport>;
-  /** Whether this console has root's rights on every node once authentication is on. */
-  readonly staysRoot: (clusterId: string) => Promise<boolean>;
   readonly clock: () => number;
 }
 
@@ -37,9 +35,9 @@ export async function previewAccessChange(
   deps: AccessControlDeps,
   question: AccessPreviewRequest,
 ): Promise<AccessPreview> {
-  const { plan, before, remedies } = await planAccess(deps, question);
+  const { plan, before } = await planAccess(deps, question);
   const { title, steps, refusals, warnings } = plan;
-  const shown = { title, runs: steps.map(({ text }) => text), refusals: [...refusals], remedies };
+  const shown = { title, runs: steps.map(({ text }) => text), refusals: [...refusals] };
   const after = steps.reduce((rules: AccessRules, step) => step.after(rules), before);
   const concernsNobody =
     refusals.length > 0 || steps.length === 0 || !after.isEnabled || question.change.kind === 'roleAdd';
@@ -52,11 +50,11 @@ export async function applyAccessChange(
   deps: AccessControlDeps,
   order: AccessChangeRequest,
 ): Promise<{ outcome: string }> {
-  const { plan, nodes, remedies } = await planAccess(deps, order);
+  const { plan, nodes } = await planAccess(deps, order);
   const { title, steps, refusals } = plan;
   if (refusals.length > 0) {
     const nextStep = 'Nothing was changed. Fix the problem, then try again.';
-    throw new FailureError({ kind: 'refused', message: refusals.join(' '), nextStep, remedies });
+    throw new FailureError({ kind: 'refused', message: refusals.join(' '), nextStep });
   }
   if (steps.length === 0) return { outcome: 'This is already the case. Nothing was changed.' };
   const about = { operationId: newId('a'), kind: order.change.kind, title, why: order.why, plan: null };
@@ -73,13 +71,7 @@ export async function applyAccessChange(
 async function planAccess(deps: AccessControlDeps, { clusterId, change }: AccessPreviewRequest) {
   const nodes = await deps.nodesFor({ clusterId });
   const before = await stateOf(nodes, false);
-  const plan: AccessPlan = planAccessChange(before, change);
-  if (change.kind !== 'authEnable' || before.isEnabled || (await deps.staysRoot(clusterId)))
-    return { nodes, before, plan, remedies: undefined };
-  const lockedOut =
-    'This console would lock itself out: it lacks the CA key, and not every node is known to run a release that admits it through SSH. Import the key first.';
-  const remedies: AccessPreview['remedies'] = [{ kind: 'exportKeys', cluster: nodes.cluster }, { kind: 'importKeys' }];
-  return { nodes, before, plan: { ...plan, refusals: [...plan.refusals, lockedOut] }, remedies };
+  return { nodes, before, plan: planAccessChange(before, change) };
 }
 
 /** Running nodes report more of the last minute's clients than their flight records store. */
@@ -116,10 +108,10 @@ async function make(nodes: NodesToAsk, step: AccessStep, password: string): Prom
 }
 
 function stoppedAt(at: number, steps: readonly AccessStep[], error: unknown): FailureError {
-  const { kind, message, remedies } = failureOf(error);
+  const { kind, message } = failureOf(error);
   const cause = kind === 'noAnswer' ? 'No majority of the nodes responded.' : message;
   const said = `Done: ${textOf(steps.slice(0, at))} Not confirmed: ${textOf(steps.slice(at))} ${cause}`;
-  return new FailureError({ kind, message: said, nextStep: CHECK, remedies }, { cause: error });
+  return new FailureError({ kind, message: said, nextStep: CHECK }, { cause: error });
 }
 
 function textOf(steps: readonly AccessStep[]): string {

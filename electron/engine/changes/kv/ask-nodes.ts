@@ -74,8 +74,8 @@ export async function askNodes<T>(
       failed.push({ route, error, tookMs: performance.now() - startedAtMs });
       if (error.kind !== 'refused') continue;
       if (refused === null || error.refusal !== 'notLeader') refused = refusal(nodes, member, error);
-      // Another node may have space, run a newer release, or be the leader. Any other refusal is the same on all nodes.
-      if (!['noSpace', 'unknownMethod', 'notLeader'].includes(error.refusal ?? '')) break;
+      // Another node may have space, or be the leader. Any other refusal is the same on all nodes.
+      if (error.refusal !== 'noSpace' && error.refusal !== 'notLeader') break;
     } finally {
       client.close();
     }
@@ -175,11 +175,6 @@ function refusal(
       : 'Choose an earlier revision.';
     const message = `${name} does not have this revision: ${why}.`;
     return new FailureError({ kind: 'noSuchRevision', message, ...asNextStep(next) }, { cause: error });
-  }
-  if (error.refusal === 'unknownMethod') {
-    const message = `${name} runs an earlier release, which does not support this request.`;
-    const next = asNextStep(advice('Apply the plan to upgrade the nodes.', { kind: 'applyPlan', cluster }));
-    return new FailureError({ kind: 'nodeTooOld', message, ...next }, { cause: error });
   }
   const route =
     error.refusal === 'noSpace'

@@ -1,5 +1,5 @@
 /** The list of changes and reads at a time, against a real store behind its real API. */
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { BEGAN_UNIX_MS, keyHistory } from '../../../../test/fixtures/key-history.ts';
 import {
   stampAuthorText,
@@ -8,8 +8,6 @@ import {
   describePutsAndDeletes,
 } from '../../../contract/changes/kv/change-list.ts';
 import { parseTimeInput } from '../../../shared/times.ts';
-import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
-import { EtcdClient } from '../../hosts/etcd/client.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 
 const source = { clusterId: 'c-aaaaaaaa', asKnownBy: null };
@@ -94,16 +92,6 @@ describe('the list of changes', () => {
     expect(await list(store, { prefix: 'b' })).toMatchObject(expected);
     while (store.node.machine.sweep(100));
     expect(await list(store, { prefix: 'b' })).toMatchObject(expected);
-  });
-
-  it('says that a node of an earlier release cannot', async () => {
-    const store = await keyHistory();
-    using _ = vi
-      .spyOn(EtcdClient.prototype, 'inspect')
-      .mockRejectedValue(new EtcdCallError('refused', 'unknown method', { refusal: 'unknownMethod' }));
-    const undo = { ...source, prefix: '', seen: null, target: { ...any, kind: 'since', atUnixMs: 0 } } as const;
-    for (const ask of [() => list(store), () => store.kv.previewUndo(undo)])
-      await expect(ask()).rejects.toMatchObject({ failure: { kind: 'nodeTooOld' } });
   });
 });
 

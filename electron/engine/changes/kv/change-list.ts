@@ -18,15 +18,14 @@ import { FailureError } from '../../state/failures/failure.ts';
 import { askNodes } from './ask-nodes.ts';
 import { rawKeyToText, rawPrefixToText } from './key-forms.ts';
 import { answeringNodeFields, type NodeSelector } from './nodes-to-ask.ts';
-import { EMPTY_CHANGE_FILTER, toRawKeySelection, requirePatternSupport, fetchSelectedKeyChanges } from './selection.ts';
+import { EMPTY_CHANGE_FILTER, toRawKeySelection } from './selection.ts';
 
 /** The caller's clock may be a little ahead of the engine's. */
 const AHEAD_MS = 2000;
 
 export async function fetchKeyChangeList(nodesFor: NodeSelector, asked: KeyChangeListRequest): Promise<KeyChangeList> {
   const { value, member } = await askNodes(await nodesFor(asked), async (client) => {
-    const ask = (upTo: number | null, limit: number) =>
-      fetchSelectedKeyChanges(client, { ...filterOf(asked), upTo, limit });
+    const ask = (upTo: number | null, limit: number) => client.inspect('Changes', { ...filterOf(asked), upTo, limit });
     const page = await ask(asked.upTo, asked.limit);
     while (page.next !== null && page.changes.length < asked.limit) {
       const { changes, next, hasUnrecorded, oldest, recordedFromUnixMs } = await ask(
@@ -50,7 +49,6 @@ export async function writeActivityOf(
   const filter = filterOf(asked);
   const { value, member } = await askNodes(await nodesFor(asked), async (client) => {
     const ask = (upTo: number | null) => client.inspect('Activity', { ...filter, bucketMs: asked.bucketMs, upTo });
-    await requirePatternSupport(client, filter);
     const buckets: WriteActivityBucket[] = [];
     let largest: InspectionAnswer<'Activity'>['largest'] = null;
     for (let page = await ask(newest); ; page = await ask(page.next)) {
@@ -80,12 +78,7 @@ export async function keyChangeAtRevision(
   revision: number,
   keys: KeySelection & { serializable: boolean },
 ): Promise<ListedKeyChange | null> {
-  const { changes } = await fetchSelectedKeyChanges(client, {
-    ...keys,
-    ...EMPTY_CHANGE_FILTER,
-    upTo: revision,
-    limit: 1,
-  });
+  const { changes } = await client.inspect('Changes', { ...keys, ...EMPTY_CHANGE_FILTER, upTo: revision, limit: 1 });
   return changes[0]?.revision === revision ? asText(changes[0]) : null;
 }
 

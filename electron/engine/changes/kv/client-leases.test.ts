@@ -1,10 +1,9 @@
 import { createRouterClient } from '@orpc/server';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
 import { encodeAuthor } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { keyHistory } from '../../../../test/fixtures/key-history.ts';
 import { type LeaseRevocationPreview, runLeaseRevocation } from '../../../contract/changes/kv/client-leases.ts';
-import { GrpcChannel } from '../../hosts/etcd/grpc-channel.ts';
 import { leaseHandlers } from './kv-calls.ts';
 
 const clusterId = 'c-aaaaaaaa';
@@ -117,30 +116,6 @@ it('does not report success if the leader knows fewer grantors than the preview 
   leader.node.recordChanges = false;
   leader.grant(2n);
   await expect(leader.revoke(shown)).rejects.toThrow('Revoked 1 of 2 leases. The leader does not know yet');
-});
-
-it('accepts the plan of an older console', async () => {
-  const { put, preview, revoke, left } = await leaking(2);
-  put('session', 'v', 1n);
-  const shown = await preview('api');
-  const { by, grantedUpTo, total } = shown.plan;
-  await revoke({ ...shown, plan: { by, grantedUpTo, total } });
-  expect(left()).toEqual([-1n]);
-});
-
-it('accepts the responses of an older node, and says what it does not check', async () => {
-  const { preview, revoke } = await leaking(0);
-  const unary = vi.spyOn(GrpcChannel.prototype, 'unary');
-  onTestFinished(() => unary.mockRestore());
-  for (const response of [
-    { grantedUpTo: 3, grantors: [{ name: 'api', leases: 2 }], keyCount: 0, keys: [], lockKeys: 0, renewed: 0 },
-    { revoked: 2, isComplete: false, remaining: 0 },
-    { revoked: 0, isComplete: true, remaining: 0 },
-  ])
-    unary.mockResolvedValueOnce(Buffer.from(JSON.stringify({ ...response, unattributed: 0 })));
-  const shown = await preview('api');
-  expect(shown.warnings.join()).toContain('after this preview are also deleted');
-  expect((await revoke(shown)).outcome).toMatch(/^Revoked 2 leases of api.*does not check for keys/);
 });
 
 it('works while the cluster refuses writes for lack of space', async () => {

@@ -41,9 +41,6 @@ export async function previewLeaseRevocation(
       lockKeys > 0 &&
         `This deletes ${formatKeyCount(lockKeys)} used by locks or elections. A holder that is still running may keep working at the same time as the next holder.`,
       total > 0 && 'A revocation does not prevent the client from granting new leases, and cannot be undone.',
-      total > 0 &&
-        attachedUpTo === undefined &&
-        'Until the nodes are upgraded, keys that are attached to these leases after this preview are also deleted.',
       unattributedNote(value.unattributed),
     ].filter((warning) => warning !== false),
     plan: { by, generation, grantedUpTo, attachedUpTo, total, unattributed: value.unattributed },
@@ -80,7 +77,7 @@ export async function runLeaseRevocationStep(
     const cause = causeOf(error, nodes.cluster);
     return fail({ ...cause, message: `${standing(revokedBefore)} The next batch failed: ${cause.message}` }, error);
   });
-  const { isComplete, isOutdated, remaining, spared = 0 } = value;
+  const { isComplete, isOutdated, remaining, spared } = value;
   const revoked = revokedBefore + value.revoked;
   isLowerBound = (isLowerBound || isRepeated) && revoked < plan.total;
   if (isOutdated)
@@ -95,7 +92,7 @@ export async function runLeaseRevocationStep(
       message: `${standing(revoked)} Kept ${leaseCount(spared)} to which keys were attached after the preview.`,
       nextStep: 'Revoke the leases again for a new preview. If a client keeps attaching keys, stop or block it first.',
     });
-  const newlyUnattributed = value.unattributed - (plan.unattributed ?? value.unattributed);
+  const newlyUnattributed = value.unattributed - plan.unattributed;
   if (isComplete && revoked < plan.total && newlyUnattributed > 0)
     fail({
       kind: 'consentOutdated',
@@ -121,13 +118,12 @@ function causeOf(error: unknown, cluster: string): FailureFacts {
 function outcomeOf(
   verb: string,
   { by, total }: LeaseRevocationStep['plan'],
-  { revoked, remaining, unattributed, spared }: RevokedLeases,
+  { revoked, remaining, unattributed }: RevokedLeases,
 ): string {
   return [
     `${verb} ${leaseCount(revoked)} of ${by}.`,
     revoked < total && unattributed === 0 && `The preview showed ${leaseCount(total)}; the rest no longer exist.`,
     remaining > 0 && `It has granted ${leaseCount(remaining)} since the preview: stop the client, then revoke again.`,
-    spared === undefined && 'The node runs an older version, which does not check for keys attached after the preview.',
     unattributedNote(unattributed),
   ]
     .filter((sentence) => sentence !== false)

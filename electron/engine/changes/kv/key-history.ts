@@ -1,10 +1,5 @@
 /** The versions of a key, and the difference between two of them. */
 import { diffArrays } from 'diff';
-import {
-  type InspectionAnswer,
-  type KeyVersion,
-  formatLeaseId,
-} from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import type {
   KeyDiffRequest,
   KeyVersions,
@@ -12,15 +7,12 @@ import type {
   ValueDiff,
 } from '../../../contract/changes/kv/key-history.ts';
 import { hexDump, prettyJson, decodeIfText } from '../../../shared/value-text.ts';
-import { EtcdCallError, isUnknownMethod } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { askNodes } from './ask-nodes.ts';
 import { keyTextToBytes, toRawKey } from './key-forms.ts';
 import { answeringNodeFields, type NodeSelector } from './nodes-to-ask.ts';
 
-/** Each version costs one request, which transfers its value. */
-const MAX_READ_ONE_BY_ONE = 20;
 const AROUND = 3;
 const CHARACTERS_AROUND = 40;
 const MAX_LINES = 1000;
@@ -36,10 +28,7 @@ export async function versionsOfKey(nodesFor: NodeSelector, asked: KeyVersionsRe
     serializable: asked.asKnownBy !== null,
   };
   const { value, member } = await askNodes(await nodesFor(asked), async (client) => {
-    const history = await client.inspect('Versions', request).catch((error: unknown) => {
-      if (!isUnknownMethod(error)) throw error;
-      return readOneByOne(client, asked);
-    });
+    const history = await client.inspect('Versions', request);
     // A compacted revision has no versions either. A read at that revision fails, unlike a read of a missing key.
     if (history.versions.length === 0 && asked.revision !== null) await rangeAt(client, asked, asked.revision);
     return history;
@@ -53,29 +42,6 @@ function rangeAt(client: EtcdClient, asked: Pick<KeyVersionsRequest, 'key' | 'as
     revision: BigInt(revision),
     serializable: asked.asKnownBy !== null,
   });
-}
-
-/** For nodes of earlier releases. It finds only the versions since the key was last created. */
-async function readOneByOne(client: EtcdClient, asked: KeyVersionsRequest): Promise<InspectionAnswer<'Versions'>> {
-  const read = (revision: number) => rangeAt(client, asked, revision);
-  const newest = await read(asked.revision ?? 0);
-  const revision = Number(newest.header?.revision);
-  const versions: KeyVersion[] = [];
-  let [pair] = newest.kvs;
-  let readAt = asked.revision ?? revision;
-  while (pair !== undefined && versions.length < Math.min(asked.limit, MAX_READ_ONE_BY_ONE)) {
-    const [written, version] = [Number(pair.modRevision), Number(pair.version)];
-    const lease = pair.lease === 0n ? null : formatLeaseId(pair.lease);
-    versions.push({ revision: written, readAt, version, valueBytes: pair.value.length, lease, stamp: null });
-    readAt = written - 1;
-    [pair] = version === 1 ? [] : await read(readAt).then(({ kvs }) => kvs, noneIfCompacted);
-  }
-  return { revision, versions, hasMore: pair !== undefined };
-}
-
-function noneIfCompacted(error: unknown): [] {
-  if (error instanceof EtcdCallError && error.refusal === 'compacted') return [];
-  throw error;
 }
 
 export async function diffOfKey(nodesFor: NodeSelector, asked: KeyDiffRequest): Promise<ValueDiff> {

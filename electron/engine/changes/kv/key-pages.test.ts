@@ -32,7 +32,7 @@ const remove = (key: string) =>
     request: { key: Buffer.from(key), rangeEnd: Buffer.alloc(0), prevKv: false },
   });
 
-it('lists the same folders as a node of an earlier release, with one request for a page', async () => {
+it('lists a page with one request, and the same folders by ranges if a compaction interrupts it', async () => {
   for (let at = 0; at < 1500; at++) await write(`a/${at % 3}/${at}`, '');
   for (const key of ['a', 'a/', 'a/1', 'a/10', 'a/3/gone', 'a/z', 'a0']) await write(key, '');
   for (const end of [[0xff], [0xff, 0x2f, 0xff]]) await write(Buffer.from([0x61, 0x2f, ...end]), '');
@@ -52,11 +52,12 @@ it('lists the same folders as a node of an earlier release, with one request for
   const ranges = vi.spyOn(EtcdClient.prototype, 'range');
   const listed = [await pagesAt(null), await pagesAt(before)];
   expect(listed[0]).toMatchObject([{ keys: 1505 }, { keys: 504 }, { keys: 1 }]);
+  expect(listed[1]).toMatchObject([{ keys: 1507 }, { keys: 505 }, { keys: 2 }]);
   expect(ranges).not.toHaveBeenCalled();
   vi.spyOn(EtcdClient.prototype, 'inspect').mockRejectedValue(
-    new EtcdCallError('refused', 'unknown method', { refusal: 'unknownMethod' }),
+    new EtcdCallError('refused', 'compacted', { refusal: 'compacted' }),
   );
-  expect([await pagesAt(null), await pagesAt(before)]).toEqual(listed);
+  expect(await pagesAt(null)).toEqual(listed[0]);
 });
 
 it('exports in pages that follow the speed of the line, and tells how far it is', async () => {

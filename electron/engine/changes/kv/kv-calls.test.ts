@@ -9,8 +9,6 @@ import type { AuditEntry } from '../../../contract/state/audit.ts';
 import { MAX_STORED_VALUE_BYTES } from '../../../contract/changes/kv/kv.ts';
 import { validateKeyFile } from '../../../shared/key-file-reader.ts';
 import { exportKeyChunks, previewKeyImport, runKeyImport } from '../../../shared/key-transfer.ts';
-import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
-import { EtcdClient } from '../../hosts/etcd/client.ts';
 import { askNodes } from './ask-nodes.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { kvHandlers, leaseHandlers } from './kv-calls.ts';
@@ -53,12 +51,6 @@ async function valueOf(key: string): Promise<string | null> {
   return read.found && Buffer.from(read.found.value, 'base64').toString();
 }
 
-function asEarlierRelease(): void {
-  vi.spyOn(EtcdClient.prototype, 'inspect').mockRejectedValue(
-    new EtcdCallError('refused', 'unknown method', { refusal: 'unknownMethod' }),
-  );
-}
-
 describe('search', () => {
   it('finds text in keys, in either case, and in values only if asked', async () => {
     await write('a/Limits', '1');
@@ -87,13 +79,6 @@ describe('search', () => {
     expect(first).toMatchObject({ found: [], looked: 100 });
     const second = await here.kv.find({ ...search, text: 'needle', inValues: true, from: first.next });
     expect(second).toMatchObject({ found: [{ key: 'z' }], looked: 51, next: null });
-  });
-
-  it('says that a node of an earlier release cannot', async () => {
-    asEarlierRelease();
-    await expect(found({})).rejects.toMatchObject({
-      failure: { kind: 'nodeTooOld', remedies: [{ kind: 'applyPlan' }] },
-    });
   });
 });
 
@@ -137,16 +122,6 @@ describe('versions', () => {
       [6, 6, 1],
       [5, 5, 0],
       [3, 4, 2],
-    ]);
-  });
-
-  it('reads them one by one from a node of an earlier release', async () => {
-    for (const value of '123') await write('k', value);
-    await compact(3);
-    asEarlierRelease();
-    expect(await versions()).toEqual([
-      [4, 4, 3],
-      [3, 3, 2],
     ]);
   });
 
@@ -367,8 +342,8 @@ describe('leases and locks', () => {
   });
 
   it('predicts who gets the lock, and revokes only on confirmation', async () => {
-    const order = { clusterId, lease: id(19), confirmLease: id(19), why: null };
     const { revocation } = await here.leases.get({ ...now, lease: id(19) });
+    const order = { clusterId, lease: id(19), confirmLease: id(19), plan: revocation.plan, why: null };
     expect(revocation.runs).toContain(`The lock jobs/nightly passes to lease ${id(17)}.`);
     await expect(here.leases.revoke({ ...order, confirmLease: id(17) })).rejects.toMatchObject({
       failure: { kind: 'notConfirmed' },

@@ -19,7 +19,7 @@ async function withLease() {
     const { revocation } = await leases.get({ clusterId, lease, asKnownBy: null });
     return () => leases.revoke({ ...order, plan: revocation.plan });
   };
-  return { ...store, leases, order, preview, keys: () => Object.keys(store.content()) };
+  return { ...store, preview, keys: () => Object.keys(store.content()) };
 }
 
 it.each([
@@ -64,10 +64,4 @@ it('revokes a lease that was only renewed, or whose keys were only rewritten', a
   await node.propose({ kind: 'leaseRenew', request: [7n] });
   await revoke();
   expect(keys()).toEqual(['other']);
-});
-
-it('accepts the order of an older console, which has no plan', async () => {
-  const { leases, order, keys } = await withLease();
-  await leases.revoke(order);
-  expect(keys()).toEqual([]);
 });

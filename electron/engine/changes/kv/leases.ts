@@ -1,11 +1,7 @@
 /** Reads leases, locks and elections, and revokes a lease. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import {
-  type ListedLease,
-  type ListedLock,
-  parseLeaseId,
-} from '../../../../cluster-node/shared/contract/clients/inspection.ts';
+import { type ListedLease, type ListedLock } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { pluralize, formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type LeaseList,
@@ -31,8 +27,6 @@ const MAX_LOCKS = 10;
 const CLIENTS_WITHIN_MS = 1000;
 /** The maximum number of keys that an audit entry names. */
 const RECORDED_KEYS = 5;
-const UNCHECKED =
-  'Until the nodes are upgraded, keys that are attached to the lease after this preview are also deleted.';
 
 export async function listLeases(deps: KvDeps, asked: LeasePageRequest): Promise<LeaseList> {
   const { value, member } = await askNodes(await deps.nodesFor(asked), (client) =>
@@ -54,7 +48,7 @@ export async function listLocks(deps: KvDeps, asked: LockPageRequest): Promise<L
   return { ...answeringNodeFields(member), ...value, locks };
 }
 
-/** Asks all nodes, because each knows only its own clients. One that is down or too old adds nothing. */
+/** Asks all nodes, because each knows only its own clients. One that is down adds nothing. */
 async function clientsOf(nodes: NodesToAsk, leases: string[]): Promise<ReadonlyMap<string, Client>> {
   const clients = new Map<string, Client>();
   if (leases.length === 0) return clients;
@@ -83,11 +77,9 @@ export async function getLease(deps: KvDeps, asked: LeaseReadRequest): Promise<L
     .slice(0, MAX_LOCKS)
     .map(shownLock);
   const { revision, generation } = value[0];
-  const read = { ...answeringNodeFields(member), revision, found, locks };
-  if (found === null) return { ...read, revocation: { runs: [], warnings: [] } };
-  const { runs, warnings } = revocationOf(found, locks, value[1].total - locks.length);
-  if (generation === undefined) return { ...read, revocation: { runs, warnings: [...warnings, UNCHECKED] } };
-  return { ...read, revocation: { runs, warnings, plan: { generation, attachedUpTo: revision } } };
+  const effects = found ? revocationOf(found, locks, value[1].total - locks.length) : { runs: [], warnings: [] };
+  const revocation = { ...effects, plan: { generation, attachedUpTo: revision } };
+  return { ...answeringNodeFields(member), revision, found, locks, revocation };
 }
 
 export async function revokeLease(
@@ -110,10 +102,9 @@ export async function revokeLease(
     const ask = (mayForward: boolean) =>
       askNodes({ ...nodes, mayChange: true, check }, (client) => revoke(client, { lease, plan, mayForward }));
     // Try the leader first, because only it checks atomically. Allow forwarding if the leader is unreachable from this
-    // computer or runs an older release.
+    // computer.
     const { value, isRepeated } = await ask(false).catch((error: unknown) => {
-      const refusal = underlyingRefusal(error);
-      if (refusal === 'notLeader' || refusal === 'unknownMethod') return ask(true);
+      if (underlyingRefusal(error) === 'notLeader') return ask(true);
       throw error;
     });
     if (value.revision === null) throw outdated(lease, nodes.cluster);
@@ -133,10 +124,7 @@ async function revoke(
   { lease, plan, mayForward }: Pick<RevokeLeaseRequest, 'lease' | 'plan'> & { mayForward: boolean },
 ): Promise<{ revision: number | null; wasGone: boolean }> {
   try {
-    const revoked = plan
-      ? client.revokeUnchanged({ ...plan, lease, mayForward })
-      : client.revokeLease(parseLeaseId(lease));
-    return { revision: await revoked, wasGone: false };
+    return { revision: await client.revokeUnchanged({ ...plan, lease, mayForward }), wasGone: false };
   } catch (error) {
     if (!(error instanceof EtcdCallError) || error.refusal !== 'leaseNotFound') throw error;
     const { header } = await client.range({ key: Uint8Array.of(0), countOnly: true });

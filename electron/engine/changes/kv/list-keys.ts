@@ -50,18 +50,14 @@ export async function listKeys(client: EtcdClient, listing: ListKeysOptions): Pr
     const next = page.next === null ? null : Buffer.from(page.next, 'latin1');
     return { revision: BigInt(page.revision), entries, keys: page.keys, next };
   } catch (error) {
-    const refusal = error instanceof EtcdCallError && error.refusal;
-    // Range requests also work around a compaction, because each keeps its revision readable while it runs.
-    if (refusal === 'unknownMethod' || (refusal === 'compacted' && revision === 0n))
+    // Range requests work around a compaction, because each keeps its revision readable while it runs.
+    if (error instanceof EtcdCallError && error.refusal === 'compacted' && revision === 0n)
       return listByRanges(client, listing);
     throw error;
   }
 }
 
-/**
- * The fallback for nodes before 0.4.0. It uses only etcd's API, which has no folders. If a folder extends past the end
- * of a page, its remaining keys are only counted.
- */
+/** Uses only etcd's API, which has no folders. If a folder extends past a page, its remaining keys are only counted. */
 async function listByRanges(client: EtcdClient, listing: ListKeysOptions): Promise<ListedKeys> {
   const { prefix, serializable, limit } = listing;
   const { key: first, rangeEnd } = rangeOfPrefix(prefix);

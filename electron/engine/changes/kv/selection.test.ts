@@ -1,7 +1,6 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { BEGAN_UNIX_MS, keyHistory } from '../../../../test/fixtures/key-history.ts';
 import { runKeyUndo } from '../../../contract/changes/kv/key-undo.ts';
-import { EtcdClient } from '../../hosts/etcd/client.ts';
 import { EMPTY_CHANGE_FILTER } from './selection.ts';
 
 const source = { clusterId: 'c-aaaaaaaa', asKnownBy: null, prefix: '' };
@@ -54,23 +53,4 @@ it("hides Synod's test keys unless they are asked for", async () => {
   await store.undo();
   expect(store.keys()).toEqual(['a', 'synod-app']);
   expect((await store.undo({ target: { kind: 'revisions', spans: [[drill, drill]] } })).plan.total).toBe(2);
-});
-
-it('selects exactly, or refuses, if a node ignores patterns and matches more authors', async () => {
-  const store = await storeWith(['a', 'b']);
-  store.as('api.billing').delPrefix('');
-  const { plan } = await store.preview({ match: ['a', 'x'] });
-  const inspect = Reflect.get(EtcdClient.prototype, 'inspect');
-  using _ = vi.spyOn(EtcdClient.prototype, 'inspect').mockImplementation(async function (
-    this: EtcdClient,
-    name,
-    request,
-  ) {
-    return { ...(await inspect.call(this, name, { ...request, match: [], by: '' })), appliesPatterns: undefined };
-  });
-  expect(await store.list({ by: 'api', onlyDeletions: true })).toEqual([]);
-  const step = () => store.kv.undo({ ...source, plan, why: null, before: null });
-  for (const ask of [() => store.list({ match: ['a'] }), () => store.preview({ match: ['a'] }), step])
-    await expect(ask()).rejects.toMatchObject({ failure: { kind: 'nodeTooOld' } });
-  expect(store.keys()).toEqual([]);
 });

@@ -14,7 +14,7 @@ import {
   type RevisionSpans,
   formatRevisionSpans,
 } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
-import { pluralize, formatBytes, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralize, formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { stampAuthorText, formatKeyCount } from '../../../contract/changes/kv/change-list.ts';
 import {
   formatExampleKeys,
@@ -25,14 +25,14 @@ import {
 } from '../../../contract/changes/kv/key-undo.ts';
 import { settingTexts } from '../../../contract/model/settings.ts';
 import { formatZonedTime } from '../../../shared/times.ts';
-import { EtcdCallError, isUnknownMethod } from '../../hosts/etcd/call-error.ts';
+import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { askNodes } from './ask-nodes.ts';
 import { keyChangeAtRevision, revisionAt } from './change-list.ts';
 import { toRawKey, rawKeyToText, rawPrefixToText } from './key-forms.ts';
 import type { KvDeps } from './nodes-to-ask.ts';
-import { toRawKeySelection, requirePatternSupport, fetchSelectedKeyChanges } from './selection.ts';
+import { toRawKeySelection } from './selection.ts';
 
 /** The kind of an undo's entries in the audit log. */
 export const KEY_UNDO_AUDIT_KIND = 'keysUndo';
@@ -56,8 +56,7 @@ export async function previewKeyUndo(
   const { cluster, maxRequestBytes: requestBytes } = nodes;
   // A revision that the operator names is undone whole, even if it is one of Synod's own tests.
   const keys = toRawKeySelection({ ...asked, ...(target.kind === 'revisions' && { hidesTestKeys: false }) });
-  const { value } = await askNodes(nodes, async (client, { name }) => {
-    await requirePatternSupport(client, keys);
+  const { value } = await askNodes(nodes, async (client) => {
     const { header } = await client.range({ key: Uint8Array.of(0), countOnly: true });
     const now = Number(header?.revision);
     const seen = asked.seen ?? now;
@@ -78,9 +77,9 @@ export async function previewKeyUndo(
     // Narrow the prefix, so that undoing one change to a few keys does not scan all other keys.
     const prefix = change !== null && change.prefix.length > asked.prefix.length ? change.prefix : asked.prefix;
     const found = await tally(client, { ...keys, prefix: toRawKey(prefix), spans, seen, requestBytes });
-    return { seen, spans, authors, hasUnrecorded, change, ...found, weaknesses: await weaknessesOf(client, name) };
+    return { seen, spans, authors, hasUnrecorded, change, ...found };
   });
-  const { seen, spans, authors, hasUnrecorded, change, tallies, common, bytes, weaknesses } = value;
+  const { seen, spans, authors, hasUnrecorded, change, tallies, common, bytes } = value;
   const title = titleOf(asked);
   const total = undoWriteCount(tallies);
   const period = target.kind === 'since' && { fromUnixMs: target.atUnixMs, toUnixMs: Infinity };
@@ -95,7 +94,6 @@ export async function previewKeyUndo(
       ...describeSkippedKeys(tallies),
       tallies.liveLease.count > 0 &&
         'A key with a live lease belongs to the client that holds the lease. If such a key is wrong or missing, have that client write it again.',
-      ...(total > 0 ? weaknesses : []),
       total === 0 &&
         tallies.writtenSince.count > 0 &&
         'To revert those keys, undo their latest change, or undo all changes to their prefix since a given time.',
@@ -114,7 +112,6 @@ export async function previewKeyUndo(
       spans,
       seen,
       total,
-      isAtomic: weaknesses.length === 0,
     },
     tallies,
     change: target.kind === 'revisions' ? change : null,
@@ -137,7 +134,7 @@ async function spansSince(
   const counts = new Map<string, number>();
   let hasUnrecorded = false;
   for (let upTo: number | null = seen; upTo !== null && upTo > after; ) {
-    const page: InspectionAnswer<'Changes'> = await fetchSelectedKeyChanges(client, { ...filter, upTo, limit: 1000 });
+    const page: InspectionAnswer<'Changes'> = await client.inspect('Changes', { ...filter, upTo, limit: 1000 });
     if (page.oldest.revision > after + 1) throw compacted(after + 1);
     for (const { revision, stamp } of page.changes.filter((change) => change.revision > after)) {
       picked.push([revision, revision]);
@@ -158,20 +155,6 @@ async function spansSince(
     hasUnrecorded,
     authors: Array.from(counts, ([name, changes]) => ({ name, changes })),
   };
-}
-
-/** What the undo cannot guarantee because of older nodes. */
-async function weaknessesOf(client: EtcdClient, asked: string): Promise<string[]> {
-  const weaker = (names: string[]) =>
-    `${formatList(names)} ${names.length === 1 ? 'runs' : 'run'} an older release, so the guarantee is weaker: a key that a client creates and deletes again during the undo can come back with its old value. To prevent that, upgrade all nodes first, or stop the clients that write these keys.`;
-  try {
-    const { names } = await client.inspect('OlderMembers', { serializable: true });
-    return names.length === 0 ? [] : [weaker(names)];
-  } catch (error) {
-    if (!isUnknownMethod(error)) throw error;
-    const leases = 'Its counts include keys with a live lease. The undo skips those keys, and lists them at the end.';
-    return [weaker([asked]), `${asked} produced this preview. ${leases}`];
-  }
 }
 
 async function tally(

@@ -25,9 +25,9 @@ import { newId } from '../../state/store/ids.ts';
 import { askLeader } from './ask-nodes.ts';
 import { encodeKeyCursor, decodeKeyCursor } from './key-forms.ts';
 import type { KvDeps } from './nodes-to-ask.ts';
-import { toRawKeySelection, requirePatternSupport } from './selection.ts';
+import { toRawKeySelection } from './selection.ts';
 import { KEY_UNDO_AUDIT_KIND, addRawUndoCounts } from './undo-preview.ts';
-import { withoutLeasedKeys, writeUndoPage } from './undo-write.ts';
+import { writeUndoPage } from './undo-write.ts';
 
 type Answer = InspectionAnswer<'Undo'>;
 
@@ -67,7 +67,7 @@ export async function runKeyUndoStep({ nodesFor, audit }: KvDeps, step: KeyUndoS
 }
 
 function beginning(): KeyUndoProgress {
-  const nothing = { tallies: emptyUndoCounts(), written: 0, revisions: [], undecided: [], wroteAt: null, outcome: '' };
+  const nothing = { tallies: emptyUndoCounts(), written: 0, revisions: [], undecided: [], outcome: '' };
   return { ...nothing, undoId: newId('a'), next: '', pageBytes: FIRST_PAGE_BYTES };
 }
 
@@ -75,7 +75,7 @@ async function advance(
   client: EtcdClient,
   before: KeyUndoProgress,
   {
-    plan: { prefix, match, hidesTestKeys = false, spans, seen, isAtomic },
+    plan: { prefix, match, hidesTestKeys = false, spans, seen },
     requestBytes,
   }: { plan: KeyUndoPlan; requestBytes: number },
 ): Promise<KeyUndoProgress> {
@@ -86,23 +86,17 @@ async function advance(
     from: decodeKeyCursor(before.next),
     serializable: false,
   };
-  await requirePatternSupport(client, where);
-  const writing = { pageBytes: before.pageBytes, wroteAt: isAtomic ? null : before.wroteAt };
-  const planned = await client.inspect('Undo', { ...where, spans, seen, requestBytes, writing, knowsLiveLease: true });
-  const isOlderNode = planned.revision === undefined;
-  const page = isOlderNode ? await withoutLeasedKeys(client, planned) : planned;
-  const { written: keys, revision } = await writeUndoPage(client, page, isAtomic ?? !isOlderNode);
-  const wroteAt = keys === 0 ? null : revision;
+  const writing = { pageBytes: before.pageBytes, wroteAt: null };
+  const page = await client.inspect('Undo', { ...where, spans, seen, requestBytes, writing, knowsLiveLease: true });
+  const { written: keys, revision } = await writeUndoPage(client, page);
   const { own, undecided } = decide([...before.undecided, ...page.undoneAt]);
   return {
     ...before,
     next: encodeKeyCursor(page.next),
     tallies: addRawUndoCounts(before.tallies, page.tallies),
     written: before.written + keys,
-    revisions: mergeRevisionSpans([...before.revisions, ...own, ...(wroteAt === null ? [] : [spanOf(wroteAt)])]),
+    revisions: mergeRevisionSpans([...before.revisions, ...own, ...(keys === 0 ? [] : [spanOf(revision)])]),
     undecided,
-    // Reading a transaction back can take several steps.
-    wroteAt: wroteAt ?? (page.next === null ? null : before.wroteAt),
     pageBytes: keys === 0 ? before.pageBytes : nextTransferPageBytes(page.bytes, performance.now() - beganAtMs),
   };
 }

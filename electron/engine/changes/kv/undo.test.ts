@@ -1,8 +1,5 @@
 /** Undoing changes, against a real store behind its real API. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { runToCompletion } from '../../../../cluster-node/kv/steps.ts';
-import { planUndo } from '../../../../cluster-node/server/api/services/inspection/undo.ts';
-import { inspectionCalls } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
 import type { UndoCounts } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import type { RevisionSpans } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
@@ -230,26 +227,6 @@ it('leaves keys with a live lease to their holder, and lists them', async () => 
   );
   await run(store, plan);
   expect(store.content()).toEqual({ ...before, 's/config': 'good' });
-});
-
-it('gives a console of 0.4.0 only the fates that it knows', async () => {
-  const store = await keyHistory();
-  store.grant(1n);
-  const seen = store.put('leader', 'a', 1n);
-  const asked = { prefix: '', from: null, spans: [[seen, seen]], seen, requestBytes: 1000, writing: null };
-  const { tallies } = runToCompletion(
-    planUndo(store.node, inspectionCalls.Undo.request.parse({ ...asked, serializable: true })),
-  );
-  expect(tallies).not.toHaveProperty('liveLease');
-  expect(tallies.lock.keys).toEqual(['leader']);
-});
-
-it('never falls back to a weaker guarantee than its preview stated', async () => {
-  const { store, revision } = await deleted(2);
-  const older = new EtcdCallError('refused', 'older', { refusal: 'unknownMethod' });
-  vi.spyOn(EtcdClient.prototype, 'writeUnchanged').mockRejectedValue(older);
-  await expect(undo(store, revision)).rejects.toMatchObject({ failure: { kind: 'nodeTooOld' } });
-  expect(store.content()).toEqual({});
 });
 
 it('says so if it reaches only followers', async () => {

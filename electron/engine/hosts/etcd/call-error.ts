@@ -2,15 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http2';
 import { tryOrNull } from '../../state/basics/attempt.ts';
 
-type Refusal =
-  | 'noSpace'
-  | 'corrupt'
-  | 'compacted'
-  | 'futureRevision'
-  | 'leaseNotFound'
-  | 'notLeader'
-  | 'tooLarge'
-  | 'unknownMethod';
+type Refusal = 'noSpace' | 'corrupt' | 'compacted' | 'futureRevision' | 'leaseNotFound' | 'notLeader' | 'tooLarge';
 type Details = { code?: number; refusal?: Refusal | undefined; cause?: unknown; isSilence?: boolean };
 
 export class EtcdCallError extends Error {
@@ -46,17 +38,11 @@ export class EtcdCallError extends Error {
 export const NO_NODE_RESPONSE_ADVICE =
   'The network or the hosts may be overloaded, or the nodes may be stalled. Check the cluster status to find out which.';
 
-/** The node runs a release that does not have the method. */
-export function isUnknownMethod(error: unknown): boolean {
-  return error instanceof EtcdCallError && error.refusal === 'unknownMethod';
-}
-
 /**
  * gRPC status codes after which the call may have been executed: cancelled, unknown, deadlineExceeded, aborted,
  * internal, unavailable, dataLoss.
  */
 const openCodes = new Set([1, 2, 4, 10, 13, 14, 15]);
-const UNIMPLEMENTED = 12;
 const certainlyNotNow = new Set([
   'etcdserver: no leader',
   'etcdserver: too many requests',
@@ -81,6 +67,6 @@ export function errorOfGrpcStatus(trailers: IncomingHttpHeaders, endpoint: strin
   const kind = certainlyNotNow.has(text) ? 'unavailable' : openCodes.has(code) ? 'timeout' : 'refused';
   return new EtcdCallError(kind, `${endpoint}: ${text || `gRPC status ${code}`}`, {
     code,
-    refusal: code === UNIMPLEMENTED ? 'unknownMethod' : refusals.get(text),
+    refusal: refusals.get(text),
   });
 }

@@ -57,11 +57,6 @@ const methods = {
     response: pb.LeaseKeepAliveResponse,
   },
   alarm: { path: '/etcdserverpb.Maintenance/Alarm', request: pb.AlarmRequest, response: pb.AlarmResponse },
-  leaseRevoke: {
-    path: '/etcdserverpb.Lease/LeaseRevoke',
-    request: pb.LeaseRevokeRequest,
-    response: pb.LeaseRevokeResponse,
-  },
   status: { path: '/etcdserverpb.Maintenance/Status', request: pb.StatusRequest, response: pb.StatusResponse },
   snapshot: { path: '/etcdserverpb.Maintenance/Snapshot', request: pb.SnapshotRequest, response: pb.SnapshotResponse },
 } as const;
@@ -120,7 +115,7 @@ export class EtcdClient {
     return this.#call(methods.txn, request);
   }
 
-  /** Writes those keys that have not changed since the revision. Refused with `notLeader`, `compacted` or `unknownMethod`. */
+  /** Writes those keys that have not changed since the revision. Refused with `notLeader` or `compacted`. */
   async writeUnchanged(since: number, writes: pb.RequestOp[]): Promise<WriteIfUnchangedResult> {
     const { path, revisionBytes, answer } = writeIfUnchangedCall;
     const encoded = pb.TxnRequest.encode({ compare: [], success: writes, failure: [] }).finish();
@@ -134,7 +129,7 @@ export class EtcdClient {
     return answer.parse(jsonIn(await this.#channel.unary(path, Buffer.from(JSON.stringify(request)))));
   }
 
-  /** Returns the revision after deletion. null: the lease was kept. Refused with `notLeader` or `unknownMethod`. */
+  /** Returns the revision after deletion. null: the lease was kept. Refused with `notLeader`. */
   async revokeUnchanged(request: RevokeIfUnchangedRequest): Promise<number | null> {
     const { path, answer } = revokeIfUnchangedCall;
     return answer.parse(jsonIn(await this.#channel.unary(path, Buffer.from(JSON.stringify(request))))).revision;
@@ -164,17 +159,11 @@ export class EtcdClient {
     return this.#call(methods.alarm, request);
   }
 
-  /** Returns the revision after the lease's keys were deleted. */
-  async revokeLease(id: bigint): Promise<number> {
-    return Number((await this.#call(methods.leaseRevoke, { ID: id })).header?.revision);
-  }
-
   /** A method of etcd's service for users and roles. `request` is encoded, and so is the answer. */
   auth(method: string, request: { finish(): Uint8Array }): Promise<Uint8Array> {
     return this.#channel.unary(`/etcdserverpb.Auth/${method}`, request.finish());
   }
 
-  /** Nodes of earlier releases refuse it with `unknownMethod`. */
   async inspect<Name extends InspectionCallName>(
     name: Name,
     request: InspectionRequest<Name>,

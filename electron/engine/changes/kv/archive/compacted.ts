@@ -68,15 +68,10 @@ export async function historyBounds(client: EtcdClient, serializable: boolean) {
   return { revision: list.revision, compaction: compactionIn(list) };
 }
 
-/** null: nothing was compacted, or the node predates 0.4.0 and cannot report compactions. */
+/** null: nothing was compacted. */
 export async function lastCompaction({ nodesFor }: KvDeps, asked: KeyHistoryQuery): Promise<Compaction | null> {
-  try {
-    const ends = await askNodes(await nodesFor(asked), (client) => historyBounds(client, Boolean(asked.asKnownBy)));
-    return ends.value.compaction;
-  } catch (error) {
-    if (error instanceof FailureError && error.failure.kind === 'nodeTooOld') return null;
-    throw error;
-  }
+  const ends = await askNodes(await nodesFor(asked), (client) => historyBounds(client, Boolean(asked.asKnownBy)));
+  return ends.value.compaction;
 }
 
 export function describeCompaction({ revision, atUnixMs }: Compaction, { isArchived = false } = {}): string {
