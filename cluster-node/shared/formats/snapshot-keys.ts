@@ -19,8 +19,6 @@ export class SnapshotKeyReader {
   #key: Uint8Array | null = null;
   readonly #admin: Buffer[] = [];
   #isWhole = false;
-  /** Known once the snapshot is whole. Read-only outside this class. */
-  hasStamps = false;
 
   /** `onPair` is called for each key that is not deleted. Its arguments are valid only during the call. */
   constructor(onPair: (key: Uint8Array, value: Uint8Array) => void) {
@@ -44,7 +42,6 @@ export class SnapshotKeyReader {
   }
 
   #record(kind: number, payload: Uint8Array): void {
-    if (kind === snapshotRecordKinds.clock) this.hasStamps = true;
     if (kind === snapshotRecordKinds.admin) this.#admin.push(Buffer.from(payload));
     if (kind === snapshotRecordKinds.pair && this.#key !== null)
       this.#onPair(this.#key, payload.subarray(KEY_VALUE_RECORD_BYTES));

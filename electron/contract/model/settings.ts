@@ -68,8 +68,6 @@ interface Setting {
   readonly showPlain?: (settings: ClusterSettings) => string;
   /** What clients or data lose when the setting has changed. false: nothing. */
   readonly lossOf: (now: ClusterSettings, before: ClusterSettings) => string | false;
-  /** The format version that a cluster record needs when this is set, so that releases without the setting refuse the record. */
-  readonly recordFormat: 1 | 2 | 3;
 }
 
 export type SettingName = keyof ClusterSettings;
@@ -97,7 +95,6 @@ const rows = {
     },
     lossOf: (now, before) =>
       keepsLess(now.autoCompaction, before.autoCompaction) && 'older history is permanently deleted',
-    recordFormat: 1,
   },
   quotaBytes: {
     flag: '--quota <size>',
@@ -108,7 +105,6 @@ const rows = {
     show: ({ quotaBytes }) => (quotaBytes === undefined ? 'auto' : formatAmount(quotaBytes, sizes)),
     lossOf: (now, before) =>
       isSettingLowered(now.quotaBytes, before.quotaBytes, Infinity) && 'puts are refused above that size',
-    recordFormat: 1,
   },
   watchProgressMs: {
     flag: '--watch-progress <time>',
@@ -123,7 +119,6 @@ const rows = {
     lossOf: (now, before) =>
       isSettingLowered(before.watchProgressMs, now.watchProgressMs, DEFAULT_WATCH_PROGRESS_MS) &&
       'idle watchers receive progress notifications less often',
-    recordFormat: 1,
   },
   listenMetrics: {
     flag: '--listen-metrics <port>',
@@ -142,7 +137,6 @@ const rows = {
     },
     lossOf: (_, before) =>
       before.listenMetrics !== undefined && 'health checks and scrapers may no longer reach the metrics endpoint',
-    recordFormat: 1,
   },
   maxTxnOps: {
     flag: '--max-txn-ops <number>',
@@ -153,7 +147,6 @@ const rows = {
     show: ({ maxTxnOps = DEFAULT_MAX_TXN_OPS }) => String(maxTxnOps),
     lossOf: (now, before) =>
       isSettingLowered(now.maxTxnOps, before.maxTxnOps, DEFAULT_MAX_TXN_OPS) && 'larger transactions are refused',
-    recordFormat: 1,
   },
   maxRequestBytes: {
     flag: '--max-request-bytes <size>',
@@ -165,7 +158,6 @@ const rows = {
     lossOf: (now, before) =>
       isSettingLowered(now.maxRequestBytes, before.maxRequestBytes, DEFAULT_MAX_REQUEST_BYTES) &&
       'larger values can no longer be written',
-    recordFormat: 1,
   },
   maxConnections: {
     flag: '--max-connections <number>',
@@ -177,7 +169,6 @@ const rows = {
     lossOf: (now, before) =>
       isSettingLowered(now.maxConnections, before.maxConnections, DEFAULT_MAX_CONNECTIONS) &&
       'a node refuses clients beyond that limit',
-    recordFormat: 1,
   },
   backupEveryMs: {
     flag: '--backup-every <time>',
@@ -193,7 +184,6 @@ const rows = {
     lossOf: (now, before) =>
       isSettingLowered(before.backupEveryMs, now.backupEveryMs, Infinity) &&
       'more writes are at risk if all disks are lost',
-    recordFormat: 2,
   },
   recordChanges: {
     flag: '--record-changes <on|off>',
@@ -205,7 +195,6 @@ const rows = {
     show: ({ recordChanges }) => (recordChanges ? 'on' : 'off'),
     lossOf: ({ recordChanges }) =>
       !recordChanges && 'later changes have no time and no author, and can be restored only from a backup',
-    recordFormat: 3,
   },
   leaderSite: {
     flag: '--leader-site <site>',
@@ -215,7 +204,6 @@ const rows = {
     read: (text) => (text === 'off' ? null : text.toLowerCase().replace(/^site=/, '')),
     show: ({ leaderSite = 'off' }) => leaderSite,
     lossOf: () => false,
-    recordFormat: 2,
   },
   tlsSans: {
     flag: '--tls-san <names>',
@@ -235,7 +223,6 @@ const rows = {
     lossOf: ({ tlsSans = [] }, before) =>
       (before.tlsSans ?? []).some((name) => !tlsSans.includes(name)) &&
       'clients that use a removed name can no longer connect',
-    recordFormat: 2,
   },
 } satisfies Record<SettingName, Setting>;
 

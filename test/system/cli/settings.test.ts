@@ -84,7 +84,6 @@ test('settings are created, checked, changed and removed', { timeout: 240_000 },
   await run('cluster configure orders --backup-every off --record-changes off');
   await run('cluster apply orders --yes');
   expect(onHost('clusters/*.json').cluster.settings).toEqual({ watchProgressMs: 5000 });
-  expect(onHost('clusters/*.json').formatVersion, 'the nodes still hold stamps').toBe(3);
   expect(Object.keys(onHost('nodes/*/config.json')).filter((name) => name in settings)).toEqual(['watchProgressMs']);
   await expect(metrics()).rejects.toThrow('fetch failed');
 });

@@ -66,7 +66,7 @@ export function newestDuties(nodes: readonly ScannedNode[]): DutiesFile | null {
   );
 }
 
-/** The duties whose digest is in the record. Records of 0.5.0 have no digest, so a majority of the members must agree instead. */
+/** The duties whose digest is in the record, or else the duties that a majority of the members have. */
 export function trustedDuties({ members, progress }: ClusterRecord, nodes: readonly ScannedNode[]): DutiesFile | null {
   const byDigest = Map.groupBy(
     nodes.flatMap(({ duties }) => duties ?? []),
@@ -74,5 +74,5 @@ export function trustedDuties({ members, progress }: ClusterRecord, nodes: reado
   );
   const memberCount = members.filter(({ isLeaving }) => !isLeaving).length;
   const agreed = [...byDigest.values()].find(({ length }) => isMajority(length, memberCount));
-  return (byDigest.get(progress?.duties ?? '') ?? agreed)?.[0] ?? null;
+  return (byDigest.get(progress.duties ?? '') ?? agreed)?.[0] ?? null;
 }

@@ -39,7 +39,7 @@ export function clusterIdIn(found: readonly HostScanResult[], wanted: string | n
           ? 'The queried hosts have no record of a cluster.'
           : `The queried hosts have no record of ${wanted}; they have: ${say(named)}.`,
       nextStep:
-        "Specify hosts that run the cluster's nodes. A cluster from an older version gets a record with its next apply.",
+        "Specify hosts that run the cluster's nodes. If they have no record, apply the plan on a console that has the cluster.",
     });
   throw new FailureError({
     kind: 'whichCluster',

@@ -11,7 +11,7 @@ import type { ClusterRecordOnHost } from '../cluster-record/judge.ts';
 import type { OperationLockOwner } from '../cluster-record/lock-file.ts';
 import { hostsToQuery } from '../cluster-record/read-host-records.ts';
 
-/** A host without an agent, or with an agent of 0.5.0 or earlier, is read again after this time. */
+/** A host whose samples do not show its records is read again after this time. */
 const READ_INTERVAL_MS = 15_000;
 
 interface Reading {
@@ -73,7 +73,7 @@ export class HostRecordCache {
       ({ service, node }) => node && store.getMember(service.nodeId)?.clusterId === this.#clusterId,
     );
     const hasAnsweringNode = own.length > 0;
-    const certificates = own.map(({ node }) => node?.certificates?.digest).join() || before?.certificates;
+    const certificates = own.map(({ node }) => node?.certificates.digest).join() || before?.certificates;
     const mayStartSearch = !hasAnsweringNode && before?.hasAnsweringNode !== false && !this.mayHaveMoved();
     this.#samples.set(hostId, { digest, isLocked, clusterIds, hasAnsweringNode, certificates, atUnixMs: clock() });
     if (mayStartSearch && this.mayHaveMoved()) return true;

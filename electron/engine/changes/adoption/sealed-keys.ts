@@ -43,7 +43,7 @@ export interface ExportedCa {
   readonly clusterId: string;
   readonly name: string;
   readonly pair: KeyPair;
-  /** The cluster's intermediate CA. Its key and chain are stored after the CA key, where earlier releases ignore them. */
+  /** The cluster's intermediate CA. Its key and chain are stored after the CA key. */
   readonly issuer?: IntermediateIssuer | null;
 }
 

@@ -67,7 +67,7 @@ export async function importClusterRecord(
   await saveAuthorities(keys, search.trusted, record.issuer);
   await saveNodeKeys(keys.dir, nodes);
   await deleteRevokedCertificates(keys.dir, record.cluster.trust?.revoked ?? []);
-  if (record.progress && known?.digest !== digest) await keys.noteLeftOut(record.progress.leftOut);
+  if (known?.digest !== digest) await keys.noteLeftOut(record.progress.leftOut);
   if ((await keys.authorityHere()).pair !== null) await keys.ensure();
   const hostIds = await resolveMemberHosts(deps, record, search.found);
   // The record may be newer than the reading of the lock.
@@ -163,7 +163,7 @@ function keepCluster(
     duties,
     origin: before?.origin ?? 'operator',
     lifecycle: lifecycleAfter(record),
-    wasProvisioned: record.progress?.lifecycle === 'provisioned' || record.progress?.wasProvisioned,
+    wasProvisioned: record.progress.lifecycle === 'provisioned' || record.progress.wasProvisioned,
   });
   for (const { nodeId } of store.listNodes(clusterId)) if (!hostIds.has(nodeId)) store.removeMember(nodeId);
   const hostNames = new Map<string, string | undefined>();
@@ -173,7 +173,7 @@ function keepCluster(
     store.putMember({ ...member, clusterId, hostId });
     hostNames.set(host.name, store.getHost(hostId)?.name);
   }
-  const unfinished = (record.progress?.unfinished ?? []).map(({ order, ...change }): UnfinishedChange => {
+  const unfinished = record.progress.unfinished.map(({ order, ...change }): UnfinishedChange => {
     const host = order?.host && (hostNames.get(order.host) ?? order.host);
     return { ...change, order: order && { ...order, ...(host && { host }) }, done: [] };
   });
@@ -185,9 +185,8 @@ function lifecycleAfter({ lastOperation: { kind, result }, progress }: ClusterRe
   if (kind === 'clusterDestroy') return 'destroying';
   const needsNoApply = ['clusterRestart', 'membersChange', 'setAsideDelete', 'certificatesRotate', 'dutiesChange'];
   // A console that was killed could not record its progress.
-  const isOpen = progress ? result === 'inProgress' : result !== 'succeeded';
-  if (isOpen && !needsNoApply.includes(kind)) return 'incomplete';
-  return progress?.lifecycle === 'provisioning' ? 'incomplete' : (progress?.lifecycle ?? 'provisioned');
+  if (result === 'inProgress' && !needsNoApply.includes(kind)) return 'incomplete';
+  return progress.lifecycle === 'provisioning' ? 'incomplete' : progress.lifecycle;
 }
 
 /**

@@ -16,8 +16,6 @@ type KeyDigests = Map<string, string>;
 export interface RestoredContent {
   readonly keys: KeyDigests;
   readonly isAuthEnabled: boolean;
-  /** The backup is from a cluster that has recorded changes. */
-  readonly hasStamps?: boolean;
 }
 
 /** How a restore would affect the cluster's current keys. */
@@ -40,7 +38,7 @@ export async function keysOfBackup(path: string, content: BackupContent): Promis
   const start = 'format' in content ? 0 : BACKUP_MAGIC_BYTES.length;
   const chunks = createReadStream(path, { start, end: start + content.snapshotBytes - 1, highWaterMark: 1 << 20 });
   for await (const bytes of chunks as AsyncIterable<Buffer>) reader.add(bytes);
-  return { keys, isAuthEnabled: reader.isAuthEnabled, hasStamps: reader.hasStamps };
+  return { keys, isAuthEnabled: reader.isAuthEnabled };
 }
 
 async function keysOfDatabase(path: string, bytes: number): Promise<RestoredContent> {

@@ -1,16 +1,8 @@
-/**
- * Reads what `etcdctl snapshot save` wrote: a multiple of 512 bytes, then their SHA-256. The bytes are etcd's database, or, from a node of
- * an earlier release, Synod's snapshot followed by zeros.
- */
+/** Reads what `etcdctl snapshot save` wrote: a database of a multiple of 512 bytes, then their SHA-256. */
 import { createHash } from 'node:crypto';
 import { readSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import {
-  snapshotLength,
-  snapshotRevisionIn,
-  snapshotSlotIn,
-} from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
 import { hasBoltHeader, boltMetaOffsets } from '../../../../cluster-node/shared/formats/bolt-format.ts';
 import { BoltReader, type ReadableFile } from '../../../../cluster-node/shared/formats/bolt-reader.ts';
 import {
@@ -19,19 +11,18 @@ import {
   readEtcdMetadata,
 } from '../../../../cluster-node/shared/formats/etcd-buckets.ts';
 import type { SavedSnapshot } from '../../../contract/changes/backup.ts';
+import { isPaddedSnapshot, readPaddedSnapshot } from '../../migrations/saved-snapshot.ts';
 import { badBackupError, bytesAt, forEachChunk, type ChunkConsumer } from './file-chunks.ts';
 
 const ALIGNED_BYTES = 512;
 const DIGEST_BYTES = 32;
-/** Covers the headers of Synod's snapshot. */
-const HEAD_BYTES = 2 << 20;
 const CHANGES_AT_ONCE = 4096;
 
 type Content = Omit<SavedSnapshot, 'snapshotSha256'>;
 
 export async function isSavedSnapshot(file: FileHandle): Promise<boolean> {
   const head = await bytesAt(file, 0, boltMetaOffsets.end);
-  return hasBoltHeader(head) || snapshotSlotIn(head) !== null;
+  return hasBoltHeader(head) || isPaddedSnapshot(head);
 }
 
 /** `onSnapshot` gets the bytes of a node's initial data. Throws FailureError `badBackup`. */
@@ -63,11 +54,7 @@ export async function readSavedSnapshot(
 }
 
 async function contentOf(file: ReadableFile): Promise<Content> {
-  const head = file.read(0, HEAD_BYTES);
-  if (hasBoltHeader(head)) return await databaseContent(file);
-  const [slot, revision] = [snapshotSlotIn(head), snapshotRevisionIn(head)];
-  if (slot === null || revision === null) throw new Error('its header is damaged');
-  return { format: 'synod', slot, revision, auth: null, snapshotBytes: snapshotLength(file.read) };
+  return hasBoltHeader(file.read(0, boltMetaOffsets.end)) ? await databaseContent(file) : readPaddedSnapshot(file);
 }
 
 /** Reads every entry as the nodes will, so that a file that they cannot read is refused before any host is changed. */

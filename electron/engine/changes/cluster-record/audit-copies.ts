@@ -63,7 +63,7 @@ const RETRY_MS = 10_000;
 
 /** The last sample of a node. */
 interface Sampled {
-  /** The size of the node's audit log. undefined: the agent does not report it, as in 0.5.0. */
+  /** The size of the node's audit log. undefined: the agent could not read it in time. */
   readonly bytes: number | undefined;
   readonly pid: number | null;
   /** When its log was last compared with this console's copy. */

@@ -22,7 +22,6 @@ import { isSameChange } from '../runner/progress.ts';
 import { changeHostRecord, type MemberHost } from './ask-host.ts';
 import {
   unverifiedRecordSequence,
-  recordClaimsStamps,
   clusterRecordDigestOf,
   digestOfDuties,
   recordedNodesOf,
@@ -61,7 +60,6 @@ export class ExclusiveClusterAccess implements ClusterLock {
   /** The claim is part of a larger operation, which releases the lock. */
   readonly #isPart: boolean;
   #leastSequence = 0;
-  #hasStamps = false;
   #state: 'free' | 'taken' | 'recorded' = 'free';
 
   constructor(deps: ApplyContext, request: ClusterLockRequest, at: ClusterLockContext) {
@@ -167,7 +165,6 @@ export class ExclusiveClusterAccess implements ClusterLock {
     refuseForeignClusterRecords(said, await this.#judging());
     const numbers = said.map(({ kept }) => unverifiedRecordSequence(kept.recordText ?? '') ?? 0);
     this.#leastSequence = Math.max(this.#leastSequence, ...numbers);
-    this.#hasStamps ||= said.some(({ kept }) => recordClaimsStamps(kept.recordText ?? ''));
   }
 
   #noMajority(all: number, held: number, unreached: readonly string[]): FailureError {
@@ -255,7 +252,6 @@ export class ExclusiveClusterAccess implements ClusterLock {
     const sequence = Math.max(known?.sequence ?? 0, first, this.#leastSequence) + 1;
     const order = result === 'succeeded' && this.#request.endsOrder ? undefined : cluster.order;
     const lastOperation = this.#operation(result, outcome);
-    const hasStamps = this.#hasStamps;
     const deps = {
       cluster: { ...withoutPendingSettings(cluster), order },
       members,
@@ -263,7 +259,6 @@ export class ExclusiveClusterAccess implements ClusterLock {
       sequence,
       lastOperation,
       progress,
-      hasStamps,
     };
     const record = clusterRecordOf(deps);
     const text = signClusterRecord(record, pair);

@@ -9,15 +9,8 @@ import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { tryParseJson } from '../../../../cluster-node/shared/contract/common/parse-json.ts';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { hasNetworkOverrides } from '../../../contract/model/host-network.ts';
 import { hostAddressSchema } from '../../../contract/model/model.ts';
-import {
-  type ClusterSettings,
-  newClusterSettings,
-  type SettingName,
-  settingNames,
-  settingTexts,
-} from '../../../contract/model/settings.ts';
+import { migrateClusterRecord } from '../../migrations/cluster-record.ts';
 import type { KeyPair } from '../../state/certificates/certificates.ts';
 import {
   type StoredCluster,
@@ -49,7 +42,7 @@ export type ClusterRecordOperation = z.infer<typeof clusterRecordOperationSchema
 /** How the writing console reaches the host. Does not contain its login. */
 const recordedHostSchema = hostAddressSchema.omit({ auth: true });
 
-/** What the writing console knows in addition to the desired state. Releases up to 0.5.0 neither read nor write this. */
+/** What the writing console knows in addition to the desired state. */
 const progressSchema = z.object({
   lifecycle: storedClusterSchema.shape.lifecycle,
   wasProvisioned: storedClusterSchema.shape.wasProvisioned,
@@ -65,11 +58,7 @@ const progressSchema = z.object({
 export type ClusterRecordProgress = z.infer<typeof progressSchema>;
 
 export const clusterRecordSchema = z.object({
-  /**
-   * 2: the record has fields that earlier releases would drop on rewriting it, so they must refuse it. 3: the cluster
-   * has recorded changes at some time, so a console of 0.3.0 must not install its nodes.
-   */
-  formatVersion: z.literal([1, 2, 3]),
+  formatVersion: z.literal(3),
   /** Increases with each write by any console. */
   sequence: z.number().int().min(1),
   cluster: storedClusterSchema.omit({
@@ -87,12 +76,11 @@ export const clusterRecordSchema = z.object({
   /** The chain of the intermediate that signs for the nodes, as PEM. */
   issuer: z.array(z.string()).optional(),
   lastOperation: clusterRecordOperationSchema,
-  progress: progressSchema.optional(),
+  progress: progressSchema,
 });
 export type ClusterRecord = z.infer<typeof clusterRecordSchema>;
 
 const signedSchema = z.object({ signature: caSignatureSchema });
-const stampedSchema = z.object({ formatVersion: z.literal(3) });
 const numberedSchema = clusterRecordSchema.pick({ sequence: true });
 const releasedSchema = z.object({ cluster: z.object({ releaseVersion: z.string() }) });
 const objectSchema = z.record(z.string(), z.unknown());
@@ -103,42 +91,18 @@ export interface ClusterRecordInput {
   readonly issuer?: readonly string[] | undefined;
   readonly sequence: number;
   readonly lastOperation: ClusterRecordOperation;
-  readonly progress?: ClusterRecordProgress;
-  /** An earlier record said that changes are recorded. The nodes keep those stamps after the setting is turned off. */
-  readonly hasStamps: boolean;
+  readonly progress: ClusterRecordProgress;
 }
 
-export function clusterRecordOf({ cluster, members, issuer, hasStamps, ...rest }: ClusterRecordInput): ClusterRecord {
+export function clusterRecordOf({ cluster, members, issuer, ...rest }: ClusterRecordInput): ClusterRecord {
   // Removes fields that are not in the schema.
   return clusterRecordSchema.parse({
-    formatVersion: hasStamps
-      ? 3
-      : Math.max(formatForSettings(cluster.settings), hasLaterFields({ cluster, members }) ? 2 : 1),
+    formatVersion: 3,
     cluster,
     members: members.map(({ member, host }) => ({ ...member, host })),
     ...(issuer && { issuer }),
     ...rest,
   });
-}
-
-function formatForSettings(settings: ClusterSettings = {}): number {
-  // Ignore the default backup interval, which every new cluster has. Otherwise earlier releases could not adopt any new
-  // cluster.
-  const isDefaultInterval = (name: SettingName) =>
-    name === 'backupEveryMs' && settings[name] === newClusterSettings[name];
-  const chosen = settingNames.filter((name) => settings[name] !== undefined && !isDefaultInterval(name));
-  return Math.max(1, ...chosen.map((name) => settingTexts[name].recordFormat));
-}
-
-function hasLaterFields({ cluster, members }: Pick<ClusterRecordInput, 'cluster' | 'members'>): boolean {
-  const later = [
-    cluster.trust,
-    cluster.order,
-    cluster.duties?.backups,
-    ...members.flatMap(({ host, member }) => [host.labels, member.loggedClientAddress]),
-  ];
-  const addressed = [...cluster.founders, ...members.flatMap(({ host, member }) => [host, member])];
-  return later.some((field) => field !== undefined) || addressed.some(hasNetworkOverrides);
 }
 
 /** Returns the text of the file. */
@@ -175,7 +139,7 @@ export function verifyClusterRecord(text: string, authorities: readonly string[]
   const { kind, authority } = verdict;
   if (kind === 'otherAuthority') throw new RangeError(`it is signed by the CA ${authority}, not by the expected CA`);
   if (kind === 'mismatch') throw new RangeError('its signature does not match its content');
-  const record = clusterRecordSchema.safeParse(fields);
+  const record = clusterRecordSchema.safeParse(migrateClusterRecord(fields));
   if (!record.success)
     throw new NewerFormatError(releasedSchema.safeParse(fields).data?.cluster.releaseVersion ?? null);
   return { record: record.data, digest: clusterRecordDigestOf(text), authority };
@@ -184,11 +148,6 @@ export function verifyClusterRecord(text: string, authorities: readonly string[]
 /** The number in a record, without verifying it. null: none. */
 export function unverifiedRecordSequence(text: string): number | null {
   return tryParseJson(numberedSchema, text)?.sequence ?? null;
-}
-
-/** Whether a record says that the nodes may hold stamps, without verifying it. */
-export function recordClaimsStamps(text: string): boolean {
-  return tryParseJson(stampedSchema, text) !== null;
 }
 
 /** The authority that the file claims as its signer, unverified. null: none. */

@@ -25,7 +25,7 @@ const cluster = { name: 'orders', clusterId: 'c-0000test', place: 'home' } as co
 function record(sequence: number, operation: Partial<ClusterRecordOperation> = {}): ClusterRecord {
   const addresses = { address: '192.0.2.1', peerPort: 2380, clientPort: 2379 };
   return {
-    formatVersion: 1,
+    formatVersion: 3,
     sequence,
     cluster: {
       ...cluster,
@@ -67,6 +67,7 @@ function record(sequence: number, operation: Partial<ClusterRecordOperation> = {
       outcome: null,
       ...operation,
     },
+    progress: { lifecycle: 'provisioned', unfinished: [], leftOut: ['n-0000test'] },
   };
 }
 
@@ -135,6 +136,28 @@ describe('what hosts show to a console', () => {
     expect(refused(signClusterRecord(record(3), other))).toThrow(/not by the expected CA/);
     expect(refused(JSON.stringify(record(3)))).toThrow('it is not signed');
     expect(refused('{')).toThrow('it is not a record');
+  });
+
+  it.for([
+    [1, 'clusterCreate', 'succeeded', 'provisioned'],
+    [2, 'clusterCreate', 'failed', 'incomplete'],
+    [2, 'clusterRestore', 'inProgress', 'incomplete'],
+    [3, 'clusterRestart', 'failed', 'provisioned'],
+  ] as const)(
+    'is read from format %i without progress, after %s has %s',
+    ([formatVersion, kind, result, lifecycle]) => {
+      const { progress: _, ...rest } = record(3, { kind, result });
+      const text = signClusterRecord({ ...rest, formatVersion } as ClusterRecord, authority);
+      expect(verifyClusterRecord(text, [authority.certificate])).toMatchObject({
+        record: { ...rest, progress: { lifecycle, unfinished: [], leftOut: [] } },
+        digest: clusterRecordDigestOf(text),
+      });
+    },
+  );
+
+  it('keeps the progress of a record in format 1', () => {
+    const text = signClusterRecord({ ...record(3), formatVersion: 1 as 3 }, authority);
+    expect(verifyClusterRecord(text, [authority.certificate]).record).toEqual(record(3));
   });
 
   it('may be older than what the console knows, or missing', () => {

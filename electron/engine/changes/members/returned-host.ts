@@ -3,6 +3,7 @@
  * known again and can be removed. Otherwise nothing would ever stop them, and they use its ports.
  */
 import * as z from 'zod';
+import { homeOfOrphanedNode } from '../../migrations/orphaned-node.ts';
 import {
   type StoredHost,
   type StoredMember,
@@ -17,7 +18,7 @@ const MAX_ON_ONE_HOST = 100;
 
 const leftSchema = z.object({
   place: storedHostSchema.shape.place.unwrap(),
-  /** Path of the login's home. Missing in entries of earlier releases. */
+  /** Path of the login's home. */
   home: z.string().optional(),
   cluster: storedClusterSchema,
   member: storedMemberSchema,
@@ -61,8 +62,8 @@ export function restoreOrphanedNodes(store: FleetStore, host: StoredHost): strin
 /** Forgets the nodes in homes inside a folder that was deleted. A new home at the same path is not their host. */
 export function forgetOrphanedNodesIn(store: FleetStore, folder: string): void {
   const search = { kind: LEFT, schema: leftSchema, limit: Number.POSITIVE_INFINITY };
-  const isInside = ({ home, cluster }: z.infer<typeof leftSchema>) =>
-    home?.startsWith(`${folder}/`) ?? cluster.origin === 'lab';
+  const isInside = (left: z.infer<typeof leftSchema>) =>
+    homeOfOrphanedNode(left, folder)?.startsWith(`${folder}/`) === true;
   for (const { member } of store.findDocuments(search, isInside)) store.removeDocument(LEFT, member.nodeId);
 }
 

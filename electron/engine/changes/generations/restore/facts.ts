@@ -40,8 +40,6 @@ export interface RestoreFacts {
   readonly certificates?: ClusterKeysView | null;
   readonly source: ResolvedRestoreSource;
   readonly keys: KeyChangeCounts | null;
-  /** The data is from a cluster that has recorded changes. */
-  readonly hasStamps?: boolean;
   /** Whether authentication is on. null: unknown. */
   readonly auth: Readonly<Record<'now' | 'after', boolean | null>>;
   /** The release that this console installs. */
@@ -142,5 +140,5 @@ async function compare(deps: ClusterContext, cluster: StoredCluster, source: Res
   const [wanted, nodes] = await Promise.all([source.keys(), answeringNodes(deps, cluster)]);
   const present = wanted && (await fetchRestoreImpact(nodes, wanted));
   const auth = { now: present?.isAuthEnabled ?? null, after: wanted?.isAuthEnabled ?? null };
-  return { keys: present?.changes ?? null, auth, hasStamps: wanted?.hasStamps ?? false };
+  return { keys: present?.changes ?? null, auth };
 }

@@ -53,15 +53,7 @@ function describeAuth({ now, after }: RestoreFacts['auth']): string[] {
     : [];
 }
 
-export function restoreWarnings({
-  cluster,
-  source,
-  auth,
-  hasStamps,
-  away,
-  stopped,
-  releaseVersion,
-}: RestoreFacts): Advice[] {
+export function restoreWarnings({ cluster, source, auth, away, stopped, releaseVersion }: RestoreFacts): Advice[] {
   const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
   const [bytes, quota] = [source.backup?.snapshotBytes ?? 0, cluster.settings?.quotaBytes ?? Infinity];
   const [size, limit] = formatDistinctByteSizes(bytes, quota);
@@ -69,13 +61,6 @@ export function restoreWarnings({
   return [
     ...(bytes > quota ? [asLossWarning(tooLarge)] : []),
     ...settingLossWarnings(cluster),
-    ...(hasStamps && !cluster.settings?.recordChanges
-      ? [
-          asLossWarning(
-            'This data has recorded changes, so the cluster can then no longer be downgraded to Synod 0.3.0.',
-          ),
-        ]
-      : []),
     ...source.warnings,
     ...describeAuth(auth),
     ...away.map(

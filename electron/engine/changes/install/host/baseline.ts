@@ -9,6 +9,7 @@ import type { HostPaths } from '../../../../../cluster-node/shared/contract/host
 import { type HostReader, loginForInstallMode } from '../../../hosts/port/host-port.ts';
 import type { ReadOnlyShellScript } from '../../../hosts/port/script.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
+import { migrateHostBaseline } from '../../../migrations/host-baseline.ts';
 import type { FleetStore } from '../../../state/store/store.ts';
 import type { ClusterContext } from './context.ts';
 
@@ -17,10 +18,21 @@ const captureSchema = z.object({
   takenAtUnixMs: z.number(),
   place: z.string(),
   lines: z.array(z.string()),
-  /** Data folders that `lines` contains. Missing in old captures. */
   folders: z.array(z.string()).optional(),
 });
-type Capture = z.infer<typeof captureSchema>;
+export type StoredHostBaseline = z.infer<typeof captureSchema>;
+
+export interface HostBaseline extends StoredHostBaseline {
+  /** Data folders that `lines` contains. */
+  readonly folders: string[];
+  /** The kinds of lines that were not captured, by their first word. */
+  readonly unmeasured: readonly string[];
+}
+
+function storedBaseline(store: FleetStore, { hostId, dataFolders }: HostBaselineRequest): HostBaseline | null {
+  const stored = store.getDocument(CAPTURES, hostId, captureSchema);
+  return stored && migrateHostBaseline(stored, dataFolders);
+}
 
 const stat = `-exec stat -c 'file %n %F %a %U:%G' {} +`;
 /** Excludes the backup copies and the lock file that the shadow tools (`useradd` and others) leave in /etc. */
@@ -88,27 +100,22 @@ export async function saveHostBaseline(
 ): Promise<void> {
   const { store, port } = deps;
   const { hostId, place, dataFolders, nowUnixMs: takenAtUnixMs } = request;
-  const known = store.getDocument(CAPTURES, hostId, captureSchema);
+  const known = storedBaseline(store, request);
   if (known !== null) return addFolders(deps, { request, known });
   if (!request.isUntouched) return;
   const lines = await capture(port, request, { whole: request, folders: dataFolders });
-  const taken: Capture = { takenAtUnixMs, place: place.name, lines, folders: [...dataFolders] };
+  const taken: StoredHostBaseline = { takenAtUnixMs, place: place.name, lines, folders: [...dataFolders] };
   store.putDocument(CAPTURES, hostId, taken);
 }
 
 async function addFolders(
   { store, port }: ClusterContext,
-  { request, known }: { request: HostBaselineRequest; known: Capture },
+  { request, known }: { request: HostBaselineRequest; known: HostBaseline },
 ): Promise<void> {
-  const covered = foldersIn(known, request);
-  const added = request.dataFolders.filter((folder) => !covered.includes(folder));
+  const added = request.dataFolders.filter((folder) => !known.folders.includes(folder));
   if (added.length === 0) return;
   const lines = [...new Set([...known.lines, ...(await capture(port, request, { whole: null, folders: added }))])];
-  store.putDocument(CAPTURES, request.hostId, { ...known, lines, folders: [...covered, ...added] });
-}
-
-function foldersIn({ folders, lines }: Capture, { dataFolders }: HostBaselineRequest): readonly string[] {
-  return folders ?? dataFolders.filter((folder) => lines.some((line) => line.startsWith(`file ${folder} directory `)));
+  store.putDocument(CAPTURES, request.hostId, { ...known, lines, folders: [...known.folders, ...added] });
 }
 
 /**
@@ -119,19 +126,14 @@ export async function compareWithBaseline(
   { store, port }: ClusterContext,
   request: HostBaselineRequest,
 ): Promise<string[] | null> {
-  const before = store.getDocument(CAPTURES, request.hostId, captureSchema);
+  const before = storedBaseline(store, request);
   if (before === null || before.place !== request.place.name) return null;
-  const found = await capture(port, request, { whole: request, folders: foldersIn(before, request) });
-  // Baselines from earlier releases do not record systemd lingering.
-  const isLinger = (line: string) => line.startsWith('linger ');
-  const now = before.lines.some(isLinger) ? found : found.filter((line) => !isLinger(line));
-  // Ignore the non-Synod units that old baselines list. Listing all units takes systemd half a second, and /etc already
-  // shows which units are enabled.
-  const then = before.lines.filter((line) => !/^unit (?!synod)/.test(line));
-  const [was, is] = [new Set(then), new Set(now)];
+  const found = await capture(port, request, { whole: request, folders: before.folders });
+  const now = found.filter((line) => !before.unmeasured.some((kind) => line.startsWith(`${kind} `)));
+  const [was, is] = [new Set(before.lines), new Set(now)];
   return [
     ...now.filter((line) => !was.has(line)).map((line) => `+ ${line}`),
-    ...then.filter((line) => !is.has(line)).map((line) => `- ${line}`),
+    ...before.lines.filter((line) => !is.has(line)).map((line) => `- ${line}`),
   ];
 }
 

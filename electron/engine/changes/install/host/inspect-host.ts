@@ -105,7 +105,7 @@ export async function inspectHost(
   const at = { place, home: gathered.facts.home, clusterId: desired.cluster.clusterId, nodeId: desired.member.nodeId };
   const seen = { ...observation, place, gathered, steps, dataDir: dataDirOf(input) };
   const findings = isGone ? [] : fitnessFindingsFor(deps.store, desired, seen);
-  // An older console would install its own program under the name of the cluster's later release.
+  // Without a downgrade, this console would install its own program under the name of the cluster's later release.
   const tooOld = isGone ? null : oldConsoleFailure(desired.cluster, deps.resources.nodeBundleVersion);
   const problem =
     tooOld ??

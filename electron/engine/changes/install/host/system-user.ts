@@ -6,10 +6,7 @@ export const SYSTEM_USER_COMMENT = 'Synod nodes';
 /** Comment of a system user that was given a group that the host had already. */
 const IN_EXISTING_GROUP = 'Synod nodes in an existing group';
 
-/**
- * Reuses an existing group, which `obstacles.ts` has checked to have no other members. Earlier releases left such a
- * group behind on some systems.
- */
+/** Reuses an existing group, which `obstacles.ts` has checked to have no other members. */
 export function addUserScript(name: string, home: string): string {
   const who = shellQuote(name);
   const useradd = `useradd --system --no-create-home --home-dir ${shellQuote(home)} --shell "$(command -v nologin || echo /usr/sbin/nologin)"`;

@@ -19,6 +19,7 @@ import {
   unitWantsLinkOf,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type Labelled, labelOf } from '../../../../contract/model/labels.ts';
+import { UNIT_FILE_DOWNGRADE_NOTE } from '../../../migrations/host-files.ts';
 import type { NodeTlsKeys } from '../../../state/certificates/node-keys.ts';
 import type { GenerationStart, StoredCluster } from '../../../state/store/records.ts';
 import { backupSenderResources } from './backup-sender.ts';
@@ -26,7 +27,7 @@ import { smartTimerResources } from './drives-timer.ts';
 import { parentPathOf } from './observed-host.ts';
 import type { FileOwnerAndMode, FileResource, HostPhase, HostResource } from './resources.ts';
 import { storageReaderResources } from './storage-reader.ts';
-import { UNIT_FILE_DOWNGRADE_NOTE, nodeUnitText } from './unit.ts';
+import { nodeUnitText } from './unit.ts';
 
 export interface DesiredStateInput {
   readonly place: HostPaths;

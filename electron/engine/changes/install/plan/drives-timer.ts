@@ -41,16 +41,10 @@ function timerText(nodeId: string): string {
 function serviceText(nodeId: string, node: NodePaths): string {
   const { name, reading } = smartTimerUnitsOf(nodeId);
   return systemdUnitText({
-    Unit: [
-      ['Description', `Reading of SMART for the Synod node ${nodeId}`],
-      // Consoles of earlier releases leave this unit behind when they remove the node.
-      ['ConditionPathExists', node.config],
-    ],
+    Unit: [['Description', `Reading of SMART for the Synod node ${nodeId}`]],
     Service: [
       ['Type', 'oneshot'],
       ['ExecStart', `${nodeProgramOf(node)} drives ${reading}`],
-      // After a rollback, the program may not know this command.
-      ['SuccessExitStatus', '2'],
       ['TimeoutStartSec', '180'],
       ['TimeoutStopSec', '5'],
       ['Nice', '10'],

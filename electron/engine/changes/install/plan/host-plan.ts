@@ -5,6 +5,7 @@
  */
 import { structuredPatch } from 'diff';
 import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { migrateSeedEntry } from '../../../migrations/host-files.ts';
 import {
   observedChildPaths,
   type ObservedFileEntry,
@@ -171,9 +172,9 @@ function shippedStep(resource: Extract<HostResource, { kind: 'shipped' }>, seen:
   const is = seen.digests.get(resource.path) ?? null;
   const size = formatBytes(resource.bytes);
   if (!entry) return { change: 'create', diff: `+ ${size}, ${describeDigest(resource.digest)}`, why: 'it is missing' };
-  // Accept a root-owned seed, as earlier releases uploaded it. The node can use it, and this console may have no copy.
-  const isEarlierSeed = resource.source === 'seed' && entry.owner === 'root' && entry.mode === 0o644;
-  if (is === resource.digest) return isEarlierSeed ? null : accessStep(entry, resource.access, seen);
+  const { source, access } = resource;
+  if (is === resource.digest)
+    return accessStep(source === 'seed' ? migrateSeedEntry(entry, access) : entry, access, seen);
   return {
     change: 'update',
     diff: `- ${describeDigest(is)}\n+ ${describeDigest(resource.digest)}`,

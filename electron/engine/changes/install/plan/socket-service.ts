@@ -29,11 +29,7 @@ export function socketServiceResources(
       Service: given.settings,
     }),
     [socket.path]: systemdUnitText({
-      Unit: [
-        ['Description', given.socketTitle],
-        // Consoles of earlier releases leave this unit behind when they remove the node.
-        ['ConditionPathExists', given.node.config],
-      ],
+      Unit: [['Description', given.socketTitle]],
       Socket: [
         ['ListenStream', address],
         ['SocketUser', SYSTEM_USER],

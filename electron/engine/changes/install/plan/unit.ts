@@ -20,6 +20,7 @@ import {
 import { DRIVES_FILE_VARIABLE } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
 import { STORAGE_SOCKET_VARIABLE } from '../../../../../cluster-node/shared/contract/host/storage-tools.ts';
 import type { HostResource } from './resources.ts';
+import { UNIT_FILE_DOWNGRADE_NOTE } from '../../../migrations/host-files.ts';
 
 export interface NodeUnitInput {
   readonly nodeId: string;
@@ -31,12 +32,6 @@ export interface NodeUnitInput {
   readonly peerPort: number;
   readonly clientPort: number;
 }
-
-/**
- * Consoles up to 0.5.0 do not detect downgrades. But their plans show each line that they remove from a file, so this
- * line warns the operator.
- */
-export const UNIT_FILE_DOWNGRADE_NOTE = 'A plan that removes this line is a downgrade to Synod 0.5.0 or earlier.';
 
 export function nodeUnitText(node: NodeUnitInput): string {
   return node.place.unit.scope === 'system' ? `${systemUnit(node)}# ${UNIT_FILE_DOWNGRADE_NOTE}\n` : userUnit(node);

@@ -8,6 +8,7 @@ import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { tryParseJson } from '../../../../../cluster-node/shared/contract/common/parse-json.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { hasRestoreReached } from '../../../migrations/host-files.ts';
 import { isUnprovenGeneration } from '../../../state/store/pure/reseed-states.ts';
 import { type Advice, advice, joinAdvice } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
@@ -48,9 +49,9 @@ export function wipedMembers<Member extends SeenMember>(known: KnownCluster, mem
   const isCreation = lifecycle !== 'provisioned' && wasProvisioned !== true && beginnings === undefined;
   // Creating a cluster starts no node until a majority is installed.
   if (isCreation && members.every(({ holds }) => holds?.data === false)) return [];
-  // On a host that was empty before a restore, the fence counts as data. Earlier releases left only the seed.
   const isLeft = ({ config, data, seed, generationId = generationIdOf(known) }: NodeFilesOnHost) =>
-    config || (isUnprovenGeneration(known) ? data || seed : data && generationId === generationIdOf(known));
+    config ||
+    (isUnprovenGeneration(known) ? hasRestoreReached({ data, seed }) : data && generationId === generationIdOf(known));
   const emptied = members.filter(({ holds }) => holds !== undefined && !isLeft(holds));
   const founding = emptied.filter(({ joined }) => joined === null);
   // An unfinished creation or addition may not have reached a host yet.
@@ -63,7 +64,7 @@ export function wipedMembers<Member extends SeenMember>(known: KnownCluster, mem
 export function wipedHostsRefusal(known: KnownCluster, members: readonly SeenMember[]): Advice | null {
   const emptied = wipedMembers(known, members);
   const hasMajority = isMajority(members.length - emptied.length, members.length);
-  // A restore that an earlier release began can be finished only by an apply, and until then no node can be replaced.
+  // No node can be replaced until the restore is finished, so a refusal would be a dead end.
   if (emptied.length === 0 || (hasMajority && isUnprovenGeneration(known))) return null;
   const refusal = describeWipedNodes(known.name, emptied, canReplace(emptied, members) ? 'replace' : 'recover');
   if (members.some(({ holds }) => holds === undefined || holds.config || holds.data)) return refusal;
