@@ -1,12 +1,9 @@
-/**
- * A cluster whose nodes are of the first release, so they load certificates only at a start and have no socket for
- * consoles: its certificates expire, and then its only console is lost.
- */
+/** A cluster of the previous release: its certificates expire, and then its only console is lost. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { CertificateRotationRequest } from '../../../electron/contract/model/certificates.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
-import { releasedBundle, hasReleased } from '../../fixtures/released-bundle.ts';
+import { releasedBundle, hasReleased, PREVIOUS_RELEASE } from '../../fixtures/released-bundle.ts';
 import { until } from '../../fixtures/until.ts';
 import { admitted, type ClientFiles, copyClientFiles, swapped } from '../../fixtures/engine/client-files.ts';
 import {
@@ -23,7 +20,7 @@ import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
 const ALL = [true, true, true];
 const canRun = process.platform === 'linux' && hasReleased();
 
-describe.runIf(canRun)('a cluster of the first release', { timeout: 240_000 }, () => {
+describe.runIf(canRun)('a cluster of the previous release', { timeout: 240_000 }, () => {
   const consoles = new Consoles();
   let resources: EngineResources;
   let current: Console;
@@ -32,9 +29,9 @@ describe.runIf(canRun)('a cluster of the first release', { timeout: 240_000 }, (
 
   beforeAll(async () => {
     resources = withSmallRuntime(await buildResources(consoles.dist), consoles.dist);
-    const nodeBundlePath = releasedBundle();
+    const nodeBundlePath = releasedBundle(PREVIOUS_RELEASE);
     await consoles.up(resources, 3);
-    current = await consoles.start({ ...resources, nodeBundlePath, nodeBundleVersion: '0.1.0' }, ['a1', 'a2', 'a3']);
+    current = await consoles.start({ ...resources, nodeBundlePath, nodeBundleVersion: '0.7.0' }, ['a1', 'a2', 'a3']);
     const hostIds = current.hosts.map(({ hostId }) => hostId);
     const ports = { peerPort: 17_740, clientPort: 17_739 };
     const created = await current.client.clusters.create({ name: 'orders', hostIds, ...ports });
@@ -68,15 +65,15 @@ describe.runIf(canRun)('a cluster of the first release', { timeout: 240_000 }, (
     return adoption;
   };
 
-  it('is renewed after expiry by one restart of all nodes, although an upgrade is pending', async () => {
+  it('is renewed after expiry, although an upgrade is pending', async () => {
     const { clusters } = await snapshotWhere(current.client, ({ clusters: [one] }) => one?.quorum.working === 3);
     const [cluster = { clusterId, nodes: [] }] = clusters;
     const homes = consoles.lab.hosts.map(({ home }) => home);
     await expireCertificates({ stateDir: current.stateDir, cluster, homes }, 'nodes');
-    // The other two still have a quorum, on connections of before. A restart in turn would wait for this one for ever.
+    // The other two still have a quorum, on connections of before.
     process.kill(cluster.nodes[0]?.sample?.pid ?? Number.NaN, 'SIGKILL');
     await until('a refused client', async () => (await admitted(old))[0] === false);
-    expect(await rotate({})).toMatchObject({ state: 'succeeded', outcome: expect.stringContaining('earlier release') });
+    expect(await rotate({})).toMatchObject({ state: 'succeeded' });
     expect(await admitted(old)).toEqual(ALL);
     expect(await until('a write', () => swapped(old, 'a', 'first'))).toBe('first');
   });

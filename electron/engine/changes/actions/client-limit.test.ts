@@ -68,7 +68,6 @@ test.each([
   ['10.0.0.7', [apiServer], /control plane down/],
   ['kube-apiserver-etcd-client', [], /control plane down/],
   ['shop', [apiServer], /^(?!.*Kubernetes).*may lose its leadership/],
-  ['shop', undefined, /node-1 refuses all requests over the rate/],
 ])('the preview of a limit on %s beside the API servers %j', (client, apiServers, warning) => {
   const serving = { ...blocking([]).change[1].sample.serving, apiServers };
   const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });

@@ -54,7 +54,6 @@ export const clientLimitAction: ActionKind<ActionOf<'clientLimit'>> = {
       describeMatches(status, client),
       ...effectOnKubernetes(status, { client, rate }),
       ...(rate === 0 ? EFFECTS_OF_BLOCK : EFFECTS_OF_RATE),
-      ...effectAtOlderNodes(status),
       ...limitsOf(status)
         .filter((limit) => limit.client === client)
         .map((limit) => `This replaces the current limit: it is ${formatClientLimitRate(limit.rate)}.`),
@@ -130,7 +129,7 @@ const areNested = (a: string, b: string) => isPartOf(a, b) || isPartOf(b, a);
 const limitsOf = ({ members }: ClusterStatus) => activeClientLimitsIn(members.map(({ sample }) => sample?.serving));
 const limitOn = (status: ClusterStatus, client: string) =>
   limitsOf(status).find((limit) => limit.client === client) ?? null;
-const enforcing = ({ members }: ClusterStatus) => members.filter(({ sample }) => sample?.serving?.limits);
+const enforcing = ({ members }: ClusterStatus) => members.filter(({ sample }) => sample !== null);
 
 function onEachNode(status: ClusterStatus, what: string) {
   return enforcing(status).map((member) => ({ host: hostNameOf(status, member), what: `${member.name}: ${what}` }));
@@ -138,7 +137,7 @@ function onEachNode(status: ClusterStatus, what: string) {
 
 function unreachable(status: ClusterStatus): Advice[] {
   if (enforcing(status).length > 0) return [];
-  const text = 'No running node supports limits on clients. Start the nodes, or upgrade them.';
+  const text = 'No node is running. Start the nodes.';
   return [advice(text, { kind: 'showStatus', cluster: status.cluster.name })];
 }
 
@@ -157,32 +156,21 @@ function effectOnKubernetes(
   ];
 }
 
-function effectAtOlderNodes(status: ClusterStatus): string[] {
-  const older = enforcing(status).flatMap(({ name, sample }) => (sample?.serving?.apiServers ? [] : name));
-  if (older.length === 0) return [];
-  return [
-    `The release on ${formatList(older)} refuses all requests over the rate, including unlocks and resumed watches. It does not recognise a Kubernetes API server, which a limit can take down. Upgrade the cluster first if you can.`,
-  ];
-}
-
 function refusalsOfLimit(status: ClusterStatus, client: string): Advice[] {
   if (client.startsWith(CONSOLE_USER)) return ['A console cannot be limited. Choose another client.'];
   if (UNSUPPORTED_SELECTOR.test(client))
     return ['A limit cannot match a subnet, a port or a wildcard. Specify an exact name or address.'];
   if (limitsOf(status).filter((limit) => limit.client !== client).length >= MAX_CLIENT_LIMITS)
     return [`A cluster can have at most ${MAX_CLIENT_LIMITS} limits. Remove a limit first.`];
-  const older = status.members.filter(({ sample }) => sample && !sample.serving?.limits).map(({ name }) => name);
-  if (older.length === 0) return [];
-  const text = `The release on ${formatList(older)} cannot enforce a limit. Apply the plan to upgrade the cluster.`;
-  return [advice(text, { kind: 'applyPlan', cluster: status.cluster.name })];
+  return [];
 }
 
 /** The sampled clients that match `selector`. May be incomplete: samples list only the busiest clients and largest holders. */
 function knownMatches({ members }: ClusterStatus, selector: string) {
   const seen = members.flatMap(({ sample }) => [
-    ...(sample?.clients?.top ?? []),
-    ...(sample?.serving?.largeHolders ?? []),
-    ...(sample?.serving?.apiServers ?? []),
+    ...(sample?.clients.top ?? []),
+    ...(sample?.serving.largeHolders ?? []),
+    ...(sample?.serving.apiServers ?? []),
   ]);
   return seen.filter((one) => !isConsoleClient(one) && clientSelectorsOf(one).includes(selector));
 }
@@ -220,10 +208,10 @@ async function send(
     asked.map(({ hostId, nodeId }) => nodes.agents.call(hostId, 'limitClient', { nodeId, ...order })),
   );
   // Accept a higher version too: a node raises the version if it has a later one, and may get the limit from a peer first.
-  const isOwn = (limit?: ActiveClientLimit) => limit?.rate === rate && (limit.version ?? Infinity) >= order.version;
+  const isOwn = (limit?: ActiveClientLimit) => limit?.rate === rate && (limit.version ?? 0) >= order.version;
   const confirming = (status: ClusterStatus) =>
     enforcing(status).filter(({ sample }) => {
-      const limit = sample?.serving?.limits?.find((one) => one.client === client);
+      const limit = sample?.serving.limits?.find((one) => one.client === client);
       return ttlMs === 0 ? limit === undefined : isOwn(limit);
     });
   const [first] = answers;

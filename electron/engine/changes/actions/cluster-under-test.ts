@@ -18,7 +18,6 @@ export class ScriptedCluster implements NodeAccess {
   example: Example;
   /** What it is like after the next wait. */
   next: Example | undefined;
-  isOfEarlierRelease = false;
   /** What the nodes say when they are asked for the turn. */
   answer = (): MaintenanceLockResult => ({ kind: 'done', isChanged: true, turnId: 't' });
 
@@ -43,10 +42,9 @@ export class ScriptedCluster implements NodeAccess {
 
   readonly status = (): ClusterStatus => {
     const observed = observedExample(this.example);
-    const { nowUnixMs, isOfEarlierRelease } = this;
+    const { nowUnixMs } = this;
     const seen = [...observed.observations].map(([nodeId, one]) => {
-      const sample = one.sample && { ...one.sample, ...(!isOfEarlierRelease && { guardsStops: true }) };
-      return [nodeId, { ...one, sample, observedAtUnixMs: one.observedAtUnixMs + nowUnixMs - NOW }] as const;
+      return [nodeId, { ...one, observedAtUnixMs: one.observedAtUnixMs + nowUnixMs - NOW }] as const;
     });
     return clusterStatusOf({ ...observed, nowUnixMs, observations: new Map(seen) });
   };

@@ -32,7 +32,7 @@ import { backgroundForTest } from '../../state/operations/background-under-test.
 
 const clusterId = 'c-00000001';
 const links = isolateMember(1, [1, 2, 3]);
-type Behaviour = 'willing' | 'old' | 'clinging' | 'refusing' | 'toothless' | 'dying' | 'gone' | 'stopped';
+type Behaviour = 'willing' | 'clinging' | 'refusing' | 'toothless' | 'dying' | 'gone' | 'stopped';
 
 /** The agent of one host with its node, as far as faults go. */
 class FakeNode {
@@ -65,7 +65,6 @@ class FakeNode {
     if (call === 'healFault' && this.behaviour === 'clinging') return { ok: true, result: { healed: true } };
     if (call === 'healFault') return { ok: true, result: { healed: this.held.delete(params.faultId ?? '') } };
     if (this.behaviour === 'refusing') return error('refused');
-    if (this.behaviour === 'old') return error('badRequest');
     const { lease } = params;
     if (!lease) return error('badRequest');
     const droppedMessages = this.behaviour === 'toothless' ? 0 : 5;
@@ -222,16 +221,6 @@ describe('faults', () => {
     expect(nodes.map((node) => node.held.size)).toEqual([0, 0, 0]);
     expect(port.ledger.get(faultId)?.state).toBe('notInjected');
     expect(reported()).toEqual(['Partition was not injected']);
-  });
-
-  it('are refused with a way out by hosts of an earlier release', async () => {
-    nodes[1]!.behaviour = 'old';
-    const { failure } = await act({ kind: 'pause', clusterId, nodeId: nodeIdOf(2), ttlMs: 5000 });
-    expect(failure).toMatchObject({
-      kind: 'notInjected',
-      host: 'host-2',
-      nextStep: expect.stringMatching(/^Apply the cluster's plan/) as string,
-    });
   });
 
   it('are not injected when they do not bite', async () => {

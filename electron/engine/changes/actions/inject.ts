@@ -6,11 +6,11 @@
 import type { Fault, FaultLease } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { PacketMatch } from '../../../../cluster-node/shared/contract/faults/fault-traffic.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { AgentError, isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
+import { isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
 import type { FaultTraits } from '../../monitoring/faults/pure/fault-state.ts';
 import { hostNameOf } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { failureOf } from '../../state/failures/failure.ts';
 import type { OperationRun, OperationStepName } from '../../state/operations/operations.ts';
 import { newId } from '../../state/store/ids.ts';
 import { type FaultAccess } from './fault-port.ts';
@@ -89,32 +89,12 @@ async function injectOn(
       ...(at.aim && { aim: at.aim }),
     });
     port.ledger.note(faultId, { nodeId, state: 'active', active });
-  } catch (thrown) {
-    const error = isOldReleaseError(thrown) ? unknownThere(at.holder, at.lease, thrown) : thrown;
+  } catch (error) {
     const failure = failureOf(error);
     if (isOutcomeUnknown(error)) port.ledger.noteUnknown(faultId, { nodeId, failure, ttlMs });
     else port.ledger.note(faultId, { nodeId, state: 'failed', failure });
     throw error;
   }
-}
-
-/**
- * Whether the host's release is too old for the request. After a console upgrade, hosts keep their release until the
- * next apply.
- */
-export function isOldReleaseError(error: unknown): error is AgentError {
-  return error instanceof AgentError && error.kind === 'badRequest';
-}
-
-function unknownThere({ name }: MemberStatus, { fault }: FaultLease, cause: AgentError): FailureError {
-  const facts = {
-    kind: 'notInjected',
-    host: cause.host,
-    command: cause.command,
-    message: `${name} runs an earlier release of Synod, which does not support faults of the kind "${fault.kind}".`,
-    nextStep: "Apply the cluster's plan, which upgrades its hosts to this release, then inject the fault again.",
-  } as const;
-  return new FailureError(facts, { cause });
 }
 
 /** Heals the nodes that applied the fault, so that nothing stays half-applied. */

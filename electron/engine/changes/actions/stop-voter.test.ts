@@ -80,14 +80,6 @@ it('believes the nodes, which know of a death first', async () => {
   expect(await stop(cluster, preview(whole).consent)).toMatch(/^wouldLoseQuorum: .*node-3 does not respond/);
 });
 
-it('decides on new samples where nodes of an earlier release have no turn', async () => {
-  const [stays, dies] = [new ScriptedCluster(whole), new ScriptedCluster(whole)];
-  for (const cluster of [stays, dies]) cluster.isOfEarlierRelease = true;
-  dies.next = withoutThird(3);
-  expect(await stop(stays, preview(whole).consent)).toBe('stops');
-  expect(await stop(dies, preview(whole).consent)).toMatch(/^consentOutdated/);
-});
-
 it('outwaits the turn that a killed console has left, but no other', async () => {
   const [left, taken] = [new ScriptedCluster(whole), new ScriptedCluster(whole)];
   taken.answer = () => ({ kind: 'held', reason: 'node-3 is being stopped.' });

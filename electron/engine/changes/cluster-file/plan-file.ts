@@ -81,7 +81,7 @@ export async function observeClusterFile(
   return { file, clientCas, secretFiles, cluster, newHosts, steps, onHosts: ofCluster.onHosts, survival, objections };
 }
 
-/** Recording changes prevents a downgrade, so a file that omits the setting must not enable it. */
+/** Unlike the other settings, “Record changes” keeps its value if the file omits it. */
 function withPresentRecording({ file, has }: ParsedClusterFile, cluster: StoredCluster | null): ClusterFile {
   if (cluster === null || has(['settings', clusterFileKeyOfSetting('recordChanges')])) return file;
   const settings = applySettingsChange(file.settings.settings, {

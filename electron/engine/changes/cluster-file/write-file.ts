@@ -6,7 +6,6 @@ import {
   type clusterFileSchema,
   type ClusterFileHostEntry,
   clusterFileNetworkKeys,
-  clusterFileKeyOfSetting,
   clusterFileSettingsOf,
 } from '../../../contract/changes/cluster-file-format.ts';
 import { hostNetworkFields } from '../../../contract/model/host-network.ts';
@@ -34,8 +33,6 @@ export async function exportClusterFile(deps: ClusterFilePlanContext, clusterId:
     ...those(nodeEntries(member), false),
   }));
   const entries = clusterFileSettingsOf(cluster);
-  // A cluster that does not record changes may be downgraded to 0.3.0, which would reject this entry.
-  if (!cluster.settings?.recordChanges) entries.delete(clusterFileKeyOfSetting('recordChanges'));
   const settings = [...entries].map(([name, text]) => [name, /^\d+$/.test(text) ? Number(text) : text]);
   const { ca, clientCas } = await deps.calls.cas.ofCluster({ clusterId });
   const file: z.input<typeof clusterFileSchema> = {

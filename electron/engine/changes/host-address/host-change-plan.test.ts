@@ -116,7 +116,13 @@ it('refuses a login that fails, and offers to trust only an unknown key', () => 
 
 it('restarts no node beside an unfinished recovery', () => {
   const beginnings = [{ kind: 'recover', hasServed: false, beganAtUnixMs: 1 }];
-  const cluster = { ...carried(3).cluster, lifecycle: 'incomplete', beginnings } as HostedCluster['cluster'];
+  const order = { command: { kind: 'recover' }, generation: { number: 2, startedAtUnixMs: 1 }, fenced: [] };
+  const cluster = {
+    ...carried(3).cluster,
+    lifecycle: 'incomplete',
+    beginnings,
+    order,
+  } as unknown as HostedCluster['cluster'];
   const status = { ...carried(3).status, cluster };
   expect(judgeHostChange(factsOf(carried(3, { cluster, status })))).toMatchObject({
     refusals: [],

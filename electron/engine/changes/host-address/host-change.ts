@@ -128,7 +128,6 @@ const hostChange: Change<Order, Facts, HostChangeDeps, null> = {
         (line) => `${cluster.name}: ${line}`,
       );
     return {
-      // Reuse an existing kind, because earlier releases could not read an operation of a new kind.
       kind: 'hostFix',
       audit: { kind: 'hostChange' },
       cluster: null,

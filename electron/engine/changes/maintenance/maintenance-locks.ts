@@ -165,15 +165,8 @@ export class MaintenanceLocks {
 
   /** Finds obstacles to maintenance that only the console knows about. */
   async #obstacleIn(clusterId: string): Promise<MaintenanceLockRefusal | null> {
-    const { store, nodes, operations, refuseWhileHeld } = this.#deps;
+    const { store, operations, refuseWhileHeld } = this.#deps;
     const cluster = store.cluster(clusterId);
-    const { members } = nodes.status(clusterId);
-    const old = members.find(({ sample }) => sample !== null && sample.maintenance === undefined);
-    if (old)
-      return {
-        kind: 'tooOld',
-        reason: `${old.name} of ${cluster.name} runs a release that does not support maintenance.`,
-      };
     const running = findConflictingOperation(operations, { cluster });
     if (running) return { kind: 'held', reason: `${cluster.name} is busy with another operation: ${running.title}.` };
     return refuseWhileHeld(cluster).then(

@@ -62,10 +62,8 @@ export function unlistedNodeLock(agents: Visitor, node: UnlistedNode, onDown: ()
         return ifDown;
       }),
     ).catch((error: unknown): MaintenanceLockResult => {
-      const { kind, message } = failureOf(error);
-      return kind === 'badRequest'
-        ? { kind: 'tooOld', reason: `${title} runs a release that does not support maintenance.` }
-        : { kind: 'noAnswer', reason: `It is unknown whether ${unknown}. ${asSentence(message)}` };
+      const { message } = failureOf(error);
+      return { kind: 'noAnswer', reason: `It is unknown whether ${unknown}. ${asSentence(message)}` };
     });
   return {
     take: (request) =>

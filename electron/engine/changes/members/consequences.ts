@@ -218,7 +218,7 @@ function warningsOf(input: MembershipChangeContext, quorums: readonly QuorumAtSt
     );
   else if (member?.former)
     warnings.push(`The data of ${member.name} may be the last copy of writes that the recovery lacks.`);
-  const servedMsAgo = memberById(status, member?.nodeId)?.sample?.serving?.servedMsAgo;
+  const servedMsAgo = memberById(status, member?.nodeId)?.sample?.serving.servedMsAgo;
   if (
     member &&
     (servedMsAgo ?? Infinity) < IN_USE_WITHIN_MS &&

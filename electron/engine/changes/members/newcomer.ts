@@ -126,14 +126,6 @@ export async function newHostRefusals(
     return [`${host.name} already hosts ${present.name}: one failure would take down both nodes. Choose another host.`];
   // This continues an interrupted change.
   if (present !== null && !memberPortsDiffer(present, change)) return [];
-  const isPlain = Object.keys(nodeAddressesOf(host)).length === 1;
-  if (!isPlain && cluster.releaseVersion !== resources.nodeBundleVersion)
-    return [
-      advice(
-        `${host.name} has separate client or listen addresses, which the release that ${cluster.name} runs may not support. Apply the cluster's plan first, which upgrades the nodes.`,
-        { kind: 'applyPlan', cluster: cluster.name },
-      ),
-    ];
   // A failure appears in the host's reachability, which is then the reason for the refusal.
   await Promise.allSettled([hosts.gather(change.hostId, undefined, { again: true })]);
   const planned = await hostFor(deps, change);
@@ -151,7 +143,7 @@ export async function newHostRefusals(
   const elsewhere = installModeConflicts(deps, change.hostId, cluster.place);
   const held = Math.max(
     0,
-    ...deps.nodes.status(cluster.clusterId).members.map(({ sample }) => sample?.store?.bytes ?? 0),
+    ...deps.nodes.status(cluster.clusterId).members.map(({ sample }) => sample?.store.bytes ?? 0),
   );
   const spare = maxDatabaseBytes(planned.gathered?.facts.memoryBytes ?? Infinity);
   const [used, available] = formatDistinctByteSizes(held, spare);

@@ -1,4 +1,4 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import type { NodeWorkProgress } from '../../../../cluster-node/shared/contract/common/node-work.ts';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { type Change, nodeIdOf } from '../../monitoring/status/observed-under-test.ts';
@@ -74,15 +74,6 @@ it('gives a node that does not answer more time only while it computes', () => {
   const watch = new NodeProgressMonitor(seen(1, 0));
   const isSlow = [seen(1, 1000), seen(2, 2000), seen(2, 8000)].map((one) => !watch.hasProgressed(one) && watch.isSlow);
   expect(isSlow).toEqual([false, true, false]);
-});
-
-it('gives a node of an earlier release more time, and says so', () => {
-  const older = at(0, { behind: 'it is fetching a snapshot', work: undefined });
-  const progress = vi.fn();
-  const isSlow = (state: Change) =>
-    new NodeProgressMonitor(goingThrough([state]).status(), { report: { progress } }).isSlow;
-  expect([fetching(1), older].map(isSlow)).toEqual([false, true]);
-  expect(progress).toHaveBeenLastCalledWith(0, expect.stringContaining('node-2 runs an earlier release'));
 });
 
 it.each<[Change[], string]>([

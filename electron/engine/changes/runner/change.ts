@@ -73,7 +73,7 @@ export interface ChangePlan<Context extends ChangeRunnerContext, Cluster = Store
   readonly warnings?: readonly Advice[];
   /** The risks that this plan needs consent for. The call fails if they exceed the consent that the caller sent. */
   readonly consent?: Consent | undefined;
-  /** The plan installs an earlier release than the cluster has. The call fails unless the caller accepts that. */
+  /** The plan downgrades the cluster. The call fails unless the caller accepts that. */
   readonly downgrade?: Downgrade | undefined;
   /** Data is deleted or replaced, so the operator must type `name`. `refusal` is the message if they did not. */
   readonly confirms?: { readonly name: string; readonly refusal: string } | null;

@@ -28,7 +28,7 @@ export function oldConsoleFailure({ name, releaseVersion }: Released, release: s
   const { from, to } = downgrade;
   return {
     kind: 'consoleTooOld',
-    message: `${name} runs Synod ${from}, and this console can only install the earlier release ${to}.`,
+    message: `${name} runs Synod ${from}, and this console can only install ${to}, which would be a downgrade.`,
     nextStep: `Upgrade this console to ${from}. To downgrade the whole cluster instead, apply its plan first.`,
     remedies: [{ kind: 'showPlan', cluster: name }],
   };

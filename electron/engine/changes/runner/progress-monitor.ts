@@ -2,7 +2,7 @@
 import type { NodeWorkProgress } from '../../../../cluster-node/shared/contract/common/node-work.ts';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
-import { isSilentMember, type MemberStatus } from '../../monitoring/status/member-status.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { StatusWaitOptions } from '../../monitoring/telemetry/observations.ts';
 import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import type { StepProgressReporter } from '../../state/operations/operations.ts';
@@ -50,7 +50,7 @@ export function waitWhileProgressing<T>(
 }
 
 export class NodeProgressMonitor {
-  /** A node is working but reports no progress: it only uses CPU, or its release has no progress reports. */
+  /** A node is working but reports no progress: it only uses CPU, or its host is too busy. */
   isSlow = false;
   readonly #watched: NodeProgressTarget;
   readonly #head: number;
@@ -71,12 +71,10 @@ export class NodeProgressMonitor {
     const members = all.filter(({ nodeId }) => nodeId === (this.#watched.nodeId ?? nodeId));
     if (members.filter((member) => this.#hasComputed(member)).length > 0) this.#computedAtUnixMs = nowUnixMs;
     this.isSlow =
-      members.some(isOlderAtWork) ||
       members.some(
         (one) =>
           isTooBusyToReport(one) && nowUnixMs - (one.observation?.observedAtUnixMs ?? 0) < progressTimeoutsMs.start,
-      ) ||
-      nowUnixMs - this.#computedAtUnixMs < COMPUTES_FOR_MS;
+      ) || nowUnixMs - this.#computedAtUnixMs < COMPUTES_FOR_MS;
     this.#show(members);
     return members.flatMap((member) => [this.#hasAdvanced(member), this.#hasWorked(member)]).includes(true);
   }
@@ -137,7 +135,6 @@ export class NodeProgressMonitor {
 
 /** Describes the node's long-running work, as a predicate to follow its name. null: no such work is known. */
 export function describeNodeWork(member: MemberStatus): string | null {
-  if (isOlderAtWork(member)) return 'runs an earlier release, which reports no progress, so it gets more time';
   const work = workOf(member);
   if (!work || work.kind === 'compute') return null;
   const [done, total] = [work.done, work.total].map((one) => (one !== null && hasBytes(work) ? formatBytes(one) : one));
@@ -152,11 +149,4 @@ const hasBytes = (work: NodeWorkProgress | null | undefined) =>
 /** The node's host reports, but is so short of CPU that neither node nor service manager answers in time. */
 export function isTooBusyToReport({ observation }: MemberStatus): boolean {
   return observation?.isHostBusy === true && observation.sample === null && observation.service.state === 'unknown';
-}
-
-function isOlderAtWork(member: MemberStatus): boolean {
-  const { sample, service } = member;
-  if (workOf(member) !== undefined) return false;
-  if (sample !== null) return sample.votes && sample.quorumConnected && sample.behind !== null;
-  return service?.state === 'running' && service.reason !== null && service.restarts === 0 && !isSilentMember(member);
 }

@@ -68,13 +68,6 @@ it('decides on new samples if no node can be asked', async () => {
   expect(await becoming(withoutThird)).toMatchObject({ kind: 'wouldLoseQuorum' });
 });
 
-it('waits for new samples of all nodes while one is of an earlier release', async () => {
-  const upgraded = { sample: { guardsStops: true }, ageMs: -1 } as const;
-  const cluster = new ScriptedCluster({ voters: 3, change: { 1: upgraded } });
-  cluster.isOfEarlierRelease = true;
-  expect([await stop(cluster), cluster.happened]).toEqual([null, ['waits']]);
-});
-
 it('asks another node that works, and releases only its own turn', async () => {
   const cluster = new ScriptedCluster({
     voters: 5,

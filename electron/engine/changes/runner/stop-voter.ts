@@ -69,7 +69,6 @@ async function admit(port: NodeAccess, stop: NodeStopRequest): Promise<string | 
     const { standing, memberSlot } = memberOf(status, nodeId);
     if (standing !== 'voter' || needsEveryVoter(status) || staysWithoutQuorum(status)) return undefined;
     if (consent.outage && !canSpareNode(status, nodeId)) return undefined;
-    if (!grantsLocks(status)) return checkOnNews(port, stop);
     const askedAtUnixMs = port.clock();
     const result = await ask(status, nodeId, (asked) =>
       port.agents.call(asked.hostId, 'takeTurn', {
@@ -103,11 +102,6 @@ async function admit(port: NodeAccess, stop: NodeStopRequest): Promise<string | 
       throw refusedByNodes(stop, await checkNodeCanStop(port, stop), result);
     await waitForStatus(port, { clusterId, timeoutMs: ASK_AGAIN_MS, signal }, () => null);
   }
-}
-
-/** Nodes of earlier releases would mistake a stop's lock for host maintenance, or not answer at all. */
-function grantsLocks({ members }: ClusterStatus): boolean {
-  return members.every(({ sample }) => sample === null || sample.guardsStops === true);
 }
 
 /** If the nodes cannot grant the lock, decide from samples that are taken after this call. */

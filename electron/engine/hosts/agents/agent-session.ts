@@ -172,7 +172,7 @@ export class AgentSession {
       const { unixMs } = await link.call('clock', {}, CLOCK_TIMEOUT_MS);
       this.offset.ask({ sentAtUnixMs, hostUnixMs: unixMs, receivedAtUnixMs: this.#options.clock() });
     } catch {
-      // Agents of earlier releases do not have this call. A lost channel is reported elsewhere.
+      // A lost channel is reported elsewhere.
     }
   }
 

@@ -6,10 +6,7 @@ import { currentOsUser } from '../../state/computer/own-user.ts';
 import { whyCannotHostNodes } from '../../state/computer/system.ts';
 import { MAX_LAB_ROOT_PATH_BYTES } from './lab-state.ts';
 
-/**
- * Leaves room for a node's longest socket path. Labs of earlier releases may have paths of up to MAX_LAB_ROOT_PATH_BYTES, and
- * are not moved.
- */
+/** Leaves room for a node's longest socket path. An existing lab is used up to MAX_LAB_ROOT_PATH_BYTES. */
 const MAX_NEW_ROOT_BYTES = 48;
 
 /**

@@ -61,7 +61,7 @@ async function leftUnixSockets(root: string): Promise<LabResidue[]> {
 }
 
 /**
- * Finds this user's processes that still listen on the lab's addresses. Labs of earlier releases share addresses, so
+ * Finds this user's processes that still listen on the lab's addresses. Labs may share an address, so
  * ports that now belong to another user or another lab are ignored.
  */
 async function leftListeners(root: string, scope: LabResidueScope): Promise<LabResidue[]> {

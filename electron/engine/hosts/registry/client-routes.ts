@@ -128,21 +128,20 @@ export class ClientRoutes {
     { cluster, member, targets }: { cluster: StoredCluster; member: StoredMember; targets: readonly RelayTarget[] },
     signal: AbortSignal,
   ): Promise<TransportStream> {
-    const isPlainPort = (target: RelayTarget | undefined) => target !== undefined && 'port' in target && !target.tlsDir;
-    const asRoot = cluster.place === 'system' && !targets.every(isPlainPort);
+    const isPort = (target: RelayTarget | undefined) => target !== undefined && 'port' in target;
+    const asRoot = cluster.place === 'system' && !targets.every(isPort);
     const how = { command: relayCommand(cluster, targets), asRoot };
     const start = (closed: AbortSignal) => this.#deps.privileges.channel(member.hostId, how, closed);
     const { stream, targetAt } = await openRelay(start, signal);
-    return { stream, needsTls: isPlainPort(targets[targetAt]) };
+    return { stream, needsTls: isPort(targets[targetAt]) };
   }
 }
 
 function targetsOf({ place }: StoredCluster, member: StoredMember, { tls, end }: Request): RelayTarget[] {
   if (end === 'port') return [portOf(member)];
   const node = (place === 'system' ? hostPaths('system') : hostPaths('home', '.')).node(member.nodeId);
-  // Nodes of earlier releases have no socket, so fall back on the client port. They accept their own peer certificate
-  // there, as a client without a user.
-  return [{ path: node.apiSocket }, { ...portOf(member), ...(tls === null && { tlsDir: node.tlsDir }) }];
+  // A node also runs if it could not create its socket.
+  return [{ path: node.apiSocket }, ...(tls === null ? [] : [portOf(member)])];
 }
 
 /** The client port as the node's own host reaches it. */

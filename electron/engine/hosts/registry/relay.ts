@@ -1,7 +1,6 @@
 /**
  * A connection that is opened on a host and carried over SSH. The host's Node runtime runs a few lines that join a
- * socket to its standard streams. So it needs no port forwarding, which many servers forbid, and works with nodes of
- * every release.
+ * socket to its standard streams. So it needs no port forwarding, which many servers forbid.
  */
 import { Duplex, PassThrough } from 'node:stream';
 import { ProgressTimeout } from '../../../../cluster-node/shared/basics/progress-timeout.ts';
@@ -11,20 +10,14 @@ import { type ShellCommand, sh } from '../ssh/basics/shell-command.ts';
 import type { HostChannel } from '../ssh/host-channel.ts';
 
 /** Where the relay connects to. Relative paths are below the login's home folder. */
-export type RelayTarget =
-  | { readonly path: string }
-  /** `tlsDir`: the relay speaks TLS, with the peer certificate in this folder. Missing: it passes the bytes on. */
-  | { readonly host: string; readonly port: number; readonly tlsDir?: string };
+export type RelayTarget = { readonly path: string } | { readonly host: string; readonly port: number };
 
 /** Tries the targets in its argument until one accepts, and writes that one's position as the first byte. */
 const RELAY = `const targets = JSON.parse(process.argv[1]);
 const end = (error) => { if (error) console.error(error.message); process.stdin.destroy(); };
 (function attempt(at) {
-  const { tlsDir, ...to } = targets[at];
-  const read = (name) => require("fs").readFileSync(tlsDir + "/" + name);
-  const keys = () => ({ ca: read("ca.pem"), cert: read("peer.pem"), key: read("peer.key"), ALPNProtocols: ["h2"] });
   let far;
-  try { far = tlsDir ? require("tls").connect({ ...to, ...keys() }) : require("net").connect(to); } catch (error) { return end(error); }
+  try { far = require("net").connect(targets[at]); } catch (error) { return end(error); }
   const timer = setTimeout(() => setImmediate(() => far.connecting && far.destroy(new Error("the port does not respond to connections from its own host"))), 2000).unref();
   far.on("error", (error) => (targets[at + 1] ? attempt(at + 1) : end(error)));
   far.on("connect", () => {

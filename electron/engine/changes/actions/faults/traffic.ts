@@ -15,7 +15,6 @@ import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { possiblyActiveFaults } from '../../../monitoring/status/observed-cluster.ts';
 import type { ConsequenceDraft } from '../draft.ts';
 import type { FaultAccess } from '../fault-port.ts';
-import { isOldReleaseError } from '../inject.ts';
 
 interface TrafficFault {
   readonly kind: FaultKindInLayer<'kernel'> | Extract<Fault, { clients: unknown }>['kind'];
@@ -65,12 +64,7 @@ export function sshPortOf({ fleet }: ClusterStatus, { hostId }: MemberStatus): n
  */
 export async function sourceAddressesOf({ agents }: FaultAccess, hostId: string, towards: string): Promise<string[]> {
   if (agents.stateOf(hostId)?.kind !== 'ready') return [];
-  try {
-    return (await agents.call(hostId, 'sourceAddresses', { towards })).sources;
-  } catch (error) {
-    if (isOldReleaseError(error)) return [];
-    throw error;
-  }
+  return (await agents.call(hostId, 'sourceAddresses', { towards })).sources;
 }
 
 export const NO_CLIENT_SERVED_MESSAGE = 'the cluster keeps its quorum, but no running node is certain to serve clients';

@@ -89,7 +89,7 @@ export function installCertificates(to: CertificateRecipients, { stage, says, re
         version: nodeKeysDigestOf(keys),
       };
     },
-    versionIn: ({ certificates }) => certificates?.digest,
+    versionIn: ({ certificates }) => certificates.digest,
     judge(work, one, loading) {
       if (loading === 'notSeen') throw notLoaded(work, one);
       if (loading === 'down') return start(work, one, to.down);

@@ -100,7 +100,7 @@ export class LastWrites {
   /** Returns with the nodes stopped. Otherwise starts them again, and throws FailureError `lossNotAccepted`. */
   async archive(): Promise<void> {
     if (this.revision === null) {
-      // An interrupted destruction may have stopped nodes of an earlier release, which record no revision.
+      // An interrupted destruction may have stopped nodes whose flight records cannot be read.
       await this.#start().catch(() => this.#work.run.signal.throwIfAborted());
       await this.askNodes();
     }

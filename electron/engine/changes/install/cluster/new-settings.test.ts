@@ -57,15 +57,3 @@ it('warns when the recording of changes stops, but not when it begins', () => {
   const routes = [changed({}, { recordChanges: true }), changed({ recordChanges: true }, {})];
   expect(routes.map((route) => settingLossWarnings(route).length)).toEqual([0, 1]);
 });
-
-it.each([
-  ['0.3.0', '0.4.0-0123456789ab', 1],
-  ['0.4.0', '0.3.0-0123456789ab', 1],
-  ['0.4.0', '0.4.0-0123456789ab', 0],
-])(
-  'begins to record only after the upgrade: nodes say %s, and %s is installed',
-  (version, releaseVersion, refusals) => {
-    const cluster = { ...changed({}, { recordChanges: true }), releaseVersion };
-    expect(settingRefusals(statusWith({ version }), cluster)).toHaveLength(refusals);
-  },
-);

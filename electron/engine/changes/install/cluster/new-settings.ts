@@ -9,11 +9,7 @@ import type { StoredCluster } from '../../../state/store/records.ts';
 import { awaitHostReports } from '../../runner/follow.ts';
 import type { ClusterContext } from '../host/context.ts';
 
-type Configured = Pick<StoredCluster, 'electionTimeoutMs' | 'settings' | 'lastApplied'> & {
-  readonly releaseVersion?: string;
-};
-
-const BEFORE_RECORDING = /^0\.[0-3]\./;
+type Configured = Pick<StoredCluster, 'electionTimeoutMs' | 'settings' | 'lastApplied'>;
 
 export function settingLossWarnings({ settings: now = {}, lastApplied }: Configured): Advice[] {
   return settingNames.flatMap((name) => {
@@ -28,22 +24,18 @@ export function settingRefusals(
   { members, quorumSize, cluster: { name } }: ClusterStatus,
   cluster: Configured,
 ): Advice[] {
-  const { settings = {}, electionTimeoutMs, lastApplied = cluster, releaseVersion = '' } = cluster;
+  const { settings = {}, electionTimeoutMs, lastApplied = cluster } = cluster;
   const { quotaBytes = Infinity, maxConnections = DEFAULT_MAX_CONNECTIONS } = settings;
   const samples = members.flatMap(({ observation }) => observation?.sample ?? []);
   const held = Math.max(
     0,
-    ...samples.map(({ store }) => (store && store.bytes <= (store.quotaBytes ?? Infinity) ? store.bytes : 0)),
+    ...samples.map(({ store }) => (store.bytes <= (store.quotaBytes ?? Infinity) ? store.bytes : 0)),
   );
-  const connections = Math.max(0, ...samples.map(({ clients }) => clients?.connections ?? 0));
+  const connections = Math.max(0, ...samples.map(({ clients }) => clients.connections));
   const isTooFar = ({ peers }: NodeSample) =>
     peers.length >= quorumSize - 1 &&
     peers.filter(({ roundTripMs }) => (roundTripMs ?? 0) < electionTimeoutMs / 2).length < quorumSize - 1;
-  const beginsRecording = settings.recordChanges === true && lastApplied.settings?.recordChanges !== true;
   return [
-    beginsRecording &&
-      [releaseVersion, ...samples.map(({ version }) => version)].some((version) => BEFORE_RECORDING.test(version)) &&
-      'Changes can be recorded only after all nodes are upgraded, because it must remain possible to roll back a failed upgrade. Turn “Record changes” off, apply the plan, and then turn it on.',
     held > quotaBytes &&
       advice(
         `Keys and history use ${formatBytes(held)}, so a quota of ${formatBytes(quotaBytes)} would stop every put. Set a higher quota, or delete keys and compact the history first.`,

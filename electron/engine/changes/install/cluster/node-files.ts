@@ -99,7 +99,7 @@ interface Delivery {
   /** Without `write`, the `load` row covers both writing and loading. */
   readonly rows: { readonly write?: string; readonly load: string };
   readonly filesOf: (work: ClusterStepContext, member: StoredMember) => NodeFiles | Promise<NodeFiles>;
-  readonly versionIn: (sample: Sample) => NodeFiles['version'] | undefined;
+  readonly versionIn: (sample: Sample) => NodeFiles['version'];
   /** If this throws, the node is skipped. */
   readonly judge: (
     work: ClusterStepContext,

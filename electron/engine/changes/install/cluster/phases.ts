@@ -137,7 +137,7 @@ export const awaitCertificateReload: RolloutStep = {
       rollout.behind = renewed.filter(({ desired: { member, keys } }) => {
         const { sample, service } = memberOf(status, member.nodeId);
         if (sample === null) return service === null || service.state === 'running';
-        return keys !== null && sample.certificates?.digest !== nodeKeysDigestOf(keys);
+        return keys !== null && sample.certificates.digest !== nodeKeysDigestOf(keys);
       });
       return rollout.behind.length > 0 ? null : true;
     });

@@ -58,7 +58,7 @@ describe('an older console', () => {
     const { clusterId } = ann;
     const { nodeId } = await ann.nodeOn(3);
     const coming = { clusterId, hostId: ann.hostId(4), peerPort: null, clientPort: null, dataFolder: null };
-    const tooOld = 'can only install the earlier release';
+    const tooOld = 'which would be a downgrade';
     await expect(ann.changeMembers({ kind: 'add', ...coming })).rejects.toThrow(tooOld);
     await expect(ann.changeMembers({ kind: 'replace', nodeId, ...coming }, 'node-3')).rejects.toThrow(tooOld);
     await expect(ann.changeMembers({ kind: 'move', clusterId, nodeId, dataFolder: '/mnt' })).rejects.toThrow(tooOld);
