@@ -21,7 +21,7 @@ const groups: Readonly<Record<string, Group>> = {
     scripts: SIMULATIONS.map(({ words }) => [SIMULATOR, ...words, '--controls']),
   },
   model: {
-    about: 'an exhaustive search of a small model of the protocol; needs spin',
+    about: 'an exhaustive search of small models of the protocol and the recovery; needs spin',
     scripts: [['test/long/model/main.ts']],
   },
   mutants: {

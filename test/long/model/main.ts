@@ -1,13 +1,21 @@
-/** Model-checks the protocol: every search must hold, and must fail for each rule that is switched off. */
+/** Model-checks the protocol and the recovery: every search must hold, and must fail for each rule that is switched off. */
 import { Command, Option } from 'commander';
 import { say } from '../../run/test-run.ts';
-import { CONTROLS, SEARCHES } from './searches.ts';
+import { PAXOS_MODEL } from './paxos-searches.ts';
+import { RECOVERY_MODEL } from './recovery-searches.ts';
 import { modelObstacle, type Outcome, search } from './spin.ts';
 
-const names = [...Object.keys(SEARCHES), ...Object.keys(CONTROLS)];
+const MODELS = [PAXOS_MODEL, RECOVERY_MODEL];
+const names = MODELS.flatMap(({ file, searches, controls }) => [
+  file,
+  ...Object.keys(searches),
+  ...Object.keys(controls),
+]);
 const { only = names, trace = false } = new Command('npm run test:long -- model')
-  .description('Checks test/long/model/paxos.pml with SPIN. See docs/internals/development.md.')
-  .addOption(new Option('--only <names...>', 'only these searches, or the controls of these rules').choices(names))
+  .description('Checks the models in test/long/model with SPIN. See docs/internals/development.md.')
+  .addOption(
+    new Option('--only <names...>', 'only these models or searches, or the controls of these rules').choices(names),
+  )
   .option('--trace', "also print the steps of each control's counterexample")
   .parse()
   .opts<{ only?: string[]; trace?: boolean }>();
@@ -18,15 +26,18 @@ if (obstacle !== null) {
   process.exit(1);
 }
 
-for (const [name, bounds] of Object.entries(SEARCHES)) {
-  if (!only.includes(name)) continue;
-  const outcome = search(bounds);
-  report(`search ${name}`, outcome, outcome.kind === 'holds');
-}
-for (const [rule, control] of Object.entries(CONTROLS)) {
-  if (!only.includes(rule)) continue;
-  const outcome = search(SEARCHES[control.search], rule);
-  report(`without ${rule}`, outcome, outcome.kind === 'counterexample' && outcome.property === control.breaks);
+for (const model of MODELS) {
+  const isSelected = (name: string) => only.includes(name) || only.includes(model.file);
+  for (const name of Object.keys(model.searches).filter(isSelected)) {
+    const outcome = search(model, name);
+    report(`${model.file}, search ${name}`, outcome, outcome.kind === 'holds');
+  }
+  for (const [rule, control] of Object.entries(model.controls)) {
+    if (!isSelected(rule)) continue;
+    const outcome = search(model, control.search, rule);
+    const isExpected = outcome.kind === 'counterexample' && outcome.property === control.breaks;
+    report(`${model.file}, without ${rule}`, outcome, isExpected);
+  }
 }
 
 function report(title: string, outcome: Outcome, isExpected: boolean): void {

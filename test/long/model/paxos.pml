@@ -1,6 +1,7 @@
 /*
  * Synod's Multi-Paxos, for the SPIN model checker. The actions are named after the functions of cluster-node/paxos, and
- * the rules after those of rules.ts. searches.ts defines the bounds, and docs/internals/development.md lists what is left out.
+ * the rules after those of rules.ts. paxos-searches.ts defines the bounds, and docs/internals/development.md lists what is
+ * left out.
  *
  * There are no message queues. An acceptor may receive any proposal of any leader at any time, or never, which covers
  * loss, delay, duplication and reordering. Three reductions keep the search small:

@@ -12,7 +12,14 @@ import type { Stage } from './verdict.ts';
 
 /** The share of the seeds of `npm run test:long -- seeds`. */
 const SEEDS_RATIO = 1 / 3;
-const PROTOCOL_AND_MODEL = ['cluster-node/paxos', 'test/long/model', ':!*.test.ts'];
+/** The models, and the code that they describe. */
+const MODELED_PATHS = [
+  'test/long/model',
+  'cluster-node/paxos',
+  'electron/engine/changes/generations/recover/pure',
+  'electron/engine/changes/generations/data-folders/pure',
+  ':!*.test.ts',
+];
 
 /** `scripts` are keyed by the names of their steps. */
 function scriptStage(name: string, about: string, scripts: Readonly<Record<string, readonly string[]>>): Stage {
@@ -61,10 +68,12 @@ function fleetStage(): Stage {
 
 function modelStage(): Stage {
   // If git cannot compare, the model is checked.
-  const diff = spawnSync('git', ['diff', '--quiet', PREVIOUS_RELEASE, '--', ...PROTOCOL_AND_MODEL], { cwd: root });
+  const diff = spawnSync('git', ['diff', '--quiet', PREVIOUS_RELEASE, '--', ...MODELED_PATHS], { cwd: root });
   if (diff.status === 0)
-    return scriptStage('model', 'the protocol and its model are those of the previous release', {});
-  const stage = scriptStage('model', "the protocol's model", { model: ['test/long/model/main.ts'] });
+    return scriptStage('model', 'the protocol, the recovery and their models are those of the previous release', {});
+  const stage = scriptStage('model', 'the models of the protocol and the recovery', {
+    model: ['test/long/model/main.ts'],
+  });
   return { ...stage, obstacle: modelObstacle };
 }
 

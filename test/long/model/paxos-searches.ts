@@ -13,8 +13,9 @@
  * A leftover needs three slots, so the searches with two slots check only the other properties. `mixed` does not check
  * `leftoversStayOut`.
  */
+import type { Model } from './spin.ts';
 
-export interface Bounds {
+interface Bounds {
   /** Leaders, each with a ballot of its own. */
   readonly ballots: number;
   readonly slots: number;
@@ -34,7 +35,7 @@ export interface Bounds {
   readonly mixed?: true;
 }
 
-export const SEARCHES = {
+const SEARCHES = {
   gaps: { ballots: 3, slots: 3, gaps: true },
   long: { ballots: 3, slots: 4 },
   leaders: { ballots: 4, slots: 3 },
@@ -47,16 +48,14 @@ export const SEARCHES = {
   mixed: { ballots: 3, slots: 3, stops: true, mixed: true },
 } as const satisfies Record<string, Bounds>;
 
-export type SearchName = keyof typeof SEARCHES;
-
-export interface Control {
-  readonly search: SearchName;
+interface Control {
+  readonly search: keyof typeof SEARCHES;
   /** The property of paxos.pml that must fail. */
   readonly breaks: 'oneValueIsChosen' | 'stopEntryEndsConfiguration' | 'stopEntryTakesEffectOnce' | 'leftoversStayOut';
 }
 
 /** The keys are the names of the rules. Without `needsBarrier`, the model is the protocol of 0.5.0. */
-export const CONTROLS: Readonly<Record<string, Control>> = {
+const CONTROLS: Readonly<Record<string, Control>> = {
   needsBarrier: { search: 'gaps', breaks: 'leftoversStayOut' },
   isLeftover: { search: 'long', breaks: 'leftoversStayOut' },
   mayProposeNew: { search: 'gaps', breaks: 'leftoversStayOut' },
@@ -74,4 +73,11 @@ export const CONTROLS: Readonly<Record<string, Control>> = {
   mayHide: { search: 'faults', breaks: 'oneValueIsChosen' },
   isLast: { search: 'stops', breaks: 'stopEntryEndsConfiguration' },
   isSuccessor: { search: 'mixed', breaks: 'stopEntryTakesEffectOnce' },
+};
+
+export const PAXOS_MODEL: Model = {
+  file: 'paxos.pml',
+  defaults: { faults: 0, crashes: 0, gaps: 0, overlap: 0, learning: 0, stops: 0, mixed: 0 },
+  searches: SEARCHES,
+  controls: CONTROLS,
 };
