@@ -88,11 +88,11 @@ export function decideRecovery<Source extends RecoverySource>(
   const restoredAt = open.findLastIndex(({ isRestore }) => isRestore);
   const sinceRestore = open.slice(Math.max(0, restoredAt)).filter(hasData);
   const candidates = sinceRestore.length > 0 ? sinceRestore : open.filter(hasData);
-  const droppedBy = (kept: Candidate<Source>) =>
-    droppedValues(kept, { ...question, all, oldest: open[0]?.number ?? 1 });
+  const droppedBy = (kept: Candidate<Source>, hasSeed = true) =>
+    droppedValues(kept, { ...question, all, oldest: open[0]?.number ?? 1, hasSeed });
 
   // The sort is stable. Among equals the oldest generation wins, because only its disks can date the loss.
-  const [best = { kept: current, dropped: droppedBy(current) }] = candidates
+  const [best = { kept: current, dropped: droppedBy(current, false) }] = candidates
     .map((kept) => ({ kept, dropped: droppedBy(kept) }))
     .toSorted(
       (a, b) => Math.sign(a.dropped.length) - Math.sign(b.dropped.length) || b.kept.plan.upTo - a.kept.plan.upTo,
@@ -131,14 +131,16 @@ interface Comparison<Source> extends RecoveryQuestion<Source> {
   readonly all: readonly Candidate<Source>[];
   /** The number of the oldest generation that none has superseded. */
   readonly oldest: number;
+  /** False if no source has the kept generation's seed, so that its log is empty. */
+  readonly hasSeed: boolean;
 }
 
 function droppedValues<Source extends RecoverySource>(
   kept: Candidate<Source>,
-  { sources, first, all, oldest }: Comparison<Source>,
+  { sources, first, all, oldest, hasSeed }: Comparison<Source>,
 ): DroppedValues<Source>[] {
   const isDivergent = (source: Source) => all.some(({ plan }) => plan.unused.some(({ disk }) => disk === source));
-  const inSeed = [...inheritedValues(kept.id, all), ...valuesOfFounders(kept, { first, all })];
+  const inSeed = hasSeed ? [...inheritedValues(kept.id, all), ...valuesOfFounders(kept, { first, all })] : [];
   const accountedFor = [...inSeed, ...inGeneration(kept.id, valuesOfPlan(kept.plan), all), ...all.flatMap(leftovers)];
   return sources.flatMap((source): DroppedValues<Source>[] => {
     const { generationId, snapshot } = source.survey;
