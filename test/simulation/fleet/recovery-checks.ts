@@ -60,7 +60,7 @@ interface RecoveryChecksDeps {
 
 export class RecoveryChecks {
   readonly #deps: RecoveryChecksDeps;
-  /** By `keyOf`. null: its seed is being read. */
+  /** Keyed by `keyOf`. null: its seed is being read. */
   readonly #recovered = new Map<string, Recovered | null>();
   /** Names of the consoles whose recoveries have fenced a node. */
   readonly #fencers = new Set<string>();

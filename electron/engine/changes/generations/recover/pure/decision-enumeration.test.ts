@@ -253,7 +253,7 @@ function explore(before: World, bounds: Bounds, tally: Tally): void {
     if (faults.length > 0)
       tally.faults.push([...world.story, `a run reads [${namesOf(sources)}]`, ...faults].join('\n'));
     if (generations.length > bounds.interruptions) continue;
-    // Of the runs that leave the same seed and origin, one goes on.
+    // Only one of the runs that leave the same seed and origin goes on.
     const founding = world.isClean || bounds.noOrigins ? nodesAmong(sources) : [];
     const outcome = JSON.stringify([decision.origin, carryOut(decision), world.lastServed, world.isClean, founding]);
     if (seen.has(outcome)) continue;
