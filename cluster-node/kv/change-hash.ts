@@ -1,4 +1,4 @@
-/** The running hash over a store's changes. Nodes of all releases compare it, so its input must never change. */
+/** The running hash over a store's changes. Nodes compare it, so its input must never change. */
 import { logCrc32 } from '../storage/log/checksum.ts';
 import type { VersionRef, VersionStore } from './versions.ts';
 

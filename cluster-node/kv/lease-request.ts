@@ -16,7 +16,7 @@ export interface LeaseExpiry {
 
 const ID_BYTES = 8;
 const END_BYTES = 16;
-/** Protobuf field 15, length-delimited. It comes before etcd's fields, and earlier releases skip it. */
+/** Protobuf field 15, length-delimited. It comes before etcd's fields, and etcd's decoder skips it. */
 const GRANTOR_TAG = (15 << 3) | 2;
 
 export function appendLeaseGrantor(head: Uint8Array, grantor: EncodedAuthor | undefined): Uint8Array {

@@ -241,8 +241,7 @@ export class Acceptor {
       last = lastSlot >= log.acceptedUpTo;
       const { decidedUpTo } = log;
       // Each page lists the faulty slots in its range. Otherwise a slot would look empty if this node repaired it and
-      // restarted before the last page. The last page lists all faulty slots, since releases before 0.5.0 read only that
-      // list.
+      // restarted before the last page. The last page lists all faulty slots.
       const faulty = last ? log.faulty() : log.faulty(coversFrom, lastSlot);
       const page = last || room > 0 ? at : MORE_PROMISE_PAGES_MARKER;
       out.sendDurable(to, { kind: 'promise', ballot, fromSlot: coversFrom, page, last, entries, faulty, decidedUpTo });

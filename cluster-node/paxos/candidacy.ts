@@ -21,10 +21,7 @@ import type { PaxosRules } from './rules.ts';
  * loses. A report with a larger gap is dropped, since a leader would have to fill all of it.
  */
 const MAX_GAP_SLOTS = 2 ** 18;
-/**
- * Heartbeats to wait before a page is requested again; it may be large and still in flight. Version 0.1.0 answers each
- * request with all remaining pages, and its connection drops the first pages when two such answers are queued.
- */
+/** Heartbeats to wait before a page is requested again; it may be large and still in flight. */
 const PAGE_PATIENCE_HEARTBEATS = 4;
 /** The longest extra wait, in election timeouts, for the rest of a report. */
 const MAX_PAGING_TIMEOUTS = 3;

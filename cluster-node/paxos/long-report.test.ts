@@ -50,7 +50,7 @@ describe('a long report', () => {
     expect(slots).toEqual(Array.from({ length: SLOTS }, (_, index) => index + 1));
   });
 
-  it('is not requested page by page if the acceptor sends all pages at once, as version 0.1.0 does', () => {
+  it('is not requested page by page if the acceptor sends all pages at once', () => {
     const { cluster, candidate, acceptor, ballot } = campaign();
     const asked = cluster.messagesOf(candidate, 'prepare').length;
     const accepted = cluster.disk(acceptor).entries.filter((entry) => entry !== undefined);
@@ -65,7 +65,7 @@ describe('a long report', () => {
     expect(cluster.events(candidate, 'becameLeader')).toEqual([{ kind: 'becameLeader', ballot, fromSlot: 1 }]);
   });
 
-  it('continues from the requested slot if the candidate asks with each heartbeat, as version 0.1.0 does', () => {
+  it('continues from the requested slot if the candidate asks with each heartbeat', () => {
     const { cluster, others } = backlog();
     const [candidate, acceptor] = others;
     cluster.restart(acceptor);

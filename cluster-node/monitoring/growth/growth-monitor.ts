@@ -102,8 +102,7 @@ export class StorageGrowthMonitor {
  * limit or when space is short. Both lists have one value per hour, newest first.
  */
 function withConstantBackups(usedBytes: readonly (number | null)[], backupBytes: readonly (number | null)[]) {
-  // Earlier releases do not record the backups' size. Assuming 0 would make an upgrade look like a cleanup, which delays
-  // warnings.
+  // Taking an unmeasured size for 0 would make the first measurement look like a cleanup, which delays warnings.
   const oldestKnown = backupBytes.findLast((bytes) => bytes !== null) ?? 0;
   const present = backupBytes.find((bytes) => bytes !== null) ?? 0;
   return usedBytes.map((bytes, ago) => (bytes === null ? null : bytes - (backupBytes[ago] ?? oldestKnown) + present));

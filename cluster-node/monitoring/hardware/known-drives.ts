@@ -21,7 +21,7 @@ const knownDriveSchema = z.object({
   baseline: driveBaselineSchema,
   /** The drive did not answer at the last reading, and was not asleep. */
   isSilent: z.boolean(),
-  /** The drive was silent in a reading that reached all drives. Missing in files before 0.4.0. */
+  /** The drive was silent in a reading that reached all drives. */
   isGone: z.boolean().optional(),
   /** The drive's array has reported it as lost since the drive last answered. The array does so until the drive is replaced. */
   isLostByArray: z.boolean().optional(),
@@ -48,7 +48,7 @@ export function updateKnownDrives(known: readonly KnownDrive[], reading: DriveRe
   const sleeps = (drive: Drive) => found.some((now) => now.obstacle === 'asleep' && isAtSamePlace(now, drive));
   const absent = known
     .filter(({ drive }) => !answering.some((now) => succeeds(now, drive)))
-    // Releases before 0.4.0 took volumes for drives.
+    // A controller's volume counts as answering only while it reports a failure, so its silence is no loss.
     .filter(({ drive }) => !isRaidVolume(drive))
     .map((one) => {
       const isSilent = !sleeps(one.drive);

@@ -1,5 +1,5 @@
-/** Holds the lines of the last minutes, and saves them as blocks if they are close to a transition (anomalies.ts). */
-import type { AnomalyStates } from './anomalies.ts';
+/** Holds the lines of the last minutes, and saves them as blocks if they are close to a transition (judgement/anomalies.ts). */
+import type { AnomalyStates } from '../../shared/judgement/anomalies.ts';
 import {
   compressDetailBlock,
   type AnomalyDetailTrack,

@@ -6,11 +6,11 @@ import {
   type FlightRecordRequest,
   unpackSample,
 } from '../../shared/contract/calls/recording.ts';
-import { AnomalyDetector, hasAnomalyTransition } from './anomalies.ts';
+import { createTransitionCounter } from '../../shared/migrations/sample-transitions.ts';
 import { combineMeasurements } from './combine.ts';
 import { isAnomalyDetailTrack, SAMPLE_TIER_STEP_MS } from './format.ts';
 import { type SampleSourceTrack, mergedSampleLines } from './merge-tracks.ts';
-import { parsePackedSample, type FlightRecordFiles, anomalyTransitionsIn } from './record-files.ts';
+import { parsePackedSample, type FlightRecordFiles } from './record-files.ts';
 
 /** Part of a page. `length` is its approximate size in characters. */
 export interface RecordingPageItem<T> {
@@ -39,7 +39,7 @@ export async function* readRecordedSamples(
 
 async function* combinedSamples(files: FlightRecordFiles, request: FlightRecordRequest & { readonly stepMs: number }) {
   const { toUnixMs, stepMs, withDetail } = request;
-  const detector = new AnomalyDetector();
+  const transitionsIn = createTransitionCounter();
   let detailUpTo = 0;
   let group: { step: number; atUnixMs: number; length: number; parts: PackedSample[] } | undefined;
   const itemOf = ({ atUnixMs, length, parts }: NonNullable<typeof group>): SampleItem => ({
@@ -55,12 +55,7 @@ async function* combinedSamples(files: FlightRecordFiles, request: FlightRecordR
     const packed = parsePackedSample(line);
     if (packed === undefined) continue;
     const { atUnixMs } = line;
-    if (
-      withDetail &&
-      (anomalyTransitionsIn(packed) ??
-        hasAnomalyTransition(detector.takeSample(unpackSample(atUnixMs, packed), atUnixMs)))
-    )
-      detailUpTo = atUnixMs + DETAIL_AFTER_MS;
+    if (withDetail && transitionsIn(packed, atUnixMs) > 0) detailUpTo = atUnixMs + DETAIL_AFTER_MS;
     const staysApart = atUnixMs > toUnixMs || atUnixMs <= detailUpTo || isAnomalyDetailTrack(source);
     const step = staysApart ? Number.NaN : sampleStepIndex({ atUnixMs, spanMs: packed[0] }, stepMs);
     if (group?.step !== step) {

@@ -1,6 +1,5 @@
 /** The lines of a flight record on the reader's clock. Use one instance for each request. The node need not be running. */
 import {
-  nodeMetricAggregations,
   type PackedSample,
   packedSampleSchema,
   type RecordedEvent,
@@ -154,11 +153,6 @@ function dated(lines: readonly RawFlightRecordLine[], end: RecorderTimestamp): F
     .map(({ track, stamp, text }) => ({ track, stamp, text, atUnixMs: timeOf(stamp) }))
     .reverse();
 }
-
-const TRANSITIONS = Object.keys(nodeMetricAggregations).indexOf('transitions');
-
-/** Much cheaper than unpacking the sample. null: the sample is from 0.4.0 or earlier. */
-export const anomalyTransitionsIn = ([, values]: PackedSample) => values[TRANSITIONS] ?? null;
 
 const eventSchema = recordedEventSchema.omit({ atUnixMs: true });
 const listsSchema = clientTrafficSchema.omit({ atUnixMs: true });

@@ -8,6 +8,7 @@ import type { NodeEvent } from '../../shared/contract/calls/admin.ts';
 import {
   type UntimedSample,
   packSample,
+  unpackSample,
   type RecordedEvent,
   type RecorderEventKind,
 } from '../../shared/contract/calls/recording.ts';
@@ -17,7 +18,8 @@ import {
   type ClientTraffic,
 } from '../../shared/contract/clients/traffic.ts';
 import type { SystemError } from '../../shared/contract/common/system-error.ts';
-import { AnomalyDetector, hasAnomalyTransition } from './anomalies.ts';
+import { createTransitionCounter } from '../../shared/migrations/sample-transitions.ts';
+import { AnomalyDetector, hasAnomalyTransition } from '../../shared/judgement/anomalies.ts';
 import { AnomalyDetailSaver, MINUTES_SAVED_BEFORE_ANOMALY } from './detail-keeper.ts';
 import {
   anomalyDetailTracks,
@@ -30,7 +32,7 @@ import {
 } from './format.ts';
 import { HostMetricsReader, readOomKillCount } from './host-figures.ts';
 import { describeExitCode, readLastNodeRunEnd } from './last-run.ts';
-import { type FlightRecordLine, FlightRecordFiles, parseSampleLine } from './record-files.ts';
+import { type FlightRecordLine, FlightRecordFiles, parsePackedSample } from './record-files.ts';
 import { SampleRollups } from './rollups.ts';
 import { RecorderTrackWriter } from './track-writer.ts';
 
@@ -143,13 +145,12 @@ export class FlightRecorder {
   /** Continues the coarse samples of the previous run, and saves the details of its last minutes. */
   async #resume(): Promise<void> {
     const files = new FlightRecordFiles(this.#dataDir, { now: this.#now() });
-    // Samples from earlier releases have no count of transitions, so this detector computes it.
-    const detector = new AnomalyDetector();
+    const transitionsIn = createTransitionCounter();
     for (const { tier, line } of await uncombinedSamples(files)) {
-      const sample = parseSampleLine(line);
-      if (sample === undefined) continue;
-      sample.transitions ??= Number(hasAnomalyTransition(detector.takeSample(sample, line.atUnixMs)));
-      this.#rollups.add(tier, line.stamp, sample);
+      const packed = parsePackedSample(line);
+      if (packed === undefined) continue;
+      const transitions = transitionsIn(packed, line.atUnixMs);
+      this.#rollups.add(tier, line.stamp, { ...unpackSample(line.atUnixMs, packed), transitions });
     }
     for (const minute of await unsavedMinutes(files)) {
       for (const line of minute) this.#details.add(line);
@@ -214,7 +215,7 @@ export class FlightRecorder {
  * Oldest first. Throws the system's error.
  */
 async function uncombinedSamples(files: FlightRecordFiles) {
-  // Earlier releases have no minutes and hours. Reading days of their samples would delay the node's start.
+  // Go back two hours at most, because reading days of uncombined samples would delay the node's start.
   const previousHour = Math.floor((await files.endOf('seconds')) / SAMPLE_TIER_STEP_MS.hours) - 1;
   let afterUnixMs = Math.max(await files.endOf('hours'), previousHour * SAMPLE_TIER_STEP_MS.hours);
   const found: { tier: 'minutes' | 'tens' | 'seconds'; line: FlightRecordLine }[] = [];

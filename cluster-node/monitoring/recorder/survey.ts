@@ -3,11 +3,11 @@ import {
   MAX_FLIGHT_SUMMARY_PERIODS,
   type RecordedPeriod,
   type FlightRecordSummary,
-  unpackSample,
 } from '../../shared/contract/calls/recording.ts';
-import { AnomalyDetector, hasAnomalyTransition } from './anomalies.ts';
+import { AnomalyDetector } from '../../shared/judgement/anomalies.ts';
+import { createTransitionCounter, transitionsInDetail } from '../../shared/migrations/sample-transitions.ts';
 import { linesWithSavedDetail, mergedSampleLines } from './merge-tracks.ts';
-import { parseEventLine, parsePackedSample, type FlightRecordFiles, anomalyTransitionsIn } from './record-files.ts';
+import { parseEventLine, parsePackedSample, type FlightRecordFiles } from './record-files.ts';
 
 /** A longer time between two samples is a gap in the record. */
 const GAP_MS = 15_000;
@@ -37,8 +37,7 @@ async function surveySamples(
   period: RecordedPeriod,
   found: FlightRecordSummary,
 ): Promise<void> {
-  // Samples from earlier releases have no count of transitions, so this detector computes it.
-  const detector = new AnomalyDetector();
+  const transitionsIn = createTransitionCounter();
   let samplesRead = 0;
   for await (const { line, source, beganUnixMs } of mergedSampleLines(
     files,
@@ -54,9 +53,7 @@ async function surveySamples(
     if (packed === undefined) continue;
     const within = { fromUnixMs: beganUnixMs, toUnixMs: line.atUnixMs };
     append(found.recorded, within);
-    let transitions =
-      anomalyTransitionsIn(packed) ??
-      Number(hasAnomalyTransition(detector.takeSample(unpackSample(line.atUnixMs, packed), line.atUnixMs)));
+    let transitions = transitionsIn(packed, line.atUnixMs);
     if (transitions === 0) continue;
     if (source === 'tens' || source === 'seconds') {
       appendEnds(found.transitions, within);
@@ -65,7 +62,7 @@ async function surveySamples(
     const sources = ['tens', 'failures', 'slowdowns', 'seconds'] as const;
     for await (const fine of mergedSampleLines(files, sources, { ...within, within })) {
       const finePacked = parsePackedSample(fine.line);
-      const count = (finePacked && anomalyTransitionsIn(finePacked)) ?? 1;
+      const count = finePacked ? transitionsInDetail(finePacked) : 1;
       if (count > 0) appendEnds(found.transitions, { fromUnixMs: fine.beganUnixMs, toUnixMs: fine.line.atUnixMs });
       transitions -= count;
       samplesRead += 1;

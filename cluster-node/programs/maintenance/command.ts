@@ -133,8 +133,6 @@ function lockOf(found: FoundNodeFolder): NodeMaintenanceLock {
       });
     } catch (error) {
       if (!(error instanceof CallFailedError)) throw error;
-      if (error.callError.kind === 'badRequest')
-        return { kind: 'tooOld', reason: `${nodeId} runs an earlier release. Upgrade its cluster.` };
       return { kind: 'noAnswer', reason: `${nodeId} cannot be queried: ${error.message}.` };
     }
   };

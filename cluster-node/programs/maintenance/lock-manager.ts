@@ -3,8 +3,7 @@
  * voters, itself not counted, has granted it on disk. Each voter grants one lock at a time, so two nodes never have it
  * together. The same majority proves that it works, and is the quorum that remains.
  *
- * The lock is not in the log: clients never see it, a full quota does not block it, and earlier releases need not
- * execute it.
+ * The lock is not in the log: clients never see it, and a full quota does not block it.
  */
 import { type Configuration, type Member, majorityOf } from '../../shared/contract/cluster/configuration.ts';
 import type {

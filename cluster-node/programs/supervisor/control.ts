@@ -16,7 +16,7 @@ export const MAX_UNIX_SOCKET_PATH_BYTES = 100;
 
 export const supervisorStatusSchema = z.object({
   supervisorPid: z.number().int(),
-  /** The `programId` of the supervisor itself. Releases before 0.5.0 do not report it. */
+  /** The `programId` of the supervisor itself. Missing: unknown. */
   programId: z.string().optional(),
   state: z.enum(['running', 'restarting', 'failed', 'stopping']),
   node: processIdentitySchema.nullable(),

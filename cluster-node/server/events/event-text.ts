@@ -6,7 +6,7 @@ import type { PaxosCoreEvent } from '../../paxos/interface.ts';
 
 type EventContent = Omit<NodeEvent, 'sequence' | 'atUnixMs'>;
 
-/** The console of 0.1.1 recognizes the event of a cleared alarm by this prefix. It does not parse the log. */
+/** Marks the event of a cleared alarm in a timeline. */
 const CLEARED_PREFIX = 'over: ';
 
 const stepDownReasons = {

@@ -52,7 +52,7 @@ export class DutiesFileMonitor {
     if (found === null || found.identity === this.#identity) return;
     this.#identity = found.identity;
     if (found.identity !== null && found.file === null) {
-      this.#logger.warn({ path: this.#path }, 'the duties file is damaged or from a later release, and is ignored');
+      this.#logger.warn({ path: this.#path }, 'the duties file is damaged or has an unknown format, and is ignored');
       return;
     }
     this.#file = found.file;
@@ -64,7 +64,7 @@ export class DutiesFileMonitor {
     const { ino, ctimeMs, size } = await stat(this.#path);
     const identity = `${ino}/${ctimeMs}/${size}`;
     if (identity === this.#identity) return null;
-    const { parseDuties } = await import('../../shared/contract/services/duties.ts');
+    const { parseDuties } = await import('../../shared/migrations/duties-file.ts');
     return { identity, file: parseDuties(await readFile(this.#path, 'utf8')) };
   }
 }

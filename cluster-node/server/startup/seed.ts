@@ -67,7 +67,7 @@ async function read(
       throw unusable(path, `its content is refused: ${cause.message}`, cause);
     },
   );
-  // An earlier release may have begun the generation at slot 0.
+  // The configured slot decides, because all nodes of a generation must begin at the same slot.
   if (slot === 1) advancePastSlotZero(machine);
   if (machine.appliedUpTo !== slot) throw unusable(path, `it is at slot ${machine.appliedUpTo}, not ${slot}`);
   return machine;

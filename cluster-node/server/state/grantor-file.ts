@@ -1,5 +1,5 @@
 /**
- * Keeps the grantors of leases beside the snapshots, whose bytes must stay the same as those of 0.4.0. Each line has a
+ * Keeps the grantors of leases beside the snapshots, whose bytes nodes compare and so must not change. Each line has a
  * checksum and a page in JSON. If the file is lost or damaged, the node asks its peers (clients/grantor-exchange.ts).
  */
 import { open, rm } from 'node:fs/promises';

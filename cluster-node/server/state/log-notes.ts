@@ -1,4 +1,4 @@
-/** What the comparison of logs keeps in the data folder. Earlier releases ignore these files. */
+/** What the comparison of logs keeps in the data folder. */
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';

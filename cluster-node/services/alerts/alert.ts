@@ -29,7 +29,7 @@ export const alertSchema = z.object({
   finding: z.enum(healthConditionNames).optional().catch(undefined),
   /** The main finding behind an outage. */
   cause: z.enum(healthConditionNames).optional().catch(undefined),
-  /** From the catalog of causes. Missing: no cause is known, or a node of an earlier release has passed the alert on. */
+  /** From the catalog of causes. Missing: no cause is known. */
   advice: z.object({ cause: z.string(), text: z.string(), runbook: z.string().optional() }).optional(),
   title: z.string(),
   pastTitle: z.string(),

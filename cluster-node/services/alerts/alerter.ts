@@ -27,7 +27,7 @@ export interface AlerterInput {
   readonly members: readonly NamedMember[];
 }
 
-/** Drops an alert that cannot be parsed because it comes from a later release. */
+/** Drops an alert that cannot be parsed because its condition is unknown. */
 const alertsSchema = z.array(alertSchema.nullable().catch(null)).transform((all) => all.filter((one) => one !== null));
 const gossipSchema = z.object({ report: vitalsReportSchema, alerts: alertsSchema });
 
@@ -59,7 +59,6 @@ export class Alerter {
   #now: ClockTimes = { nowMs: 0, unixMs: 0 };
   #checkedAtMs: number | null = null;
   #aloneAtMs = -Infinity;
-  #isOutUnderLeader = false;
   #led: { sinceMs: number; atMs: number } | null = null;
 
   constructor(options: AlerterOptions) {
@@ -82,8 +81,7 @@ export class Alerter {
     const { report, alerts } = tryParseJson(gossipSchema, gossip) ?? {};
     if (report === undefined || alerts === undefined || this.#checkedAtMs === null) return;
     this.#heard.set(from, { report, atMs: this.#now.nowMs, way });
-    // Earlier releases report `ledForMs` above 0 whenever they have a leader, even a leader that commits nothing.
-    if (report.ledForMs > 0 && !this.#isOutUnderLeader)
+    if (report.ledForMs > 0)
       this.#board.retractOutage(this.#options.self, this.#now.unixMs - report.ledForMs, this.#now);
     this.#board.merge(alerts, this.#now);
   }
@@ -117,7 +115,6 @@ export class Alerter {
       atUnixMs: unixMs,
     });
     this.isServed = findings.isServed && vitals.believedLeader !== 0;
-    this.#isOutUnderLeader = vitals.believedLeader !== 0 && !findings.isServed;
     const others = members.map(({ memberSlot }) => memberSlot).filter((slot) => slot !== self);
     this.unheard = this.isServed ? [] : others.filter((slot) => !vitals.hears.includes(slot));
     const priority = { ...this.#now, afterMs, silences: this.#silences(), isServed: this.isServed };

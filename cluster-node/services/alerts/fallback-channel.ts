@@ -35,7 +35,7 @@ export class FallbackVitalsChannel {
     socket.end(isMember && gossip !== null ? `${this.#senderLine(this.#loaded.self.nodeId)}${gossip}` : '');
   }
 
-  /** A member that does not answer, or is of an earlier release, gives no report and no error. */
+  /** A member that does not answer gives no report and no error. */
   ask(memberSlot: number, onGossip: (gossip: string) => void): void {
     const member = this.#membership.members.find((one) => one.memberSlot === memberSlot);
     if (member === undefined || this.#loaded.clientTls === null || this.#asking.has(memberSlot)) return;

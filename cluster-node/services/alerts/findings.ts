@@ -31,7 +31,7 @@ export interface ClusterVitals {
   };
   readonly self: number;
   readonly members: readonly NamedMember[];
-  /** Includes this node's own report. Nodes of earlier releases send no reports. */
+  /** Includes this node's own report. */
   readonly reports: ReadonlyMap<number, NodeVitals>;
   /** This node's process has just been stalled. */
   readonly hasStoodStill: boolean;

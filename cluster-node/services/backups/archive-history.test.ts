@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type BackupMetadata, backupName } from '../../shared/contract/services/backups.ts';
+import { withHistoryIds } from '../../shared/migrations/backup-files.ts';
 import { restorableRangesOf } from '../../shared/contract/services/periods.ts';
 import { archivedSegmentName } from '../../shared/contract/services/segments.ts';
 import { ArchivedSegmentWriter } from '../../shared/formats/segment-format.ts';
@@ -126,7 +127,11 @@ class Node implements ArchiveHistoryDeps {
 
   async periods(): Promise<string[]> {
     const segments = parseSegmentListing(await listArchivedSegments(this.store, { clusterId: CLUSTER }));
-    const { periods, gaps } = restorableRangesOf(await listValidBackups(this.store, CLUSTER), segments);
+    const { backups, pieces } = withHistoryIds({
+      backups: await listValidBackups(this.store, CLUSTER),
+      pieces: segments,
+    });
+    const { periods, gaps } = restorableRangesOf(backups, pieces);
     return [
       ...periods.map(
         ({ from, to, isDiscarded, isUnverified }) =>

@@ -8,7 +8,6 @@ import {
   conflictingSegments,
   segmentContradictsPoint,
   generationOfBackup,
-  withHistoryIds,
 } from '../../shared/contract/services/histories.ts';
 import { segmentChainAfter } from '../../shared/contract/services/periods.ts';
 import {
@@ -20,6 +19,7 @@ import {
 import type { LogPoint } from '../../shared/contract/services/archiving.ts';
 import { SegmentFormatError, ArchivedSegmentReader } from '../../shared/formats/segment-format.ts';
 import { withSegmentChecksums } from '../../shared/formats/receipt-name.ts';
+import { mayLackHistoryId, withHistoryIds } from '../../shared/migrations/backup-files.ts';
 import { logPointOfBackup } from './archive-history.ts';
 import { segmentOfFileName, MAX_ARCHIVE_CLOCK_SKEW_MS } from './segment-jobs.ts';
 import { listSegmentReceipts } from './receipts.ts';
@@ -41,7 +41,7 @@ const NOTES_TRIED = 3;
 /** Several points are compared: nodes resumed from memory may have added segments before they noticed a fork. */
 export const MAX_COMPARED_LOG_POINTS = 32;
 const MAX_SEARCHED_POINTS = 2000;
-/** Earlier releases store a segment's checksum only inside the file, so reading each checksum costs a request. */
+/** Without a receipt, a segment's checksum is only inside the file, so reading it costs a request. */
 const MAX_READ_HEADS = 32;
 
 export function logPointOfSegment(segment: NamedArchivedSegment, checksum: number | undefined): LogPoint {
@@ -148,13 +148,13 @@ async function readNotes(
   return withHistoryIds({ backups, pieces: [] }).backups;
 }
 
-/** Metadata without a checksum predates histories, so its history must be inferred from the other backups. */
+/** Reads the other backups' metadata only if it is needed. */
 export async function withHistoryId(
   store: BackupStorage,
   note: BackupMetadata,
   onError: OnError = () => undefined,
 ): Promise<BackupMetadata> {
-  if (note.checksum !== undefined) return note;
+  if (!mayLackHistoryId(note)) return note;
   return (await readNotes(store, note.clusterId, onError)).find(({ name }) => name === note.name) ?? note;
 }
 

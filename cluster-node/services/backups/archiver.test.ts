@@ -243,17 +243,6 @@ it('begins anew in a store that has lost its files, or in another store', async 
   expect(site.shape).toEqual(WHOLE);
 });
 
-it('lists the store itself before it continues the work of an earlier release', async () => {
-  const site = await begun();
-  const end = { slot: site.slot + 1000, revision: 1, untilUnixMs: site.nowUnixMs };
-  const listed = { atUnixMs: site.nowUnixMs, sentUnixMs: site.sentUnixMs };
-  const progress = { backup: end, log: end, location: '/mnt', version: site.nowUnixMs + 1, listed, misses: 0 };
-  const standing = { sentUnixMs: 0, firstSlot: 1, leads: true, isAble: true, isBusy: false, failure: null };
-  site.host(2).shipper?.hear(1, { revision: 1, progress, ...standing });
-  expect(await site.pass(2 * MINUTE)).toBeLessThan(MINUTE);
-  expect(site.shape).toEqual(WHOLE);
-});
-
 it('asks for ever fewer backups if they do not help', async () => {
   const site = await begun();
   site.mostKeptSlots = -1;

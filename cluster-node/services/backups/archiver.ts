@@ -124,7 +124,7 @@ export class LogArchiver {
     if (!this.#knowsLatestDuties()) throw new Error('another node may have newer backup settings');
     // Just after a start, or after the first backup, this node does not know yet where the archive ends.
     const known = this.#progress?.location === location ? this.#progress : null;
-    const progress = known?.log?.historyId ? known : await this.#port.list(0, { isStopping: true });
+    const progress = known?.log ? known : await this.#port.list(0, { isStopping: true });
     const after = nextSegmentStart(progress, this.#situation().archivers.slice(0, 1));
     if (after === null) throw new Error('the destination has no backup that this log continues');
     if (cut.slot <= after.slot) return;

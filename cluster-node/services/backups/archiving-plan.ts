@@ -87,8 +87,6 @@ export function nextArchiverStep(
     hasPassed(IDLE_ARCHIVE_INTERVAL_MS, listed.atUnixMs, nowUnixMs);
   if (isInDoubt || isOutdated || (after === null && misses === 0)) return { kind: 'list' };
   if (after === null) return null;
-  // A node of an earlier release has not compared the archive with its log.
-  if (after.historyId === undefined) return { kind: 'list' };
   const everyMs = own.appliedUpTo > after.slot ? ARCHIVE_INTERVAL_MS : IDLE_ARCHIVE_INTERVAL_MS;
   const isDue =
     after !== progress.log || own.fullAtSlot > after.slot || hasPassed(everyMs, after.untilUnixMs, nowUnixMs);

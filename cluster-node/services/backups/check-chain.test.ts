@@ -62,7 +62,7 @@ const harms: [what: string, kind: string, Harm][] = [
   ['a truncated backup', 'broken', (store, { backup }) => store.write(backup, [Buffer.from('byte')])],
   ['a deleted backup', 'broken', (store, { backup }) => store.remove(backup)],
   ['a damaged note', 'broken', (store, { backup }) => store.write(`${backup}.json`, bytes)],
-  ['a segment without a receipt', 'outdated', (store) => putArchivedSegment(store, { name: segment(4) }, bytes)],
+  ['a segment without a receipt', 'outdated', (store) => store.write(segment(4), bytes)],
   [
     'a segment for other keys',
     'outdated',

@@ -3,11 +3,7 @@
 import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
 import type { BackupJobOf } from '../../shared/contract/services/backup-jobs.ts';
 import { type BackupMetadata, backupCopyMismatch } from '../../shared/contract/services/backups.ts';
-import {
-  segmentContradictsPoint,
-  generationOfBackup,
-  withHistoryIds,
-} from '../../shared/contract/services/histories.ts';
+import { segmentContradictsPoint, generationOfBackup } from '../../shared/contract/services/histories.ts';
 import { segmentChainAfter } from '../../shared/contract/services/periods.ts';
 import {
   type NamedArchivedSegment,
@@ -17,6 +13,7 @@ import {
 } from '../../shared/contract/services/segments.ts';
 import type { BackupChain, BackupChainCheck } from '../../shared/contract/services/verification.ts';
 import type { SegmentReceipt } from '../../shared/formats/receipt-name.ts';
+import { withHistoryIds } from '../../shared/migrations/backup-files.ts';
 import { logPointOfBackup } from './archive-history.ts';
 import { withHistoryId, MAX_COMPARED_LOG_POINTS, logPointOfSegment } from './archive-points.ts';
 import { MAX_ARCHIVE_CLOCK_SKEW_MS, StreamChecksum } from './segment-jobs.ts';
@@ -52,7 +49,7 @@ export async function checkBackupChain(store: BackupStorage, order: Order): Prom
 
 async function checkBackup(store: BackupStorage, note: BackupMetadata, order: Order): Promise<Intact | Flaw> {
   const { name, slot, revision, sentBy, fork } = note;
-  if (slot === undefined || sentBy === undefined) return outdated('the newest backup was sent by an earlier release');
+  if (slot === undefined || sentBy === undefined) return outdated('the metadata of the newest backup is incomplete');
   if (generationOfBackup(note) !== order.generationId)
     return outdated('the newest backup is from before the last restore or recovery');
   if (note.keyId !== order.keyId) return outdated('the newest backup was made before the encryption keys changed');
@@ -113,8 +110,7 @@ async function checkSegment(
   { keyId, known }: Order,
 ): Promise<SegmentReceipt | Flaw> {
   const { name, lastSlot, untilUnixMs } = piece;
-  if (receipts.length === 0)
-    return outdated('a segment of the archived log has no receipt (earlier releases wrote none)');
+  if (receipts.length === 0) return outdated('a segment of the archived log has no receipt');
   const bytes = await store.bytesOf(name);
   let matching = receipts.filter((one) => one.bytes === bytes);
   if (matching.length === 0) return broken(`${name} has ${bytes} bytes instead of ${receipts[0]?.bytes}`);

@@ -30,7 +30,7 @@ export function parsePartialBackupName(name: string): ReturnType<typeof parseBac
 }
 
 /**
- * The files in a node's own folder that are of no use. A backup whose metadata is damaged, or of a later release, was
+ * The files in a node's own folder that are of no use. A backup whose metadata is damaged, or in an unknown format, was
  * read back once and may be the last good backup. It stays until a newer backup exists.
  */
 export function staleBackupFiles(
@@ -124,7 +124,7 @@ export class FolderBackupStorage implements BackupStorage {
     }
     if (!(await lstat(folder)).isDirectory()) throw new Error(`${folder} is not a directory; move it away`);
     if (gid !== null) {
-      // Set permissions every time, because 0.4.0 may have made the directory accessible to its owner only.
+      // Set permissions every time, because an existing directory may be accessible to its owner only.
       await using directory = await open(folder, READ_ONLY);
       await shareWithGroup(directory, gid, mode & 0o770);
     }

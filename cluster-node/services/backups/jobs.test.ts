@@ -48,7 +48,8 @@ function send(...notes: BackupMetadata[]) {
 }
 
 function sendSegment(more: Partial<BackupJobOf<'sendPiece'>> = {}, input: ByteChunks = withEndMarker([SECRET])) {
-  return run({ kind: 'sendPiece', ...own, piece, isFirst: true, recipients: [], store, ...more }, input);
+  const sender = { sentBy: 1, link: { after: 0 } };
+  return run({ kind: 'sendPiece', ...own, ...sender, piece, isFirst: true, recipients: [], store, ...more }, input);
 }
 
 async function decrypt(bytes: Uint8Array): Promise<Buffer> {

@@ -141,7 +141,7 @@ export async function carryOutBackupJob(
       const [store, isEncrypted] = [await toWrite(job), recipients.length > 0];
       if (job.store.kind === 'folder' && !job.isFirst) await refuseEmptied(job.store.path, piece);
       const bytes = isEncrypted ? await encrypted(readToEndMarker(input), recipients) : readToEndMarker(input);
-      const sender = sentBy === undefined ? undefined : { sentBy, keyId: encryptionKeyIdOf(recipients), link };
+      const sender = { sentBy, keyId: encryptionKeyIdOf(recipients), link };
       return putArchivedSegment(store, { name: archivedSegmentName(piece, { isEncrypted }), sender }, bytes);
     }
     case 'findEnds':

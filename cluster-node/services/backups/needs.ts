@@ -6,6 +6,7 @@ import {
   backupMetadataSchema,
   DEFAULT_BACKUP_RETENTION,
 } from '../../shared/contract/services/backups.ts';
+import { backupOriginOf } from '../../shared/migrations/backup-files.ts';
 import { compareFollowersFirst } from './peer-states.ts';
 import { encryptionKeyIdOf } from './receipts.ts';
 import { expiredBackups, backupsNewestFirst } from './retention.ts';
@@ -64,16 +65,11 @@ export function nextDueUnixMs(lastUnixMs: number, everyMs: number): number {
   return (Math.floor(lastUnixMs / everyMs) + 1) * everyMs;
 }
 
-/**
- * A backup no longer counts once the keys or the generation have changed. Metadata from earlier releases may record
- * neither keys nor generation. The verifier requests a replacement for such a backup at the destination.
- */
+/** A backup no longer counts once the keys or the generation have changed. */
 export function matchesBackupPolicy(note: BackupMetadata, { recipients, generationId }: BackupPolicy): boolean {
-  const hasKeys =
-    note.keyId === undefined
-      ? note.isEncrypted || recipients === undefined
-      : note.keyId === encryptionKeyIdOf(recipients);
-  return hasKeys && (note.generationId ?? generationId) === generationId;
+  const keyId = encryptionKeyIdOf(recipients);
+  const origin = backupOriginOf(note, { keyId, generationId });
+  return origin.keyId === keyId && origin.generationId === generationId;
 }
 
 export function dueBackupTasks(

@@ -24,10 +24,7 @@ export class NodeBackupVerification {
   /** null: there is no destination. */
   verifier: RecoveryVerifier | null = null;
   readonly #deps: BackupVerificationDeps;
-  /**
-   * Runs while there is no destination. It only reports its state, because peers assume that a silent node runs an
-   * earlier release.
-   */
+  /** Runs while there is no destination. It only reports its state, for which peers wait before they verify. */
   readonly #idle: RecoveryVerifier;
 
   constructor(deps: BackupVerificationDeps) {

@@ -31,6 +31,8 @@ async function bucket(): Promise<BackupStorage> {
   return new S3BackupStorage({ kind: 's3', url, region: 'eu-central-1', ...S3_LOGIN }, { onProgress: () => undefined });
 }
 
+const sender = { sentBy: 1, keyId: 'none' };
+
 /** Slot N is written in hour N. */
 const nameOf = (firstSlot: number, lastSlot: number, more = {}) =>
   archivedSegmentName(
@@ -59,7 +61,7 @@ describe.for([
     expect(await slots()).toEqual([undefined, undefined]);
     await backUp(store, 10);
     for (const name of [nameOf(11, 20), nameOf(21, 30), nameOf(35, 40)])
-      await putArchivedSegment(store, { name }, bytes);
+      await putArchivedSegment(store, { name, sender }, bytes);
     expect(await slots()).toEqual([10, 30]);
     await backUp(store, 32);
     expect(await slots()).toEqual([32, 30]);
@@ -76,7 +78,7 @@ describe.for([
     const ofSlowClock = nameOf(21, 25, { untilUnixMs: HOUR_MS });
     const kept = [`${FOLDER}/0-notes.txt`, `${nameOf(3, 4)}.copy`, ofSlowClock, nameOf(15, 30)];
     const foreign = nameOf(1, 2, { generationId: 'c-other001' });
-    for (const name of [...gone, ...kept, foreign]) await putArchivedSegment(store, { name }, bytes);
+    for (const name of [...gone, ...kept, foreign]) await putArchivedSegment(store, { name, sender }, bytes);
     expect(await pruneArchivedSegments(store, await backUp(store, 20))).toBeNull();
     expect((await store.namesIn(FOLDER)).sort()).toEqual(kept.sort());
     expect(await store.namesIn('c-other001.log')).toEqual([foreign]);
@@ -85,12 +87,12 @@ describe.for([
   it('leaves nothing of a piece whose node dies', async () => {
     const store = await open();
     await expect(
-      putArchivedSegment(store, { name: nameOf(1, 2) }, readToEndMarker([Buffer.from('3\nabc')])),
+      putArchivedSegment(store, { name: nameOf(1, 2), sender }, readToEndMarker([Buffer.from('3\nabc')])),
     ).rejects.toThrow('is incomplete');
     expect(await store.namesIn(FOLDER)).toEqual([]);
   });
 
-  it('lists the sizes of segments only on request, because earlier consoles do not read them', async () => {
+  it('lists the sizes of segments only on request', async () => {
     const [store, name] = [await open(), nameOf(1, 2)];
     for (const one of [name, `${name}.copy`]) await store.write(one, bytes);
     expect(await listArchivedSegments(store, { clusterId: CLUSTER })).toBe(`${name}\n`);
@@ -100,7 +102,7 @@ describe.for([
   it('reads many pieces in order, up to the first that is missing', async () => {
     const store = await open();
     const names = Array.from({ length: 20 }, (_, at) => nameOf(1, at + 1));
-    for (const name of names) await putArchivedSegment(store, { name }, [Buffer.from(name)]);
+    for (const name of names) await putArchivedSegment(store, { name, sender }, [Buffer.from(name)]);
     const [reader, found] = [new MultiFileStreamReader(), [] as string[]];
     const read = async () => {
       for await (const chunk of streamBackupFiles(store, [...names, nameOf(1, 99), ...names]))
@@ -117,21 +119,21 @@ it("keeps another generation's segment that only a clock's skew may date before 
   const endingBefore = (ms: number) =>
     nameOf(1, 2, { generationId: `${CLUSTER}/2/5`, untilUnixMs: oldest.createdAtUnixMs - ms });
   const [kept, gone] = [endingBefore(MAX_ARCHIVE_CLOCK_SKEW_MS), endingBefore(MAX_ARCHIVE_CLOCK_SKEW_MS + 1)];
-  for (const name of [kept, gone]) await putArchivedSegment(store, { name }, bytes);
+  for (const name of [kept, gone]) await putArchivedSegment(store, { name, sender }, bytes);
   expect(await pruneArchivedSegments(store, oldest)).toBeNull();
   expect(await store.namesIn(FOLDER)).toEqual([kept]);
 });
 
 it('sends a piece of unknown size to S3 in parts', async () => {
   const [store, large] = [await bucket(), Buffer.alloc(17 * 2 ** 20, 'piece')];
-  await putArchivedSegment(store, { name: nameOf(1, 2) }, [large]);
+  await putArchivedSegment(store, { name: nameOf(1, 2), sender }, [large]);
   expect((await buffer(store.read(nameOf(1, 2)))).equals(large)).toBe(true);
 });
 
 it('deletes a piece that comes back changed', async () => {
   const store = new FolderBackupStorage(folder());
   store.read = () => Readable.from([Buffer.from('bites')]);
-  await expect(putArchivedSegment(store, { name: nameOf(1, 2) }, bytes)).rejects.toThrow(
+  await expect(putArchivedSegment(store, { name: nameOf(1, 2), sender }, bytes)).rejects.toThrow(
     'differs from the data written',
   );
   expect(await store.namesIn(FOLDER)).toEqual([]);
@@ -139,7 +141,7 @@ it('deletes a piece that comes back changed', async () => {
 
 it('writes no piece through a link, into a missing store, or into the space of the log', async () => {
   const [path, elsewhere] = [folder(), folder()];
-  const put = (store: BackupStorage) => putArchivedSegment(store, { name: nameOf(1, 2) }, bytes);
+  const put = (store: BackupStorage) => putArchivedSegment(store, { name: nameOf(1, 2), sender }, bytes);
   await expect(put(new FolderBackupStorage(path, Number.MAX_VALUE))).rejects.toThrow('reserved for the log');
   await expect(put(new FolderBackupStorage(join(path, 'unmounted')))).rejects.toThrow('ENOENT');
   symlinkSync(elsewhere, join(path, FOLDER));

@@ -26,8 +26,7 @@ export const MAX_SEGMENT_PRUNING_MS = 120_000;
 
 interface SegmentOrder {
   readonly name: string;
-  /** Missing: the segment gets no receipt. */
-  readonly sender?: Pick<SegmentReceipt, 'sentBy' | 'keyId' | 'link'> | undefined;
+  readonly sender: Pick<SegmentReceipt, 'sentBy' | 'keyId' | 'link'>;
 }
 
 /** Writes a segment and reads it back. It compares a CRC-32, because SHA-256 would be half of the job's work. */
@@ -39,11 +38,8 @@ export async function putArchivedSegment(
   const [sent, read] = [new StreamChecksum(), new StreamChecksum()];
   async function* tallied() {
     for await (const chunk of bytes) yield sent.add(chunk);
-    if (sender === undefined) return;
     // Write the receipt first, so that a crash leaves no segment without a receipt.
-    const receipt = { name, ...sender, bytes: sent.bytes, crc: sent.crc };
-    const names = new Set([receipt, { ...receipt, link: undefined }].map(segmentReceiptName));
-    for (const one of names) await store.write(one, []);
+    await store.write(segmentReceiptName({ name, ...sender, bytes: sent.bytes, crc: sent.crc }), []);
   }
   await store.write(name, tallied());
   for await (const chunk of store.read(name)) read.add(chunk);

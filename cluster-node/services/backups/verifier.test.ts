@@ -23,8 +23,6 @@ class Site {
   flaw: BackupCheckResult | null = null;
   comparison: ChecksumComparison | null = 'same';
   isJoined = true;
-  /** These members tell their state as 0.5.0 does. */
-  earlier: number[] = [];
 
   constructor(disks: string[], skewMs = 0) {
     this.disks = disks;
@@ -38,10 +36,7 @@ class Site {
           leads: () => memberSlot === 1,
           isOnlyMember: () => disks.length === 1,
           peers: () => slots.filter((one) => one !== memberSlot),
-          tell: (to, state) =>
-            this.verifiers
-              .get(to)
-              ?.hear(memberSlot, this.earlier.includes(memberSlot) ? { ...state, recordsChecksums: undefined } : state),
+          tell: (to, state) => this.verifiers.get(to)?.hear(memberSlot, state),
           onFailure: () => undefined,
           check: async () => {
             this.checks.push(memberSlot);
@@ -199,13 +194,10 @@ it('ends the notice of a fork when the operator tests the backups', async () => 
   expect([site.verifiedSlot, site.trouble, report()?.forkNotice]).toEqual([5, undefined, undefined]);
 });
 
-it('replaces an archive without checksums, but only once every node records them', async () => {
+it('replaces an archive without checksums', async () => {
   const site = new Site(shared());
-  [site.isJoined, site.earlier] = [false, [1, 2]];
+  site.isJoined = false;
   await site.write(2);
-  expect([site.verifiedSlot, site.verifiers.get(3)?.backupWantedAfterUnixMs]).toEqual([1, 0]);
-  site.earlier = [];
-  await site.pass(600);
   expect([site.verifiedSlot, site.verifiers.get(3)?.backupWantedAfterUnixMs]).toEqual([null, START]);
 });
 
@@ -233,11 +225,13 @@ it('has every node check on request', async () => {
   expect(answer?.()).toMatchObject([{ kind: 'notShared' }]);
 });
 
-it('checks nothing beside a node of an earlier release', async () => {
+it('waits for the state of a node that has just connected, but not for ever', async () => {
   const site = new Site(shared());
   site.verifiers.delete(1);
   await site.write(2);
-  expect([site.checks, site.verifiers.get(2)?.request()()]).toEqual([[], []]);
+  expect([site.checks, site.verifiers.get(2)?.request()()]).toEqual([[], null]);
+  await site.pass(15);
+  expect(site.verifiedSlot).toBe(1);
 });
 
 it('tells all nodes that a member exports the share, until that member finds otherwise', async () => {

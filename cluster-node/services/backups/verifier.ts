@@ -97,7 +97,7 @@ export class RecoveryVerifier {
   async tick(): Promise<void> {
     this.#peers.tell(this.#state());
     const { written, reading, requestedVersion } = this.#facts;
-    if (written === null || this.#isBusy || this.#hasSilentPeer()) return;
+    if (written === null || this.#isBusy || this.#peers.awaitsNewcomer) return;
     const retryAtMs = this.#undecidedUntilMs ?? this.#failure?.retryAtMs ?? Infinity;
     const isOwnDue = this.#checkedVersion <= requestedVersion || this.#port.nowMs() >= retryAtMs;
     const next = this.#nextInLine(written);
@@ -115,7 +115,7 @@ export class RecoveryVerifier {
     const version = this.#nextVersion();
     this.#learn({ requestedVersion: version, doubtedVersion: version });
     return () => {
-      if (this.#hasSilentPeer()) return this.#peers.awaitsNewcomer ? null : [];
+      if (this.#peers.awaitsNewcomer) return null;
       const all = this.#verifiers();
       return all.every(({ checkedVersion }) => checkedVersion > version)
         ? all.flatMap(({ problem }) => problem ?? [])
@@ -157,7 +157,7 @@ export class RecoveryVerifier {
 
   #state(): BackupVerifierState {
     const own = { checkedVersion: this.#checkedVersion, problem: this.#failure?.problem ?? null };
-    const self = { name: this.#port.self.name, leads: this.#port.leads(), recordsChecksums: true };
+    const self = { name: this.#port.self.name, leads: this.#port.leads(), recordsChecksums: true } as const;
     return { target: this.target, facts: this.#facts, ...self, ...own };
   }
 
@@ -166,11 +166,6 @@ export class RecoveryVerifier {
       { ...this.#state(), ...this.#port.self },
       ...this.#peers.others.filter(({ target }) => target === this.target),
     ];
-  }
-
-  /** A node of an earlier release writes no receipts, so no new backup would give a chain that can be verified. */
-  #hasSilentPeer(): boolean {
-    return this.#peers.others.length < this.#port.peers().length;
   }
 
   /** The member slot of the node that should check next. undefined: the last verification is current, or all nodes have tried. */
@@ -202,7 +197,8 @@ export class RecoveryVerifier {
     const isUndecided = result.kind === 'intact' && result.comparison === null;
     this.#undecidedUntilMs = isUndecided ? port.nowMs() + RETRY.firstMs : null;
     if (isUndecided) return;
-    const isTrusted = result.kind === 'intact' && this.#trusts(result, verifiedBackup);
+    // Such a chain counts even if this node has forgotten the checksum at its end.
+    const isTrusted = result.kind === 'intact' && result.isJoined && result.chain.backup === verifiedBackup;
     const problem = backupVerificationProblemOf(result, { name, written, isTrusted, location: this.#location });
     if (result.kind === 'intact' && (problem === null || problem.kind === 'ownDisk')) {
       const { chain } = result;
@@ -212,19 +208,6 @@ export class RecoveryVerifier {
     else this.#onProblem(problem);
     if (problem?.kind === 'broken' || problem?.kind === 'outdated' || problem?.kind === 'forked')
       this.#askForBackup(newestBackupUnixMs(result, problem) ?? written.point.untilUnixMs);
-  }
-
-  /**
-   * Whether a chain counts even if this node has forgotten the checksum at its end. It does if its files are joined by
-   * checksums and its backup was verified before.
-   */
-  #trusts(
-    { chain, isJoined }: Extract<BackupCheckResult, { kind: 'intact' }>,
-    verifiedBackup: string | undefined,
-  ): boolean {
-    // Trust the chain while a node of an earlier release may send the next file, because a new backup would not help.
-    if (this.#verifiers().some(({ recordsChecksums }) => !recordsChecksums)) return true;
-    return isJoined && chain.backup === verifiedBackup;
   }
 
   #onProblem(problem: BackupVerificationProblem): void {

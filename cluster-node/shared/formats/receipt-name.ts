@@ -11,7 +11,7 @@ export interface SegmentReceipt {
   readonly keyId: string;
   readonly bytes: number;
   readonly crc: number;
-  /** 0.5.0 mistakes a receipt with a link for another segment's, so the sender also writes a receipt without one. */
+  /** Missing: not recorded. */
   readonly link?: SegmentChecksums | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** A listing of archived segments. Each line is `NAME [BYTES] [unreadable]`, or the path of a receipt, which earlier releases skip. */
+/** A listing of archived segments. Each line is `NAME [BYTES] [unreadable]`, or the path of a receipt. */
 import {
   type SegmentChecksums,
   type NamedArchivedSegment,

@@ -39,10 +39,7 @@ export const CLOCK_RECORD_BYTES = 8;
 export const SNAPSHOT_END_RECORD_BYTES = 20;
 export const MAX_STAMPS_PER_RECORD = 4096;
 export const MAX_SEQUENCES_PER_RECORD = 4096;
-/**
- * Larger than the longest value that a request can carry. Earlier releases read records of up to 4 MiB, and accept no
- * request that needs more.
- */
+/** Larger than the longest value that a request can carry. */
 export const MAX_SNAPSHOT_RECORD_BYTES = 12 * 1024 * 1024;
 
 export const snapshotRecordKinds = {

@@ -1,6 +1,6 @@
 /**
  * The superblock names the owner of a data folder. It has four equal copies, one per 4 KiB block, so that one bad sector
- * cannot make the node forget who it is; two must agree. Every release has written it in this form.
+ * cannot make the node forget who it is; two must agree. This form must never change.
  */
 import * as z from 'zod';
 import { tryParseJson } from '../contract/common/parse-json.ts';

@@ -1,42 +1,16 @@
-/** A node returns far behind peers of another release. The logs are written beforehand, which is much quicker than puts. */
-import { crc32 } from 'node:zlib';
+/** A node returns far behind peers of another release. */
 import { expect, onTestFinished, test } from 'vitest';
-import { encodeCommand } from '../../../cluster-node/kv/command.ts';
-import { loadNodeConfig } from '../../../cluster-node/server/startup/load-config.ts';
-import { PutRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { open } from '../../../cluster-node/storage/storage-under-test.ts';
 import { PREVIOUS_RELEASE, releasedBundle } from '../../fixtures/released-bundle.ts';
-import { createTestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
+import { createTestCluster } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
+import { writeLog } from '../../fixtures/written-log.ts';
 
-const BALLOT = 1025;
 const KEYS = 1000;
 /** The length of the returning node's log, and of its peers' logs. A snapshot is due at slot 131,072. */
 const SLOTS = { returning: 1000, others: 131_000 };
 const DEADLINE_MS = 90_000;
 
 const pairAt = (slot: number) => [`key-${slot % KEYS}`, String(slot).padEnd(128)] as const;
-
-function acceptedAt(slot: number) {
-  const [key, text] = pairAt(slot);
-  const value = encodeCommand(
-    { request: { origin: 1, boot: 1, sequence: slot }, acknowledgedBelow: slot },
-    { kind: 'put', request: PutRequest.create({ key: Buffer.from(key), value: Buffer.from(text) }) },
-  );
-  return { kind: 'accepted', entry: { slot, ballot: BALLOT, value, digest: crc32(value) } } as const;
-}
-
-async function writeLog({ configPath, member: { nodeId, memberSlot } }: TestNode, slots: number): Promise<void> {
-  const { dataDir, firstStartPath, config } = loadNodeConfig(configPath);
-  const identity = { clusterId: config.clusterId, nodeId, memberSlot };
-  const { storage, write } = await open(dataDir, 0, { firstStartPath, identity });
-  await write({ kind: 'promised', ballot: BALLOT });
-  for (let done = 0; done < slots; done += KEYS) {
-    const records = Array.from({ length: KEYS }, (_, at) => acceptedAt(done + at + 1));
-    await write(...records, { kind: 'decided', upTo: done + KEYS });
-  }
-  await storage.close();
-}
 
 const places = ['the returning node', 'its peers'] as const;
 
@@ -49,7 +23,8 @@ test.for(places)(
     onTestFinished(() => cluster.close());
     const returning = cluster.node(3);
     const others = [cluster.node(1), cluster.node(2)];
-    await Promise.all([writeLog(returning, SLOTS.returning), ...others.map((node) => writeLog(node, SLOTS.others))]);
+    const slotsOf = (node: unknown) => (node === returning ? SLOTS.returning : SLOTS.others);
+    await Promise.all(cluster.nodes.map((node) => writeLog(node, { slots: slotsOf(node), isDecided: true, pairAt })));
     for (const node of others) node.start(node.configPath, where === 'its peers' ? released : undefined);
     const writer = cluster.write(await cluster.leader(others, DEADLINE_MS), 'later');
     await until('a write', () => writer.acknowledged.size > 0, DEADLINE_MS);

@@ -122,7 +122,7 @@ export const nodeMetricAggregations = {
   keys: 'max',
   leases: 'max',
   limitedCalls: 'sum',
-  /** Seconds in which something unusual began or ended (recorder/anomalies.ts). The recorder sets this figure. */
+  /** Seconds in which something unusual began or ended (judgement/anomalies.ts). The recorder sets this figure. */
   transitions: 'sum',
   /** How full the node's fullest control group is, without its page cache. 0: no group has a memory limit. */
   cgroupMemoryRatio: 'max',

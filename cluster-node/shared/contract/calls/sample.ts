@@ -177,7 +177,6 @@ export const nodeSampleSchema = z.object({
   // Only the console that downgrades a cluster reads these flags.
   knowsProxy: z.boolean().optional(),
   guardsStops: z.boolean().optional(),
-  hasLargeWrites: z.boolean().optional(),
 });
 export type NodeSample = z.infer<typeof nodeSampleSchema>;
 

@@ -67,7 +67,7 @@ export type CallCounts = CountsByName<CallOutcome>;
 export type HandshakeCounts = CountsByName<HandshakeRefusal>;
 
 const count = z.number().min(0);
-/** Names of a later release are dropped. */
+/** Unknown names are dropped. */
 function countsSchema<Name extends string>(names: readonly Name[]) {
   const entries = names.map((name) => [name, count.optional()]);
   return z.object(Object.fromEntries(entries) as Record<Name, z.ZodOptional<z.ZodNumber>>);

@@ -31,7 +31,7 @@ export const clientEventKinds = [
 export type ClientEventKind = (typeof clientEventKinds)[number];
 
 export const clientEventSchema = clientSchema.extend({
-  /** A `ClientEventKind`, or a kind of a later release. */
+  /** A `ClientEventKind`, or an unknown kind. */
   kind: z.string(),
   /** As in the list of prefixes. */
   prefix: z.string().nullable(),

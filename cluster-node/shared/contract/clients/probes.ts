@@ -1,6 +1,6 @@
 /**
  * A probe calls a client port as a client would: a new connection, verified certificates, and a linearizable read of
- * the list of members, which needs no user and which nodes of every release answer. A path leads from a node or a
+ * the list of members, which needs no user. A path leads from a node or a
  * console to one client port.
  */
 import * as z from 'zod';

@@ -52,7 +52,7 @@ export const trafficListsSchema = z.object({
   /** Unary calls. Only the worst call is kept for each client, method and prefix. */
   slowest: z.array(requestSchema),
   largest: z.array(requestSchema),
-  /** The largest holders of each resource; for a period, their peaks. Missing for nodes of earlier releases. */
+  /** The largest holders of each resource; for a period, their peaks. Missing: not recorded. */
   holdings: z.array(clientResourceUseSchema).optional(),
 });
 
@@ -82,16 +82,16 @@ export const clientTrafficSchema = trafficListsSchema.extend({
   spanMs: z.number(),
   /**
    * For each application, the sum of its clients that did not fit into `clients`, under `OTHER_CLIENTS_ADDRESS`. Missing if all
-   * fit, and for nodes of earlier releases.
+   * fit.
    */
   unlisted: z.array(clientUsageSchema).optional(),
-  /** Missing if there were none, and for nodes of earlier releases. */
+  /** Missing if there were none. */
   compactions: z.array(clientCompactionsSchema).optional(),
-  /** Watches and reads that failed on a compacted revision. Missing if there were none, and for earlier releases. */
+  /** Watches and reads that failed on a compacted revision. Missing if there were none. */
   compactedCalls: z.number().optional(),
-  /** Missing if there were none, and for nodes of earlier releases. */
+  /** Missing if there were none. */
   conflicts: z.array(clientConflictSchema).optional(),
-  /** Missing if there were none, and for nodes of earlier releases. */
+  /** Missing if there were none. */
   events: z.array(clientEventSchema).optional(),
 });
 export type ClientTraffic = z.infer<typeof clientTrafficSchema>;

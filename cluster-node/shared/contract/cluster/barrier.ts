@@ -3,7 +3,7 @@
  * later slot, so later leaders discard what deposed leaders left there (docs/internals/adr/0030-barriers.md).
  *
  * A barrier is encoded as a command (kv/command.ts) from origin 0, which is no member. Its request number is below its own
- * `acknowledgedBelow`, so every release skips it as a duplicate, but keeps that number in its sessions and snapshots.
+ * `acknowledgedBelow`, so the machine skips it as a duplicate, but keeps that number in its sessions and snapshots.
  */
 import { crc32Of } from '../../basics/digest.ts';
 import type { Ballot } from './ballot.ts';

@@ -48,7 +48,7 @@ export const networkPathProblemSchema = z.object({
   agoMs: z.number(),
 });
 export type NetworkPathProblem = z.infer<typeof networkPathProblemSchema>;
-/** Missing: the node's release does not report them. */
+/** Missing: the list has an unknown form. */
 export const networkPathProblemsSchema = z.array(networkPathProblemSchema).optional().catch(undefined);
 
 const MAX_PATH_FLAWS = 16;

@@ -95,7 +95,7 @@ export const nodeConfigSchema = z
       })
       .nullable()
       .default(null),
-    /** Has no effect. Earlier releases wrote it, and a file without it would count as changed on every host. */
+    /** Has no effect. It is written because a file without it would count as changed on every host. */
     leaseReads: z.null().default(null).catch(null),
     // `tlsSans` is stored only in the certificates, so changing it restarts no node.
     ...clusterSettingsSchema.omit({ tlsSans: true }).shape,

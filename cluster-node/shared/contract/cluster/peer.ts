@@ -80,7 +80,7 @@ export interface PromiseMessage {
   readonly last: boolean;
   readonly entries: readonly PaxosEntry[];
   /**
-   * On earlier pages: the lost slots that the page covers (none before 0.5.0).
+   * On earlier pages: the lost slots that the page covers.
    * On the last page: every undecided slot whose value the disk lost, including those below this prepare's `fromSlot`.
    */
   readonly faulty: readonly FaultySlot[];

@@ -48,7 +48,7 @@ export const stoppedByAlarm = {
   nameUnresolved: null,
   /** A member sent what no working node sends. */
   peerMessage: null,
-  /** An alarm of another release, of which only the text is known. */
+  /** An alarm of which only the text is known. */
   unknown: null,
 } as const satisfies Record<string, 'votes' | 'puts' | null>;
 export type AlarmKind = keyof typeof stoppedByAlarm;

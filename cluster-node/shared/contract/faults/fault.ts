@@ -121,9 +121,7 @@ function activeOf<F extends z.ZodType>(fault: F) {
     remainingMs: z.number().min(0),
     /** Messages or packets that this fault has dropped on this node. */
     droppedMessages: z.number().int().min(0),
-    /**
-     * The fault has had an effect on a message, a write or the process. Pauses and earlier releases do not report this.
-     */
+    /** The fault has had an effect on a message, a write or the process. Pauses do not report this. */
     hasBitten: z.boolean().optional(),
   });
 }

@@ -226,7 +226,7 @@ export function lingerFileOf(user: string): string {
   return `/var/lib/systemd/linger/${user.replaceAll('\\', '\\\\')}`;
 }
 
-/** Exists if Synod has turned lingering on. It is not directly in ~/.synod, where earlier releases refuse unknown files. */
+/** Exists if Synod has turned lingering on. It is not directly in ~/.synod, where consoles refuse unknown files. */
 export function lingerMarkerPath(place: HostPaths): string {
   return `${place.nodesDir}/lingering`;
 }

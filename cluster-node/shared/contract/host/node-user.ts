@@ -28,7 +28,7 @@ const ENTER = `enter() {
 }`;
 
 /**
- * `hand_over PATH` gives all folders in PATH to the node's user, such as those in which earlier releases set data aside.
+ * `hand_over PATH` gives all folders in PATH to the node's user, such as those in which root has set data aside.
  * Files keep their owner: one may be a hard link, and owning the folder is enough to rename or delete it.
  */
 const HAND_OVER = `hand_over() (

@@ -8,7 +8,7 @@ export const logPointSchema = z.object({
   untilUnixMs: z.number(),
   /** The running checksum after the slot. Missing: unknown. */
   checksum: z.number().optional(),
-  /** See histories.ts. Missing before 0.6.0. */
+  /** See histories.ts. Missing: not recorded. */
   historyId: z.string().optional(),
 });
 export type LogPoint = z.infer<typeof logPointSchema>;

@@ -132,9 +132,9 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     piece: archivedSegmentSchema,
     /** The segment follows a backup, not another segment. */
     isFirst: z.boolean(),
-    /** The sender's member slot, for the receipt. During an upgrade, a node of 0.4.0 may start this program without it. */
-    sentBy: z.number().int().optional(),
-    link: segmentChecksumsSchema.optional(),
+    /** The sender's member slot, for the receipt. */
+    sentBy: z.number().int(),
+    link: segmentChecksumsSchema,
     recipients: z.array(z.string()),
     store: destinationWithLoginSchema,
   }),
@@ -164,7 +164,7 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('list'), store: destinationWithLoginSchema, clusterId: z.string().nullable() }),
   /** Prints a backup. */
   z.object({ kind: z.literal('read'), store: destinationWithLoginSchema, name: backupMetadataSchema.shape.name }),
-  /** Lists the cluster's segments (formats/segment-listing.ts). Earlier releases neither print nor read sizes. */
+  /** Lists the cluster's segments (formats/segment-listing.ts). */
   z.object({
     kind: z.literal('listPieces'),
     store: destinationWithLoginSchema,

@@ -143,16 +143,16 @@ export const backupMetadataSchema = z.object({
   createdAtUnixMs: z.number().min(0).max(8e15),
   isEncrypted: z.boolean(),
   revision: z.number().int().min(1),
-  /** The backup's position in the log, so that archived segments can continue it. Missing for earlier releases. */
+  /** The backup's position in the log, so that archived segments can continue it. Missing: not recorded. */
   slot: z.number().int().min(0).optional(),
   generationId: generationIdSchema.optional(),
-  /** The running checksum after the backup's slot. Missing before 0.6.0. */
+  /** The running checksum after the backup's slot. Missing: not recorded. */
   checksum: z.number().optional(),
   /** Only at the destination, in a history that began with a fork. `generationId` is then the ID of that history. */
   fork: historyForkSchema.optional(),
-  /** The keys that the backup is encrypted to. Missing before 0.5.0. */
+  /** The keys that the backup is encrypted to. Missing: not recorded. */
   keyId: encryptionKeyIdSchema.optional(),
-  /** Only at the destination: the member slot of the node that has sent it there. Missing before 0.5.0. */
+  /** Only at the destination: the member slot of the node that has sent it there. */
   sentBy: z.number().int().optional(),
   snapshotBytes: z.number().int().min(1),
   fileBytes: z.number().int().min(1),

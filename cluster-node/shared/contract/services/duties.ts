@@ -4,7 +4,6 @@
  */
 import * as z from 'zod';
 import { alertSettingsSchema } from './alert-settings.ts';
-import { caBundleJsonReviver, caBundleJsonReplacer } from '../cluster/authorities.ts';
 import { backupSettingsSchema } from './backups.ts';
 import { proxySchema } from './outbound.ts';
 
@@ -22,7 +21,7 @@ export type NodeDuties = z.infer<typeof nodeDutiesSchema>;
 export const dutySecretsSchema = z.record(z.string(), z.string());
 export type DutySecrets = z.infer<typeof dutySecretsSchema>;
 
-const dutiesFileSchema = z.object({
+export const dutiesFileSchema = z.object({
   formatVersion: z.literal(1),
   duties: nodeDutiesSchema,
   secrets: dutySecretsSchema,
@@ -30,15 +29,5 @@ const dutiesFileSchema = z.object({
 export type DutiesFile = Omit<z.infer<typeof dutiesFileSchema>, 'formatVersion'>;
 
 export function serializeDuties({ duties, secrets }: DutiesFile): string {
-  return `${JSON.stringify(dutiesFileSchema.parse({ formatVersion: 1, duties, secrets }), caBundleJsonReplacer, 2)}\n`;
-}
-
-/** null: this release cannot use the text. No reason is given, because a parser's message may quote a secret. */
-export function parseDuties(text: string): DutiesFile | null {
-  try {
-    const { duties, secrets } = dutiesFileSchema.parse(JSON.parse(text, caBundleJsonReviver));
-    return { duties, secrets };
-  } catch {
-    return null;
-  }
+  return `${JSON.stringify(dutiesFileSchema.parse({ formatVersion: 1, duties, secrets }), null, 2)}\n`;
 }

@@ -1,7 +1,7 @@
 /**
  * A generation's log *forks* when its nodes return to an earlier state of their disks, and then decide other values for slots
  * that are archived already. The destination keeps each *history* apart, as PostgreSQL does with timelines. A history's ID
- * takes the place of the generation's ID in its files, so earlier releases read it as a later generation and never mix the two.
+ * takes the place of the generation's ID in its files.
  * The first history of a generation has the generation's ID.
  */
 import * as z from 'zod';
@@ -88,32 +88,9 @@ export function currentHistoryIdOf(generationId: string, backups: readonly Backu
   return [...historyForksIn(backups)].findLast(([, fork]) => fork.generationId === generationId)?.[0] ?? generationId;
 }
 
-interface Files<B, P> {
+export interface ArchiveFiles<B, P> {
   readonly backups: readonly B[];
   readonly pieces: readonly P[];
-}
-
-/**
- * Assigns each file to its history. After a downgrade, nodes write the generation's ID again, so such a file belongs to
- * the history that was current when it was written.
- */
-export function withHistoryIds<B extends BackupLineage, P extends ArchivedSegment>(files: Files<B, P>): Files<B, P> {
-  const forks = [...historyForksIn(files.backups)];
-  const forkBefore = (writtenId: string | undefined, unixMs: number) =>
-    forks.findLast(
-      ([historyId, { generationId, discarded }]) =>
-        generationId === writtenId && unixMs > Math.max(historyStartUnixMs(historyId), discarded.untilUnixMs),
-    );
-  return {
-    backups: files.backups.map((one) => {
-      const found = forkBefore(one.generationId, one.createdAtUnixMs);
-      return found ? { ...one, generationId: found[0], fork: found[1] } : one;
-    }),
-    pieces: files.pieces.map((one) => {
-      const found = forkBefore(one.generationId, one.untilUnixMs);
-      return found ? { ...one, generationId: found[0] } : one;
-    }),
-  };
 }
 
 /** Whether the segment has a different checksum at the point's slot. If so, they belong to different histories. */
@@ -164,8 +141,10 @@ export function isSlotDiscarded(
 }
 
 /** Lists the files from before a fork once more, as files of the later history. Each history is then complete by itself. */
-export function withPreForkFiles<B extends BackupLineage, P extends ArchivedSegment>(files: Files<B, P>): Files<B, P> {
-  let { backups, pieces } = withHistoryIds(files);
+export function withPreForkFiles<B extends BackupLineage, P extends ArchivedSegment>(
+  files: ArchiveFiles<B, P>,
+): ArchiveFiles<B, P> {
+  let { backups, pieces } = files;
   for (const [generationId, fork] of historyForksIn(backups)) {
     const { shared } = fork;
     if (shared === null) continue;

@@ -59,7 +59,7 @@ export const releaseMaintenanceLockSchema = lockRequestSchema.extend({
   turnId: z.string().optional(),
 });
 
-/** Lock messages between nodes. Earlier releases ignore them. */
+/** Lock messages between nodes. */
 export const maintenanceLockMessageSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('ask'),

@@ -54,8 +54,8 @@ type Base = Pick<BackupMetadata, 'createdAtUnixMs' | 'revision' | 'slot' | 'chec
 
 /**
  * The unbroken chain of segments that continues a backup, in replay order. A segment may begin with slots that are
- * already applied. Consecutive files must match by checksum if both have one. Empty for a backup of an earlier release,
- * whose metadata has no slot.
+ * already applied. Consecutive files must match by checksum if both have one. Empty if the backup's slot is not
+ * recorded.
  */
 export function segmentChainAfter<T extends ChecksummedSegment>(backup: Base, segments: readonly T[]): T[] {
   return rowAfter(backup, inOrder(segments.filter(({ generationId }) => generationId === backup.generationId)));

@@ -27,7 +27,7 @@ export type ArchivedSegment = z.infer<typeof archivedSegmentSchema>;
 export const segmentChecksumsSchema = z.object({ before: z.number().optional(), after: z.number() });
 export type SegmentChecksums = z.infer<typeof segmentChecksumsSchema>;
 
-/** Without a `link`, the segment is of an earlier release, or its receipt showed nothing unusual and was pruned. */
+/** Without a `link`, the checksums were not recorded, or the receipt showed nothing unusual and was pruned. */
 export type ChecksummedSegment = ArchivedSegment & { readonly link?: SegmentChecksums };
 
 /** Only a replay can tell whether such a segment continues the file before it. */

@@ -29,7 +29,7 @@ export const backupChainCheckSchema = z.discriminatedUnion('kind', [
   }),
   z.object({ kind: z.literal('empty') }),
   /**
-   * `outdated`: a file is from an earlier release, key or generation. For either kind, a backup after `backupAtUnixMs`
+   * `outdated`: a file cannot be verified, or is of an earlier key or generation. For either kind, a backup after `backupAtUnixMs`
    * repairs the chain.
    */
   z.object({ kind: z.enum(['broken', 'outdated']), reason: z.string(), backupAtUnixMs: z.number() }),
@@ -78,8 +78,8 @@ export const backupVerifierStateSchema = z.object({
   facts: factsSchema,
   name: z.string(),
   leads: z.boolean(),
-  /** The node records running checksums with the files that it sends. Missing before 0.6.0. */
-  recordsChecksums: z.boolean().optional(),
+  /** The node records running checksums with the files that it sends. Peers may require them only if it says so. */
+  recordsChecksums: z.literal(true),
   /** When the node's last check began, and what was wrong. */
   checkedVersion: version,
   problem: problemSchema.nullable(),

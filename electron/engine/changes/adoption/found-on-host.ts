@@ -4,7 +4,8 @@
  * which is never logged.
  */
 import { tryParseJson } from '../../../../cluster-node/shared/contract/common/parse-json.ts';
-import { type DutiesFile, parseDuties } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import { parseDuties } from '../../../../cluster-node/shared/migrations/duties-file.ts';
 import {
   type HostPaths,
   hostPaths,

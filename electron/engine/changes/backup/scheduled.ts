@@ -13,13 +13,10 @@ import {
   s3DestinationSchema,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import {
-  discardedHistories,
-  withHistoryIds,
-  isSlotDiscarded,
-} from '../../../../cluster-node/shared/contract/services/histories.ts';
+import { discardedHistories, isSlotDiscarded } from '../../../../cluster-node/shared/contract/services/histories.ts';
 import { restorableRangesOf } from '../../../../cluster-node/shared/contract/services/periods.ts';
 import { archivedSegmentFolderOf } from '../../../../cluster-node/shared/contract/services/segments.ts';
+import { withHistoryIds } from '../../../../cluster-node/shared/migrations/backup-files.ts';
 import { bestSegmentCopies, type ListedSegment } from '../../../../cluster-node/shared/formats/segment-listing.ts';
 import {
   type S3Login,
@@ -211,7 +208,7 @@ export function mergeBackupListings(listings: readonly BackupListing[]): Schedul
         reason: flaw === 'truncated' ? 'it is empty or truncated' : 'permission denied',
       })),
     ],
-    ...restorableRangesOf(stored, segments),
+    ...restorableRangesOf(placed, withHistoryIds({ backups: stored, pieces: segments }).pieces),
   };
 }
 

@@ -2,7 +2,7 @@
 import { isStoppedByAlarm } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { VERSION } from '../../../../cluster-node/shared/basics/version.ts';
-import { parseDuties } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import { parseDuties } from '../../../../cluster-node/shared/migrations/duties-file.ts';
 import { RangeRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import { nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';

@@ -7,10 +7,11 @@ import { nodeBundle } from '../../../fixtures/built.ts';
 import { hasReleased, PREVIOUS_RELEASE, releasedBundle } from '../../../fixtures/released-bundle.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
 import { until } from '../../../fixtures/until.ts';
+import { writeLog } from '../../../fixtures/written-log.ts';
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 30_000 });
 
-const VALUE = 'x'.repeat(100_000);
+const pairAt = (slot: number) => [`big/${slot}`, 'x'.repeat(100_000)] as const;
 /** More than one page of a promise. */
 const BACKLOG = 50;
 
@@ -32,8 +33,7 @@ it.for(hasReleased() ? directions : [])(
   async ({ candidate, acceptor }) => {
     cluster = await createTestCluster(3, { electionTimeoutMs: 5000 });
     const bundles = { new: nodeBundle, released: releasedBundle(PREVIOUS_RELEASE) };
-    for (const node of cluster.nodes) node.start(node.configPath, bundles.released);
-    await leaveUndecided(cluster);
+    for (const node of cluster.nodes) await writeLog(node, { slots: BACKLOG, isDecided: false, pairAt });
     const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];
     first.editConfig((config) => Object.assign(config, { electionTimeoutMs: 1000 }));
     // It has patience, but may be the first to stand all the same: then both start again from what they had.
@@ -57,6 +57,8 @@ it.for(hasReleased() ? directions : [])(
     client.close();
     const samples = await cluster.level(cluster.nodes, 60_000);
     expect(samples[0]?.decidedUpTo).toBeGreaterThan(BACKLOG);
+    const backlog = new Map(Array.from({ length: BACKLOG }, (_, at) => pairAt(at + 1)));
+    expect(await cluster.missingWrites(third, backlog)).toEqual([]);
     const caller = candidate === 'new' ? first : second;
     await until('the probes of both peers', async () => {
       const states = (await caller.sample()).serving?.probes.map(({ state }) => state);
@@ -125,21 +127,3 @@ it.runIf(hasReleased())('the previous release is upgraded and downgraded again u
     expect(await mixed.missingWrites(node, writer.acknowledged)).toEqual([]);
   }
 });
-
-/** Everybody accepts writes whose acceptance the leader never hears of; then all are killed. */
-async function leaveUndecided(of: TestCluster): Promise<void> {
-  const leader = await of.leader(of.nodes, 60_000);
-  const to = leader.member.memberSlot;
-  const links = of.nodes.filter((node) => node !== leader).map(({ member }) => ({ from: member.memberSlot, to }));
-  await leader.admin('injectFault', { faultId: 'f-backlog1', fault: { kind: 'partition', links }, ttlMs: 60_000 });
-  const client = of.client(leader);
-  const puts = Array.from({ length: BACKLOG }, (_, at) => client.put(`big/${at}`, VALUE, 60_000));
-  const outcomes = Promise.allSettled(puts);
-  await until('a backlog on every disk', async () => {
-    const samples = await Promise.all(of.nodes.map((node) => node.sample()));
-    return samples.every(({ acceptedUpTo, queues }) => acceptedUpTo >= BACKLOG && queues.unsyncedRecords === 0);
-  });
-  await Promise.all(of.nodes.map((node) => node.kill()));
-  client.close();
-  await outcomes;
-}

@@ -109,7 +109,7 @@ function answerAround(memory: Buffer, blobBytes: number, others: Omit<pb.Snapsho
 
 /**
  * The size of Synod's file is known only at its end, so `remainingBytes` is 0 until the last chunk, where it is the length
- * of what follows. Consoles of all releases rely on that. Each chunk is held back until the next one exists.
+ * of what follows. Consoles rely on that. Each chunk is held back until the next one exists.
  */
 function* ownFileAnswers(chunks: Iterable<Uint8Array>, header: pb.ResponseHeader): Answers {
   const hash = createHash('sha256');

@@ -44,7 +44,7 @@ const okBlock = encodeHpackHeaders({ 'grpc-status': '0' });
 const notGrpcBlock = encodeHpackHeaders({ ':status': '415' });
 
 /**
- * Consoles request Synod's snapshot through etcd's method, which nodes of every release know. They are recognized by
+ * Consoles request Synod's snapshot through etcd's method. They are recognized by
  * the missing user-agent header, which gRPC libraries send.
  */
 function methodOf(headers: RequestHeaders): string {

@@ -5,6 +5,7 @@ import {
   formatBackupDestination,
   parseBackupName,
 } from '../../../../../../cluster-node/shared/contract/services/backups.ts';
+import { withHistoryIds } from '../../../../../../cluster-node/shared/migrations/backup-files.ts';
 import { withPreForkFiles } from '../../../../../../cluster-node/shared/contract/services/histories.ts';
 import {
   bestSegmentCopies,
@@ -204,7 +205,13 @@ async function storedOf(
   const seen = listings.flatMap((one) =>
     one.pieces ? { backups: backupNamesIn(one), segments: one.pieces.map(({ name }) => name) } : [],
   );
-  return { clusterName, location, ...withPreForkFiles({ backups, pieces: bestSegmentCopies(copies) }), unknown, seen };
+  return {
+    clusterName,
+    location,
+    ...withPreForkFiles(withHistoryIds({ backups, pieces: bestSegmentCopies(copies) })),
+    unknown,
+    seen,
+  };
 }
 
 export function unreadableLocationError(

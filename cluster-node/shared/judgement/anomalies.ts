@@ -8,16 +8,15 @@ import {
   type UntimedSample,
   SLOW_COMMIT_THRESHOLDS,
   type RecordedEvent,
-} from '../../shared/contract/calls/recording.ts';
-import { isProbeFailure } from '../../shared/contract/clients/probes.ts';
-import { probePathStateOf } from '../../shared/contract/clients/serving.ts';
-import { SLOW_SYNC_MS } from '../../shared/contract/common/conditions.ts';
-import { ClusterTrend } from '../../shared/judgement/cluster-trend.ts';
-import { waitsForCpu } from '../../shared/judgement/detectors/shortage.ts';
-import type { AnomalyDetailTrack } from './format.ts';
+} from '../contract/calls/recording.ts';
+import { isProbeFailure } from '../contract/clients/probes.ts';
+import { probePathStateOf } from '../contract/clients/serving.ts';
+import { SLOW_SYNC_MS } from '../contract/common/conditions.ts';
+import { ClusterTrend } from './cluster-trend.ts';
+import { waitsForCpu } from './detectors/shortage.ts';
 
 /** `lasting`: an anomaly continues unchanged. */
-export type AnomalyStates = Readonly<Record<AnomalyDetailTrack, 'none' | 'lasting' | 'transition'>>;
+export type AnomalyStates = Readonly<Record<'failures' | 'slowdowns', 'none' | 'lasting' | 'transition'>>;
 
 export const hasAnomalyTransition = ({ failures, slowdowns }: AnomalyStates) =>
   failures === 'transition' || slowdowns === 'transition';
@@ -71,7 +70,7 @@ export class AnomalyDetector {
         this.#slow.cpu.take(waitsForCpu(sample), sample),
       ]),
     };
-    const stateOf = (track: AnomalyDetailTrack) =>
+    const stateOf = (track: keyof AnomalyStates) =>
       now[track] !== this.#before[track] ? 'transition' : now[track] === '' ? 'none' : 'lasting';
     const anomalies: AnomalyStates = {
       failures: this.#hasEvent ? 'transition' : stateOf('failures'),

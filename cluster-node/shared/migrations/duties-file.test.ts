@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest';
+import { serializeDuties } from '../contract/services/duties.ts';
+import { parseDuties } from './duties-file.ts';
+
+const one = `-----BEGIN CERTIFICATE-----\n${'A'.repeat(30_000)}\n-----END CERTIFICATE-----\n`;
+
+function fileWith(bundle: { ca: string; moreCa?: string }) {
+  const receiver = { name: 'ops', kind: 'webhook', origin: 'https://a.test', ...bundle } as const;
+  return { duties: { revision: 1, alerts: { receivers: [receiver], silences: [] } }, secrets: {} };
+}
+const whole = fileWith({ ca: one.repeat(6) });
+
+it('reads a large bundle of CAs that is written whole', () => {
+  expect(parseDuties(serializeDuties(whole))).toEqual(whole);
+});
+
+it('joins a bundle that 0.7.0 has split', () => {
+  const split = { formatVersion: 1, ...fileWith({ ca: one.repeat(2), moreCa: one.repeat(4) }) };
+  expect(parseDuties(JSON.stringify(split))).toEqual(whole);
+});
