@@ -246,7 +246,7 @@ export const nodeRunEndSchema = z.object({
   way: z.enum(['stopped', 'failed', 'killed', 'outOfMemory', 'hostRestarted']).catch('killed'),
   /** A phrase to print after the node's name, such as "was killed". */
   text: z.string(),
-  /** With `failed`: the name of its exit code. Earlier releases do not report this. */
+  /** With `failed`: the name of its exit code. Missing: not recorded. */
   exitReason: exitReasonSchema.optional(),
   systemError: systemErrorSchema,
   /** Set if starts have failed since the run ended. `agoMs`: time since the first failed start. */
@@ -319,7 +319,7 @@ export type RecorderEventKind =
 export const recordedEventSchema = z.object({
   /** For an event with a duration, this is its end. */
   atUnixMs: z.number(),
-  /** A `RecorderEventKind`, a kind of `NodeEvent`, or a kind of a later release. */
+  /** A `RecorderEventKind`, a kind of `NodeEvent`, or an unknown kind. */
   kind: z.string(),
   /** A phrase to print after the node's name. It contains no stored key or value. */
   text: z.string(),
@@ -364,7 +364,6 @@ export const flightRecordSummarySchema = z.object({
 });
 export type FlightRecordSummary = z.infer<typeof flightRecordSummarySchema>;
 
-/** Agents of 0.4.0 and earlier know only `withTraffic`. */
 export const flightRecordRequestSchema = recordedPeriodSchema.extend({
   withTraffic: z.boolean().optional(),
   withoutSamples: z.boolean().optional(),

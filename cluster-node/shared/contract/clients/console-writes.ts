@@ -1,4 +1,4 @@
-/** Changes that etcd's API cannot express. These methods need root, answer in JSON, and log only entries that 0.4.0 can execute. */
+/** Changes that etcd's API cannot express. These methods need root, answer in JSON, and log only ordinary entries. */
 import * as z from 'zod';
 import { leaseGrantorFilterSchema, leaseIdSchema } from './inspection.ts';
 
@@ -47,7 +47,7 @@ export const revokeClientLeasesCall = {
 export type RevokeClientLeasesRequest = z.infer<typeof revokeClientLeasesCall.request>;
 export type RevokedLeases = z.infer<typeof revokeClientLeasesCall.answer>;
 
-/** Revokes one lease, unless it has gained a key since a preview. Nodes before 0.6.0 lack this method. */
+/** Revokes one lease, unless it has gained a key since a preview. */
 export const revokeIfUnchangedCall = {
   path: '/synod.Console/RevokeUnchanged',
   request: z.object({

@@ -126,7 +126,7 @@ export const inspectionCalls = {
       deleted: z.boolean(),
       withValues: z.boolean(),
       limit: count.min(1).max(10_000),
-      /** The wanted size of the answer. Nodes before 0.4.0 ignore it. */
+      /** The wanted size of the answer. */
       pageBytes: count.max(MAX_INSPECTION_PAGE_BYTES).optional(),
     }),
     answer: scanned.extend({
@@ -175,7 +175,7 @@ export const inspectionCalls = {
       oldest: z.object({ revision: count, atUnixMs: z.number().nullable(), isCompacted: z.boolean() }),
       /** The earliest timestamp in the history. null: there is none. */
       recordedFromUnixMs: z.number().nullable(),
-      /** Missing in the answers of nodes before 0.5.0, which ignore patterns. */
+      /** Always set. A console that misses it may apply the patterns again. */
       appliesPatterns: z.literal(true).optional(),
     }),
   },
@@ -196,9 +196,9 @@ export const inspectionCalls = {
       seen: count,
       /** The largest request that the cluster accepts. */
       requestBytes: count,
-      /** Consoles of 0.4.0 reject the outcome `liveLease`, so they get those keys under `lock`. */
+      /** Always set. A node that misses it may count the outcome `liveLease` as `lock`. */
       knowsLiveLease: z.boolean().optional(),
-      /** null: a preview. `wroteAt`: the revision that the undo has made last, if it was guarded only by compares. */
+      /** null: a preview. `wroteAt` is reserved, and must be sent as null. */
       writing: z.object({ pageBytes: count.max(MAX_INSPECTION_PAGE_BYTES), wroteAt: count.nullable() }).nullable(),
     }),
     /** If there are `writes`, `next` is the key of the first write, so that the next page reads those keys back. */

@@ -9,7 +9,6 @@ export const TEST_KEY_COMMON_PREFIX = 'synod';
 export const MAX_KEY_PATTERNS = 100;
 export const TOO_MANY_PATTERNS_MESSAGE = `use at most ${MAX_KEY_PATTERNS} patterns, and combine similar ones with *`;
 
-/** Nodes before 0.5.0 ignore everything but the prefix. */
 export const keySelectionSchema = z.object({
   prefix: z.string(),
   /** Globs. If there are any, a key must also match one of them. */

@@ -76,7 +76,6 @@ export function* planUndo(port: KvMachineAccess, request: Request): WorkSteps<An
   // A compaction between two steps may have dropped the version to restore.
   storeAtRevision(port, before);
   const next = writes[0]?.key ?? scanned.next;
-  if (!request.knowsLiveLease) Reflect.deleteProperty(tallies, 'liveLease');
   return { revision, next, tallies, ...sum, writes, undoneAt: undoneByConsoles(port, undoneAt) };
 }
 
@@ -107,13 +106,9 @@ function decideUndo(
   { machine: { keys, leases } }: KvMachineAccess,
   key: KeyText,
   { newest, following, undone, wanted }: Chain,
-  { seen, requestBytes, writing, knowsLiveLease }: Request,
+  { seen, requestBytes }: Request,
 ): { fate: UndoOutcome; to?: VersionRef; doneAt?: number } {
   const { versions } = keys;
-  // A comparison cannot detect that a missing key was created and deleted just before the undo wrote it. Restore that
-  // deletion.
-  if (versions.revision(newest) === writing?.wroteAt && newest !== following && exists(versions, newest))
-    return { fate: 'writtenSince', to: NO_VERSION };
   const isSame = isEqual(versions, newest, wanted);
   if (isLock(versions, key, undone) || isLock(versions, key, wanted)) return { fate: isSame ? 'same' : 'lock' };
   const fate = !exists(versions, undone) ? 'returns' : exists(versions, wanted) ? 'changes' : 'goes';
@@ -124,8 +119,7 @@ function decideUndo(
   if (newest !== undone) return { fate: 'writtenSince' };
   // Neither take a key from the holder of a lease, nor hand it back to a holder that has lost it.
   const leased = [newest, wanted].filter((ref) => exists(versions, ref) && versions.hasLease(ref));
-  if (leased.some((ref) => leases.get(versions.lease(ref)) !== undefined))
-    return { fate: knowsLiveLease ? 'liveLease' : 'lock' };
+  if (leased.some((ref) => leases.get(versions.lease(ref)) !== undefined)) return { fate: 'liveLease' };
   if (leased.length > 0) return { fate: 'deadLease' };
   return writeBytes(versions, key, wanted) + TRANSACTION_BYTES > requestBytes
     ? { fate: 'tooLarge' }
