@@ -135,6 +135,8 @@ const oneOrderSchema = z.object({
   command: reseedCommandSchema,
   /** The generation that the restore or recovery begins. */
   generation: generationSchema,
+  /** The generation ids of earlier attempts at this request. A node that was away since still has such a fence. */
+  earlierIds: z.array(z.string()).optional(),
   /** The nodes that the restore or recovery has stopped and fenced, or was about to. */
   fenced: z.array(z.object({ nodeId: z.string(), didRun: z.boolean() })),
   /** The previous values of the fields that beginning the generation changes. */

@@ -67,7 +67,7 @@ export const stop = exclusive(revertConfigAndStopNode, async (run, { node, steps
 
 export const takeBack = exclusive(
   rollBackNodeGeneration,
-  async (run, { node, generationId, fence: lock, staysFenced }) => {
+  async (run, { node, generationId, earlierIds = [], fence: lock, staysFenced }) => {
     const { files, pause } = run;
     const { place, member, dataDir } = node;
     checkFence(files, lock);
@@ -92,7 +92,7 @@ export const takeBack = exclusive(
     if (isOnlyAside()) files.rename(aside, `${aside}.part`);
     await putBack(run, `${aside}.part`, dataDir);
     if (staysFenced) return hideSuperblock(files, dataDir);
-    if ((noteIn(files, dataDir) || generationId) !== generationId) return;
+    if (![generationId, ...earlierIds].includes(noteIn(files, dataDir) || generationId)) return;
     renameIfThere(files, `${dataDir}/${FORMER_SUPERBLOCK_FILE}`, `${dataDir}/superblock`);
     files.remove(`${dataDir}/${SUPERSEDED_MARKER_FILE}`);
   },

@@ -72,6 +72,15 @@ describe.skipIf(process.platform !== 'linux')('the fence of a data folder (needs
     expect(files()).toEqual(before);
   });
 
+  it('is also removed if an earlier attempt at the same request has set it', () => {
+    const { node, run, files } = nodeWithData();
+    const before = files();
+    run(fenceScript({ ...at, node }));
+    const later = { generationId: 'c-00000001/2/9', earlierIds: ['c-00000001/2/5', generationId] };
+    run(rollBackGenerationScript({ ...at, ...later, node, staysFenced: false }));
+    expect(files()).toEqual(before);
+  });
+
   it('stays if it is of another generation, or of a member that had stood down before', () => {
     const { node, run, files } = nodeWithData();
     run(fenceScript({ ...at, node }));

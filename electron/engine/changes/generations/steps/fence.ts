@@ -163,11 +163,17 @@ if [ -f "$data/superblock" ]; then
 fi`;
 }
 
+interface RollbackInput extends FenceInput {
+  readonly staysFenced: boolean;
+  /** Other generation ids whose fences are removed too. */
+  readonly earlierIds?: readonly string[] | undefined;
+}
+
 /**
  * Rolls one node back from a generation that acknowledged no write: deletes the generation's files, restores the
  * previous data, and removes the fence unless `staysFenced`. The script is safe to repeat or interrupt.
  */
-export const rollBackNodeGeneration: HostShellScript<FenceInput & { readonly staysFenced: boolean }> = {
+export const rollBackNodeGeneration: HostShellScript<RollbackInput> = {
   name: 'takeBackData',
   effect: 'changes',
   limits,
@@ -180,12 +186,13 @@ export function rollBackGenerationScript({
   generationId,
   fence,
   staysFenced,
-}: FenceInput & { staysFenced: boolean }): string {
+  earlierIds = [],
+}: RollbackInput): string {
   const { place, member, dataDir } = node;
   const generation = parseGenerationId(generationId);
   const ofGeneration = [firstStartPathOf(place.node(member.nodeId), generation.number), seedPath(place, member.nodeId)];
   const lines = [
-    `data=${shellQuote(dataDir)}; id=${shellQuote(generationId)}`,
+    `data=${shellQuote(dataDir)}; id=${shellQuote(generationId)}; fences=${shellQuote([generationId, ...earlierIds].join('\n'))}`,
     '[ -d "$data" ] || exit 0',
     findSetAside(node, generation),
     refuseSymlinkScript('$aside'),
@@ -233,7 +240,7 @@ if [ -d "$aside.part" ]; then
 fi`;
 
 /** Removes the fence, unless it belongs to another generation. */
-const unfence = `if [ ! -s "$data/${SUPERSEDED_MARKER_FILE}" ] || grep -qxF -- "$id" "$data/${SUPERSEDED_MARKER_FILE}"; then
+const unfence = `if [ ! -s "$data/${SUPERSEDED_MARKER_FILE}" ] || grep -qxF -- "$fences" "$data/${SUPERSEDED_MARKER_FILE}"; then
   [ ! -f "$data/${FORMER_SUPERBLOCK_FILE}" ] || mv -T -- "$data/${FORMER_SUPERBLOCK_FILE}" "$data/superblock"
   rm -f -- "$data/${SUPERSEDED_MARKER_FILE}"
 fi`;

@@ -22,7 +22,8 @@ it('returns to the order that a second recovery has replaced, and takes up one t
   store.putCluster(cluster);
   const first = order(1);
   store.putCluster({ ...cluster, order: first });
-  expect(order(2)).toEqual(first);
+  const generation = { ...first.generation, startedAtUnixMs: 2 };
+  expect(order(2)).toEqual({ ...first, generation, earlierIds: [`${cluster.clusterId}/2/1`] });
   store.putCluster({ ...cluster, order: first, generation: first.generation });
   const second = order(3);
   expect([second.generation.number, withAbandonEnded(cluster, first, []).order]).toEqual([3, undefined]);

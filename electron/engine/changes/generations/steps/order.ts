@@ -6,7 +6,10 @@ import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
 import { withNewAddresses, type StoredReseedRequest, type StoredCluster } from '../../../state/store/records.ts';
 import type { FleetStore } from '../../../state/store/store.ts';
 
-/** Stores nothing. Reuses a request that was interrupted before its generation began, with its fenced nodes. */
+/**
+ * Stores nothing. Reuses a request that was interrupted before its generation began, with its fenced nodes. Its
+ * generation gets a new id, because the console that stored the request may have begun the old one out of sight.
+ */
 export function reseedOrderOf(
   store: FleetStore,
   clusterId: string,
@@ -14,7 +17,17 @@ export function reseedOrderOf(
 ): StoredReseedRequest {
   const cluster = store.cluster(clusterId);
   const { command } = at;
-  if (cluster.order && unfinishedReseed(cluster)?.stage === 'stopping') return { ...cluster.order, command };
+  if (cluster.order && unfinishedReseed(cluster)?.stage === 'stopping') {
+    const { generation, earlierIds = [] } = cluster.order;
+    const startedAtUnixMs = Math.max(Math.floor(at.nowUnixMs), generation.startedAtUnixMs + 1);
+    const id = generationIdOfOrder(cluster, cluster.order);
+    return {
+      ...cluster.order,
+      command,
+      generation: { ...generation, startedAtUnixMs },
+      earlierIds: [...earlierIds, id],
+    };
+  }
   const nodes = store.listNodes(clusterId);
   const { lifecycle, runtimeVersion, releaseVersion, founders, generation, unmanaged } = cluster;
   return {

@@ -49,11 +49,12 @@ it.for([
   expect(remediesOf([describeUnfinishedReseed(cluster)]).remedies?.map((one) => one.kind)).toEqual(offers);
 });
 
-it('a restore continues with the generation for which it has fenced the nodes', () => {
+it('a restore that continues knows the generation for which it has fenced the nodes', () => {
   const { store, cluster } = open(stopping);
   const order = reseedOrderOf(store, cluster.clusterId, { command: cluster.order!.command, nowUnixMs: 2 });
   expect(order.fenced).toHaveLength(3);
-  expect(generationIdOfOrder(cluster, order)).toBe('c-3b997416/2/1893456001456');
+  expect(order.earlierIds).toEqual(['c-3b997416/2/1893456001456']);
+  expect(generationIdOfOrder(cluster, order)).toBe('c-3b997416/2/1893456001457');
 });
 
 it('an abandoned recovery returns to the restore that it has replaced', () => {

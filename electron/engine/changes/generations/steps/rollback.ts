@@ -112,6 +112,7 @@ async function putBack(
     const input = {
       node: on,
       generationId: generationIdOfOrder(cluster, order),
+      earlierIds: order.earlierIds,
       fence: claim.guardOn(on),
       staysFenced: member.former?.hasStoodDown === true,
     };
