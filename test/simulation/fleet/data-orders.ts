@@ -91,6 +91,7 @@ function recoverOnce(without: readonly string[], acceptLoss: boolean): Order {
     title: `recover${without.length === 0 ? '' : ` without ${without.join(', ')}`}${acceptLoss ? ', accepting the loss' : ''}`,
     preview: atCluster(async ({ calls, clusterId }) => {
       const request = { clusterId, without: [...without] };
+      const previewedAtMs = Date.now() - BEGIN_UNIX_MS;
       const { refusals, remedies, consent, nodes, account, savesMemory } = await calls.recoveries.preview(request);
       const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
       const untilUnixMs = account?.isComplete ? Date.now() : (account?.knownUntilUnixMs ?? null);
@@ -100,7 +101,11 @@ function recoverOnce(without: readonly string[], acceptLoss: boolean): Order {
         refusals,
         remedies,
         outage: true,
-        recovery: { acceptsLoss: acceptLoss, keepsUntilMs: isDated ? untilUnixMs - BEGIN_UNIX_MS : undefined },
+        recovery: {
+          previewedAtMs,
+          acceptsLoss: acceptLoss,
+          keepsUntilMs: isDated ? untilUnixMs - BEGIN_UNIX_MS : undefined,
+        },
         run: () => calls.recoveries.run({ ...request, survivors, consent, acceptLoss, ...confirmed }),
       };
     }),

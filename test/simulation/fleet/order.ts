@@ -29,6 +29,8 @@ export interface Loss {
 
 /** What the operator agrees to with one attempt at a recovery. */
 export interface RecoveryTerms {
+  /** When its preview began. */
+  readonly previewedAtMs: number;
   /** The same command has just been refused without this consent. */
   readonly acceptsLoss: boolean;
   /** The report says that all writes that were acknowledged before this virtual time are kept. */

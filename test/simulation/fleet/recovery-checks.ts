@@ -47,7 +47,7 @@ interface Recovered {
 
 type Stored = NonNullable<ReturnType<SimulatedConsole['stored']>>;
 
-/** Two consoles that continue the same stored request give their generations the same id. */
+/** Includes the seed, so that two consoles are told apart even if they give their generations the same id. */
 const keyOf = ({ generationId, seedSha256 }: Pick<Stored, 'generationId' | 'seedSha256'>) =>
   `${generationId} ${seedSha256}`;
 
@@ -101,7 +101,8 @@ export class RecoveryChecks {
     const { world } = this.#deps;
     const isFirst = this.#recovered.size === 0 && [...this.#fencers].every((name) => name === attempt.console.name);
     if (!isFirst || world.hasDamagedLog) return;
-    const holdings = await this.#readableBy(attempt);
+    // A run is refused before it asks a host again that did not answer the preview.
+    const holdings = await this.#readableBy({ ...attempt, fromMs: attempt.previewedAtMs });
     if (world.clients.acknowledged.some(({ key }) => holdings.some(({ keys }) => keys.has(key))))
       world.story.fail('only a loss needs consent', 'a first recovery from undamaged disks is refused without it');
   }
