@@ -30,6 +30,12 @@ export function remedyActionsOf(
   return [...new Map(actions.map((action) => [action.label, action])).values()];
 }
 
+/** All that can be done with a cluster that needs an upgrade. Empty while a change runs. */
+export function upgradeActionsOf(cluster: ClusterView): RemedyAction[] {
+  const { remedies = [] } = cluster.wayOut ?? {};
+  return remedies.length === 0 ? [] : remedyActionsOf([...remedies, { kind: 'destroyCluster' }], cluster);
+}
+
 function actionOf(
   { kind, node: name, host, client, command, action, rate, setting }: Remedy,
   { clusterId, nodes, maintenance, leaving = [] }: Cluster,

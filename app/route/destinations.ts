@@ -175,6 +175,7 @@ export const navDestinations: readonly NavDestination[] = [
     words: 'upgrade update version apply',
     remedies: ['showPlan', 'applyPlan'],
   },
+  { label: 'Upgrade the cluster', tab: 'overview', dialog: 'apply', remedies: ['upgradeCluster'] },
   {
     label: 'Change the settings',
     tab: 'settings',

@@ -66,6 +66,7 @@ import { OperationManager } from './state/operations/operations.ts';
 import { auditHandlers, operationHandlers } from './state/routes.ts';
 import type { StateFolder } from './state/store/state-folder.ts';
 import { BackgroundWork } from './state/operations/background.ts';
+import { withUpgradeGate } from './upgrade-gate.ts';
 
 type Given = 'store' | 'hosts' | 'privileges' | 'port' | 'agents' | 'history' | 'resources' | 'log' | 'clock';
 
@@ -147,7 +148,7 @@ export function composeControlPlane(outside: EngineEnvironment) {
     closedPathsTo: (...to) => blockedPathsTo(shared, ...to),
   };
   const forgetting = { ...shared, forgetCluster: (clusterId: string) => forgetCluster(shared, clusterId) };
-  const following = withClusterRecordSync(store, follower);
+  const following = withUpgradeGate(store, follower).concat(withClusterRecordSync(store, follower));
   const ofLogins = hostHandlers({
     ...shared,
     conflictOn: (cluster) => findConflictingOperation(operations, { cluster }),
@@ -173,6 +174,7 @@ export function composeControlPlane(outside: EngineEnvironment) {
     formerMembers.start();
     fleet.start({ isOnDemand });
     follower.start();
+    if (!isOnDemand) follower.followUnmonitored();
     suspendLeaderPlacement(shared);
     auditCopies.start();
     commands.start();

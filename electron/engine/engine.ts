@@ -54,6 +54,8 @@ import type { EngineResources } from './state/computer/resources.ts';
 import { eventHandlers } from './state/routes.ts';
 import { openStateFolder, type StateFolder } from './state/store/state-folder.ts';
 import { FleetStore } from './state/store/store.ts';
+import { copyStateBeforeUpgrade } from './state/store/state-copy.ts';
+import { isUnsupportedRelease } from './migrations/minimum-release.ts';
 
 export type { EngineResources };
 
@@ -103,7 +105,14 @@ export async function createEngine(options: EngineOptions): Promise<Engine> {
 function compose(options: EngineOptions, folder: StateFolder, clock: () => number): Engine {
   const { log, resources, lockSeconds = OPERATION_LOCK_TTL_SECONDS } = options;
   const labRoot = labRootFor(folder.path);
+  const notices: string[] = [];
+  copyStateBeforeUpgrade(folder, (text) => {
+    log.warn(text);
+    notices.push(text);
+  });
   const store = new FleetStore({ path: folder.file('fleet.db'), clock });
+  for (const text of notices)
+    store.appendEvent({ clusterId: null, hostId: null, nodeId: null, level: 'warn', subject: 'The console', text });
   const secrets = layeredSecretStore(options.secrets ?? memorySecretStore(), (reason) => {
     const text = `could not store a password, so Synod will ask for it again after the next start: ${reason}`;
     store.appendEvent({ clusterId: null, hostId: null, nodeId: null, level: 'warn', subject: 'The keyring', text });
@@ -126,6 +135,8 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const agents = new AgentPool({
     open: (target, signal) => privileges.channel(target.hostId, target, signal),
     hostOf: (nodeId) => store.getMember(nodeId)?.hostId,
+    isIgnored: (nodeId) =>
+      isUnsupportedRelease(store.getCluster(store.getMember(nodeId)?.clusterId ?? '')?.releaseVersion ?? ''),
     log,
     clock,
   });

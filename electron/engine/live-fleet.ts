@@ -6,7 +6,7 @@
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import type { ClusterView, Failure, HostView, Operation } from '../contract/model/model.ts';
 import { backupDamageFoundAt } from './changes/generations/restore/point-in-time/last-rehearsals.ts';
-import { agentTarget } from './hosts/agents/agents.ts';
+import { attachHostAgent } from './hosts/agents/host-agent.ts';
 import { isPlannedOperationKind } from './incidents/tracking/pure/planned.ts';
 import type { HostHealthMonitor } from './monitoring/health/host-health.ts';
 import type { PortProbes } from './monitoring/health/port-probes.ts';
@@ -24,6 +24,7 @@ import { failureOf } from './state/failures/failure.ts';
 import { streamLatestValues } from './state/basics/latest.ts';
 import { generationOf, type StoredCluster } from './state/store/records.ts';
 import { unfinishedChangesOf } from './state/store/unfinished-change.ts';
+import { upgradeNeedOf } from './state/store/upgrade-need.ts';
 
 const SECOND_MS = 1000;
 /** Milliseconds between two snapshots, so that a sample is on the screen within 400 ms. */
@@ -120,7 +121,8 @@ export class LiveFleet {
   }
 
   monitored(): StoredCluster[] {
-    return this.#options.store.listClusters().filter(({ clusterId }) => !this.#unmonitored.has(clusterId));
+    const { store } = this.#options;
+    return store.listClusters().filter((one) => !this.#unmonitored.has(one.clusterId) && !upgradeNeedOf(store, one));
   }
 
   /**
@@ -145,12 +147,7 @@ export class LiveFleet {
   }
 
   #attach(hostId: string): void {
-    const { store, agents } = this.#options;
-    const clusters = store.listMembersOnHost(hostId).flatMap((member) => store.getCluster(member.clusterId) ?? []);
-    // The newest release also supports the nodes of older ones.
-    const newest = clusters.toSorted((a, b) => b.createdAtUnixMs - a.createdAtUnixMs)[0];
-    const host = store.getHost(hostId);
-    if (newest && host) agents.attach(agentTarget(host, newest));
+    attachHostAgent(this.#options, hostId);
   }
 
   /** Forgets the observations of nodes that were removed from the store. */
@@ -257,6 +254,7 @@ export class LiveFleet {
       ...others,
       nowUnixMs: clock(),
       cluster,
+      upgrade: upgradeNeedOf(store, cluster),
       members,
       hosts: new Map(
         [...members, ...leaving].map(({ hostId }) => {

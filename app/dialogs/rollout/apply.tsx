@@ -10,17 +10,24 @@ export const planPreviewConfig: ChangePreviewConfig<NewClusterRequest | { cluste
   ask: engineCalls.clusters.plan.call,
   busy: 'Checking the hosts without making changes…',
   render: (plan) => <PlanView plan={plan} />,
-  terms: ({ hash, stopsWrites = false }) => ({
+  terms: ({ hash, stopsWrites = false, upgradesFrom, warnings }) => ({
     size: 'xl',
-    accept: [stopsWrites && { label: ACCEPT_OUTAGE_LABEL }],
+    accept: [
+      stopsWrites &&
+        (upgradesFrom
+          ? { label: 'Accept that writes stop during the upgrade', hint: warnings.join(' ') }
+          : { label: ACCEPT_OUTAGE_LABEL }),
+    ],
+    ...(upgradesFrom && { verb: 'Stop all nodes and upgrade', variant: 'dangerSolid' }),
     mayRun: hash !== null,
   }),
 };
 
-export function applyPlan({ name, hash, downgrade }: ClusterPlan, why: string | null, consent?: Consent) {
+export function applyPlan({ name, hash, downgrade, upgradesFrom }: ClusterPlan, why: string | null, consent?: Consent) {
   // Without a hash, the engine would do whatever is necessary now.
   if (hash === null) throw new Error('a refused plan cannot be applied');
-  return engineCalls.clusters.apply.call({ name, plan: hash, why, consent, acceptDowngrade: downgrade });
+  const accepted = { consent, acceptDowngrade: downgrade, acceptUpgradeOutage: upgradesFrom !== undefined };
+  return engineCalls.clusters.apply.call({ name, plan: hash, why, ...accepted });
 }
 
 export const PLAN_REMAINING_LABEL = 'Plan the remaining steps';

@@ -24,6 +24,7 @@ import { ClusterOverviewTab } from './overview/overview-tab.tsx';
 import { AlertsCard } from './settings/alerts-card.tsx';
 import { SettingsTab } from './settings/settings-tab.tsx';
 import { ClusterStatusHeader } from './status/status-band.tsx';
+import { ClusterUpgradeScreen } from './upgrade-screen.tsx';
 
 const sectionsOf = (tab: ClusterTab) =>
   clusterTabs.filter((each) => clusterTabNames[each][0] === clusterTabNames[tab][0]);
@@ -41,7 +42,14 @@ export function ClusterScreen({ route }: { route: ClusterRoute }) {
     if (gone) location.replace(formatRoute({ screen: 'fleet' }));
   }, [gone]);
   if (gone) return null;
-  return cluster === null ? <NotFound kind="Cluster" id={clusterId} /> : <Screen cluster={cluster} route={route} />;
+  if (cluster === null) return <NotFound kind="Cluster" id={clusterId} />;
+  // The dialog of an upgrade stays open while the tabs replace the screen behind it.
+  return (
+    <>
+      {cluster.needsUpgrade ? <ClusterUpgradeScreen cluster={cluster} /> : <Screen cluster={cluster} route={route} />}
+      <ClusterDialogs cluster={cluster} />
+    </>
+  );
 }
 
 function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute }) {
@@ -91,7 +99,6 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
         {tab === 'access' && <AccessTab key={clusterId} cluster={cluster} />}
         {tab === 'settings' && <SettingsTab cluster={cluster} />}
       </div>
-      <ClusterDialogs cluster={cluster} />
     </>
   );
 }

@@ -23,13 +23,15 @@ import { Paragraphs } from '../../ui/prose.tsx';
 import { NodeColourSwatch } from '../../ui/swatch.tsx';
 import { formatCount } from '../../words/format.ts';
 import { describeFaultTolerance } from '../../words/margin.ts';
+import { upgradeActionsOf } from '../../dialogs/remedy-actions.ts';
 
 const notHeard = { leader: null, writesPerSecond: null };
 
 export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: ClusterView }) {
   const health = useClusterHealth(cluster);
   const outage = useOutage(cluster);
-  const actions = unfinishedChangeActions(cluster);
+  const { needsUpgrade } = cluster;
+  const actions = needsUpgrade ? upgradeActionsOf(cluster) : unfinishedChangeActions(cluster);
   const rates = useRates(cluster.clusterId);
   const reached = useEngineConnected();
   const { leader, writesPerSecond } = reached ? cluster : notHeard;
@@ -68,7 +70,7 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
         <p className="mt-1 text-dim">
           <span className="font-medium text-text">{health.headline}</span>{' '}
           {health.level === 'warn' && `${recommendedActionFor(cluster).cause ?? ''} `}
-          {reached && describeFaultTolerance(cluster.quorum)}
+          {reached && (needsUpgrade ? health.detail : describeFaultTolerance(cluster.quorum))}
         </p>
       ) : (
         // The buttons are above the link that covers the card. Clicks beside them reach the link.
@@ -82,11 +84,14 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
             cluster={{ unfinished: cluster.unfinished, remedies: actions.length === 0 ? cluster.remedies : [] }}
           />
           <div className="relative z-10 mt-2 flex w-fit gap-2 empty:hidden">
-            <RemedyButtons actions={actions} isPlain={outage !== null} />
+            <RemedyButtons actions={actions} isPlain={outage !== null || needsUpgrade?.isBlocked === true} />
           </div>
         </>
       )}
-      <div className="mt-3 grid gap-x-8 gap-y-2 @3xl:grid-cols-[24rem_minmax(0,1fr)] @3xl:grid-rows-[auto_1fr]">
+      <div
+        hidden={needsUpgrade !== undefined}
+        className="mt-3 grid gap-x-8 gap-y-2 @3xl:grid-cols-[24rem_minmax(0,1fr)] @3xl:grid-rows-[auto_1fr]"
+      >
         <dl className="grid grid-cols-3 gap-3">
           <div>
             <dt className="text-faint">leader</dt>

@@ -62,18 +62,20 @@ export function paletteEntries(
       'outage explain bundle post-mortem postmortem why cause last week night yesterday',
     ),
     go({ screen: 'audit' }, 'Audit', 'who did what', 'history finished operations results trail log stopped restarted'),
-    ...clusters.flatMap(({ clusterId, name }) =>
-      clusterTabs
-        .slice(1)
-        .map((tab) =>
-          go(
-            { screen: 'cluster', clusterId, tab },
-            `${clusterPageName(tab)} of ${name}`,
-            clusterTabNames[tab][0],
-            tabAliases[tab],
+    ...clusters
+      .filter(({ needsUpgrade }) => !needsUpgrade)
+      .flatMap(({ clusterId, name }) =>
+        clusterTabs
+          .slice(1)
+          .map((tab) =>
+            go(
+              { screen: 'cluster', clusterId, tab },
+              `${clusterPageName(tab)} of ${name}`,
+              clusterTabNames[tab][0],
+              tabAliases[tab],
+            ),
           ),
-        ),
-    ),
+      ),
     ...clusters.flatMap((cluster) => ofCluster(cluster, offersOf(cluster.clusterId))),
     ...hosts.map(({ hostId, name, address }) =>
       go({ screen: 'host', hostId, tab: 'overview' }, name, `host ${address}`, 'server machine'),
@@ -93,9 +95,10 @@ export function paletteEntries(
   ];
 }
 
-function ofCluster({ clusterId, name }: ClusterView, offers: readonly AvailableAction[]): PaletteEntry[] {
+function ofCluster({ clusterId, name, needsUpgrade }: ClusterView, offers: readonly AvailableAction[]): PaletteEntry[] {
   const jobs = listed
     .filter((one) => one.tab !== undefined)
+    .filter(({ dialog }) => !needsUpgrade || dialog === 'apply')
     .map((one) => job(one, [one.label, one.preposition ?? 'of', name].filter(Boolean).join(' '), clusterId));
   return [...offers.map((offer) => act(offer, name)), ...jobs];
 }

@@ -45,6 +45,7 @@ export const clusterApplyOptions = {
     'if applying --file would delete nodes, name them here to allow it; --yes alone is not enough',
   ),
   '--plan <hash>': 'hash printed by "cluster plan"; nothing is applied if the planned changes are no longer the same',
+  '--accept-outage': 'upgrade a cluster that "status" shows as needing an upgrade; all its nodes stop together',
   ...downgradeOption,
   ...yesOption,
   ...auditReasonOption,

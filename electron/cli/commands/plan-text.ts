@@ -59,15 +59,17 @@ export function describePlanChanges(plan: ClusterPlan): OutputLines {
   return [notes, plan.settingChanges ?? [], plan.hosts.map(describeHost), countChanges(plan), numberedLines(plan.runs)];
 }
 
-export function planApplyHint({ name, hash, downgrade }: ClusterPlan): string {
-  return `To apply exactly this plan: ${formatSynodCommand(['cluster', 'apply', name])} --plan ${hash}${downgrade ? ' --allow-downgrade' : ''}`;
+export function planApplyHint({ name, hash, downgrade, upgradesFrom }: ClusterPlan): string {
+  const consent = downgrade ? ' --allow-downgrade' : upgradesFrom ? ' --accept-outage' : '';
+  return `To apply exactly this plan: ${formatSynodCommand(['cluster', 'apply', name])} --plan ${hash}${consent}`;
 }
 
 function countChanges({ changes, hosts, hash }: ClusterPlan): string {
   return `${pluralize(changes, 'change')} on ${pluralize(hosts.filter((host) => host.steps.length > 0).length, 'host')}, plan ${hash}.`;
 }
 
-function describeRestarts({ hosts, stopsWrites }: ClusterPlan, voters: number): string[] {
+function describeRestarts({ hosts, stopsWrites, upgradesFrom }: ClusterPlan, voters: number): string[] {
+  if (upgradesFrom !== undefined) return [];
   const restarted = hosts.filter((host) => hasRestarts({ hosts: [host] })).map(({ host }) => host);
   if (restarted.length === 0) return [];
   const who =

@@ -132,7 +132,9 @@ async function apply(
   }
   if (existing === undefined && given.plan === undefined && !given.yes)
     throw new UsageError(`there is no cluster ${name} yet. Plan it first: synod cluster plan ${name} --hosts a,b,c`);
-  const agreed = existing && plan ? await agreeToPlan(given, existing, plan) : { plan: given.plan ?? null };
+  // The same command resumes an upgrade whose remaining steps are an ordinary plan.
+  const consenting = { ...given, yes: given.yes || given.acceptOutage };
+  const agreed = existing && plan ? await agreeToPlan(consenting, existing, plan) : { plan: given.plan ?? null };
   const applied = await runApply(client, { ...agreed, name, why: given.why });
   printResult(given, applied, () => ({
     ...reportApplied(applied.operation, plan?.settingChanges ?? []),

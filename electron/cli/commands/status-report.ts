@@ -57,8 +57,7 @@ export function statusReport(cluster: ClusterView, hosts: readonly HostView[]): 
       stoppedLines(cluster),
       cluster.faults.filter(mayBeActiveFault).map(faultLine),
       others.map(({ text }) => `warning: ${text}`),
-      '',
-      nodeTable(cluster, hosts),
+      cluster.needsUpgrade ? [] : ['', nodeTable(cluster, hosts)],
       footer.length === 0 ? [] : ['', footer],
     ],
   };

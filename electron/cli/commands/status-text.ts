@@ -175,6 +175,7 @@ function verdictLines(cluster: ClusterView): string[] {
 }
 
 export function describeCluster(cluster: ClusterView): OutputLines {
+  if (cluster.needsUpgrade) return verdictLines(cluster);
   const keys = labelKeysOf(cluster.nodes);
   const rows = cluster.nodes.map((node) => [
     node.name,

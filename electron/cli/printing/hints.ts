@@ -75,6 +75,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   readRunbook: ({ runbook }) => ['To read the runbook', ['runbook', ...(runbook ? [runbook] : [])]],
   planNewCluster: ({ cluster }) => ['To plan it', ['cluster', 'plan', cluster, '--hosts', 'HOSTS']],
   applyPlan: ({ cluster }) => ['To apply the plan', ['cluster', 'apply', cluster]],
+  upgradeCluster: ({ cluster }) => ['To upgrade it with an outage', ['cluster', 'apply', cluster, '--accept-outage']],
   continueChange: ({ cluster, command }) => [
     'To continue',
     command ? wordsOf(command, cluster) : ['cluster', 'status', cluster],

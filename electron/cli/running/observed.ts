@@ -76,13 +76,16 @@ export async function awaitProbedClusters(
  * Finds hosts that are still connecting or have not reported yet. A busy host may send its own sample before those of
  * its nodes. A node that is still missing after `NAMED_WITHIN_MS` does not exist.
  */
-function silence(): (fleet: FleetSnapshot) => HostView[] {
+function silence(): (fleet: FleetSnapshot, scope: Scope) => HostView[] {
   const heardAtUnixMs = new Map<string, number>();
-  return ({ hosts, clusters, atUnixMs }) => {
+  return (fleet, scope) => {
+    const { hosts, clusters, atUnixMs } = narrowed(fleet, scope);
     const unseen = new Set(
-      clusters.flatMap(({ nodes, faults }) =>
-        nodes.filter((node) => !hasNodeReported(node, faults)).map(({ hostId }) => hostId),
-      ),
+      clusters
+        .filter(({ needsUpgrade }) => !needsUpgrade)
+        .flatMap(({ nodes, faults }) =>
+          nodes.filter((node) => !hasNodeReported(node, faults)).map(({ hostId }) => hostId),
+        ),
     );
     // The host of a node that was never added may have no agent.
     const outside = new Set(
@@ -90,8 +93,11 @@ function silence(): (fleet: FleetSnapshot) => HostView[] {
         .flatMap(({ nodes }) => nodes.filter(({ standing }) => standing === 'outside'))
         .map(({ nodeId }) => nodeId),
     );
+    const unmonitored = new Set(
+      fleet.clusters.flatMap((one) => (one.needsUpgrade ? one.nodes.map(({ nodeId }) => nodeId) : [])),
+    );
     return hosts.filter(({ hostId, nodeIds, sampledAtUnixMs, reachability }) => {
-      if (nodeIds.length === 0 || reachability.failure !== null) return false;
+      if (nodeIds.every((nodeId) => unmonitored.has(nodeId)) || reachability.failure !== null) return false;
       if (sampledAtUnixMs === null && !nodeIds.every((nodeId) => outside.has(nodeId))) return true;
       if (!heardAtUnixMs.has(hostId)) heardAtUnixMs.set(hostId, atUnixMs);
       return unseen.has(hostId) && atUnixMs - (heardAtUnixMs.get(hostId) ?? 0) < NAMED_WITHIN_MS;
@@ -170,7 +176,7 @@ async function readAndWait(client: ReadOnlyClient, scope: Scope): Promise<FleetS
 
 async function waitForHosts(client: ReadOnlyClient, first: FleetSnapshot, scope: Scope): Promise<FleetSnapshot> {
   const silentHosts = silence();
-  const missingIn = (fleet: FleetSnapshot) => silentHosts(narrowed(fleet, scope));
+  const missingIn = (fleet: FleetSnapshot) => silentHosts(fleet, scope);
   let latest = first;
   const names = (): string =>
     missingIn(latest)

@@ -47,6 +47,8 @@ export const clusterPlanSchema = objectionsSchema.extend({
   runs: changePreviewSchema.shape.runs.optional(),
   /** The restarts may lose the quorum, even with three or more voters. The consent must accept that. */
   stopsWrites: z.boolean().optional(),
+  /** The plan stops all nodes together, to upgrade them from this release. The apply needs `acceptUpgradeOutage`. */
+  upgradesFrom: z.string().optional(),
   /** One line for each setting that changes. Missing for a new cluster. */
   settingChanges: z.array(z.string()).optional(),
   /** Number of steps on all hosts. 0: nothing to do. */
@@ -127,6 +129,7 @@ export const clusterCalls = {
         why: z.string().max(500).nullable(),
         consent,
         acceptDowngrade: acceptedDowngradeSchema,
+        acceptUpgradeOutage: z.boolean().optional(),
       }),
     )
     .output(operationStartedSchema.extend({ clusterId: clusterIdSchema })),

@@ -13,6 +13,12 @@ export const acceptedDowngradeSchema = downgradeSchema.optional();
 const versionOf = (release: string) => /^\d+\.\d+\.\d+/.exec(release)?.[0] ?? null;
 const compare = (a: string, b: string) => a.localeCompare(b, 'en', { numeric: true });
 
+/** Negative if `a` is the earlier release. 0 for builds of one version, and if a name has no version. */
+export function compareReleases(a: string, b: string): number {
+  const [first, second] = [versionOf(a), versionOf(b)];
+  return first === null || second === null ? 0 : compare(first, second);
+}
+
 /** The downgrade, if any, from the `present` releases to `release`. Another build of the same version is not one. */
 export function downgradeTo(release: string, present: readonly string[]): Downgrade | undefined {
   const to = versionOf(release);

@@ -8,7 +8,7 @@ interface KindsByArea {
   clientApi: 'notSent' | 'unavailable';
   general: 'internal' | 'badInput' | 'busy' | 'stale' | 'unknown' | 'notAsWanted' | 'notAgreed' | 'notConfirmed';
   consent: 'consentOutdated';
-  release: 'downgradeNotAccepted' | 'consoleTooOld';
+  release: 'downgradeNotAccepted' | 'consoleTooOld' | 'upgradeNeeded';
   shell: 'usage' | 'interrupted' | 'unknownOutcome' | 'consoleEnded' | 'engine' | 'engineSilent';
   engine: 'engineOfOtherVersion' | 'stateFolderInUse' | 'stateFolderUnusable';
   store: 'storeCorrupt' | 'storeTooNew' | 'noPrometheus' | 'prometheusFailed';

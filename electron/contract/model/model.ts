@@ -283,6 +283,8 @@ export const clusterViewSchema = z.object({
   ...configuredSettingsSchema.shape,
   /** The last applied settings. Present only while the desired settings await an apply. */
   lastApplied: configuredSettingsSchema.required().optional(),
+  /** The nodes run a release that this console can only upgrade or destroy. `isBlocked`: it can only destroy them. */
+  needsUpgrade: z.object({ release: z.string(), isBlocked: z.boolean() }).optional(),
   health: healthSchema,
   /** The keys of the incident symptoms that the health headline describes. */
   symptomKeys: z.array(z.string()).optional(),

@@ -21,6 +21,7 @@ export const remedySchema = z.object({
     'readRunbook',
     'planNewCluster',
     'applyPlan',
+    'upgradeCluster',
     'continueChange',
     'abandonChange',
     'raiseQuota',

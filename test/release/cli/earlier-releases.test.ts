@@ -4,11 +4,14 @@ import { hasReleased } from '../../fixtures/released-bundle.ts';
 import { type Call, upgradeFrom, WITH_CLIENT_LIMIT } from '../../system/cli/upgrade-from.ts';
 
 test.runIf(hasReleased()).for([
+  ['0.1.1', {}],
   ['0.2.0', {}],
+  ['0.2.1', {}],
   ['0.3.0', { afterUpgrade: beginRecording }],
   ['0.4.0', {}],
   ['0.5.0', WITH_CLIENT_LIMIT],
-] as const)('reads all that %s has stored, and replaces its nodes in turn', { timeout: 300_000 }, ([version, extra]) =>
+  ['0.6.0', WITH_CLIENT_LIMIT],
+] as const)('reads all that %s has stored, and replaces its nodes together', { timeout: 300_000 }, ([version, extra]) =>
   upgradeFrom(version, extra),
 );
 

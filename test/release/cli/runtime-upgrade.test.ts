@@ -30,11 +30,11 @@ function runtimesIn(folder: string): string[] {
 }
 
 test.runIf(hasReleased())(
-  'a cluster of 0.6.0 is upgraded and downgraded under load, each time with the runtime',
+  'a cluster of 0.7.0 is upgraded and downgraded under load, each time with the runtime',
   { timeout: 600_000 },
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'sy-rt-'));
-    const released = releasedCommand(COMMIT_OF['0.6.0']);
+    const released = releasedCommand(COMMIT_OF['0.7.0']);
     onTestFinished(async () => {
       await new Synod(builtCommand, folder).start(['lab', 'down', '--yes']).ended;
       rmSync(folder, { recursive: true });
@@ -44,7 +44,7 @@ test.runIf(hasReleased())(
       await call('cluster create orders --hosts host-1,host-2,host-3');
       return (await call('cluster access orders')) as { endpoints: string[]; tls: DemoTlsFiles };
     });
-    expect(runtimesIn(folder)).toEqual(Array(3).fill('24.21.0'));
+    expect(runtimesIn(folder)).toEqual(Array(3).fill('24.24.0'));
 
     const read = (path: string) => readFileSync(path, 'utf8');
     const connect = () =>
@@ -60,7 +60,7 @@ test.runIf(hasReleased())(
     try {
       for (const [script, consent, runtime] of [
         [builtCommand, '--yes', HOST_RUNTIME_VERSION],
-        [released, '--yes --allow-downgrade', '24.21.0'],
+        [released, '--yes --allow-downgrade', '24.24.0'],
       ] as const) {
         await writer.progress(50, DEADLINE_MS);
         await withConsole(script, folder, async (call) => {

@@ -49,7 +49,7 @@ it.skipIf(!isBuilt)('restores the time before a wrong write in place', { timeout
   await oldSynod('backup test orders');
   const old = Number((await oldSynod('kv put shape round')).result['revision']);
   await archived(old, oldSynod);
-  await synod('cluster apply orders --yes');
+  await synod('cluster apply orders --accept-outage');
   const first = (await synod('kv put colour blue')).result['revision'];
   const good = new Date().toISOString();
   const wrong = Number((await synod(`kv put colour red --seen ${String(first)}`)).result['revision']);

@@ -154,6 +154,7 @@ export function availableActionsOf(status: ClusterStatus): AvailableAction[] {
     tone === 'danger' ? Number.POSITIVE_INFINITY : status.members.findIndex(({ nodeId }) => nodeId === targetId);
   return Object.values(actionKinds)
     .flatMap((kind): readonly Action[] => kind.offers(status))
+    .filter(({ kind }) => !status.upgrade || kind === 'clusterDestroy')
     .map((action) => ({ action, ...actionLabelsOf(status, action), alias: actionKindOf(action).alias }))
     .sort((one, other) => placeOf(one) - placeOf(other));
 }

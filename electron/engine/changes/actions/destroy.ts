@@ -19,7 +19,10 @@ export const clusterDestroyAction: ActionKind<ActionOf<'clusterDestroy'>> = {
 
 function destruction(status: ClusterStatus, confirmName: string): ConsequenceDraft {
   const { cluster, hosts } = status;
-  const unreachable = status.members.filter((member) => !hosts.get(member.hostId)?.agentConnected);
+  // A cluster that needs an upgrade has no agents.
+  const unreachable = status.members.filter(({ hostId }) =>
+    status.upgrade ? hosts.get(hostId)?.failure : !hosts.get(hostId)?.agentConnected,
+  );
   const keys = Math.max(0, ...status.members.map((member) => member.observation?.sample?.keys ?? 0));
   return {
     refusals:

@@ -16,10 +16,12 @@ import { HOSTS_ANSWER_WITHIN_MS, waitForHosts } from '../cluster-record/wait-for
 import { findNamesake, syncClusterRecord } from './follow-record.ts';
 import { HostRecordCache, type PendingHostRecordRead } from './host-readings.ts';
 import { runningOperationOn } from './take-record.ts';
+import { upgradeNeedOf } from '../../state/store/upgrade-need.ts';
 
 /** Once a majority has answered, the others get this long. */
 const GRACE_MS = 250;
 const RETRY_MS = 5000;
+const UNMONITORED_EVERY_MS = 30_000;
 
 interface Followed {
   readonly readings: HostRecordCache;
@@ -68,6 +70,15 @@ export class ClusterRecordSyncer {
         for (const followed of this.#followed.values()) if (followed.behind) followed.dueAtUnixMs = 0;
       }),
     );
+  }
+
+  /** A cluster that needs an upgrade sends no samples, so only its record shows that another console has upgraded it. */
+  followUnmonitored(): void {
+    const { store, background } = this.#deps;
+    background.every(UNMONITORED_EVERY_MS, 'follow the clusters that need an upgrade', () => {
+      for (const { clusterId } of store.listClusters().filter((cluster) => upgradeNeedOf(store, cluster)))
+        background.start("follow a cluster's record", () => this.follow(clusterId, { isForced: true }));
+    });
   }
 
   otherConsoles(clusterId: string): OtherConsoleActivity {

@@ -1,7 +1,7 @@
 /** Makes this console's copy of a cluster equal to a record, and to the files that its hosts keep beside it. */
 import { mkdir } from 'node:fs/promises';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { agentTarget } from '../../hosts/agents/agents.ts';
+import { attachHostAgent } from '../../hosts/agents/host-agent.ts';
 import { deleteRevokedCertificates } from '../../state/certificates/client-files.ts';
 import { loadDuties, saveDutySecrets } from '../../state/certificates/duty-secrets.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -193,8 +193,7 @@ function lifecycleAfter({ lastOperation: { kind, result }, progress }: ClusterRe
  * While another console is changing the cluster, keeps existing agents: the record may name a release that the hosts do
  * not have yet.
  */
-function attachAgents({ store, agents, hosts }: ApplyContext, clusterId: string, isChanging: boolean): void {
+function attachAgents({ store, agents }: ApplyContext, clusterId: string, isChanging: boolean): void {
   for (const { hostId } of store.listNodes(clusterId))
-    if (!isChanging || agents.stateOf(hostId) === null)
-      agents.attach(agentTarget(hosts.get(hostId), store.cluster(clusterId)));
+    if (!isChanging || agents.stateOf(hostId) === null) attachHostAgent({ store, agents }, hostId);
 }

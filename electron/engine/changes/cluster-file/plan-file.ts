@@ -20,6 +20,8 @@ import type { ClusterFilePlanContext, PlanObjections, ClusterFilePlanDraft } fro
 import { planExistingClusterSteps } from './present-cluster.ts';
 import { planProxySteps } from './proxy-steps.ts';
 import { type ParsedClusterFile, readClusterFile } from './read-file.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { upgradeNeedOf } from '../../state/store/upgrade-need.ts';
 
 export interface ClusterFileFacts
   extends ClusterFilePlanDraft,
@@ -39,6 +41,9 @@ export async function observeClusterFile(
   await deps.calls.fleet.get({ follow: read.file.name });
   const hosts = await resolveClusterFileHosts(deps, read, given.folder);
   const cluster = deps.store.listClusters().find(({ name }) => name === read.file.name) ?? null;
+  // The call's input does not name the cluster, so it has passed the upgrade gate.
+  const upgrade = cluster && upgradeNeedOf(deps.store, cluster);
+  if (upgrade) throw new FailureError(upgrade);
   const file = withPresentRecording(read, cluster);
   const files = referencedFiles(deps, read, given.folder);
   const clientCas = await clientCasOf(deps, read, { files, cluster });

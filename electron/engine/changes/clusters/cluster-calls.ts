@@ -17,7 +17,7 @@ import type { AcceptedRisks } from '../runner/change.ts';
 import { beginChange } from '../runner/runner.ts';
 import { getClientAccess, configureCluster, withWantedSettings } from './cluster-acts.ts';
 import { createClusterChange, previewClusterCreation, restoreAsNewClusterChange } from './new-cluster.ts';
-import { clusterApplyChange, previewApply } from './provisioning.ts';
+import { clusterApplyChange, type ClusterApplyOptions, previewApply } from './provisioning.ts';
 
 const os = implement(clusterCalls);
 
@@ -53,15 +53,18 @@ export function clusterHandlers(deps: ProvisioningDeps, follower: ClusterRecordS
   });
 }
 
+type ApplyRequest = AcceptedRisks &
+  Pick<ClusterApplyOptions, 'acceptUpgradeOutage'> & { name: string; plan: string | null };
+
 /** `plan`: the hash of the approved plan. null: whatever is necessary now. An outdated plan makes the operation fail. */
 function beginApply(
   deps: ProvisioningDeps,
-  { name, plan, ...accepted }: AcceptedRisks & { name: string; plan: string | null },
+  { name, plan, acceptUpgradeOutage, ...accepted }: ApplyRequest,
 ): Promise<Operation> {
   const existing = deps.store.listClusters().find((cluster) => cluster.name === name);
   const planned = findStoredPlan(deps, name, plan);
   if (existing && (plan === null || planned !== null)) {
-    const order = { clusterId: existing.clusterId, agreed: plan === null ? null : planned };
+    const order = { clusterId: existing.clusterId, agreed: plan === null ? null : planned, acceptUpgradeOutage };
     return beginChange(deps, clusterApplyChange, { ...accepted, order });
   }
   if (planned?.draft)

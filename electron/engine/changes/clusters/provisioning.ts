@@ -51,6 +51,9 @@ import { refusalError, previewStepsOf } from '../runner/admission.ts';
 import type { Change, ChangePlan } from '../runner/change.ts';
 import { needsEveryVoter } from '../runner/consent.ts';
 import { refuseDowngrade } from '../runner/downgrade.ts';
+import { outageUpgradeSteps, upgradeRefusal } from '../install/cluster/outage-upgrade.ts';
+import { REPAIR_BEFORE_UPGRADE_ADVICE, type UpgradeNeed } from '../../migrations/minimum-release.ts';
+import { upgradeNeedOf } from '../../state/store/upgrade-need.ts';
 
 export interface ClusterApplyOptions {
   /** Defaults to "Apply to" and the cluster's name. */
@@ -61,6 +64,8 @@ export interface ClusterApplyOptions {
   readonly follows?: boolean;
   /** Replaces the default lines in the preview. */
   readonly says?: ApplyPreviewLines | undefined;
+  /** All nodes may be stopped together, if their release needs that. */
+  readonly acceptUpgradeOutage?: boolean | undefined;
 }
 
 export type ApplyPreviewLines = Record<'install' | 'start', readonly string[]>;
@@ -74,6 +79,8 @@ export interface ClusterApplyFacts {
   readonly leftovers?: readonly StoredMember[];
   /** The cluster has never served, so it needs all its hosts. */
   readonly isNew?: true;
+  /** According to the stored release. The steps also ask the hosts. */
+  readonly upgrade?: UpgradeNeed | null;
   readonly nowUnixMs: number;
 }
 
@@ -95,20 +102,27 @@ export function readClusterApplyFacts(deps: ClusterContext, clusterId: string): 
     wanted: withThisBuildVersions(deps, before),
     hosts: deps.store.listMembers(clusterId).map(({ hostId }) => deps.hosts.get(hostId)),
     leftovers: leftoverMembers(deps.store, clusterId),
+    upgrade: upgradeNeedOf(deps.store, before),
     nowUnixMs: deps.clock(),
   };
 }
 
 export function planApply(options: ClusterApplyOptions, facts: ClusterApplyFacts): ChangePlan<ProvisioningDeps> {
-  const { before, wanted, hosts, leftovers = [] } = facts;
+  const { before, wanted, hosts, leftovers = [], upgrade } = facts;
+  const { acceptUpgradeOutage = false } = options;
+  const withOutage = outageUpgradeSteps(before, acceptUpgradeOutage);
+  const refusal = upgradeRefusal(upgrade, acceptUpgradeOutage);
   const settingChanges = describeSettingChanges(before.lastApplied ?? before, before);
   const { title = `Apply to ${before.name}`, agreed = null, follows = false, says = linesOf(agreed) } = options;
-  const hostRows = hosts.flatMap((host) => stepNamesForHosts([host], ...hostStepTitlesOf('present', before.place)));
+  const titles = hostStepTitlesOf('present', before.place).toSpliced(2, 0, ...(upgrade ? ['Upload', 'Stop node'] : []));
+  const hostRows = hosts.flatMap((host) => stepNamesForHosts([host], ...titles));
+  const needs = upgrade ? 'all' : follows ? 'majority' : facts.isNew ? 'allToBegin' : 'allWhileServing';
   const { steps, rollout } = createRolloutSteps([
     phase.readClusterRecordStep,
-    { ...checkHostsStep(follows ? 'majority' : facts.isNew ? 'allToBegin' : 'allWhileServing'), rows: hostRows },
+    { ...checkHostsStep(needs), rows: hostRows },
     refuseWipedHosts(before),
     refuseRestOfDowngrade,
+    withOutage.check,
     ...(facts.isNew ? [] : [checkSettings]),
     ...(agreed === null ? [] : [phase.refuseStalePlan(agreed)]),
     ...(follows ? [phase.skipStoppedNodes] : []),
@@ -120,7 +134,10 @@ export function planApply(options: ClusterApplyOptions, facts: ClusterApplyFacts
     refuseOutdatedNodeData,
     { ...revertUnfinishedDataMoves, says: describeLeftoverMembers(leftovers).putBack },
     phase.issueCertificates,
+    withOutage.upload,
+    withOutage.stop,
     { ...phase.installHostFiles, says: says.install },
+    withOutage.storeRelease,
     { ...phase.startNodes, says: says.start },
     phase.awaitCertificateReload,
     phase.verifyHosts,
@@ -136,11 +153,13 @@ export function planApply(options: ClusterApplyOptions, facts: ClusterApplyFacts
     title,
     audit: { title: titleWithChanges(title, settingChanges), plan: agreed?.hash ?? null },
     cluster: { ...wanted, lifecycle: 'provisioning' },
+    ...(refusal && { refusals: [refusal] }),
     downgrade: downgradeTo(wanted.releaseVersion, [before.releaseVersion]),
     resume: { order: { kind: 'applyPlan', cluster: before.name } },
     unfinished: unfinishedReseed(before)?.stage === 'served' ? 'ends' : undefined,
     lock: 'byStep',
-    steps: [markProvisioning, ...steps],
+    // The cluster needs its upgrade until all nodes have stopped and have the new files.
+    steps: [markProvisioning(upgrade ? before : wanted), ...steps],
     outcome: () => outcomeOf(rollout(), facts.nowUnixMs),
     onFailure(work, error) {
       // No host is changed before the lock is acquired, so a fully provisioned cluster keeps its state.
@@ -162,6 +181,11 @@ const refuseRestOfDowngrade: RolloutStep = {
     const installed = hosts.map(({ inspected }) => inspected.release);
     refuseDowngrade(cluster.name, downgradeTo(cluster.releaseVersion, installed), acceptDowngrade);
   },
+};
+
+const UPGRADE_LINES: ApplyPreviewLines = {
+  install: ['upload the programs while the nodes run', 'stop all nodes', 'update the files on all hosts in parallel'],
+  start: ['start all nodes'],
 };
 
 /** The preview's lines for the agreed plan. Without an agreed plan, includes the lines for every possible step. */
@@ -198,15 +222,15 @@ const checkSettings: ClusterStep = {
   },
 };
 
-const markProvisioning: ClusterStep = {
+const markProvisioning = ({ runtimeVersion, releaseVersion }: StoredCluster): ClusterStep => ({
   title: 'Mark the cluster as being provisioned',
   risk: 'none',
   async run({ deps, cluster, run }) {
     run.concerns(cluster.clusterId);
     await deps.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name);
-    deps.store.putCluster(cluster);
+    deps.store.putCluster({ ...cluster, runtimeVersion, releaseVersion });
   },
-};
+});
 
 const markProvisioned: ClusterStep = {
   title: 'Mark the cluster as provisioned',
@@ -244,11 +268,16 @@ export async function previewApply(
   const status = deps.nodes.status(cluster.clusterId);
   const outdated = status.behind ? failureAsAdvice(status.behind) : behind;
   if (outdated !== null) return refusedPlan({ ...plan, refusals: [], warnings: [], remedies: [] }, [outdated]);
+  const { upgrade } = status;
+  if (upgrade?.isBlocked)
+    return refusedPlan({ ...plan, refusals: [], warnings: [], remedies: [] }, [failureAsAdvice(upgrade)]);
+  if (upgrade && plan.hash === null) return refusedPlan({ ...plan, remedies: [] }, [REPAIR_BEFORE_UPGRADE_ADVICE]);
   const refusal = blockingChangeAdvice(status);
   if (refusal !== null) return refusedPlan(plan, [refusal]);
   if (plan.hash === null) return plan;
   const agreed = findStoredPlan(deps, cluster.name, plan.hash);
-  const runs = previewStepsOf(planApply({ agreed }, readClusterApplyFacts(deps, cluster.clusterId)));
+  const says = plan.upgradesFrom === undefined ? undefined : UPGRADE_LINES;
+  const runs = previewStepsOf(planApply({ agreed, says }, readClusterApplyFacts(deps, cluster.clusterId)));
   const { working, voters, quorumSize } = status;
   // Above the quota, a restart may be the only repair, so it may stop writes. Otherwise a restart waits for the other
   // nodes.

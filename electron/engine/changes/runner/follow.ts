@@ -21,14 +21,14 @@ export function waitForStatus<T>(
   return port.observations.waitFor(() => probe(port.status(wait.clusterId)), { ...wait, isSlow });
 }
 
-/** The status once `holds` is true of it, or once all hosts have had time to report. */
+/** The status once `holds` is true of it, or once all hosts have had time to report. None reports before an upgrade. */
 export async function awaitHostReports(
   port: StatusSource,
   { clusterId, signal = new AbortController().signal }: { clusterId: string; signal?: AbortSignal | undefined },
   holds: (status: ClusterStatus) => boolean,
 ): Promise<ClusterStatus> {
   const wait = { clusterId, timeoutMs: progressTimeoutsMs.reports, signal };
-  return (await waitForStatus(port, wait, (now) => (holds(now) ? now : null))) ?? port.status(clusterId);
+  return (await waitForStatus(port, wait, (now) => (now.upgrade || holds(now) ? now : null))) ?? port.status(clusterId);
 }
 
 function hasStartingAgent(port: StatusSource, clusterId: string): boolean {

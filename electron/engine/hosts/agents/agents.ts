@@ -46,6 +46,8 @@ function systemCommand({ runtimeVersion, releaseVersion }: AgentVersions): Shell
 export interface AgentPoolOptions extends Omit<AgentSessionOptions, 'target' | 'listener'> {
   /** Returns the host that a known node belongs to. Reports about the node from a clone of that host are dropped. */
   readonly hostOf?: (nodeId: string) => string | undefined;
+  /** Reports about these nodes are dropped, because their cluster needs an upgrade. */
+  readonly isIgnored?: (nodeId: string) => boolean;
 }
 
 export class AgentPool {
@@ -59,14 +61,15 @@ export class AgentPool {
 
   constructor(options: AgentPoolOptions) {
     this.#options = options;
-    const isAtHome = (nodeId: string, hostId: string) => (options.hostOf?.(nodeId) ?? hostId) === hostId;
+    const isHeard = (nodeId: string, hostId: string) =>
+      (options.hostOf?.(nodeId) ?? hostId) === hostId && !options.isIgnored?.(nodeId);
     this.#fanOut = {
       onSample: (received) => {
-        const nodes = received.sample.nodes.filter(({ service }) => isAtHome(service.nodeId, received.hostId));
+        const nodes = received.sample.nodes.filter(({ service }) => isHeard(service.nodeId, received.hostId));
         this.#tell((listener) => listener.onSample?.({ ...received, sample: { ...received.sample, nodes } }));
       },
       onNodeEvents: (received) => {
-        if (isAtHome(received.nodeId, received.hostId)) this.#tell((listener) => listener.onNodeEvents?.(received));
+        if (isHeard(received.nodeId, received.hostId)) this.#tell((listener) => listener.onNodeEvents?.(received));
       },
       onState: (hostId, state) => this.#tell((listener) => listener.onState?.(hostId, state)),
     };

@@ -57,7 +57,9 @@ export class IncidentMonitor {
       .clusters.filter(({ clusterId }) => clusterId === (only ?? clusterId))
       .filter((cluster) => !this.#sights.get(cluster.clusterId)?.isCaughtUp || this.#hasGaps(cluster));
     await Promise.all(
-      behind.filter(({ lifecycle }) => lifecycle !== 'destroying').map((cluster) => this.#replay(cluster)),
+      behind
+        .filter((one) => one.lifecycle !== 'destroying' && !one.needsUpgrade)
+        .map((cluster) => this.#replay(cluster)),
     );
     // The monitor may have started a search of the last seconds meanwhile.
     for (const { clusterId } of behind) await this.#searches.get(clusterId)?.done;

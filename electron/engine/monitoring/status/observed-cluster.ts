@@ -16,6 +16,7 @@ import type { LoggedOperation } from '../../state/audit/pure/cluster-log.ts';
 import type { ClusterTlsKeysState } from '../../state/certificates/pure/keys-state.ts';
 import type { StoredCluster, StoredHost, StoredMember, UnfinishedChange } from '../../state/store/records.ts';
 import type { ReseededCluster } from '../../state/store/pure/reseed-states.ts';
+import type { UpgradeNeed } from '../../migrations/minimum-release.ts';
 
 /** Maximum age of a current observation, in milliseconds. Samples arrive once a second. */
 export const MAX_OBSERVATION_AGE_MS = 3000;
@@ -87,6 +88,8 @@ export interface OtherConsoleActivity {
 export interface ObservedCluster extends OtherConsoleActivity {
   readonly nowUnixMs: number;
   readonly cluster: DesiredCluster;
+  /** Set if the cluster's nodes run a release that this console does not observe. */
+  readonly upgrade?: UpgradeNeed | null;
   /** Sorted by member slot. */
   readonly members: readonly DesiredMember[];
   /** Keyed by host id. */

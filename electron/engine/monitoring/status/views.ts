@@ -35,6 +35,7 @@ import { unfinishedWorkOf } from './unfinished.ts';
 import { hasUnrecordedMembers, describeUnmanagedMembers } from './unmanaged.ts';
 import { healthVerdictOf } from './verdict.ts';
 import { recommendedStepOf } from './recommended-step.ts';
+import { withUpgradeNeed } from './upgrade-view.ts';
 
 /** A node is in sync if it lacks only the slots that were written within this time. */
 const IN_FLIGHT_SECONDS = 0.5;
@@ -109,6 +110,11 @@ function reachabilityOf({ reachability, silence, observation, nodeIds }: HostVie
 }
 
 export function clusterView(observed: ObservedCluster): ClusterView {
+  const view = judgedClusterView(observed);
+  return observed.upgrade ? withUpgradeNeed(view, observed.upgrade, observed) : view;
+}
+
+function judgedClusterView(observed: ObservedCluster): ClusterView {
   const status = clusterStatusOf(observed);
   const { cluster } = observed;
   const samples = status.members.flatMap((member) => member.sample ?? []);

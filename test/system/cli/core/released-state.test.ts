@@ -1,10 +1,9 @@
 /**
  * What the releases stored, on the operator's computer and on hosts, opens whole in this one.
  *
- * To keep CI quick, each group runs some older releases in `test/release`, in `earlier-releases.test.ts`. Nodes of 0.1.1
- * are tested in a recovery. Version 0.2.1 has the same formats as 0.3.0, so only its invocations are replayed.
+ * To keep CI quick, the releases between the first and the previous one are in `test/release/cli/earlier-releases.test.ts`.
  */
-import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
@@ -12,6 +11,9 @@ import { builtCommand } from '../../../fixtures/built.ts';
 import { releasedCommand, hasReleased, PREVIOUS_RELEASE } from '../../../fixtures/released-bundle.ts';
 import { startSynod } from '../../../fixtures/cli/synod.ts';
 import { upgradeFrom, VALUE, WITH_CLIENT_LIMIT, withConsole } from '../upgrade-from.ts';
+
+/** The copy that this release makes of the state directory. */
+const COPY = 'state/before-upgrade';
 
 describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the repository lacks the release)', () => {
   const place = mkdtempSync(join(tmpdir(), 'sy-rel-'));
@@ -28,13 +30,6 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
     return result;
   }
 
-  /** Another console with the same hosts and clusters. */
-  function copyState(to: string): void {
-    const isOfConsole = (path: string) => path !== join(place, 'state', 'lab');
-    cpSync(join(place, 'state'), join(place, to), { recursive: true, filter: isOfConsole });
-    cpSync(join(place, 'state/lab/known_hosts'), join(place, to, 'lab/known_hosts'));
-  }
-
   afterAll(async () => {
     if (existsSync(join(place, 'state/lab'))) await run('lab down --yes');
     rmSync(place, { recursive: true });
@@ -47,14 +42,17 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
     await run('cluster create orders --hosts host-1', released);
     await run(`kv put config/limits ${VALUE}`, released);
     await run(`cluster backup orders --to ${backup}`, released);
-    copyState('before');
+
+    const status = startSynod(['--state', join(place, 'state'), 'status'], {}, builtCommand);
+    await status.exited;
+    expect(status.said()).toContain(join(place, COPY));
+    expect(await run('kv get config/limits', released, COPY)).toContain(btoa(VALUE));
 
     await withConsole(builtCommand, place, async (call) => {
       const today = async (line: string) => JSON.stringify(await call(line));
       expect(await today('host list')).toMatch(/host-1.*host-2/);
       expect(await today('audit')).toContain('config/limits');
-      expect(await today('kv get config/limits')).toContain(btoa(VALUE));
-      await call('cluster apply orders --yes');
+      await call('cluster apply orders --accept-outage');
       await call('cluster plan orders');
       expect(await today('kv get config/limits')).toContain(btoa(VALUE));
       await call(`cluster restore ${backup} --name copy --hosts host-2`);
@@ -65,30 +63,32 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
 
   test('can be taken back by the release before, with what was written since', { timeout: 300_000 }, async () => {
     previous = releasedCommand(PREVIOUS_RELEASE);
-    // As in the runbook: that release may refuse the converted state folder, so it gets the copy.
-    const back = (line: string) => run(line, previous, 'before');
+    const back = (line: string) => run(line, previous, COPY);
     await back('cluster adopt --host host-1 --cluster orders --yes');
     expect(await back('cluster apply orders --yes --allow-downgrade')).toContain('"state":"succeeded"');
     expect(await back('cluster plan orders')).toContain('"changes":0');
     expect(await back('kv get config/since')).toContain(btoa('upgrade'));
     // This release opens what that one has stored.
-    expect(await run('kv get config/since', undefined, 'before')).toContain(btoa('upgrade'));
+    expect(await run('kv get config/since', undefined, COPY)).toContain(btoa('upgrade'));
   });
 
   test('continues a restore in which the release before was killed', { timeout: 300_000 }, async () => {
     const restore = `cluster restore ${join(place, 'orders.backup')} --into orders --yes`;
-    const killed = startSynod(['--state', join(place, 'before'), '--json', ...restore.split(' ')], {}, previous);
+    const killed = startSynod(['--state', join(place, COPY), '--json', ...restore.split(' ')], {}, previous);
     killed.process.stderr?.on('data', () => killed.said().includes('Stop node') && killed.process.kill('SIGKILL'));
     await killed.exited;
-    const today = (line: string) => run(line, undefined, 'before');
+    const today = (line: string) => run(line, undefined, COPY);
     expect(await today('cluster status orders'), killed.said()).toContain('"kind":"continueChange"');
     await today(restore);
     expect(JSON.parse(await today('kv list --flat'))).toMatchObject({ entries: [{ key: 'config/limits' }] });
     await run('lab down --yes');
   });
 
-  // The releases between are in test/release/cli/earlier-releases.test.ts.
-  test('reads all that 0.6.0 has stored, and replaces its nodes in turn', { timeout: 300_000 }, () =>
-    upgradeFrom('0.6.0', WITH_CLIENT_LIMIT),
+  test('reads all that 0.1.0 has stored, and replaces its nodes together', { timeout: 300_000 }, () =>
+    upgradeFrom('0.1.0'),
+  );
+
+  test('reads all that 0.7.0 has stored, and replaces its nodes in turn', { timeout: 300_000 }, () =>
+    upgradeFrom('0.7.0', WITH_CLIENT_LIMIT),
   );
 });

@@ -8,6 +8,10 @@ import type { ClusterContext } from '../host/context.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
 import { type InspectedHost, inspectHost } from '../host/inspect-host.ts';
 import { hasStoppedWriting } from './some-hosts.ts';
+import { compareReleases } from '../../../../contract/changes/downgrade.ts';
+import { isUnsupportedRelease, type UpgradeNeed } from '../../../migrations/minimum-release.ts';
+import type { StoredCluster } from '../../../state/store/records.ts';
+import { upgradeNeedOf } from '../../../state/store/upgrade-need.ts';
 
 /** Advice for a host that does not answer and may never return, if the cluster works without it. */
 export function unreachableHostAdvice(
@@ -53,4 +57,16 @@ export async function inspectHostOrRefuse(
 function describeRefusal(host: string, failure: FailureFacts): Advice {
   const { message } = failure;
   return failureAsAdvice({ ...failure, message: message.includes(host) ? message : `${host}: ${message}` });
+}
+
+/** Also uses what the hosts have, because a rolling upgrade stores its release before it has reached any node. */
+export function upgradeNeedOnHosts(
+  { store }: Pick<ClusterContext, 'store'>,
+  cluster: StoredCluster,
+  hosts: readonly Pick<InspectedHost, 'release' | 'runningRelease'>[],
+): UpgradeNeed | null {
+  // A finished change has restarted every node.
+  const running = cluster.lifecycle === 'provisioned' ? [] : hosts.map(({ runningRelease }) => runningRelease);
+  const releases = [cluster.releaseVersion, ...hosts.map(({ release }) => release), ...running];
+  return upgradeNeedOf(store, cluster, releases.filter(isUnsupportedRelease).toSorted(compareReleases)[0]);
 }

@@ -4,7 +4,7 @@
  */
 import { asSentence } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { agentTarget } from '../../../hosts/agents/agents.ts';
+import { attachHostAgent } from '../../../hosts/agents/host-agent.ts';
 import { loginForInstallMode } from '../../../hosts/port/host-port.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
@@ -172,7 +172,7 @@ async function awaitLoading(
   { member, host }: NodeOnHost,
   loadingIn: (status: MemberStatus) => FileLoadResult | null,
 ): Promise<FileLoadResult> {
-  deps.agents.attach(agentTarget(host, cluster));
+  attachHostAgent(deps, host.hostId);
   await waitForAgentReady(deps.agents, host, signal);
   const wait = { clusterId: cluster.clusterId, timeoutMs: progressTimeoutsMs.start, signal };
   return (await waitWhileProgressing(deps.nodes, wait, (now) => loadingIn(memberOf(now, member.nodeId)))) ?? 'notSeen';

@@ -3,7 +3,7 @@
  * Plans are stored by hash, so that an operator can approve exactly one, and later differences can be named.
  */
 import type * as z from 'zod';
-import { deferredHosts, inspectHostOrRefuse, unreachableHostAdvice } from './examine-hosts.ts';
+import { deferredHosts, inspectHostOrRefuse, unreachableHostAdvice, upgradeNeedOnHosts } from './examine-hosts.ts';
 import type { NodeAddresses } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import {
   DEFAULT_ELECTION_TIMEOUT_MS,
@@ -27,6 +27,7 @@ import { loadDuties } from '../../../state/certificates/duty-secrets.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import {
   type Advice,
+  failureAsAdvice,
   joinAdvice,
   refusalAndWarningFields,
   remediesOf,
@@ -63,6 +64,7 @@ import { isSettingsStep } from '../plan/settings-step.ts';
 import { mapHostsInParallel } from './all-hosts.ts';
 import { checkPendingSettings, settingLossWarnings } from './new-settings.ts';
 import { plannedCas, signingRefusals } from './planned-cas.ts';
+import { describeUpgradeOutage } from '../../../migrations/minimum-release.ts';
 
 /** The request with its defaults filled in. */
 export type ParsedNewClusterRequest = z.output<typeof newClusterRequestSchema>;
@@ -133,7 +135,7 @@ export async function planStoredCluster(
   refusals.push(...(await checkPendingSettings(deps, cluster)));
   return refusals.length > 0
     ? refusedPlan(judged, refusals)
-    : planOnHosts(deps, judged, { draft: null, desiredHosts, release: cluster.releaseVersion });
+    : planOnHosts(deps, judged, { draft: null, desiredHosts, stored: cluster });
 }
 
 /** Why the cluster's intermediate cannot sign for nodes with these addresses. */
@@ -304,15 +306,15 @@ export function clusterOfDraft(
   };
 }
 
-/** `release`: the stored release of an existing cluster. */
+/** `stored`: an existing cluster, with its stored release. */
 async function planOnHosts(
   deps: ClusterContext,
   judged: PreliminaryPlan,
   {
     draft,
     desiredHosts,
-    release = '',
-  }: { draft: ClusterDraft | null; desiredHosts: readonly DesiredHost[]; release?: string },
+    stored,
+  }: { draft: ClusterDraft | null; desiredHosts: readonly DesiredHost[]; stored?: StoredCluster },
 ): Promise<ClusterPlan> {
   const inspected = await mapHostsInParallel(desiredHosts, (desired) =>
     inspectHostOrRefuse(deps, desired, draft === null),
@@ -340,13 +342,23 @@ async function planOnHosts(
   const later = refusalsOf(true);
   const doubts = inOrder.flatMap(({ desired, found }) => objectionsToHost(desired.host.name, found.findings).warnings);
   const downgrade = downgradeTo(deps.resources.nodeBundleVersion, [
-    release,
+    stored?.releaseVersion ?? '',
     ...inOrder.map(({ found }) => found.release),
   ]);
+  const upgrade =
+    stored &&
+    upgradeNeedOnHosts(
+      deps,
+      stored,
+      inOrder.map(({ found }) => found),
+    );
+  if (upgrade?.isBlocked) return refusedPlan(judged, [failureAsAdvice(upgrade)]);
   return {
     ...judged,
     ...(downgrade && { downgrade }),
+    ...(upgrade && { upgradesFrom: upgrade.release, stopsWrites: true }),
     warnings: [
+      ...(upgrade ? [describeUpgradeOutage(upgrade)] : []),
       ...(downgrade ? [describeDowngrade(downgrade)] : []),
       ...judged.warnings,
       ...desiredHosts.slice(0, 1).flatMap(({ cluster }) => describeSettingsConflict(cluster) ?? []),

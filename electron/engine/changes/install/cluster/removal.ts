@@ -26,6 +26,7 @@ import {
   stepNamesForHosts,
   CLUSTER_WIDE_STEP,
 } from './rollout.ts';
+import { isUnsupportedRelease } from '../../../migrations/minimum-release.ts';
 
 interface Order {
   readonly clusterId: string;
@@ -103,8 +104,16 @@ function archiveStep(before: StoredCluster, acceptLoss: boolean) {
   const row = { ...CLUSTER_WIDE_STEP, step: 'Check the archive' };
   const findings: string[] = [];
   let lastWrites: LastWrites | null = null;
+  const skipCheck = () => {
+    const doubt = `${before.name} needs an upgrade, so this console cannot check whether ${location} has its last writes.`;
+    const nextStep = 'Nothing was deleted. Upgrade the cluster first, or accept that the last writes may be lost.';
+    if (!acceptLoss) throw new FailureError({ kind: 'lossNotAccepted', message: doubt, nextStep });
+    findings.push(`Warning: ${doubt}`);
+    return { state: 'skipped', detail: 'the loss of the last writes was accepted' } as const;
+  };
   const check = async (work: ClusterStepContext) => {
     const { deps, cluster } = work;
+    if (isUnsupportedRelease(cluster.releaseVersion)) return skipCheck();
     lastWrites = new LastWrites(work, { isResumed: before.beforeDestroy === 'incomplete' });
     await lastWrites.askNodes();
     if (lastWrites.revision === null && !(await mayHaveNodesOnHosts(work)))

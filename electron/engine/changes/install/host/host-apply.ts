@@ -149,6 +149,19 @@ export class HostApplier {
     });
   }
 
+  /** Stops the node without an agent, and plans again. A reboot does not start it before `put`. Throws FailureError. */
+  async stop(): Promise<void> {
+    const { host, member } = this.#desired;
+    await this.#run.step({ ...stepNameOnHost(host, 'Stop node'), verb: 'stop' }, async () => {
+      const { nodeId } = member;
+      const { unit } = this.inspected.place.node(nodeId);
+      const resource = { phase: 'Stop node', kind: 'noService', nodeId, unit } as const;
+      await this.#script([{ resource, change: 'stop', diff: null, why: '' }]);
+      await this.recheck();
+      return { state: 'succeeded', detail: `${member.name} is stopped` };
+    });
+  }
+
   /** Starts the node with the files that it has. Needs no inspection. Throws FailureError. */
   async startAsItIs(): Promise<void> {
     await this.#startingStep('Start node', async () => {

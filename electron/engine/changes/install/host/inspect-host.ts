@@ -31,7 +31,7 @@ import { type DesiredStateInput, dataDirOf, desiredHostResources } from '../plan
 import { type NodeFilesOnHost, parseKnownMemberSlots } from '../plan/wiped-hosts.ts';
 import { type NodeRemovalInput, resourcesToRemove } from '../plan/gone.ts';
 import { type HostStep, planHost } from '../plan/host-plan.ts';
-import type { ObservedHost } from '../plan/observed-host.ts';
+import { observedChildPaths, type ObservedHost } from '../plan/observed-host.ts';
 import { findInstallObstacle } from '../plan/obstacles.ts';
 import type { HostResource } from '../plan/resources.ts';
 import { preexistingFolders } from './baseline.ts';
@@ -39,6 +39,7 @@ import type { ClusterContext } from './context.ts';
 import type { DesiredHost } from './desired-host.ts';
 import { fitnessFindingsFor, fitnessChecksFor } from './node-fitness.ts';
 import { type CachedFileDigest, observeHost } from './observe-script.ts';
+import { compareReleases } from '../../../../contract/changes/downgrade.ts';
 
 export interface InspectedHost {
   readonly place: HostPaths;
@@ -52,6 +53,8 @@ export interface InspectedHost {
   readonly holds: NodeFilesOnHost;
   /** The version of the release that the node's files name. Empty: it is not installed. */
   readonly release: string;
+  /** Presumed. Differs from `release` if the node has not restarted since that was installed. */
+  readonly runningRelease: string;
 }
 
 const launchSchema = z.object({ release: z.string() });
@@ -121,6 +124,7 @@ export async function inspectHost(
     obstacle: problem && { ...problem, host: desired.host.name },
     gone: { ...gone, observed },
     release: releaseIn(observed, place.node(at.nodeId)),
+    runningRelease: runningReleaseIn(observed, place, at.nodeId),
     holds: {
       config: observed.contents.has(place.node(at.nodeId).config),
       data: observed.filled.has(seen.dataDir),
@@ -134,6 +138,21 @@ export async function inspectHost(
 function releaseIn({ contents, links }: ObservedHost, { configDir, versionLinks }: NodePaths): string {
   const launch = tryParseJson(launchSchema, contents.get(`${configDir}/${nodeLayout.launch}`));
   return posix.basename(launch ? posix.dirname(launch.release) : (links.get(versionLinks.release) ?? ''));
+}
+
+/** A process that is older than the file that names its release is taken to run the host's previous release. */
+function runningReleaseIn(observed: ObservedHost, place: HostPaths, nodeId: string): string {
+  const node = place.node(nodeId);
+  const installed = releaseIn(observed, node);
+  const startedAt = observed.services.get(nodeId)?.startedAtUnixSeconds ?? Infinity;
+  const naming =
+    observed.entries.get(`${node.configDir}/${nodeLayout.launch}`) ?? observed.entries.get(node.versionLinks.release);
+  if ((naming?.changedAtUnixSeconds ?? 0) <= startedAt + 1) return installed;
+  const releases = observedChildPaths(posix.dirname(posix.dirname(place.release('any'))), observed);
+  const before = releases
+    .map((path) => posix.basename(path))
+    .filter((one) => one !== installed && compareReleases(one, installed) <= 0);
+  return before.toSorted(compareReleases).at(-1) ?? installed;
 }
 
 function isSeed(resource: HostResource): boolean {

@@ -78,13 +78,15 @@ function isOnlyLate({ condition, clusterId, hostId }: HealthProblem, cluster: Cl
   );
 }
 
-/** Leaves out clusters that are being removed, and those to whose hosts the engine is still connecting. */
+/** Leaves out clusters that are being removed or need an upgrade, and those to whose hosts the engine is still connecting. */
 export function clustersToCheckForIncidents({ clusters, hosts }: Pick<Fleet, 'clusters' | 'hosts'>): ClusterView[] {
   const isAwaited = ({ observedAtUnixMs, hostId }: NodeView) => {
     const host = hosts.find((one) => one.hostId === hostId);
     return observedAtUnixMs === null && host?.reachability.failure === null && !host.sample && !host.lastKnown;
   };
-  return clusters.filter(({ lifecycle, nodes }) => lifecycle !== 'destroying' && !nodes.some(isAwaited));
+  return clusters.filter(
+    ({ lifecycle, nodes, needsUpgrade }) => lifecycle !== 'destroying' && !needsUpgrade && !nodes.some(isAwaited),
+  );
 }
 
 function isInMaintenance(trouble: HealthProblem, { clusterId, maintenance, nodes }: ClusterView): boolean {

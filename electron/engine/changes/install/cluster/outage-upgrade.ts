@@ -1,0 +1,61 @@
+/**
+ * The steps of an apply for nodes that cannot run beside this release's nodes. All nodes stop before any of their files
+ * change, so two releases never run together. The steps need only a shell on the hosts, and can all be repeated.
+ */
+import type { UpgradeNeed } from '../../../migrations/minimum-release.ts';
+import { FailureError } from '../../../state/failures/failure.ts';
+import type { StoredCluster } from '../../../state/store/records.ts';
+import { mapHostsInParallel } from './all-hosts.ts';
+import { upgradeNeedOnHosts } from './examine-hosts.ts';
+import { checkHostsStep } from './hosts-away.ts';
+import type { Rollout, RolloutStep } from './rollout.ts';
+
+/** null: the upgrade may run. */
+export function upgradeRefusal(need: UpgradeNeed | null | undefined, isAccepted: boolean): FailureError | null {
+  return need && (need.isBlocked || !isAccepted) ? new FailureError(need) : null;
+}
+
+/** `before`: the cluster before the apply. `isAccepted`: the operator has accepted the outage. */
+export function outageUpgradeSteps(before: StoredCluster, isAccepted: boolean) {
+  let need: UpgradeNeed | null = null;
+  const applies = () => need !== null;
+  const check: RolloutStep = {
+    title: 'Refuse an upgrade whose outage was not accepted',
+    risk: 'none',
+    async run(rollout) {
+      need = upgradeNeedOnHosts(
+        rollout.deps,
+        before,
+        rollout.hosts.map(({ inspected }) => inspected),
+      );
+      const refusal = upgradeRefusal(need, isAccepted);
+      if (refusal !== null) throw refusal;
+      if (need === null || rollout.away.length === 0) return;
+      [rollout.hosts, rollout.away] = [[...rollout.hosts, ...rollout.away], []];
+      await checkHostsStep('all').run(rollout);
+    },
+  };
+  const upload: RolloutStep = {
+    title: 'Upload the programs while the nodes run',
+    risk: 'changesHost',
+    applies,
+    run: ({ hosts }) => mapHostsInParallel(hosts, (one) => one.upload()),
+  };
+  const stop: RolloutStep = {
+    title: 'Stop all nodes',
+    risk: 'stopsVoter',
+    applies,
+    run: ({ hosts }) => mapHostsInParallel(hosts, (one) => one.stop()),
+  };
+  /** Follows the installation. From then on, an ordinary apply can start the nodes. */
+  const storeRelease: RolloutStep = {
+    title: 'Store the new release',
+    risk: 'changesHost',
+    applies,
+    async run({ deps: { store }, cluster: { clusterId, runtimeVersion, releaseVersion }, claim }: Rollout) {
+      store.putCluster({ ...store.cluster(clusterId), runtimeVersion, releaseVersion });
+      await claim.recordProgress();
+    },
+  };
+  return { check, upload, stop, storeRelease };
+}

@@ -1,0 +1,99 @@
+import { isContractProcedure } from '@orpc/contract';
+import { call, os } from '@orpc/server';
+import { expect, it } from 'vitest';
+import * as z from 'zod';
+import { contract } from '../contract/contract.ts';
+import type { FailureError } from './state/failures/failure.ts';
+import type { StoredCluster, StoredMember, UnfinishedChange } from './state/store/records.ts';
+import { CALLS_BEFORE_UPGRADE, withUpgradeGate } from './upgrade-gate.ts';
+
+const clusterId = 'c-00000001';
+const member = { clusterId } as StoredMember;
+
+function callsIn(group: object, path: string[] = []): { name: string; schema: z.ZodType | undefined }[] {
+  if (isContractProcedure(group))
+    return [{ name: path.join('.'), schema: group['~orpc'].inputSchema as z.ZodType | undefined }];
+  return Object.entries(group).flatMap(([name, one]) => callsIn(one as object, [...path, name]));
+}
+
+/** An input for each place at which the schema names a cluster or a node. */
+function inputsOf(schema: z.core.JSONSchema._JSONSchema): object[] {
+  if (typeof schema === 'boolean') return [];
+  const { properties = {}, anyOf = [], oneOf = [], allOf = [] } = schema;
+  return [
+    ...[...anyOf, ...oneOf, ...allOf].flatMap(inputsOf),
+    ...Object.entries(properties)
+      .filter(([name]) => name !== 'consent')
+      .flatMap(([name, one]): object[] =>
+        ['clusterId', 'nodeId'].includes(name)
+          ? [{ [name]: clusterId }]
+          : inputsOf(one).map((inner) => ({ [name]: inner })),
+      ),
+  ];
+}
+
+interface Stored {
+  readonly cluster?: Partial<StoredCluster>;
+  readonly unfinished?: Partial<UnfinishedChange>[];
+  /** The release in the record on the hosts. */
+  readonly recorded?: string;
+}
+
+/** null: the call is answered. */
+function refusalOf(name: string, input: object, { cluster: changed, unfinished = [], recorded }: Stored = {}) {
+  const cluster = { clusterId, name: 'orders', releaseVersion: '0.6.0-abc', ...changed } as StoredCluster;
+  const store = {
+    getCluster: (id: string) => (id === clusterId ? cluster : null),
+    getMember: (id: string) => (id === '' ? null : member),
+    listMembersOnHost: () => [member],
+    listUnfinishedChanges: () => unfinished as UnfinishedChange[],
+  };
+  const follow = async () => Boolean((cluster.releaseVersion = recorded ?? cluster.releaseVersion));
+  const answer = os.use(withUpgradeGate(store, { follow })).handler(() => null);
+  return call(answer, input, { path: name.split('.') }).catch((error: FailureError) => error.failure);
+}
+
+const all = callsIn(contract);
+
+it('refuses each call that names the cluster or one of its nodes, unless it is listed', async () => {
+  const answered = new Set<string>();
+  for (const { name, schema } of all)
+    for (const input of schema ? inputsOf(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' })) : [])
+      if ((await refusalOf(name, input))?.kind !== 'upgradeNeeded') answered.add(name);
+  const isListed = (name: string) => [name, name.split('.')[0] ?? ''].some((one) => CALLS_BEFORE_UPGRADE.has(one));
+  expect([...answered].filter((name) => !isListed(name))).toEqual([]);
+  expect(answered).toContain('clusters.plan');
+});
+
+it('lists only calls that exist', () => {
+  const names = new Set(all.flatMap(({ name }) => [name, name.split('.')[0]]));
+  expect([...CALLS_BEFORE_UPGRADE].filter((name) => !names.has(name))).toEqual([]);
+});
+
+it.for([
+  ['actions.run', { clusterId, kind: 'clusterDestroy' }, undefined],
+  ['actions.run', { clusterId, kind: 'nodeStop' }, 'upgradeNeeded'],
+  ['maintenance.reboot', { hostIds: ['h-00000001'] }, 'upgradeNeeded'],
+  ['maintenance.exit', { hostId: 'h-00000001' }, undefined],
+  ['hosts.trustKey', { hostId: 'h-00000001' }, undefined],
+  ['kv.get', { clusterId: 'c-00000002' }, undefined],
+] as const)('answers %s with %o: %s', async ([name, input, kind]) => {
+  expect((await refusalOf(name, input))?.kind).toBe(kind);
+});
+
+it.for([
+  { cluster: { releaseVersion: '0.7.0-abc' } },
+  { cluster: { releaseVersion: '0.10.0-abc' } },
+  { recorded: '0.7.0-abc' },
+])('answers for %o', async (stored) => expect(await refusalOf('kv.get', { clusterId }, stored)).toBeNull());
+
+it.for<Stored>([
+  { cluster: { beginnings: [{ kind: 'restore', hasServed: false }] as StoredCluster['beginnings'] } },
+  { cluster: { lifecycle: 'destroying' } },
+  { unfinished: [{ kind: 'membersChange' }] },
+])('offers no upgrade, but another route, for %j', async (stored) => {
+  expect(await refusalOf('kv.get', { clusterId }, stored)).toMatchObject({
+    nextStep: expect.stringContaining('Finish that change and upgrade the cluster with Synod 0.7.0'),
+    remedies: [{ kind: 'destroyCluster' }],
+  });
+});
