@@ -253,7 +253,7 @@ export const nodeRunEndSchema = z.object({
   failedStart: z.object({ exitReason: exitReasonSchema, systemError: systemErrorSchema, agoMs: z.number() }).optional(),
   /** With `hostRestarted`: the node was not stopped first. */
   isUnclean: z.boolean().optional(),
-  /** The revision at which the node stopped serving clients, if it was stopped. Missing before 0.7.0. */
+  /** The revision at which the node stopped serving clients, if it was stopped. */
   revision: z.number().optional(),
   /** Time since the last line of that run. */
   agoMs: z.number(),
