@@ -24,7 +24,7 @@ describe('health', () => {
     expect(health.remedies?.map(({ kind }) => kind)).toEqual(['readRunbook', 'unwatchPorts']);
   });
 
-  test("follows the console's probes for nodes of earlier releases, whose writes show that clients are served", () => {
+  test("follows the console's probes, unless the node has just served a client", () => {
     const consoleProbes = [{ memberSlot: 1, state: 'dropped' as const }];
     const levelAt = (writesPerSecond: number) =>
       clusterView({ ...observedExample({ voters: 1, change: { 1: { writesPerSecond } } }), consoleProbes }).health

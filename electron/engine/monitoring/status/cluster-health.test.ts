@@ -166,7 +166,7 @@ const table: [string, Example, string, string, string][] = [
     'Only 1 of 3 nodes works, writes need 2. node-2 and node-3 are not voting, because their disks hang: a write has been pending for more than 5 s.',
   ],
   [
-    'a full disk of an earlier release',
+    'a full disk whose write is pending',
     {
       voters: 3,
       change: {
