@@ -1,6 +1,6 @@
 /**
- * `npm run check`: types, lint, format, layers, dead code; side by side. Each failure prints what its
- * tool said; the exit code is 1 when any failed.
+ * `npm run check`: types, lint, format, layers, dead code, mentions of earlier releases; side by side. Each
+ * failure prints what its tool said; the exit code is 1 when any failed.
  */
 import { spawn } from 'node:child_process';
 import { cpus } from 'node:os';
@@ -25,6 +25,7 @@ const checks: readonly Check[] = [
     mustSay: /\([1-9]\d* modules/,
   },
   { name: 'dead code', command: ['knip'] },
+  { name: 'earlier releases', command: [process.execPath, 'test/run/mentions/main.ts'], mustSay: /in [1-9]\d* files/ },
 ];
 
 interface Result {
