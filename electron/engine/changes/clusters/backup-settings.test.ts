@@ -45,15 +45,9 @@ it('reads what to keep', () => {
 
 const folder = (path: string) => ({ store: { kind: 'folder', path } }) as const;
 const hourly = { settings: { backupEveryMs: 3_600_000 } };
-const older = { releaseVersion: 'earlier' };
 
 function outcomeOf(change: BackupSettingsChange, stored: Partial<StoredCluster> = {}) {
-  const facts = {
-    nodes: [],
-    present: before,
-    releaseVersion: 'now',
-    cluster: { ...cluster, ...hourly, releaseVersion: 'now', ...stored },
-  };
+  const facts = { nodes: [], present: before, cluster: { ...cluster, ...hourly, ...stored } };
   return backupSettingsChange
     .plan({ ...change, clusterId: cluster.clusterId }, facts)
     .outcome({} as ClusterStepContext) as string;
@@ -73,19 +67,9 @@ it('says that a store which is given up keeps what it has', () => {
   expect(outcomeOf({ store })).not.toContain('stay there');
 });
 
-it.for<[boolean, BackupSettingsChange, Partial<StoredCluster>]>([
-  [true, folder('/mnt'), { ...older, place: 'system' }],
-  [false, folder('/mnt'), { ...older, place: 'home' }],
-  [false, folder('/mnt'), { place: 'system' }],
-  [false, { store }, { ...older, place: 'system' }],
-])('asks for an upgrade only if older nodes may not write to the folder: %s (%#)', ([asks, change, stored]) => {
-  expect(outcomeOf(change, stored).includes('plan now')).toBe(asks);
-});
-
 it.for([{ sessionToken: 'brief' }, { store: { ...store, url: 'https://bucket.s3.test' }, secretKey: 'hush' }])(
-  'refuses %j only for older nodes',
+  'accepts %j',
   (change) => {
-    expect(() => outcomeOf(change, older)).toThrow('a different release');
     expect(() => outcomeOf(change)).not.toThrow();
   },
 );

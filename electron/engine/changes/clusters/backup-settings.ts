@@ -33,8 +33,6 @@ function badInput(message: string, nextStep: string): FailureError {
 }
 
 interface Facts extends DutiesFacts {
-  /** The version of this console's release. */
-  readonly releaseVersion: string;
   /** Warnings about the hosts that cannot read the new directory. */
   readonly warnings?: readonly string[];
 }
@@ -46,17 +44,11 @@ export const backupSettingsChange: Change<BackupSettingsChange & { clusterId: st
     await checkBackupSettingsChange(deps.store.cluster(order.clusterId), order);
     const warnings =
       order.store?.kind === 'folder' ? await checkDirectory(deps, order.clusterId, order.store.path) : [];
-    return {
-      warnings,
-      ...(await observeDuties(deps, order.clusterId)),
-      releaseVersion: deps.resources.nodeBundleVersion,
-    };
+    return { warnings, ...(await observeDuties(deps, order.clusterId)) };
   },
   plan(order, facts) {
     const { clusterId: _, ...wanted } = order;
-    const { name, settings, place, releaseVersion, lastApplied = { settings } } = facts.cluster;
-    const isOlder = releaseVersion !== facts.releaseVersion;
-    if (isOlder) checkForOlderNodes(facts.cluster, order);
+    const { name, settings, lastApplied = { settings } } = facts.cluster;
     const missing = settings?.backupEveryMs === undefined ? 'set a backup interval' : "apply the cluster's plan";
     const storeBefore = facts.present.duties.backups?.store;
     const left = storeBefore && formatBackupDestination(storeBefore);
@@ -72,9 +64,6 @@ export const backupSettingsChange: Change<BackupSettingsChange & { clusterId: st
             ? [`Files already sent to ${left} stay there, but are no longer listed or deleted.`]
             : []),
           ...(lastApplied.settings?.backupEveryMs === undefined ? [`No backups are taken until you ${missing}.`] : []),
-          ...(place === 'system' && wanted.store?.kind === 'folder' && isOlder
-            ? ["Apply the cluster's plan now: nodes of an earlier release may be unable to write to that directory."]
-            : []),
         ].join(' '),
     });
   },
@@ -139,22 +128,6 @@ export async function checkBackupSettingsChange(
   const hidden = place === 'system' ? SANDBOX_HIDDEN_FOLDERS.find(isIn) : undefined;
   if (hidden !== undefined)
     throw badInput(`Nodes in the system installation mode cannot access ${hidden}.`, 'Choose a directory outside it.');
-}
-
-/** Older nodes ignore a session token and server-side encryption, and reject all duties if the URL has no path. */
-function checkForOlderNodes({ name }: StoredCluster, { store, sessionToken }: BackupSettingsChange): void {
-  const hasNoPath = store?.kind === 's3' && new URL(store.url).pathname === '/';
-  const feature =
-    (hasNoPath && 'an address without a path') ||
-    (sessionToken !== undefined && 'session tokens') ||
-    (store?.kind === 's3' && store.sse && 'server-side encryption');
-  if (!feature) return;
-  throw new FailureError({
-    kind: 'badInput',
-    message: `The nodes of ${name} run a different release, which may not support ${feature}.`,
-    nextStep: 'Apply the plan first, which upgrades them. Nothing was changed.',
-    remedies: [{ kind: 'applyPlan', cluster: name }],
-  });
 }
 
 function isCertificate(pem: string): boolean {
