@@ -13,7 +13,7 @@ export const acceptedDowngradeSchema = downgradeSchema.optional();
 const versionOf = (release: string) => /^\d+\.\d+\.\d+/.exec(release)?.[0] ?? null;
 const compare = (a: string, b: string) => a.localeCompare(b, 'en', { numeric: true });
 
-/** Negative if `a` is the earlier release. 0 for builds of one version, and if a name has no version. */
+/** Negative if `a` has the lower version. 0 for builds of one version, and if a name has no version. */
 export function compareReleases(a: string, b: string): number {
   const [first, second] = [versionOf(a), versionOf(b)];
   return first === null || second === null ? 0 : compare(first, second);

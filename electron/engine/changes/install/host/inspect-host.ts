@@ -140,7 +140,7 @@ function releaseIn({ contents, links }: ObservedHost, { configDir, versionLinks 
   return posix.basename(launch ? posix.dirname(launch.release) : (links.get(versionLinks.release) ?? ''));
 }
 
-/** A process that is older than the file that names its release is taken to run the host's previous release. */
+/** A process that is older than the file that names its release is taken to run the release that was replaced. */
 function runningReleaseIn(observed: ObservedHost, place: HostPaths, nodeId: string): string {
   const node = place.node(nodeId);
   const installed = releaseIn(observed, node);
