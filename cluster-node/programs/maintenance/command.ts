@@ -29,7 +29,6 @@ exit codes: 0 done, 1 a node cannot be queried, 2 usage error, 3 another host ho
 const exitCodes: Readonly<Record<MaintenanceLockResult['kind'] | 'wrongUse', number>> = {
   done: 0,
   noAnswer: 1,
-  tooOld: 1,
   wrongUse: 2,
   held: 3,
   wouldLoseQuorum: 4,

@@ -44,7 +44,7 @@ test("revoking a client's leases is not reported as refused once some are revoke
     .mockImplementationOnce((...batch) => propose({ kind: 'leaseRenew', request: [2n] }).then(() => propose(...batch)));
   const [, revoke] = revokeClientLeasesMethod(port);
   const request = Buffer.from(
-    JSON.stringify({ by: 'batch', generation: 1, grantedUpTo: 2, attachedUpTo: 1, total: 2 }),
+    JSON.stringify({ by: 'batch', generation: 1, grantedUpTo: 2, attachedUpTo: 1, total: 2, unattributed: 0 }),
   );
   const response = await revoke(request, { caller, counted: {}, timeoutMs: 1000 } as unknown as GrpcCall);
   expect(JSON.parse((response as Buffer).toString())).toMatchObject({ revoked: 2, remaining: 0, isComplete: false });

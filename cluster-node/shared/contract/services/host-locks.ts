@@ -51,7 +51,7 @@ export async function retryLockCall(
   const untilMs = patience.nowMs() + patience.waitMs;
   for (;;) {
     const result = await attempt();
-    if (result.kind === 'done' || result.kind === 'tooFewVoters' || result.kind === 'tooOld') return result;
+    if (result.kind === 'done' || result.kind === 'tooFewVoters') return result;
     if (patience.nowMs() >= untilMs) return result;
     await patience.pause(result);
   }

@@ -20,7 +20,7 @@ export const maintenanceLockSchema = z.object({
 export type MaintenanceLock = z.infer<typeof maintenanceLockSchema>;
 
 const lockRefusalSchema = z.object({
-  kind: z.enum(['held', 'wouldLoseQuorum', 'degraded', 'tooFewVoters', 'stillLeads', 'notLevel', 'noAnswer', 'tooOld']),
+  kind: z.enum(['held', 'wouldLoseQuorum', 'degraded', 'tooFewVoters', 'stillLeads', 'notLevel', 'noAnswer']),
   /** One sentence that names the cluster. */
   reason: z.string(),
   /** For a stop: the only obstacle is that this other node is in maintenance. */

@@ -54,7 +54,6 @@ const failures: Readonly<Record<MaintenanceLockRefusal['kind'], readonly [Failur
   stillLeads: ['transferFailed', 'Transfer leadership first.'],
   notLevel: ['notBack', 'Bring the node back, or force the maintenance to end.'],
   noAnswer: ['noAnswer', 'Check the status, which also shows whether the host is in maintenance.'],
-  tooOld: ['nodeTooOld', 'Upgrade the cluster first.'],
 };
 
 export class MaintenanceLocks {

@@ -25,9 +25,8 @@ export function revokeClientLeasesMethod(port: ClientApiBackend): [string, Unary
     await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
     if (port.status().believedLeader !== port.self.memberSlot) throwEtcdError(etcdErrors.notLeader);
     const { batch, matching, spared } = await runTimeSliced(nextBatch(port, request), port, call.timeoutMs);
-    const { generation = port.generation } = request;
     // More leases match if this node knows grantors that were unknown during the preview.
-    const isOutdated = generation !== port.generation || matching > request.total;
+    const isOutdated = request.generation !== port.generation || matching > request.total;
     const isComplete = isOutdated || batch.length === 0;
     const answer: RevokedLeases = {
       revoked: isComplete ? 0 : await revoke(port, { ...request, batch }, call),
@@ -48,7 +47,7 @@ function leasesGrantedBy(port: ClientApiBackend, by: string): number {
 
 export const hasNewlyAttachedKeys = (
   lease: Readonly<LeaseTableEntry>,
-  { attachedUpTo = Infinity }: Pick<RevokeClientLeasesRequest, 'attachedUpTo'>,
+  { attachedUpTo }: Pick<RevokeClientLeasesRequest, 'attachedUpTo'>,
 ) => lease.keys.size > 0 && lease.attachedUpTo > attachedUpTo;
 
 /** Checks the batch again in a reserved slot: until then, clients can attach keys, renew a lease or reuse its ID. */
