@@ -75,7 +75,8 @@ it('says that writes stop when it takes a running generation back', () => {
   const example = observedExample({ voters: 3 });
   const generation = { number: 1, startedAtUnixMs: 1, nextMemberSlot: 4 };
   const order = { command: { kind: 'undoRestore', generation: 1, revisionBump: 1 }, generation, fenced: [] } as const;
-  const cluster = { ...example.cluster, lifecycle: 'incomplete', generation, order } as const;
+  const beginnings = [{ kind: 'undoRestore', beganAtUnixMs: 1, hasServed: false }] as const;
+  const cluster = { ...example.cluster, lifecycle: 'incomplete', generation, order, beginnings } as const;
   const shown = actionConsequenceOf({ ...example, cluster }, { kind: 'abandon', clusterId: cluster.clusterId });
   expect(shown).toMatchObject({ refusals: [], after: { writable: true }, consent: { outage: true } });
   expect(shown.expectedUnavailabilityMs).toBeGreaterThan(0);

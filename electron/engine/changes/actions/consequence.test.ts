@@ -63,12 +63,10 @@ it('predicts that disarming lets puts through, unless the quota is reached too',
   ]);
 });
 
-it('refuses a limit that a node could not enforce, and warns if no known client matches', () => {
+it('refuses a limit on a subnet, port or wildcard, and warns if no known client matches', () => {
   const serving = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: true, stalledMs: 0 };
   const current = { sample: { serving: { ...serving, limits: [] } } };
   const limit = { kind: 'clientLimit', clusterId, client: 'shop', rate: 0, durationMs: 60_000 } as const;
-  const mixed = consequence({ voters: 3, change: { 1: current, 2: { sample: { serving } }, 3: stopped } }, limit);
-  expect(mixed.refusals).toEqual([expect.stringContaining('The release on node-2 cannot')]);
   const alone = consequence({ voters: 3, change: { 1: current, 2: stopped, 3: stopped } }, limit);
   expect(alone.refusals).toEqual([]);
   expect(alone.warnings[0]).toContain('None of the busiest clients');

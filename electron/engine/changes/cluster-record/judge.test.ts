@@ -148,7 +148,8 @@ describe('what hosts show to a console', () => {
     ([formatVersion, kind, result, lifecycle]) => {
       const { progress: _, ...rest } = record(3, { kind, result });
       const text = signClusterRecord({ ...rest, formatVersion } as ClusterRecord, authority);
-      expect(verifyClusterRecord(text, [authority.certificate])).toMatchObject({
+      expect(verifyClusterRecord(text, [authority.certificate])).toEqual({
+        authority: certificateFingerprint(authority.certificate),
         record: { ...rest, progress: { lifecycle, unfinished: [], leftOut: [] } },
         digest: clusterRecordDigestOf(text),
       });

@@ -33,7 +33,12 @@ function planOf(
   example: Example = { voters: 3 },
   { stored, ...other }: Partial<MembershipFacts> & { stored?: Partial<StoredMember> } = {},
 ) {
-  const status = clusterStatusOf(observedExample(example));
+  // No client uses the nodes, which would add a warning.
+  const idle = Array.from(
+    { length: 9 },
+    (_, at) => [at + 1, { writesPerSecond: 0, ...example.change?.[at + 1] }] as const,
+  );
+  const status = clusterStatusOf(observedExample({ ...example, change: Object.fromEntries(idle) }));
   const node = status.members.find(({ nodeId }) => 'nodeId' in change && nodeId === change.nodeId);
   const hostName = (hostId: string) => `host-${hostId.at(-1)}`;
   return membershipChangesByKind[change.kind].plan(change, {
