@@ -36,7 +36,7 @@ interface KindsByArea {
   adoption: 'whichCluster' | 'nameTaken' | 'rotationUnderWay' | 'badKeyFile' | 'wrongPassphrase';
   authority: 'noAuthority' | 'noAuthorityKey' | 'wrongAuthority' | 'otherAuthority' | 'authoritiesDiffer';
   certificates: 'wrongClock' | 'badCa' | 'caCannotSign';
-  key: 'noAnswer' | 'changeUnknown' | 'changedSince' | 'noSuchRevision' | 'nodeTooOld' | 'badKeysFile';
+  key: 'noAnswer' | 'changeUnknown' | 'changedSince' | 'noSuchRevision' | 'badKeysFile';
   fault: 'notInjected' | 'stillHeld' | 'cutByFault';
   drill: 'drillInvalid' | 'drillExists' | 'drillEnded' | 'notSimulated' | 'membersNotChanged' | 'commandsNotAllowed';
   verdict: 'drillFailed' | 'drillAborted' | 'drillNotInjected';
