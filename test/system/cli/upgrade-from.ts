@@ -148,7 +148,9 @@ export async function upgradeFrom(version: Version, extra: Extra = {}): Promise<
       expect(await call('alert list shop')).toMatchObject({ silences: [{ host: null }] });
       await call('cluster plan --file shop.yaml');
       await call('cluster plan --file written.yaml');
-      expect(await call('kv import shop.json --yes')).toMatchObject({ tallies: { same: 3, missing: 0, different: 0 } });
+      expect(await call('kv import shop.json --leased --yes')).toMatchObject({
+        tallies: { same: 3, missing: 0, different: 0 },
+      });
       const scheduled = filledIn('{backups.0.path}', await call(`backup list --from ${folder}/kept`));
       await call(`backup verify ${scheduled} --identity age.key`);
       await call('cluster undo-restore shop --yes');
