@@ -98,7 +98,7 @@ async function obstacleOf({ port, glance }: Running, isStop: boolean): Promise<s
     () => true,
     () => false,
   );
-  const { votes, faultySlots, faults, writePendingMs = 0 } = glance();
+  const { votes, faultySlots, faults, writePendingMs } = glance();
   if (writePendingMs >= DISK_HANGS_AFTER_MS) return 'has a data disk that hangs';
   if (faultySlots > 0) return 'has a damaged log that is not repaired yet';
   if (!isStop && faults.length > 0) return 'is under an injected fault';

@@ -186,7 +186,13 @@ or if backup files are damaged or missing.`,
 
 async function configure(given: CommandArgs<typeof configureOptions> & { cluster: string }, client: EngineClient) {
   const cluster = await fetchStoredCluster(client, given.cluster);
-  const { clusterId, name, heartbeatMs, electionTimeoutMs, backups: { settings = {} } = {} } = cluster;
+  const {
+    clusterId,
+    name,
+    heartbeatMs,
+    electionTimeoutMs,
+    backups: { settings },
+  } = cluster;
   const change = await changeOf(given, settings.store);
   const hasChange = Object.keys(change).length > 0;
   const wanted = { heartbeatMs, electionTimeoutMs, settings: given.backupEvery };

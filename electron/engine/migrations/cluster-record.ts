@@ -1,6 +1,5 @@
 /** Converts the records of formats 1 to 3 that hosts store. A record is signed, so it is converted only in memory. */
 import * as z from 'zod';
-import type { ClusterRecordProgress } from '../changes/cluster-record/cluster-record.ts';
 
 const knownSchema = z.object({
   formatVersion: z.literal([1, 2, 3]),
@@ -27,7 +26,7 @@ export function migrateClusterRecord(fields: Record<string, unknown>): Record<st
 }
 
 /** Releases up to 0.5.0 recorded no progress, so the last operation is all that is known. */
-function progressAfter({ kind, result }: z.infer<typeof knownSchema>['lastOperation']): ClusterRecordProgress {
+function progressAfter({ kind, result }: z.infer<typeof knownSchema>['lastOperation']) {
   const isComplete = result === 'succeeded' || NEEDED_NO_APPLY.has(kind);
   return { lifecycle: isComplete ? 'provisioned' : 'incomplete', unfinished: [], leftOut: [] };
 }

@@ -30,7 +30,7 @@ const SIDE_EVENTS: Readonly<Record<string, CauseName>> = { fullDisk: 'alarmRaise
 it.each(recordNames())('%s', (name) => {
   const { facts, truths, found: before } = readRecord(name);
   const findings = explainIncident(facts).causes;
-  const causes = findings.map(({ cause, nodeIds, explains = false }) => ({
+  const causes = findings.map(({ cause, nodeIds, explains }) => ({
     cause,
     nodeIds,
     explains,

@@ -263,7 +263,7 @@ const examples: Record<HealthConditionName, Example> = {
 };
 
 function recorded(sample: NodeSample) {
-  const { serving: report = quiet, memberSlot, believedLeader, leaderBallot } = sample;
+  const { serving: report, memberSlot, believedLeader, leaderBallot } = sample;
   return recordedSampleSchema.parse({
     atUnixMs: NOW,
     spanMs: 1000,

@@ -11,7 +11,7 @@ test.runIf(hasReleased() && hasChromium)('the console upgrades a cluster of 0.6.
   const server = new Synod(lightCommand, folder).start(['--json', 'serve']);
   const browser = await launchBrowser();
   onTestFinished(async () => void (await Promise.all([browser.close(), server.stop()])), 60_000);
-  const { url } = JSON.parse(String(await server.printed)) as { url: string };
+  const { url } = JSON.parse(((await server.printed) as [Buffer])[0].toString()) as { url: string };
   const { page, complaints } = await openConsole(browser, url, { colorScheme: 'dark', width: 1280, height: 800 });
   page.setDefaultTimeout(120_000);
 

@@ -131,7 +131,7 @@ export class AbsentOperator {
   }
 
   /** What she may have seen, and neither the record nor a running node can tell a new console. */
-  #seenOnlyByHer({ nodes, lifecycle, generationNumber = 1 }: ClusterView) {
+  #seenOnlyByHer({ nodes, lifecycle, generationNumber }: ClusterView) {
     const world = this.#world;
     const running = new Set(world.nodes.running().map(({ node }) => node.self.nodeId));
     const logins = new Set(world.names.map((name) => world.loginOf(name).address));

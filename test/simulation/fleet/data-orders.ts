@@ -76,7 +76,7 @@ async function previewRestore(
     refusals,
     remedies,
     outage: true,
-    loss: consent?.continues === false ? { upToGeneration: consent.generation, ...keeps(consent.source) } : undefined,
+    loss: consent.continues ? undefined : { upToGeneration: consent.generation, ...keeps(consent.source) },
     run: () => calls.restores.run({ clusterId, source, consent, ...confirmed }),
   };
 }

@@ -13,7 +13,7 @@ export interface Situation {
 }
 
 /** Those that the cluster's status shows. */
-export function remediesIn({ remedies, health, diagnoses = [], hasLostMajority }: ClusterView): Remedy[] {
+export function remediesIn({ remedies, health, diagnoses, hasLostMajority }: ClusterView): Remedy[] {
   const shown = [{ remedies }, health, ...diagnoses].flatMap((one) => one.remedies ?? []);
   return hasLostMajority ? [...shown, { kind: 'recoverCluster' }] : shown;
 }

@@ -30,9 +30,7 @@ async function createWithArchive(name: string, hosts: string): Promise<string> {
 const put = async (key: string) => (JSON.parse(await synod(`kv put ${key} paid`)) as { revision: number }).revision;
 
 async function restorableRevision(store: string): Promise<number> {
-  const { backups, periods = [] } = scheduledBackupsSchema.parse(
-    JSON.parse(await synod(`backup list --from ${store}`)),
-  );
+  const { backups, periods } = scheduledBackupsSchema.parse(JSON.parse(await synod(`backup list --from ${store}`)));
   return Math.max(...[...backups, ...periods.map(({ to }) => to)].map(({ revision }) => revision));
 }
 

@@ -56,7 +56,7 @@ export function UsersCard({
           </div>
           <RowMenu label={`Change the user ${user}`}>
             <MenuItem {...item({ kind: 'userRoles', user })}>Roles…</MenuItem>
-            {hasPassword !== false && <MenuItem {...item({ kind: 'userPassword', user })}>New password…</MenuItem>}
+            {hasPassword && <MenuItem {...item({ kind: 'userPassword', user })}>New password…</MenuItem>}
             <MenuItem needsEngine onClick={() => onCertificate(user)}>
               Issue a certificate…
             </MenuItem>

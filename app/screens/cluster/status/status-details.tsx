@@ -13,7 +13,7 @@ import { TextWithInlineCode } from '../../../ui/prose.tsx';
 /** `offersHealing` false: a drill needs the active faults. */
 export function ClusterStatusDetails({ cluster, offersHealing }: { cluster: ClusterView; offersHealing: boolean }) {
   const [open, setOpen] = useState(false);
-  const { headline, detail, points = [detail], remedies, overload } = useClusterHealth(cluster);
+  const { headline, points, remedies, overload } = useClusterHealth(cluster);
   const { diagnoses } = cluster;
   const advised = diagnoses.flatMap((one) => one.remedies ?? []);
   const forClients = remedies?.filter(

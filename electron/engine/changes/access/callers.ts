@@ -56,9 +56,7 @@ function judge(rules: AccessRules, client: Client, requests: readonly NotableReq
   const name = client.user ?? client.certificate;
   const user = name === null ? undefined : findUser(rules, name);
   if (user === undefined) {
-    const unless = rules.users.some(({ hasPassword }) => hasPassword !== false)
-      ? ', unless it logs in with a password'
-      : '';
+    const unless = rules.users.some(({ hasPassword }) => hasPassword) ? ', unless it logs in with a password' : '';
     const why =
       client.user === null ? `Its certificate names no user. It is refused${unless}.` : `There is no user ${name}.`;
     return { verdict: 'refused', reason: why };

@@ -52,9 +52,11 @@ it('finishes an interrupted restore instead of starting a node on the data that 
   const { cluster } = observedExample({ voters: 3 });
   const after = (hasServed: boolean) => {
     const beginnings = [{ kind: 'restore', beganAtUnixMs: NOW, hasServed } as const];
-    return stepsWith(stopped, { cluster: { ...cluster, lifecycle: 'incomplete', beginnings } });
+    const generation = { number: 1, startedAtUnixMs: NOW, nextMemberSlot: 4 };
+    const order = { command: { kind: 'undoRestore', generation: 1, revisionBump: 1 }, generation, fenced: [] } as const;
+    return stepsWith(stopped, { cluster: { ...cluster, lifecycle: 'incomplete', generation, beginnings, order } });
   };
-  expect([after(false), after(true)]).toEqual([['applyPlan'], ['startNode node-2']]);
+  expect([after(false), after(true)]).toEqual([['continueChange'], ['startNode node-2']]);
 });
 
 it('repairs nothing of a cluster that is half destroyed', () => {

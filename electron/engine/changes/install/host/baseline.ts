@@ -20,7 +20,7 @@ const captureSchema = z.object({
   lines: z.array(z.string()),
   folders: z.array(z.string()).optional(),
 });
-export type StoredHostBaseline = z.infer<typeof captureSchema>;
+type StoredHostBaseline = z.infer<typeof captureSchema>;
 
 export interface HostBaseline extends StoredHostBaseline {
   /** Data folders that `lines` contains. */

@@ -194,7 +194,10 @@ function afterBeginning(
       acknowledged: new Set<Value>([...world.acknowledged, `write of generation ${number}`]),
       founders: nodesAmong(sources),
       isClean: world.isClean && origin !== undefined,
-      story: [...world.story, `${origin ? 'a run' : '0.7.0'} reads [${namesOf(sources)}] and builds [${seedValues}]`],
+      story: [
+        ...world.story,
+        `${origin ? 'a run' : '0.7.0'} reads [${namesOf(sources)}] and builds [${seedValues.join()}]`,
+      ],
     };
   };
   const usual = begun(decision.origin, copiesOf(decision, number));
@@ -264,7 +267,7 @@ function explore(before: World, bounds: Bounds, tally: Tally): void {
 
 function describeDisk({ name, snapshot, entries, chosenUpTo }: Contents): string {
   const records = entries.map(({ slot, ballot, value }) => `${slot}: ${value ?? 'damaged'} under ${ballot}`);
-  return `${name} has the snapshot [${snapshot ?? ''}] and [${records.join(', ')}], chosen up to ${chosenUpTo}`;
+  return `${name} has the snapshot [${snapshot?.join() ?? ''}] and [${records.join(', ')}], chosen up to ${chosenUpTo}`;
 }
 
 describe('every small recovery keeps each acknowledged write that it reads, or names it as dropped', () => {
@@ -280,7 +283,7 @@ describe('every small recovery keeps each acknowledged write that it reads, or n
         lastServed: 1,
         founders: [1, 2, 3],
         isClean: true,
-        story: [`[${chosen}] is chosen`, ...disks.map(describeDisk)],
+        story: [`[${chosen.join()}] is chosen`, ...disks.map(describeDisk)],
       };
       explore(world, bounds, tally);
     }
