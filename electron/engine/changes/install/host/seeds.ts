@@ -124,8 +124,9 @@ export class SeedSnapshots {
     return join(this.#clustersDir, clusterId, 'recovery-inputs');
   }
 
-  discardInputs(clusterId: string): Promise<void> {
-    return rm(this.inputsDir(clusterId), { recursive: true, force: true });
+  async discardInputs(clusterId: string): Promise<void> {
+    const path = this.inputsDir(clusterId);
+    if (existsSync(path)) await rm(path, { recursive: true, force: true });
   }
 
   forget(clusterId: string): void {
