@@ -121,8 +121,7 @@ export function planApply(options: ClusterApplyOptions, facts: ClusterApplyFacts
     phase.readClusterRecordStep,
     { ...checkHostsStep(needs), rows: hostRows },
     refuseWipedHosts(before),
-    refuseRestOfDowngrade,
-    withOutage.check,
+    checkInstalledReleases(withOutage.check),
     ...(facts.isNew ? [] : [checkSettings]),
     ...(agreed === null ? [] : [phase.refuseStalePlan(agreed)]),
     ...(follows ? [phase.skipStoppedNodes] : []),
@@ -170,18 +169,17 @@ export function planApply(options: ClusterApplyOptions, facts: ClusterApplyFacts
   };
 }
 
-/**
- * Checks the releases installed on the hosts, because after an unfinished downgrade only they show that some nodes
- * still have the later release.
- */
-const refuseRestOfDowngrade: RolloutStep = {
-  title: 'Refuse a downgrade that was not confirmed',
+/** After an unfinished upgrade or downgrade, only the hosts show that some nodes still have the other release. */
+const checkInstalledReleases = (checkUpgrade: (rollout: Rollout) => Promise<void>): RolloutStep => ({
+  title: 'Refuse a downgrade or an outage that was not confirmed',
   risk: 'none',
-  run({ cluster, hosts, acceptDowngrade }) {
+  run(rollout) {
+    const { cluster, hosts, acceptDowngrade } = rollout;
     const installed = hosts.map(({ inspected }) => inspected.release);
     refuseDowngrade(cluster.name, downgradeTo(cluster.releaseVersion, installed), acceptDowngrade);
+    return checkUpgrade(rollout);
   },
-};
+});
 
 const UPGRADE_LINES: ApplyPreviewLines = {
   install: ['upload the programs while the nodes run', 'stop all nodes', 'update the files on all hosts in parallel'],

@@ -19,21 +19,18 @@ export function upgradeRefusal(need: UpgradeNeed | null | undefined, isAccepted:
 export function outageUpgradeSteps(before: StoredCluster, isAccepted: boolean) {
   let need: UpgradeNeed | null = null;
   const applies = () => need !== null;
-  const check: RolloutStep = {
-    title: 'Refuse an upgrade whose outage was not accepted',
-    risk: 'none',
-    async run(rollout) {
-      need = upgradeNeedOnHosts(
-        rollout.deps,
-        before,
-        rollout.hosts.map(({ inspected }) => inspected),
-      );
-      const refusal = upgradeRefusal(need, isAccepted);
-      if (refusal !== null) throw refusal;
-      if (need === null || rollout.away.length === 0) return;
-      [rollout.hosts, rollout.away] = [[...rollout.hosts, ...rollout.away], []];
-      await checkHostsStep('all').run(rollout);
-    },
+  /** Decides whether the steps apply. */
+  const check = async (rollout: Rollout) => {
+    need = upgradeNeedOnHosts(
+      rollout.deps,
+      before,
+      rollout.hosts.map(({ inspected }) => inspected),
+    );
+    const refusal = upgradeRefusal(need, isAccepted);
+    if (refusal !== null) throw refusal;
+    if (need === null || rollout.away.length === 0) return;
+    [rollout.hosts, rollout.away] = [[...rollout.hosts, ...rollout.away], []];
+    await checkHostsStep('all').run(rollout);
   };
   const upload: RolloutStep = {
     title: 'Upload the programs while the nodes run',
