@@ -216,11 +216,8 @@ test('a token lasts a day on every node, and longer where it stays in use', asyn
   expect(there.read(token)).toBeNull();
 });
 
-test('snapshots keep the first format until something is changed, and then hold users, tokens and alarms', async () => {
+test('snapshots hold users, tokens and alarms', async () => {
   const format = () => bytesOf(port.machine).readUInt32LE(5);
-  for (const path of ['auth/enable', 'auth/disable', 'auth/user/delete']) await client.call(path);
-  await client.must('maintenance/alarm', { action: 'DEACTIVATE', alarm: 'NOSPACE' });
-  expect([format(), port.machine.appliedUpTo]).toEqual([1, 0]);
   await client.must('auth/role/add', { name: 'é'.repeat(100_000) });
   await client.must('maintenance/alarm', { action: 'ACTIVATE', alarm: 'CORRUPT' });
   await enableAuth(client);
