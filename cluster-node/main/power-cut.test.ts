@@ -126,7 +126,8 @@ test('a change to the list of alerts survives', async () => {
     told: {},
   };
   const self: NamedMember = { memberSlot: 1, nodeId: 'n-test0001', name: 'one', address: '127.0.0.1', role: 'voter' };
-  const glance: Partial<BriefNodeSample> = { believedLeader: 1, peers: [], activeAlarms: [], faults: [] };
+  const nothing = { peers: [], activeAlarms: [], faults: [], longSilent: [], host: { findings: [] }, certificates: {} };
+  const glance = { ...nothing, believedLeader: 1 };
   await expectDurable(temporaryDisk(), (root) => {
     const data = {
       cluster: { clusterId: 'c-test0001', name: 'test' },
@@ -135,7 +136,7 @@ test('a change to the list of alerts survives', async () => {
       keptPath: join(root, 'alerts'),
     };
     const thread = new AlertThread(data, JSON.stringify([expired]), () => undefined);
-    thread.take({ kind: 'look', glance: glance as BriefNodeSample, members: [self] });
+    thread.take({ kind: 'look', glance: glance as unknown as BriefNodeSample, members: [self] });
     return thread.keep();
   });
 });

@@ -50,9 +50,9 @@ it.each([
   ['a node that is still down', { explains: false, remedies: [{ kind: 'startNode', node: 'node-2' }] }],
   ['a further cause', {}],
 ])('advises on %s only if the main cause has no next step', (_, more) => {
-  const other = { cause: 'nodeStopped', nodeIds: ['n-2'], nextStep: 'Start node-2.', ...more };
+  const other = { cause: 'nodeStopped', nodeIds: ['n-2'], explains: true, nextStep: 'Start node-2.', ...more };
   const stepsWith = (nextStep?: string) => {
-    const causes = [{ cause: 'failover', nodeIds: ['n-1'], nextStep }, other];
+    const causes = [{ cause: 'failover', nodeIds: ['n-1'], explains: true, nextStep }, other];
     return mainAdviceIn({ causes } as unknown as IncidentExplanation).map((one) => one.nextStep);
   };
   expect(stepsWith()).toEqual(['Start node-2.']);

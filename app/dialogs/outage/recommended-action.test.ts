@@ -5,7 +5,7 @@ import { recommendedActionFor, recommendedActionInDrill } from './recommended-ac
 
 function buttonsFor(remedies: readonly Remedy[], also: object = {}): string[] {
   const nodes = [1, 2, 3].map((slot) => ({ nodeId: `n-${slot}`, name: `node-${slot}` }));
-  const cluster = { nodes, faults: [], health: {}, wayOut: { nextStep: '', remedies }, ...also };
+  const cluster = { nodes, faults: [], health: {}, diagnoses: [], wayOut: { nextStep: '', remedies }, ...also };
   return recommendedActionFor(cluster as unknown as ClusterView).actions.map(({ label }) => label);
 }
 

@@ -17,6 +17,7 @@ const cluster = {
   generationNumber: 1,
   nodes: [voter],
   leaving: [],
+  backups: { settings: {} },
   quorum: { voters: 1, size: 1 },
 };
 const preview = { title: 'Change', runs: ['Stop the nodes.'], warnings: [], refusals: [] };

@@ -23,7 +23,8 @@ test.for([
     return undefined;
   });
   const [, revoke] = revokeClientLeasesMethod(port);
-  const request = Buffer.from(JSON.stringify({ by: 'batch', grantedUpTo, total, unattributed }));
+  const previewed = { generation: port.generation, attachedUpTo: port.machine.revision };
+  const request = Buffer.from(JSON.stringify({ by: 'batch', grantedUpTo, total, unattributed, ...previewed }));
   await revoke(request, { caller, counted: {}, timeoutMs: 1000 } as unknown as GrpcCall);
   expect(port.machine.leases.size).toBe(LEASES - revoked);
   expect(visit).toHaveBeenCalledTimes(visits);

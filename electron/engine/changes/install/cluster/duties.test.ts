@@ -27,6 +27,7 @@ async function deliver(change: Record<number, Change>, errors: Record<number, Fa
   const deps = {
     nodes: new ScriptedCluster({ voters: 3, change }),
     port: { run },
+    store: { listMembersOnHost: () => [], getHost: () => null },
     hosts: { get: () => ({ facts: { home: '/home/synod' } }) },
     agents: { attach() {}, listen: () => () => {}, stateOf: () => ({ kind: 'ready' }) },
   };
