@@ -17,7 +17,8 @@ function firstField(popup: HTMLElement | null): HTMLElement | undefined {
 function awaitField(popup: HTMLElement): void {
   const observer = new MutationObserver(() => {
     const field = firstField(popup);
-    field?.focus();
+    // The preview above the field must stay in sight.
+    field?.focus({ preventScroll: true });
     if (field) observer.disconnect();
   });
   observer.observe(popup, { childList: true, subtree: true });

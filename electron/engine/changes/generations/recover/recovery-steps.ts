@@ -3,7 +3,7 @@
  * that, running it again does what is left.
  */
 import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { SalvagedSnapshot } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { pluralize, formatBytes, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { DEFAULT_REVISION_BUMP } from '../../../../contract/changes/backup.ts';
@@ -226,12 +226,18 @@ async function readAgain(
 async function buildSeed(work: ClusterStepContext, { plan }: SurvivingData): Promise<SalvagedSnapshot> {
   const { deps, cluster, run, log } = work;
   const inputs = join(deps.seeds.inputsDir(cluster.clusterId), String(deps.clock()));
+  const usesCopy = [...plan.takes.keys()].some(({ source }) => 'copy' in source);
   const { salvaged } = await run.step(BUILD, async (report) => {
     const made = await writeSalvagedSnapshot(
       deps,
       { plan, to: nextSeedPath(work), keepInputs: (folder) => keepInputs(plan, folder, inputs) },
       { signal: run.signal, log, report },
-    );
+    ).catch((cause: unknown) => {
+      const failure = failureOf(cause);
+      if (failure.kind !== 'notSalvaged' || !usesCopy) throw cause;
+      const nextStep = `If a file in ${dirname(inputs)} is damaged, move that directory away and run this again. ${failure.nextStep}`;
+      throw new FailureError({ ...failure, nextStep }, { cause });
+    });
     return { state: 'succeeded', detail: `up to slot ${made.slot}, ${formatBytes(made.bytes)}`, salvaged: made };
   });
   return salvaged;
