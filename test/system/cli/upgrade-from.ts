@@ -104,7 +104,7 @@ export async function upgradeFrom(version: Version, extra: Extra = {}): Promise<
   writeFileSync(join(folder, 'short.yaml'), 'name: short\nsteps:\n - wait: 100 ms\n');
   const readAll = async (call: Call, lines: readonly string[]) => {
     const results: Record<string, object> = {};
-    for (const line of hasFiles ? lines : []) results[line] = await call(filledIn(line, values));
+    for (const line of hasFiles ? lines : []) results[line] = withoutRecordingOff(await call(filledIn(line, values)));
     return results;
   };
 
@@ -128,11 +128,12 @@ export async function upgradeFrom(version: Version, extra: Extra = {}): Promise<
   });
   expect(JSON.stringify(before.data)).toContain(btoa(VALUE));
 
+  const upgradedAtUnixMs = Date.now();
   await withConsole(lightCommand, folder, async (call) => {
     expect(existsSync(join(folder, 'state/before-upgrade/fleet.db'))).toBe(needsOutage);
     expect(await readAll(call, READS)).toMatchObject(before.reads);
     expect(JSON.stringify(await call('audit'))).toContain('config/limits');
-    if (needsOutage) await expectOnlyUpgradeOffered(call, 'shop');
+    if (needsOutage) await expectOnlyUpgradeOffered(call, 'shop', upgradedAtUnixMs);
     else expect(await readAll(call, CLUSTER_READS)).toMatchObject(before.clusterReads);
 
     const applied = await call(`cluster apply shop ${needsOutage ? '--accept-outage' : '--yes'}`);
@@ -164,8 +165,14 @@ export async function upgradeFrom(version: Version, extra: Extra = {}): Promise<
   });
 }
 
-/** The status names the upgrade, and other commands are refused with it. */
-export async function expectOnlyUpgradeOffered(call: Call, cluster: string): Promise<void> {
+/** `cluster file` now also writes this setting when it is off, and some releases left it out. */
+function withoutRecordingOff(result: { text?: unknown }): object {
+  const { text } = result;
+  return typeof text === 'string' ? { ...result, text: text.replace('  record-changes: "off"\n', '') } : result;
+}
+
+/** The status names the upgrade, and other commands are refused with it. `sinceUnixMs`: when the old console ended. */
+export async function expectOnlyUpgradeOffered(call: Call, cluster: string, sinceUnixMs = 0): Promise<void> {
   const remedies = [{ kind: 'upgradeCluster', cluster }];
   expect(await call(`status ${cluster} --exit-code`, 5)).toMatchObject({
     clusters: [{ health: { headline: 'Needs an upgrade.' }, diagnoses: [], wayOut: { remedies } }],
@@ -175,7 +182,8 @@ export async function expectOnlyUpgradeOffered(call: Call, cluster: string): Pro
   expect(await call(`cluster apply ${cluster} --yes`, 3)).toMatchObject({
     error: { message: expect.stringMatching(/writes.* stop.*0\.7\.0/), remedies },
   });
-  expect(await call('incident list')).toMatchObject({ incidents: [] });
+  const { incidents } = (await call('incident list')) as { incidents: { seenAtUnixMs: number }[] };
+  expect(incidents.filter(({ seenAtUnixMs }) => seenAtUnixMs >= sinceUnixMs)).toEqual([]);
 }
 
 type Etcdctl = (words: string) => Promise<string>;
