@@ -9,6 +9,7 @@ import {
 import type { SalvageSurvey } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
 import { newestServedGeneration } from '../../../monitoring/status/generations.ts';
+import { isSilentMember, type MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
 import { readBackup } from '../../backup/backup-file.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
@@ -71,14 +72,18 @@ export async function findSurvivingData(
   const since = newestServedGeneration(cluster, []);
   const nodes = await search(options.asks, since);
   const answered = new Set(nodes.filter(({ trouble }) => trouble?.kind !== 'away').map(({ member }) => member.nodeId));
-  const isHeard = ({ members }: ClusterStatus) => members.every(({ nodeId, fresh }) => fresh || !answered.has(nodeId));
-  const status = await awaitHostReports(deps.nodes, { ...cluster, signal: options.signal }, isHeard);
+  const status = await awaitHostReports(deps.nodes, { ...cluster, signal: options.signal }, ({ members }) =>
+    members.every((one) => !answered.has(one.nodeId) || isMemoryKnown(one)),
+  );
   const found = await withDecision(deps, { cluster, status, nodes }, options);
   if (!found.losesAll || since === 1) return found;
   const again = await search(({ nodeId }) => answered.has(nodeId), 1);
   const all = nodes.map((node, at) => (answered.has(node.member.nodeId) ? (again[at] ?? node) : node));
   return withDecision(deps, { cluster, status, nodes: all }, options);
 }
+
+/** A busy node can miss a sample. If it then counted as stopped, data that only its memory has would be lost. */
+export const isMemoryKnown = (member: MemberStatus) => member.fresh && !isSilentMember(member);
 
 /** The time at which another console began a later generation and fenced these disks. null: no such generation is known. */
 export function rivalGenerationSince({ cluster, nodes }: Pick<SurvivingData, 'cluster' | 'nodes'>): number | null {
