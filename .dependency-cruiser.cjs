@@ -28,36 +28,31 @@ function strictOrder(name, root, folders) {
   return [...rules, complete];
 }
 
-const engineOrder = ['drills', 'incidents', 'changes', 'monitoring', 'hosts', 'state'];
+const engineOrder = ['drills', 'incidents', 'keys', 'changes', 'backups', 'monitoring', 'hosts', 'state'];
 
 /** The order within each part of the engine, and within its folders that have several of their own. */
 const ordersWithin = {
   drills: ['what-if', 'library', 'run', 'report', 'application', 'probe', 'file', 'checker'],
   incidents: ['bundles', 'tracking', 'causes'],
+  keys: ['users', 'kv'],
   changes: [
     'cluster-file',
-    'alerts',
-    'maintenance',
-    'preflight',
-    'access',
-    'kv',
-    'trial',
-    'host-address',
+    'hosts',
     'clusters',
     'members',
     'generations',
     'certificates',
     'install/cluster',
-    'adoption',
-    'cluster-record',
+    'sharing/adoption',
+    'sharing/record',
     'install/host',
     'install/plan',
-    'backup',
     'actions',
     'runner',
   ],
+  'changes/hosts': ['maintenance', 'checks', 'lab', 'address'],
   'changes/generations': ['restore', 'recover', 'steps', 'data-folders'],
-  'changes/preflight': ['pure', 'probes'],
+  'changes/hosts/checks': ['pure', 'probes'],
   monitoring: ['clients', 'recordings', 'journal', 'acceptors', 'health', 'live', 'faults', 'telemetry', 'status'],
   'monitoring/telemetry': ['store', 'prometheus', 'rings'],
   hosts: ['terminals', 'inventory', 'port', 'registry', 'agents', 'lab', 'etcd', 'ssh'],
@@ -190,12 +185,12 @@ module.exports = {
     forbid(
       'claims-come-from-changes',
       { path: '^electron/', pathNot: '/changes/clusters/clusters\\.ts$' },
-      { path: '/changes/cluster-record/claim\\.ts$', dependencyTypesNot: ['type-only'] },
+      { path: '/changes/sharing/record/claim\\.ts$', dependencyTypesNot: ['type-only'] },
       'Only the runner gets a claim: so there is a lock, an entry in the audit, and an end on record.',
     ),
     forbid(
       'changes-use-the-port',
-      { path: '^electron/engine/changes/(?!preflight/)', pathNot: tests },
+      { path: '^electron/engine/(keys|backups|changes)/(?!hosts/checks/)', pathNot: tests },
       { path: '^electron/engine/hosts/ssh/(elevation|connection|command-run|pool)\\.ts$' },
       'A change reaches hosts only through `HostAccess`, so the simulated fleet can run it.',
     ),

@@ -3,7 +3,7 @@
  * with these schemas.
  */
 import { consoleCalls } from './about.ts';
-import { accessCalls } from './changes/access.ts';
+import { accessCalls } from './keys/users.ts';
 import { actionCalls } from './changes/actions.ts';
 import { alertCalls } from './changes/alerts.ts';
 import { auditCalls } from './state/audit.ts';
@@ -12,7 +12,7 @@ import { bundleCalls } from './incidents/bundle.ts';
 import { caCalls } from './changes/cas.ts';
 import { incidentCauseCalls } from './incidents/causes.ts';
 import { clientUsageCalls } from './monitoring/clients.ts';
-import { keyChangeListCalls } from './changes/kv/change-list.ts';
+import { keyChangeListCalls } from './keys/change-list.ts';
 import { clusterFileCalls } from './changes/cluster-files.ts';
 import { clusterCalls } from './changes/clusters.ts';
 import { drillCalls } from './drills/drills.ts';
@@ -25,13 +25,13 @@ import { hostCalls } from './hosts/hosts.ts';
 import { incidentCalls } from './incidents/incidents.ts';
 import { inventoryCalls } from './hosts/inventory.ts';
 import { journalCalls, nodeLogCalls } from './monitoring/journal.ts';
-import { keyImportExportCalls } from './changes/kv/key-file.ts';
-import { keyHistoryCalls } from './changes/kv/key-history.ts';
-import { keySearchCalls } from './changes/kv/key-search.ts';
-import { keyUndoCalls } from './changes/kv/key-undo.ts';
-import { kvCalls } from './changes/kv/kv.ts';
+import { keyImportExportCalls } from './keys/key-file.ts';
+import { keyHistoryCalls } from './keys/key-history.ts';
+import { keySearchCalls } from './keys/key-search.ts';
+import { keyUndoCalls } from './keys/key-undo.ts';
+import { kvCalls } from './keys/kv.ts';
 import { labCalls } from './changes/lab.ts';
-import { leaseCalls } from './changes/kv/leases.ts';
+import { leaseCalls } from './keys/leases.ts';
 import { maintenanceCalls } from './changes/maintenance.ts';
 import { operationCalls } from './state/operations.ts';
 import { plannedStepsCalls } from './changes/planned-steps.ts';

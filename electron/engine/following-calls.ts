@@ -4,7 +4,7 @@
  */
 import { os } from '@orpc/server';
 import * as z from 'zod';
-import type { ClusterRecordSyncer } from './changes/adoption/follower.ts';
+import type { ClusterRecordSyncer } from './changes/sharing/adoption/follower.ts';
 import { FailureError } from './state/failures/failure.ts';
 import type { FleetStore } from './state/store/store.ts';
 

@@ -4,7 +4,7 @@ import { type ConsoleInfo, consoleCalls } from '../contract/about.ts';
 import { toJsonDiffs } from '../contract/basics/json-diff.ts';
 import { type Contract, contract } from '../contract/contract.ts';
 import { fleetCalls } from '../contract/fleet.ts';
-import type { ClusterRecordSyncer } from './changes/adoption/follower.ts';
+import type { ClusterRecordSyncer } from './changes/sharing/adoption/follower.ts';
 import type { withClusterRecordSync } from './following-calls.ts';
 import type { LiveFleet } from './live-fleet.ts';
 import { failureMiddleware } from './state/failures/failed-calls.ts';

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { formatLeaseId, leaseIdSchema } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { MAX_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { formatBytes } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { KeyValuePair } from '../contract/changes/kv/key-file.ts';
+import type { KeyValuePair } from '../contract/keys/key-file.ts';
 import { keyBytes, keyText } from '../contract/basics/key-text.ts';
 import { base64OfBytes, bytesOfBase64 } from './value-text.ts';
 

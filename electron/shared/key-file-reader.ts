@@ -1,7 +1,7 @@
 /** Reads and validates a file of keys from Synod, etcdctl or Consul as a stream. */
 import { MAX_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { formatDistinctByteSizes } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { KeyValuePair } from '../contract/changes/kv/key-file.ts';
+import type { KeyValuePair } from '../contract/keys/key-file.ts';
 import { decodeTextChunks, encodingProblem, type FileSource } from '../contract/basics/text-file.ts';
 import { JsonError, JsonReader } from './json-reader.ts';
 import { keyEntryFormats, keyPairOf } from './key-file-entries.ts';

@@ -14,7 +14,7 @@ import {
   MAX_IMPORT_BATCH_KEYS,
   type KeyValuePair,
   type KeyImportCounts,
-} from '../contract/changes/kv/key-file.ts';
+} from '../contract/keys/key-file.ts';
 import { hash53, KEY_FILE_FORMAT, KeyFileError, readKeyFilePairs, type ValidatedKeyFile } from './key-file-reader.ts';
 import { bytesOfBase64, decodeIfText } from './value-text.ts';
 

@@ -1,7 +1,7 @@
 /** The columns of the tables that both the console and the command line show. */
 import { formatBytes } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { ListedCertificate } from '../contract/changes/access.ts';
-import { certificateLabel, certificateStateLabels } from '../contract/changes/access-words.ts';
+import type { ListedCertificate } from '../contract/keys/users.ts';
+import { certificateLabel, certificateStateLabels } from '../contract/keys/user-words.ts';
 import type { ClusterAdoption } from '../contract/changes/adoption.ts';
 import { type AuditEntry, auditResultOf } from '../contract/state/audit.ts';
 import { describeAuthor } from '../contract/model/authors.ts';
@@ -11,7 +11,7 @@ import {
   expectationLabel,
   expectationTitle,
 } from '../contract/drills/drills.ts';
-import type { KeySize, KeySizes } from '../contract/changes/kv/key-search.ts';
+import type { KeySize, KeySizes } from '../contract/keys/key-search.ts';
 import type { RecoveredNode } from '../contract/changes/recovery.ts';
 import type { TableColumns } from '../contract/basics/table-columns.ts';
 

@@ -9,11 +9,11 @@
 import { parseArgs } from 'node:util';
 import { DEFAULT_MAX_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import type { KeyChangeFilter } from '../../cluster-node/shared/contract/clients/key-changes.ts';
-import { runKeyUndo } from '../../electron/contract/changes/kv/key-undo.ts';
-import { writeActivityOf, fetchKeyChangeList } from '../../electron/engine/changes/kv/change-list.ts';
-import type { KvDeps } from '../../electron/engine/changes/kv/nodes-to-ask.ts';
-import { previewKeyUndo } from '../../electron/engine/changes/kv/undo-preview.ts';
-import { runKeyUndoStep } from '../../electron/engine/changes/kv/undo-step.ts';
+import { runKeyUndo } from '../../electron/contract/keys/key-undo.ts';
+import { writeActivityOf, fetchKeyChangeList } from '../../electron/engine/keys/kv/change-list.ts';
+import type { KvDeps } from '../../electron/engine/keys/kv/nodes-to-ask.ts';
+import { previewKeyUndo } from '../../electron/engine/keys/kv/undo-preview.ts';
+import { runKeyUndoStep } from '../../electron/engine/keys/kv/undo-step.ts';
 import { EtcdClient, rangeOfPrefix } from '../../electron/engine/hosts/etcd/client.ts';
 import { depsAt } from '../fixtures/fake-engine/keys.ts';
 import { leaderOf, startSynodCluster } from './node/clusters.ts';

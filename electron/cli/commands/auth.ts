@@ -7,8 +7,8 @@ import {
   passwordProblem,
   accessRights,
   type KeyScope,
-} from '../../contract/changes/access.ts';
-import { loginMethodLabel, describePermission, callerVerdictLabels } from '../../contract/changes/access-words.ts';
+} from '../../contract/keys/users.ts';
+import { loginMethodLabel, describePermission, callerVerdictLabels } from '../../contract/keys/user-words.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues } from '../parsing/command.ts';
 import { confirmPreview } from '../running/consent.ts';

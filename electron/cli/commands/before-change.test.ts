@@ -1,7 +1,7 @@
 /** What a person at a terminal sees before a change runs, and what is left on the screen afterwards. */
 import { tmpdir } from 'node:os';
 import { afterEach, expect, it, vi } from 'vitest';
-import { askNodes } from '../../engine/changes/kv/ask-nodes.ts';
+import { askNodes } from '../../engine/keys/kv/ask-nodes.ts';
 import { EtcdCallError } from '../../engine/hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../engine/hosts/etcd/client.ts';
 import type { MemberRoute } from '../../engine/hosts/registry/client-routes.ts';

@@ -1,9 +1,9 @@
 /** What the commands for keys, leases, users and roles have in common. */
 import type { RevisionStamp } from '../../../cluster-node/shared/contract/clients/stamp.ts';
 import { upperFirst } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { stampAuthorText, NOT_RECORDED_LABEL, stampReasonText } from '../../contract/changes/kv/change-list.ts';
+import { stampAuthorText, NOT_RECORDED_LABEL, stampReasonText } from '../../contract/keys/change-list.ts';
 import { keyBytes } from '../../contract/basics/key-text.ts';
-import type { ArchiveAccess, MissingHistory } from '../../contract/changes/kv/kv.ts';
+import type { ArchiveAccess, MissingHistory } from '../../contract/keys/kv.ts';
 import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatZonedTime } from '../../shared/times.ts';

@@ -16,7 +16,7 @@ import {
   describePutsAndDeletes,
   formatKeyCount,
   NO_MATCHING_CHANGES_MESSAGE,
-} from '../../contract/changes/kv/change-list.ts';
+} from '../../contract/keys/change-list.ts';
 import {
   skippedKeyCount,
   describeSkippedKeys,
@@ -25,8 +25,8 @@ import {
   type KeyUndoPreview,
   type KeyUndoProgress,
   type KeyUndoPreviewRequest,
-} from '../../contract/changes/kv/key-undo.ts';
-import type { ArchiveAccess } from '../../contract/changes/kv/kv.ts';
+} from '../../contract/keys/key-undo.ts';
+import type { ArchiveAccess } from '../../contract/keys/kv.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatZonedTime, isRelativeTime } from '../../shared/times.ts';
 import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../printing/rerun-command.ts';

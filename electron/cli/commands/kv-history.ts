@@ -6,7 +6,7 @@ import {
   keyRestoreLeaseWarnings,
   type ValueDiff,
   describeEmptyDiff,
-} from '../../contract/changes/kv/key-history.ts';
+} from '../../contract/keys/key-history.ts';
 import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatRerunCommand } from '../printing/rerun-command.ts';

@@ -1,8 +1,8 @@
 /** Reads and changes keys. An existing key is changed or deleted only at the revision that the person has seen. */
 import { MAX_REQUEST_BYTES } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { KeySearchResult } from '../../contract/changes/kv/key-search.ts';
-import { MAX_STORED_VALUE_BYTES } from '../../contract/changes/kv/kv.ts';
+import type { KeySearchResult } from '../../contract/keys/key-search.ts';
+import { MAX_STORED_VALUE_BYTES } from '../../contract/keys/kv.ts';
 import { keySizeColumns, keySizeRows } from '../../shared/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatRerunCommand, formatSynodCommand } from '../printing/rerun-command.ts';

@@ -7,8 +7,8 @@ import {
   MAX_LISTED_LOCK_WAITERS,
 } from '../../../cluster-node/shared/contract/clients/inspection.ts';
 import { pluralize, formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { runLeaseRevocation } from '../../contract/changes/kv/client-leases.ts';
-import { grantorText, MAX_LEASE_ROWS } from '../../contract/changes/kv/leases.ts';
+import { runLeaseRevocation } from '../../contract/keys/client-leases.ts';
+import { grantorText, MAX_LEASE_ROWS } from '../../contract/keys/leases.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatRerunCommand } from '../printing/rerun-command.ts';
 import { runBatches, withBatchProgress } from '../running/batches.ts';

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { clientEndpointOf } from '../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { labResidueScope } from '../../engine/changes/trial/lab-scope.ts';
+import { labResidueScope } from '../../engine/changes/hosts/lab/lab-scope.ts';
 import { labDown } from '../../engine/hosts/lab/lab.ts';
 import { labRootFor } from '../../engine/hosts/lab/lab-place.ts';
 import { type LabResidueScope, settledLabResidue } from '../../engine/hosts/lab/residue.ts';

@@ -17,11 +17,11 @@ import { FailureError } from '../state/failures/failure.ts';
 import { remediesOf, adviceText } from '../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../state/store/records.ts';
 import { type ActionContext, beginAction, availableActionsOf, previewAction } from './actions/actions.ts';
-import { alertSettingsChange } from './alerts/changes.ts';
-import { readBackup } from './backup/backup-file.ts';
-import { type BackupDeps, beginBackup, listTakenBackups } from './backup/backups.ts';
-import { browseFolder } from './backup/browse-folder.ts';
-import type { FetchedBackups } from './backup/fetched.ts';
+import { alertSettingsChange } from './clusters/alerts/changes.ts';
+import { readBackup } from '../backups/backup-file.ts';
+import { type BackupDeps, beginBackup, listTakenBackups } from '../backups/backups.ts';
+import { browseFolder } from '../backups/browse-folder.ts';
+import type { FetchedBackups } from '../backups/fetched.ts';
 import {
   mergeBackupListings,
   listBackupsAt,
@@ -29,8 +29,8 @@ import {
   backupLocationsOf,
   type ScheduledBackupDeps,
   withArchivedSegments,
-} from './backup/scheduled.ts';
-import { testBackup } from './backup/test-backup.ts';
+} from '../backups/scheduled.ts';
+import { testBackup } from '../backups/test-backup.ts';
 import { certificateRotationChange } from './certificates/rotation.ts';
 import { applyClusterFileChange } from './cluster-file/apply-file.ts';
 import { addClusterFileHosts, resolveClusterFileHosts } from './cluster-file/file-hosts.ts';
@@ -40,14 +40,14 @@ import { readClusterFile } from './cluster-file/read-file.ts';
 import { exportClusterFile } from './cluster-file/write-file.ts';
 import { backupSettingsChange } from './clusters/backup-settings.ts';
 import { beginRestoreAsNew } from './clusters/cluster-calls.ts';
-import { beginHostChange, type HostChangeDeps, previewHostChange } from './host-address/host-change.ts';
+import { beginHostChange, type HostChangeDeps, previewHostChange } from './hosts/address/host-change.ts';
 import { rollingRestartChange } from './install/cluster/restart.ts';
 import type { ProvisioningDeps } from './install/cluster/rollout.ts';
-import { endMaintenance, enterMaintenance, type MaintenanceDeps } from './maintenance/maintenance.ts';
-import { type RebootDeps, rebootChange } from './maintenance/reboot.ts';
-import { type RebootTargetDeps, SshRebootTarget } from './maintenance/reboot-host.ts';
-import { beginHostFix } from './preflight/fix.ts';
-import { singleHostPreflight, runPreflight } from './preflight/preflight.ts';
+import { endMaintenance, enterMaintenance, type MaintenanceDeps } from './hosts/maintenance/maintenance.ts';
+import { type RebootDeps, rebootChange } from './hosts/maintenance/reboot.ts';
+import { type RebootTargetDeps, SshRebootTarget } from './hosts/maintenance/reboot-host.ts';
+import { beginHostFix } from './hosts/checks/fix.ts';
+import { singleHostPreflight, runPreflight } from './hosts/checks/preflight.ts';
 import { recoveryPreviewOf, recoveryChange } from './generations/recover/recovery.ts';
 import { deleteOldGenerationsChange } from './generations/restore/delete-set-aside.ts';
 import { saveOldGeneration } from './generations/restore/save-set-aside.ts';
@@ -55,8 +55,8 @@ import { planChange, previewOfPlan } from './runner/admission.ts';
 import type { Change } from './runner/change.ts';
 import { refuseIfConflicting } from './runner/conflicts.ts';
 import { beginChange } from './runner/runner.ts';
-import { beginLabDown, beginLabUp, beginTrialCluster, type LabDeps, viewLab } from './trial/lab-fleet.ts';
-import { generateTrialLoad } from './trial/lab-load.ts';
+import { beginLabDown, beginLabUp, beginTrialCluster, type LabDeps, viewLab } from './hosts/lab/lab-fleet.ts';
+import { generateTrialLoad } from './hosts/lab/lab-load.ts';
 
 const REBOOT_POLL_MS = 1000;
 

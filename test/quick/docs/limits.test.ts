@@ -8,7 +8,7 @@ import { MAX_HTTP2_STREAMS } from '../../../cluster-node/server/api/transport/ht
 import { MAX_MEMBER_SLOT } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { clusterSettingsSchema, MAX_TLS_SANS } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { passphraseSchema } from '../../../electron/contract/changes/adoption.ts';
-import { keySchema } from '../../../electron/contract/changes/kv/kv.ts';
+import { keySchema } from '../../../electron/contract/keys/kv.ts';
 import { MAX_SIMULATED_NODES } from '../../../electron/contract/drills/drills.ts';
 import {
   MAX_BUNDLE_PERIOD_MS,

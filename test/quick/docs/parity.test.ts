@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { faultKinds } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { accessChangeSchema } from '../../../electron/contract/changes/access.ts';
+import { accessChangeSchema } from '../../../electron/contract/keys/users.ts';
 import { actionSchema } from '../../../electron/contract/changes/actions.ts';
 import { contract } from '../../../electron/contract/contract.ts';
 import { actionKinds } from '../../../electron/engine/changes/actions/registry.ts';

@@ -1,7 +1,7 @@
 /** Lines of a host's `audit.jsonl` from 0.6.0. A console skips a line that it cannot parse or verify, in silence. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { createSignatureVerifier } from '../../../electron/engine/changes/cluster-record/signature.ts';
+import { createSignatureVerifier } from '../../../electron/engine/changes/sharing/record/signature.ts';
 import { clusterAuditEntrySchema } from '../../../electron/engine/state/audit/pure/shared-entry.ts';
 
 const stored = (name: string) =>

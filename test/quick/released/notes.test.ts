@@ -31,7 +31,7 @@ import { readFirstStartRecord } from '../../../cluster-node/storage/first-start.
 import { parsePeerDisks, parseQuarantine } from '../../../cluster-node/storage/notes.ts';
 import { checkDataNotSuperseded, SupersededError } from '../../../cluster-node/storage/superseded.ts';
 import { readDowntimeFault } from '../../../cluster-node/programs/supervisor/downtime-note.ts';
-import { parseOperationLockOwner } from '../../../electron/engine/changes/cluster-record/lock-file.ts';
+import { parseOperationLockOwner } from '../../../electron/engine/changes/sharing/record/lock-file.ts';
 
 const AT = 1_798_442_248_377;
 const folder = mkdtempSync(join(tmpdir(), 'sy-notes-'));

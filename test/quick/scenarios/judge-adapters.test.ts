@@ -21,7 +21,7 @@ import {
   healthConditions,
   judgeHealth,
 } from '../../../cluster-node/shared/judgement/judge.ts';
-import { sendsAlert } from '../../../electron/engine/changes/alerts/rules.ts';
+import { sendsAlert } from '../../../electron/engine/changes/clusters/alerts/rules.ts';
 import { node as recordingOf } from '../../../electron/engine/incidents/causes/records-under-test.ts';
 import type { ReplayedNodeState } from '../../../electron/engine/incidents/tracking/pure/node-player.ts';
 import { recordedHealthEvidence } from '../../../electron/engine/incidents/tracking/pure/recorded-evidence.ts';

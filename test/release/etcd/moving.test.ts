@@ -11,7 +11,7 @@ import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { exportEtcdDatabase } from '../../../cluster-node/kv/etcd-database/export.ts';
 import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
 import { loadSeedMachine } from '../../../cluster-node/server/startup/seed-content.ts';
-import { readBackup } from '../../../electron/engine/changes/backup/backup-file.ts';
+import { readBackup } from '../../../electron/engine/backups/backup-file.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { GrpcChannel } from '../../../electron/engine/hosts/etcd/grpc-channel.ts';
 import { clientOf, creation, watch } from '../../fixtures/conversation.ts';

@@ -1,7 +1,7 @@
 /** What a preflight says of real firewalls: ufw, firewalld and rules of iptables' own, on, off and as a login without rights sees them. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { parseHostProbe, hostProbeScript } from '../../../electron/engine/changes/preflight/probes/probe.ts';
-import { firewallCheck } from '../../../electron/engine/changes/preflight/pure/system-items.ts';
+import { parseHostProbe, hostProbeScript } from '../../../electron/engine/changes/hosts/checks/probes/probe.ts';
+import { firewallCheck } from '../../../electron/engine/changes/hosts/checks/pure/system-items.ts';
 import type { LabHost } from '../../lab/host.ts';
 import { type Lab, startLab } from '../../lab/lab.ts';
 import { labObstacle } from '../../lab/obstacle.ts';

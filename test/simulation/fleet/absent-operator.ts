@@ -4,7 +4,7 @@ import { ORPCError } from '@orpc/server';
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { Action } from '../../../electron/contract/changes/actions.ts';
 import { type ClusterView, failureSchema } from '../../../electron/contract/model/model.ts';
-import { unverifiedRecordSequence } from '../../../electron/engine/changes/cluster-record/cluster-record.ts';
+import { unverifiedRecordSequence } from '../../../electron/engine/changes/sharing/record/cluster-record.ts';
 import { splitPemCertificates } from '../../../electron/engine/state/certificates/certificates.ts';
 import type { Checks } from './checks.ts';
 import type { SimulatedHost } from './host/host.ts';

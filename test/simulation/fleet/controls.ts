@@ -13,7 +13,7 @@ import { quorumStatusOf } from '../../../cluster-node/shared/judgement/quorum.ts
 import { NodeClientApiBackend } from '../../../cluster-node/server/clients/client-port.ts';
 import { FormerQuorumDetector } from '../../../cluster-node/server/members/former-quorum.ts';
 import { checkSupersededMarker } from '../../../cluster-node/storage/superseded.ts';
-import { syncClusterRecord } from '../../../electron/engine/changes/adoption/follow-record.ts';
+import { syncClusterRecord } from '../../../electron/engine/changes/sharing/adoption/follow-record.ts';
 import { fenceNodeData } from '../../../electron/engine/changes/generations/steps/fence.ts';
 import { settingRefusals } from '../../../electron/engine/changes/install/cluster/new-settings.ts';
 import { destroyClusterChange } from '../../../electron/engine/changes/install/cluster/removal.ts';

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ORPCError } from '@orpc/server';
 import { type Failure, failureSchema } from '../../../electron/contract/model/model.ts';
-import { OPERATION_LOCK_TTL_SECONDS } from '../../../electron/engine/changes/cluster-record/lock-file.ts';
+import { OPERATION_LOCK_TTL_SECONDS } from '../../../electron/engine/changes/sharing/record/lock-file.ts';
 import type { Remedy } from '../../../electron/contract/model/remedies.ts';
 import type { Checks } from './checks.ts';
 import { type Calls, ConsoleKilled, SimulatedConsole, type Watcher } from './console.ts';

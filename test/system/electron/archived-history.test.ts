@@ -3,8 +3,8 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { expect, it } from 'vitest';
 import { historyIdOf } from '../../../cluster-node/shared/contract/services/histories.ts';
-import { runKeyUndo, type KeyUndoPlan } from '../../../electron/contract/changes/kv/key-undo.ts';
-import { EMPTY_CHANGE_FILTER } from '../../../electron/engine/changes/kv/selection.ts';
+import { runKeyUndo, type KeyUndoPlan } from '../../../electron/contract/keys/key-undo.ts';
+import { EMPTY_CHANGE_FILTER } from '../../../electron/engine/keys/kv/selection.ts';
 import { archivedHistory } from '../../fixtures/archived-history.ts';
 
 const source = { clusterId: 'c-aaaaaaaa', asKnownBy: null, archive: {}, prefix: 'shop/' };

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { clusterRecordSchema } from '../../../electron/engine/changes/cluster-record/cluster-record.ts';
+import { clusterRecordSchema } from '../../../electron/engine/changes/sharing/record/cluster-record.ts';
 import { AnyClient, base64, enableAuth } from '../../fixtures/etcd/any-call.ts';
 import { expectDrillPassed } from '../../fixtures/measured.ts';
 import { until } from '../../fixtures/until.ts';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { keyText } from '../../../electron/contract/basics/key-text.ts';
-import type { KeyListRequest } from '../../../electron/contract/changes/kv/kv.ts';
+import type { KeyListRequest } from '../../../electron/contract/keys/kv.ts';
 import type { Client } from '../../fixtures/engine/engine-under-test.ts';
 
 export interface ClusterToRead {

@@ -4,7 +4,7 @@
  */
 import { readdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { parseOperationLockOwner } from '../../../electron/engine/changes/cluster-record/lock-file.ts';
+import { parseOperationLockOwner } from '../../../electron/engine/changes/sharing/record/lock-file.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { until } from '../../fixtures/until.ts';
 import {

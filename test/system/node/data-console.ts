@@ -2,8 +2,8 @@
 import { createRouterClient } from '@orpc/server';
 import { onTestFinished } from 'vitest';
 import { DEFAULT_MAX_REQUEST_BYTES } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { kvHandlers, leaseHandlers } from '../../../electron/engine/changes/kv/kv-calls.ts';
-import type { KvDeps } from '../../../electron/engine/changes/kv/nodes-to-ask.ts';
+import { kvHandlers, leaseHandlers } from '../../../electron/engine/keys/kv/kv-calls.ts';
+import type { KvDeps } from '../../../electron/engine/keys/kv/nodes-to-ask.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { issueCertificate, operatorLeafRequest } from '../../../electron/engine/state/certificates/certificates.ts';
 import { foundingMemberFields } from '../../../electron/engine/state/store/records.ts';

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { backupName } from '../../../cluster-node/shared/contract/services/backups.ts';
 import { serializeDuties } from '../../../cluster-node/shared/contract/services/duties.ts';
-import { decryptAgeFile, createEncryptingSink } from '../../../electron/engine/changes/backup/age.ts';
-import { readBackup } from '../../../electron/engine/changes/backup/backup-file.ts';
+import { decryptAgeFile, createEncryptingSink } from '../../../electron/engine/backups/age.ts';
+import { readBackup } from '../../../electron/engine/backups/backup-file.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
 

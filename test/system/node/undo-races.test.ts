@@ -11,8 +11,8 @@ import {
   LeaseRevokeRequest,
   type RequestOp,
 } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { runKeyUndo } from '../../../electron/contract/changes/kv/key-undo.ts';
-import { deleteOp, putOp } from '../../../electron/engine/changes/kv/guarded-change.ts';
+import { runKeyUndo } from '../../../electron/contract/keys/key-undo.ts';
+import { deleteOp, putOp } from '../../../electron/engine/keys/kv/guarded-change.ts';
 import { DEFAULT_ETCD_TIMEOUTS, EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { failureOf } from '../../../electron/engine/state/failures/failure.ts';
 import { createTestCluster } from '../../fixtures/test-cluster.ts';

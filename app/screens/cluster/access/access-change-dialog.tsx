@@ -8,8 +8,8 @@ import {
   type AffectedCaller,
   needsPassword,
   ROOT_USER_AND_ROLE_NAME,
-} from '../../../../electron/contract/changes/access.ts';
-import { callerVerdictLabels } from '../../../../electron/contract/changes/access-words.ts';
+} from '../../../../electron/contract/keys/users.ts';
+import { callerVerdictLabels } from '../../../../electron/contract/keys/user-words.ts';
 import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
 import { ChangeDialog, type TargetCluster } from '../../../dialogs/change-dialog.tsx';
 import { ChangeStepList } from '../../../dialogs/ordered-steps.tsx';

@@ -6,8 +6,8 @@ import {
   passwordProblem,
   ROOT_USER_AND_ROLE_NAME,
   accessRights,
-} from '../../../../electron/contract/changes/access.ts';
-import { describePermission, accessRightLabels } from '../../../../electron/contract/changes/access-words.ts';
+} from '../../../../electron/contract/keys/users.ts';
+import { describePermission, accessRightLabels } from '../../../../electron/contract/keys/user-words.ts';
 import { CheckboxField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
 import { useForm } from '../../../ui/use-form.ts';

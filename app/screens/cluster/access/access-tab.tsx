@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { ShieldCheck, ShieldOff } from 'lucide-react';
 import { useState } from 'react';
-import type { AccessState } from '../../../../electron/contract/changes/access.ts';
+import type { AccessState } from '../../../../electron/contract/keys/users.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';

@@ -2,8 +2,8 @@
 
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
-import type { ListedCertificate } from '../../../../electron/contract/changes/access.ts';
-import { certificateStateLabels } from '../../../../electron/contract/changes/access-words.ts';
+import type { ListedCertificate } from '../../../../electron/contract/keys/users.ts';
+import { certificateStateLabels } from '../../../../electron/contract/keys/user-words.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
 import { certificateColumns } from '../../../../electron/shared/tables.ts';

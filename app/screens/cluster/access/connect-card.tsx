@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { Fragment } from 'react';
 import { clientEndpointOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import type { AccessState } from '../../../../electron/contract/changes/access.ts';
+import type { AccessState } from '../../../../electron/contract/keys/users.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { type ClientAccess, etcdctlStatusCommand } from '../../../../electron/shared/client-call.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';

@@ -2,13 +2,13 @@
 import { EllipsisVertical, X } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type AccessState, ROOT_USER_AND_ROLE_NAME } from '../../../../electron/contract/changes/access.ts';
+import { type AccessState, ROOT_USER_AND_ROLE_NAME } from '../../../../electron/contract/keys/users.ts';
 import {
   loginMethodLabel,
   describePermission,
   accessRightLabels,
   describeKeyScope,
-} from '../../../../electron/contract/changes/access-words.ts';
+} from '../../../../electron/contract/keys/user-words.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FilterField } from '../../../ui/filter-field.tsx';

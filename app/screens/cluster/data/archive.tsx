@@ -2,7 +2,7 @@
 import { notifyManager, useIsFetching, useQuery } from '@tanstack/react-query';
 import { History } from 'lucide-react';
 import { createContext, type ReactNode, use, useMemo, useState, useSyncExternalStore } from 'react';
-import type { ArchiveAccess, MissingHistory } from '../../../../electron/contract/changes/kv/kv.ts';
+import type { ArchiveAccess, MissingHistory } from '../../../../electron/contract/keys/kv.ts';
 import { AgeIdentityField, isCompleteAgeIdentity } from '../../../dialogs/backup/place-fields.tsx';
 import { engineCalls, debouncedQuery, queryClient } from '../../../state/calls.ts';
 import { failureOf } from '../../../state/failure.ts';

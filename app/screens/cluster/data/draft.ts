@@ -1,5 +1,5 @@
 /** A value in the editor: as text, or as base64 if it is not text. */
-import type { KeyValue } from '../../../../electron/contract/changes/kv/kv.ts';
+import type { KeyValue } from '../../../../electron/contract/keys/kv.ts';
 import { base64OfBytes, bytesOfBase64, isJson, decodeIfText } from '../../../../electron/shared/value-text.ts';
 
 export interface KeyValueDraft {

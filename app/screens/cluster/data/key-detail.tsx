@@ -4,7 +4,7 @@ import { History, Pencil, Trash2 } from 'lucide-react';
 import { useState } from 'react';
 import type { KeyVersion } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type KeyValue, MAX_STORED_VALUE_BYTES } from '../../../../electron/contract/changes/kv/kv.ts';
+import { type KeyValue, MAX_STORED_VALUE_BYTES } from '../../../../electron/contract/keys/kv.ts';
 import type { TargetCluster } from '../../../dialogs/change-dialog.tsx';
 import { linkToLease } from '../../../route/data-places.ts';
 import { engineCalls } from '../../../state/calls.ts';

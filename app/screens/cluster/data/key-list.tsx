@@ -2,7 +2,7 @@
 import { Folder, KeyRound, Trash2 } from 'lucide-react';
 import { useCallback, useMemo } from 'react';
 import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { KeyEntry } from '../../../../electron/contract/changes/kv/kv.ts';
+import type { KeyEntry } from '../../../../electron/contract/keys/kv.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { formatCount } from '../../../words/format.ts';
 import { KeyRowName } from './panes.tsx';

@@ -3,7 +3,7 @@ import { KeyRound, RotateCw } from 'lucide-react';
 import { useLayoutEffect, useRef, useState } from 'react';
 import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { keyBytes } from '../../../../electron/contract/basics/key-text.ts';
-import type { KeyEntry } from '../../../../electron/contract/changes/kv/kv.ts';
+import type { KeyEntry } from '../../../../electron/contract/keys/kv.ts';
 import { linkToKeyChanges } from '../../../route/data-places.ts';
 import { parseRoute } from '../../../route/route.ts';
 import { replaceRoute, useRouteQuery } from '../../../route/router.ts';

@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query';
 import { ChevronRight, Folder, RotateCw } from 'lucide-react';
 import { type ComponentProps, type ReactNode, useState } from 'react';
 import { formatBytes, pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { KeySizes } from '../../../../electron/contract/changes/kv/key-search.ts';
+import type { KeySizes } from '../../../../electron/contract/keys/key-search.ts';
 import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
 import { type KeySizeRow, keySizeColumns, keySizeRows } from '../../../../electron/shared/tables.ts';
 import { linkToKey } from '../../../route/data-places.ts';

@@ -1,8 +1,8 @@
 /** Loads keys page by page while scrolling: a folder's, all at one revision, or those that a search finds. */
 import { type InfiniteData, type UseInfiniteQueryResult, useInfiniteQuery } from '@tanstack/react-query';
 import { useCallback, useMemo } from 'react';
-import type { KeySearch } from '../../../../electron/contract/changes/kv/key-search.ts';
-import type { KeyEntry, KeyListRequest } from '../../../../electron/contract/changes/kv/kv.ts';
+import type { KeySearch } from '../../../../electron/contract/keys/key-search.ts';
+import type { KeyEntry, KeyListRequest } from '../../../../electron/contract/keys/kv.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { engineNow } from '../../../state/clock.ts';
 

@@ -2,7 +2,7 @@
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { formatBytes, formatDistinctByteSizes } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type KeyValue, MAX_STORED_VALUE_BYTES, MAX_VALUE_BYTES } from '../../../../electron/contract/changes/kv/kv.ts';
+import { type KeyValue, MAX_STORED_VALUE_BYTES, MAX_VALUE_BYTES } from '../../../../electron/contract/keys/kv.ts';
 import { type TargetCluster, ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { engineCalls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';

@@ -21,8 +21,8 @@ import { supersededCaAdvice } from '../../state/certificates/pure/keys-state.ts'
 import { FailureError } from '../../state/failures/failure.ts';
 import { advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { saveNodeKeys } from '../adoption/adopted-keys.ts';
-import { scanHost } from '../adoption/found-on-host.ts';
+import { saveNodeKeys } from '../sharing/adoption/adopted-keys.ts';
+import { scanHost } from '../sharing/adoption/found-on-host.ts';
 import { certificateRecipientsOf, checkClocks } from '../install/cluster/certificate-hosts.ts';
 import {
   type ClusterNodesFacts,

@@ -22,7 +22,7 @@ import {
   type ClusterFileReceiver,
 } from '../../../contract/changes/cluster-file-alerts.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { alertSettingsChange, splitReceiverSecrets } from '../alerts/changes.ts';
+import { alertSettingsChange, splitReceiverSecrets } from '../clusters/alerts/changes.ts';
 import { storedDuties } from '../install/cluster/duties.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
 import type { ReferencedFiles } from './named-files.ts';

@@ -3,7 +3,7 @@ import type { HostChange } from '../../../contract/changes/host-change.ts';
 import { formatLabels } from '../../../contract/model/labels.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { failureAsAdvice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
-import { beginHostChange } from '../host-address/host-change.ts';
+import { beginHostChange } from '../hosts/address/host-change.ts';
 import { loginDifferences, type ClusterFileHost, loginsDiffer } from './file-hosts.ts';
 import type { ClusterFilePlanContext, ClusterFileApplyContext, PlanObjections, ClusterFilePlanStep } from './parts.ts';
 

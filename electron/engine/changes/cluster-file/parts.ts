@@ -7,7 +7,7 @@ import type { Downgrade } from '../../../contract/changes/downgrade.ts';
 import type { Operation } from '../../../contract/model/model.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';
 import type { SshConfigEnvironment } from '../../hosts/ssh/config/world.ts';
-import type { HostChangeDeps } from '../host-address/host-change.ts';
+import type { HostChangeDeps } from '../hosts/address/host-change.ts';
 import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { ChangeRequest } from '../runner/admission.ts';
 import { type Change, type ReadOnlyChangeContext, type ChangeStepContext } from '../runner/change.ts';

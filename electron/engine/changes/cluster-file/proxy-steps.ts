@@ -1,7 +1,7 @@
 /** The entry `proxy` of a cluster file. */
 import { describeProxy, type NewProxy } from '../../../contract/basics/proxy.ts';
-import { alertSettingsChange } from '../alerts/changes.ts';
-import { storedProxyPassword, proxySettingsOf, withProxy } from '../alerts/proxy.ts';
+import { alertSettingsChange } from '../clusters/alerts/changes.ts';
+import { storedProxyPassword, proxySettingsOf, withProxy } from '../clusters/alerts/proxy.ts';
 import { NO_DUTIES, storedDuties, type WantedDuties } from '../install/cluster/duties.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
 import type { ClusterFileSectionInput } from './alert-steps.ts';

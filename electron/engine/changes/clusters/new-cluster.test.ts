@@ -10,7 +10,7 @@ import { fleetContext, storedExample } from '../runner/fleet-under-test.ts';
 import { beginRestoreAsNew } from './cluster-calls.ts';
 import { restoreAsNewClusterChange } from './new-cluster.ts';
 
-vi.mock('../backup/backup-file.ts', () => ({ readBackup: async () => manifest }));
+vi.mock('../../backups/backup-file.ts', () => ({ readBackup: async () => manifest }));
 vi.mock('../install/cluster/planning.ts', () => ({
   planNewCluster: ({ store }: ProvisioningDeps) => ({
     hash: 'h',

@@ -4,7 +4,7 @@ import { NOW, observedExample } from '../../monitoring/status/observed-under-tes
 import { unfinishedWorkOf } from '../../monitoring/status/unfinished.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import { type StoredCluster, storedClusterSchema } from '../../state/store/records.ts';
-import { propagateHostChange } from '../host-address/host-change.ts';
+import { propagateHostChange } from '../hosts/address/host-change.ts';
 import { nodes } from '../install/cluster/nodes-under-test.ts';
 import { destroyClusterChange, previewClusterDestruction } from '../install/cluster/removal.ts';
 import { rollingRestartChange } from '../install/cluster/restart.ts';

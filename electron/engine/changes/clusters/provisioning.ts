@@ -46,7 +46,7 @@ import {
   describeLeftoverMembers,
   withLeftoverMemberSteps,
 } from '../members/leftovers.ts';
-import { staleClusterRecordAdvice } from '../cluster-record/shared-record.ts';
+import { staleClusterRecordAdvice } from '../sharing/record/shared-record.ts';
 import { refusalError, previewStepsOf } from '../runner/admission.ts';
 import type { Change, ChangePlan } from '../runner/change.ts';
 import { needsEveryVoter } from '../runner/consent.ts';

@@ -8,7 +8,7 @@ import type { Advice } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { rebootWarnings } from '../install/plan/lifetime-fitness.ts';
-import { staleClusterRecordAdvice } from '../cluster-record/shared-record.ts';
+import { staleClusterRecordAdvice } from '../sharing/record/shared-record.ts';
 import { catchRefusal } from '../runner/admission.ts';
 import { oldConsoleRefusals } from '../runner/downgrade.ts';
 import { awaitHostReports, hasReportsSince } from '../runner/follow.ts';

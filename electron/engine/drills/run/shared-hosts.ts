@@ -10,12 +10,12 @@ import {
   hiddenNodesError,
   nodesOnHost,
   describeHostNodes,
-} from '../../changes/maintenance/host-nodes.ts';
+} from '../../changes/hosts/maintenance/host-nodes.ts';
 import {
   type MaintenanceLockDeps,
   MaintenanceLocks,
   type MaintenanceLockWaitOptions,
-} from '../../changes/maintenance/maintenance-locks.ts';
+} from '../../changes/hosts/maintenance/maintenance-locks.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { type DrillActionOf, DRILL_RECOVERY_TIMEOUT_MS } from '../file/actions.ts';
 

@@ -1,6 +1,6 @@
 /**
  * This console's copy of each cluster's audit log: its own entries, and those that it has read on the hosts. Marks on
- * charts, planned work and stopped nodes are all derived from it. `changes/cluster-record/audit-copies.ts` talks to the hosts.
+ * charts, planned work and stopped nodes are all derived from it. `changes/sharing/record/audit-copies.ts` talks to the hosts.
  */
 import type { NodeStop } from '../../../contract/model/authors.ts';
 import type { FleetStore } from '../store/store.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { saveAuthorities } from '../../changes/adoption/adopted-keys.ts';
+import { saveAuthorities } from '../../changes/sharing/adoption/adopted-keys.ts';
 import { foundingMemberFields, withNewAddresses, type StoredCluster, type StoredMember } from '../store/records.ts';
 import { CertificateDates, certificateWarnings } from './certificate-dates.ts';
 import { createCertificateAuthority } from './certificates.ts';

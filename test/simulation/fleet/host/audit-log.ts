@@ -7,7 +7,7 @@ import {
   type AuditLogLocation,
   readAuditLog,
   auditLogStateOf,
-} from '../../../../electron/engine/changes/cluster-record/audit-script.ts';
+} from '../../../../electron/engine/changes/sharing/record/audit-script.ts';
 import { MAX_AUDIT_LOG_BYTES } from '../../../../electron/engine/state/audit/pure/cluster-log.ts';
 import { exclusive, type ScriptRun } from './script-run.ts';
 

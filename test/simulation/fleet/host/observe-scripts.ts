@@ -6,7 +6,7 @@ import {
   type DataFolderOwner,
   parseDataFolderOwner,
 } from '../../../../cluster-node/shared/formats/superblock-format.ts';
-import { findClusters } from '../../../../electron/engine/changes/adoption/found-on-host.ts';
+import { findClusters } from '../../../../electron/engine/changes/sharing/adoption/found-on-host.ts';
 import { listHostBaseline } from '../../../../electron/engine/changes/install/host/baseline.ts';
 import {
   type ObserveHostRequest,

@@ -4,9 +4,9 @@ import {
   type HostRecordReply,
   type LockAndClusterRecord,
   readLockAndClusterRecord,
-} from '../../../../electron/engine/changes/cluster-record/ask-host.ts';
-import type { ClusterRecordLocation } from '../../../../electron/engine/changes/cluster-record/host-scripts.ts';
-import { parseOperationLockOwner } from '../../../../electron/engine/changes/cluster-record/lock-file.ts';
+} from '../../../../electron/engine/changes/sharing/record/ask-host.ts';
+import type { ClusterRecordLocation } from '../../../../electron/engine/changes/sharing/record/host-scripts.ts';
+import { parseOperationLockOwner } from '../../../../electron/engine/changes/sharing/record/lock-file.ts';
 import { parentOf } from './files.ts';
 import { exclusive, inTheWay, type ScriptRun } from './script-run.ts';
 

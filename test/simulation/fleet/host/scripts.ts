@@ -19,7 +19,7 @@ import {
   listSegmentFiles,
   readBackupFile,
   streamSegmentFiles,
-} from '../../../../electron/engine/changes/backup/place-scripts.ts';
+} from '../../../../electron/engine/backups/place-scripts.ts';
 import {
   listDataFolders,
   readPaxosLogEntries,
@@ -30,7 +30,7 @@ import {
 } from '../../../../electron/engine/changes/generations/data-folders/salvage-scripts.ts';
 import { checkFolderAccess } from '../../../../electron/engine/changes/install/host/folder-access.ts';
 import { applyHostSteps } from '../../../../electron/engine/changes/install/host/step-script.ts';
-import { rebootOnce, runOperatorCommand } from '../../../../electron/engine/changes/maintenance/reboot-host.ts';
+import { rebootOnce, runOperatorCommand } from '../../../../electron/engine/changes/hosts/maintenance/reboot-host.ts';
 import { probeDisks } from '../../../../electron/engine/changes/members/check-in-place.ts';
 import { configuredDataDir } from '../../../../electron/engine/changes/install/host/configured-data-dir.ts';
 import { removeEmptyFolders } from '../../../../electron/engine/changes/members/move-scripts.ts';

@@ -9,7 +9,7 @@ import {
   listSegmentFiles,
   readBackupFile,
   streamSegmentFiles,
-} from '../../../../electron/engine/changes/backup/place-scripts.ts';
+} from '../../../../electron/engine/backups/place-scripts.ts';
 
 describe.skipIf(process.platform !== 'linux')('reading backups on a host', () => {
   let folder = '';

@@ -11,7 +11,7 @@ import {
   backupLocationsOf,
   type ScheduledBackupDeps,
   withArchivedSegments,
-} from '../../../../electron/engine/changes/backup/scheduled.ts';
+} from '../../../../electron/engine/backups/scheduled.ts';
 import { findStoredArchive } from '../../../../electron/engine/changes/generations/restore/point-in-time/find-store.ts';
 import { replayToTarget } from '../../../../electron/engine/changes/generations/restore/point-in-time/replay-to-target.ts';
 import type { ReadOnlyShellScript } from '../../../../electron/engine/hosts/port/script.ts';

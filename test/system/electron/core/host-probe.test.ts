@@ -6,8 +6,8 @@ import { describe, expect, it } from 'vitest';
 import {
   diskSyncScript,
   parseDiskSyncLatency,
-} from '../../../../electron/engine/changes/preflight/probes/disk-sync.ts';
-import { parseHostProbe, hostProbeScript } from '../../../../electron/engine/changes/preflight/probes/probe.ts';
+} from '../../../../electron/engine/changes/hosts/checks/probes/disk-sync.ts';
+import { parseHostProbe, hostProbeScript } from '../../../../electron/engine/changes/hosts/checks/probes/probe.ts';
 
 const shell = (script: string, env: NodeJS.ProcessEnv = process.env) =>
   execFileSync('sh', ['-s'], { input: script, encoding: 'utf8', env });

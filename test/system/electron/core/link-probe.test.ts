@@ -14,7 +14,7 @@ import {
   linkProbeConnectCommand,
   linkProbeListenCommand,
   parseLinkProbeResults,
-} from '../../../../electron/engine/changes/preflight/probes/link-probe.ts';
+} from '../../../../electron/engine/changes/hosts/checks/probes/link-probe.ts';
 
 const run = promisify(execFile);
 const address = '127.0.0.31';

@@ -12,7 +12,7 @@ import { applyHostSteps } from '../../../../electron/engine/changes/install/host
 import { seedPath } from '../../../../electron/engine/changes/install/plan/desired.ts';
 import type { HostResource } from '../../../../electron/engine/changes/install/plan/resources.ts';
 import { type DataMoveAction, moveDataFolder } from '../../../../electron/engine/changes/members/move-scripts.ts';
-import { diskSyncScript } from '../../../../electron/engine/changes/preflight/probes/disk-sync.ts';
+import { diskSyncScript } from '../../../../electron/engine/changes/hosts/checks/probes/disk-sync.ts';
 import { removeOldGenerations } from '../../../../electron/engine/changes/generations/restore/set-aside-data.ts';
 import { canMakeHost, nodeId, type SystemHost, systemHost } from '../system-host.ts';
 

@@ -11,8 +11,8 @@ import {
   dataDirUnder,
   oldGenerationFolder,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { findClusters } from '../../../../electron/engine/changes/adoption/found-on-host.ts';
-import { listBackups, readBackupFile } from '../../../../electron/engine/changes/backup/place-scripts.ts';
+import { findClusters } from '../../../../electron/engine/changes/sharing/adoption/found-on-host.ts';
+import { listBackups, readBackupFile } from '../../../../electron/engine/backups/place-scripts.ts';
 import {
   listDataFolders,
   readHostFile,
@@ -33,7 +33,7 @@ import {
 } from '../../../../electron/engine/changes/install/host/step-script.ts';
 import type { HostStep } from '../../../../electron/engine/changes/install/plan/host-plan.ts';
 import type { HostResource } from '../../../../electron/engine/changes/install/plan/resources.ts';
-import { runOperatorCommand } from '../../../../electron/engine/changes/maintenance/reboot-host.ts';
+import { runOperatorCommand } from '../../../../electron/engine/changes/hosts/maintenance/reboot-host.ts';
 import { probeDisks } from '../../../../electron/engine/changes/members/check-in-place.ts';
 import { configuredDataDir } from '../../../../electron/engine/changes/install/host/configured-data-dir.ts';
 import {
@@ -46,14 +46,14 @@ import {
   changeLockOrClusterRecord,
   type HostRecordChange,
   readLockAndClusterRecord,
-} from '../../../../electron/engine/changes/cluster-record/ask-host.ts';
+} from '../../../../electron/engine/changes/sharing/record/ask-host.ts';
 import {
   changeAuditLog,
   type AuditLogChange,
   readAuditLog,
   auditLogStateOf,
-} from '../../../../electron/engine/changes/cluster-record/audit-script.ts';
-import { lockFileLines } from '../../../../electron/engine/changes/cluster-record/lock-file.ts';
+} from '../../../../electron/engine/changes/sharing/record/audit-script.ts';
+import { lockFileLines } from '../../../../electron/engine/changes/sharing/record/lock-file.ts';
 import {
   listOldGenerations,
   removeOldGenerations,

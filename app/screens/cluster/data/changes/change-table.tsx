@@ -6,7 +6,7 @@ import {
   describePutsAndDeletes,
   NOT_RECORDED_LABEL,
   stampReasonText,
-} from '../../../../../electron/contract/changes/kv/change-list.ts';
+} from '../../../../../electron/contract/keys/change-list.ts';
 import type { TableColumns } from '../../../../../electron/contract/basics/table-columns.ts';
 import { linkToKey } from '../../../../route/data-places.ts';
 import { cn } from '../../../../ui/class-names.ts';

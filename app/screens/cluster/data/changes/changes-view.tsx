@@ -4,10 +4,7 @@ import { Info, RotateCw } from 'lucide-react';
 import { useState } from 'react';
 import type { KeyChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import { pluralizeWithCommas } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import {
-  type KeyChangeList,
-  NO_MATCHING_CHANGES_MESSAGE,
-} from '../../../../../electron/contract/changes/kv/change-list.ts';
+import { type KeyChangeList, NO_MATCHING_CHANGES_MESSAGE } from '../../../../../electron/contract/keys/change-list.ts';
 import type { ClusterView } from '../../../../../electron/contract/model/model.ts';
 import type { Period } from '../../../../../electron/contract/basics/period.ts';
 import { ClusterDialogButton } from '../../../../dialogs/cluster-dialog-button.tsx';

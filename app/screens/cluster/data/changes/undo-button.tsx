@@ -1,9 +1,6 @@
 import { useQuery } from '@tanstack/react-query';
 import { Undo2 } from 'lucide-react';
-import {
-  describeSkippedKeys,
-  type KeyUndoPreviewRequest,
-} from '../../../../../electron/contract/changes/kv/key-undo.ts';
+import { describeSkippedKeys, type KeyUndoPreviewRequest } from '../../../../../electron/contract/keys/key-undo.ts';
 import { engineCalls } from '../../../../state/calls.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { useIsNearViewport } from '../../../../ui/use-is-near.ts';

@@ -12,7 +12,7 @@ import {
   type KeyUndoPlan,
   type KeyUndoPreview,
   type KeyUndoProgress,
-} from '../../../../../electron/contract/changes/kv/key-undo.ts';
+} from '../../../../../electron/contract/keys/key-undo.ts';
 import type { Failure } from '../../../../../electron/contract/model/model.ts';
 import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
 import { engineCalls } from '../../../../state/calls.ts';

@@ -2,7 +2,7 @@
 import { type ReactNode } from 'react';
 import type { KeyChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import type { RevisionSpans } from '../../../../../cluster-node/shared/contract/clients/revision-spans.ts';
-import type { KeyUndoPreviewRequest } from '../../../../../electron/contract/changes/kv/key-undo.ts';
+import type { KeyUndoPreviewRequest } from '../../../../../electron/contract/keys/key-undo.ts';
 import { CheckboxField } from '../../../../ui/check-field.tsx';
 import { TextField } from '../../../../ui/field.tsx';
 import { useForm } from '../../../../ui/use-form.ts';

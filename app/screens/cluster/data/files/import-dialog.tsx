@@ -1,7 +1,7 @@
 /** Imports a file of keys, after comparing it with the cluster. If stopped, it reports how far it got. */
 import { useState } from 'react';
 import { pluralizeWithCommas } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { KeyImportResult } from '../../../../../electron/contract/changes/kv/key-file.ts';
+import type { KeyImportResult } from '../../../../../electron/contract/keys/key-file.ts';
 import type { Failure } from '../../../../../electron/contract/model/model.ts';
 import { type FileSource, fileSourceOfBlob } from '../../../../../electron/contract/basics/text-file.ts';
 import { KeyFileError, validateKeyFile } from '../../../../../electron/shared/key-file-reader.ts';

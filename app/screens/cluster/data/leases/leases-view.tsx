@@ -4,7 +4,7 @@ import { Timer } from 'lucide-react';
 import { useState } from 'react';
 import { leaseIdSchema } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { pluralizeWithCommas } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { grantorText } from '../../../../../electron/contract/changes/kv/leases.ts';
+import { grantorText } from '../../../../../electron/contract/keys/leases.ts';
 import { linkToKey, linkToLock } from '../../../../route/data-places.ts';
 import { engineCalls } from '../../../../state/calls.ts';
 import { BusyIndicator } from '../../../../ui/busy.tsx';

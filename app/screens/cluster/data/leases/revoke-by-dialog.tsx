@@ -2,7 +2,7 @@ import { pluralizeWithCommas } from '../../../../../cluster-node/shared/contract
 import {
   type LeaseRevocationProgress,
   runLeaseRevocation,
-} from '../../../../../electron/contract/changes/kv/client-leases.ts';
+} from '../../../../../electron/contract/keys/client-leases.ts';
 import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
 import { ChangeStepList } from '../../../../dialogs/ordered-steps.tsx';
 import { engineCalls } from '../../../../state/calls.ts';

@@ -1,7 +1,7 @@
 /** A filtered list that is paged from the node. Only the rows around the visible ones are fetched, and they are polled. */
 import { keepPreviousData, type QueryKey, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useCallback, useEffect, useEffectEvent, useState } from 'react';
-import { type LeasePageRequest, MAX_LEASE_ROWS } from '../../../../../electron/contract/changes/kv/leases.ts';
+import { type LeasePageRequest, MAX_LEASE_ROWS } from '../../../../../electron/contract/keys/leases.ts';
 import { urlWithQuery, useRouteQuery } from '../../../../route/router.ts';
 import { debouncedQuery } from '../../../../state/calls.ts';
 import { BusyIndicator } from '../../../../ui/busy.tsx';

@@ -3,7 +3,7 @@ import {
   diffMarks,
   type KeyDiffRequest,
   describeEmptyDiff,
-} from '../../../../../electron/contract/changes/kv/key-history.ts';
+} from '../../../../../electron/contract/keys/key-history.ts';
 import { engineCalls } from '../../../../state/calls.ts';
 import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { cn } from '../../../../ui/class-names.ts';

@@ -1,5 +1,5 @@
 import type { KeyVersion } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
-import { keyRestoreLeaseWarnings } from '../../../../../electron/contract/changes/kv/key-history.ts';
+import { keyRestoreLeaseWarnings } from '../../../../../electron/contract/keys/key-history.ts';
 import { type TargetCluster, ChangeDialog } from '../../../../dialogs/change-dialog.tsx';
 import { engineCalls } from '../../../../state/calls.ts';
 import { Button } from '../../../../ui/button.tsx';

@@ -6,7 +6,7 @@ import {
   stampAuthorText,
   NOT_RECORDED_LABEL,
   stampReasonText,
-} from '../../../../../electron/contract/changes/kv/change-list.ts';
+} from '../../../../../electron/contract/keys/change-list.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { cn } from '../../../../ui/class-names.ts';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';

@@ -19,7 +19,7 @@ import { FailureError, isAbort } from '../../../state/failures/failure.ts';
 import type { StepProgressReporter } from '../../../state/operations/operations.ts';
 import { createTransferReporter } from '../../../state/operations/transfer.ts';
 import { loggedAddressOf, type StoredCluster } from '../../../state/store/records.ts';
-import { readBackup } from '../../backup/backup-file.ts';
+import { readBackup } from '../../../backups/backup-file.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 import type { SalvagePlan } from './pure/salvage-plan.ts';
 import { downloadFromDataFolder, type RemoteDataFolder, type RemoteReadOptions } from './read-folder.ts';

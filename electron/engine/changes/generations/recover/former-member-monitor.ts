@@ -10,7 +10,7 @@ import { newestServedGeneration, describeRivalGeneration } from '../../../monito
 import { isUnprovenGeneration, unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import { generationOf, type StoredCluster } from '../../../state/store/records.ts';
-import type { ClusterRecordSyncer } from '../../adoption/follower.ts';
+import type { ClusterRecordSyncer } from '../../sharing/adoption/follower.ts';
 import { isNodeGenerationOutdated, type OutdatedNode, fenceOutdatedNode } from '../steps/fence-outdated.ts';
 import type { ProvisioningDeps } from '../../install/cluster/rollout.ts';
 import { findConflictingOperation, conflictsWithOperation } from '../../runner/conflicts.ts';

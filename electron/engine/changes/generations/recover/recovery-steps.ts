@@ -14,7 +14,7 @@ import { isSignedBy } from '../../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import type { StepProgressReporter, OperationStepResult } from '../../../state/operations/operations.ts';
 import { generationOf, type StoredMember } from '../../../state/store/records.ts';
-import { takeBackup } from '../../backup/take-backup.ts';
+import { takeBackup } from '../../../backups/take-backup.ts';
 import { keepInputs } from '../data-folders/kept-inputs.ts';
 import { writeSalvagedSnapshot } from '../data-folders/salvage.ts';
 import { describeSkippedRolloutHosts } from '../steps/left-out.ts';

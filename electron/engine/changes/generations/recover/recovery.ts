@@ -17,7 +17,7 @@ import { listDataFolders } from '../data-folders/salvage-scripts.ts';
 import { abandonReseedUnderLock, reseedPlanDefaults } from '../steps/stored-order.ts';
 import { mapHostsInParallel } from '../../install/cluster/all-hosts.ts';
 import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../../install/cluster/rollout.ts';
-import { staleClusterRecordAdvice } from '../../cluster-record/shared-record.ts';
+import { staleClusterRecordAdvice } from '../../sharing/record/shared-record.ts';
 import { previewOfPlan } from '../../runner/admission.ts';
 import type { Change } from '../../runner/change.ts';
 import { previewAgainAdvice } from '../../runner/data-consent.ts';

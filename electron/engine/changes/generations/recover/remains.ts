@@ -11,7 +11,7 @@ import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts
 import { newestServedGeneration } from '../../../monitoring/status/generations.ts';
 import { isSilentMember, type MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
-import { readBackup } from '../../backup/backup-file.ts';
+import { readBackup } from '../../../backups/backup-file.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 import { awaitHostReports } from '../../runner/follow.ts';
 import { keptInputsIn } from '../data-folders/kept-inputs.ts';

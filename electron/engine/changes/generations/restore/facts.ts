@@ -9,7 +9,7 @@ import { FailureError } from '../../../state/failures/failure.ts';
 import type { Advice } from '../../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster, type StoredHost, type StoredMember } from '../../../state/store/records.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
-import { staleClusterRecordAdvice } from '../../cluster-record/shared-record.ts';
+import { staleClusterRecordAdvice } from '../../sharing/record/shared-record.ts';
 import { catchRefusal } from '../../runner/admission.ts';
 import { refuseIfUnfinished, unfinishedChangeError } from '../../runner/conflicts.ts';
 import { awaitHostReports } from '../../runner/follow.ts';

@@ -3,7 +3,7 @@
 import { EtcdClient } from '../../../hosts/etcd/client.ts';
 import type { MemberRoute } from '../../../hosts/registry/client-routes.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
-import { restoreImpactOn, type RestoreImpact, type RestoredContent } from '../../backup/backup-keys.ts';
+import { restoreImpactOn, type RestoreImpact, type RestoredContent } from '../../../backups/backup-keys.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 
 export interface AnsweringNode {

@@ -3,7 +3,7 @@
  * comes before the nodes are stopped.
  */
 import { pluralize } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { formatKeyCount } from '../../../../contract/changes/kv/change-list.ts';
+import { formatKeyCount } from '../../../../contract/keys/change-list.ts';
 import { asRestoreConsent, consentToDataLoss, type DataLossConsent } from '../../../../contract/changes/consent.ts';
 import { downgradeTo } from '../../../../contract/changes/downgrade.ts';
 import type { KeyChangeCounts, RestorePreview } from '../../../../contract/changes/restore.ts';

@@ -3,7 +3,7 @@ import type { BackupContent } from '../../../../contract/changes/backup.ts';
 import type { CommandLog } from '../../../state/audit/command-log.ts';
 import type { Advice } from '../../../state/failures/pure/advice.ts';
 import type { StepProgressReporter } from '../../../state/operations/operations.ts';
-import type { RestoredContent } from '../../backup/backup-keys.ts';
+import type { RestoredContent } from '../../../backups/backup-keys.ts';
 import type { Rollout } from '../../install/cluster/rollout.ts';
 import type { SeedFile } from '../../install/plan/desired.ts';
 import type { RestoreCommand } from './consent.ts';

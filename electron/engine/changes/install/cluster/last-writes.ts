@@ -16,8 +16,8 @@ import {
   listBackupsPerLocation,
   mergeBackupListings,
   withArchivedSegments,
-} from '../../backup/scheduled.ts';
-import { chooseBackupTester, requestBackup } from '../../backup/test-backup.ts';
+} from '../../../backups/scheduled.ts';
+import { chooseBackupTester, requestBackup } from '../../../backups/test-backup.ts';
 import { hasReportsSince, waitForStatus } from '../../runner/follow.ts';
 import { storedDuties } from './duties.ts';
 import type { ClusterStepContext } from './rollout.ts';

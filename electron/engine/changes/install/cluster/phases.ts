@@ -5,7 +5,7 @@ import { hasUnrecordedMembers } from '../../../monitoring/status/unmanaged.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { progressTimeoutsMs } from '../../../state/failures/limits.ts';
 import { memberAddressOf, dataFoldersOf, type StoredMember } from '../../../state/store/records.ts';
-import type { ExclusiveClusterAccess } from '../../cluster-record/claim.ts';
+import type { ExclusiveClusterAccess } from '../../sharing/record/claim.ts';
 import type { ChangeStep } from '../../runner/change.ts';
 import { memberOf } from '../../runner/follow.ts';
 import { nodesStoppedOnPurpose } from '../../runner/stopped-nodes.ts';

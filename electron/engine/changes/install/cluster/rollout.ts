@@ -2,7 +2,7 @@
 
 import type { OperationStepName } from '../../../state/operations/operations.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../../state/store/records.ts';
-import type { ExclusiveClusterAccess } from '../../cluster-record/claim.ts';
+import type { ExclusiveClusterAccess } from '../../sharing/record/claim.ts';
 import {
   type ClusterLockContext,
   type ClusterLockRequest,

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { FleetStore } from '../../../state/store/store.ts';
-import { BackupWriter } from '../../backup/backup-file.ts';
+import { BackupWriter } from '../../../backups/backup-file.ts';
 import { SeedSnapshots } from './seeds.ts';
 
 it.each([

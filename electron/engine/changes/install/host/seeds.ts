@@ -14,7 +14,7 @@ import { FailureError } from '../../../state/failures/failure.ts';
 import { withGenerationServed } from '../../../state/store/pure/reseed-states.ts';
 import { generationOf, type StoredCluster, seedSnapshotSchema } from '../../../state/store/records.ts';
 import type { FleetStore } from '../../../state/store/store.ts';
-import { readBackup } from '../../backup/backup-file.ts';
+import { readBackup } from '../../../backups/backup-file.ts';
 import type { SeedFile } from '../plan/desired.ts';
 import type { DesiredHost } from './desired-host.ts';
 

@@ -6,8 +6,8 @@ import {
   type ClusterRecord,
   signClusterRecord,
   verifyClusterRecord,
-} from '../../../../../electron/engine/changes/cluster-record/cluster-record.ts';
-import { OPERATION_LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/cluster-record/lock-file.ts';
+} from '../../../../../electron/engine/changes/sharing/record/cluster-record.ts';
+import { OPERATION_LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/sharing/record/lock-file.ts';
 import { printed } from '../../../../fixtures/engine/printed.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';

@@ -3,7 +3,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
-import { OPERATION_LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/cluster-record/lock-file.ts';
+import { OPERATION_LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/sharing/record/lock-file.ts';
 import { until } from '../../../../fixtures/until.ts';
 import { LOG_FILE } from '../../../../simulation/fleet/node/log-file.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
 import { oldGenerationFolder } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { OPERATION_LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/cluster-record/lock-file.ts';
+import { OPERATION_LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/sharing/record/lock-file.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import { backupPathOf, followAdvice } from '../../../../simulation/fleet/stories/follow-advice.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';

@@ -11,11 +11,11 @@ import type { BackupContent } from '../../../../../contract/changes/backup.ts';
 import type { ArchiveReplayProgress } from '../../../../../contract/changes/restore.ts';
 import { failureOf } from '../../../../state/failures/failure.ts';
 import { createTransferReporter } from '../../../../state/operations/transfer.ts';
-import { decryptAgeFile } from '../../../backup/age.ts';
-import { readBackup } from '../../../backup/backup-file.ts';
-import { writeErrorHandler } from '../../../backup/backup-place.ts';
-import { checkFetchedBackup } from '../../../backup/fetched.ts';
-import { errorReasonOf } from '../../../backup/scheduled.ts';
+import { decryptAgeFile } from '../../../../backups/age.ts';
+import { readBackup } from '../../../../backups/backup-file.ts';
+import { writeErrorHandler } from '../../../../backups/backup-place.ts';
+import { checkFetchedBackup } from '../../../../backups/fetched.ts';
+import { errorReasonOf } from '../../../../backups/scheduled.ts';
 import type { WithBackupLocation } from './find-store.ts';
 
 /**

@@ -14,7 +14,7 @@ import {
 import type { ArchiveReplayRequest } from '../../../../../contract/changes/restore.ts';
 import { FailureError } from '../../../../state/failures/failure.ts';
 import type { StoredCluster } from '../../../../state/store/records.ts';
-import type { BackupLocation } from '../../../backup/places.ts';
+import type { BackupLocation } from '../../../../backups/places.ts';
 import {
   backupNamesIn,
   failureOfAllListings,
@@ -25,8 +25,8 @@ import {
   errorReasonOf,
   type ScheduledBackupDeps,
   unreadableBackupsIn,
-} from '../../../backup/scheduled.ts';
-import { missingSettingAdvice } from '../../../backup/store-advice.ts';
+} from '../../../../backups/scheduled.ts';
+import { missingSettingAdvice } from '../../../../backups/store-advice.ts';
 import { generationPositionsAt, type ArchiveContents } from './pure/replay-plan.ts';
 import { formatZonedTime } from '../../../../../shared/times.ts';
 

@@ -13,8 +13,8 @@ import type { RestoreRehearsalRequest } from '../../../../../contract/changes/re
 import { backupsViewOf } from '../../../../monitoring/status/backups-view.ts';
 import { failureOf } from '../../../../state/failures/failure.ts';
 import type { StoredCluster } from '../../../../state/store/records.ts';
-import { matchingSecretKeys, secretKeysIn } from '../../../backup/age.ts';
-import type { ScheduledBackupDeps } from '../../../backup/scheduled.ts';
+import { matchingSecretKeys, secretKeysIn } from '../../../../backups/age.ts';
+import type { ScheduledBackupDeps } from '../../../../backups/scheduled.ts';
 import type { ArchiveFetchContext } from './fetch.ts';
 import { findStoredArchive, destinationOwnerOf } from './find-store.ts';
 import { recordRehearsalFailure, recordRehearsal } from './last-rehearsals.ts';

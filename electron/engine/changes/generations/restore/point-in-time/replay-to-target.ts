@@ -15,7 +15,7 @@ import type {
 import type { ListedSegment } from '../../../../../../cluster-node/shared/formats/segment-listing.ts';
 import type { BackupManifest } from '../../../../../contract/changes/backup.ts';
 import type { EngineResources } from '../../../../state/computer/resources.ts';
-import { ageIdentityNeededError } from '../../../backup/age.ts';
+import { ageIdentityNeededError } from '../../../../backups/age.ts';
 import { fetchSegments, fetchSnapshot, type ArchiveFetchProblem, type ArchiveFetchContext } from './fetch.ts';
 import { unreadableLocationError, type WithBackupLocation, type StoredArchive } from './find-store.ts';
 import { type ReplayPlan, planReplayTo } from './pure/replay-plan.ts';

@@ -18,10 +18,10 @@ import type {
   ArchiveReplayRequest,
 } from '../../../../../contract/changes/restore.ts';
 import { EtcdClient } from '../../../../hosts/etcd/client.ts';
-import { BackupWriter } from '../../../backup/backup-file.ts';
-import { writeErrorHandler } from '../../../backup/backup-place.ts';
-import type { FetchedBackups } from '../../../backup/fetched.ts';
-import type { ScheduledBackupDeps } from '../../../backup/scheduled.ts';
+import { BackupWriter } from '../../../../backups/backup-file.ts';
+import { writeErrorHandler } from '../../../../backups/backup-place.ts';
+import type { FetchedBackups } from '../../../../backups/fetched.ts';
+import type { ScheduledBackupDeps } from '../../../../backups/scheduled.ts';
 import type { ClusterContext } from '../../../install/host/context.ts';
 import { findUnfinishedRestore, recordReplay, restoreSourceNameOf } from './unfinished.ts';
 import type { ArchiveFetchProgress, ArchiveFetchContext } from './fetch.ts';

@@ -1,0 +1,181 @@
+/** Takes backups of running clusters, as operations. */
+import { readdir, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  type BackupManifest,
+  type ListedBackup,
+  takenBackupSchema,
+  type BeginBackupRequest,
+} from '../../contract/changes/backup.ts';
+import type { Operation } from '../../contract/model/model.ts';
+import type { LiveFleetContext } from '../monitoring/live/context.ts';
+import { lostQuorumAdvice } from '../monitoring/status/lost-quorum.ts';
+import { UNFINISHED_FILE_PATTERN } from '../state/computer/whole-file.ts';
+import { failureOf } from '../state/failures/failure.ts';
+import type { StepProgressReporter } from '../state/operations/operations.ts';
+import type { StoredCluster, StoredMember } from '../state/store/records.ts';
+import { encrypterFor } from './age.ts';
+import { BACKUP_MAGIC_BYTES } from './backup-file.ts';
+import { refuseExistingFile } from './backup-place.ts';
+import { firstBytesOf } from './file-chunks.ts';
+import { type BackupWriteOptions, takeBackup } from './take-backup.ts';
+import { formatZonedTime } from '../../shared/times.ts';
+
+const TAKEN = { kind: 'backup', schema: takenBackupSchema, limit: 100 };
+const MAX_NAMED = 5;
+
+/** Saves an earlier generation from the hosts' disks. `generation` null: the newest. `node`: only that node's data. */
+export type SaveOldGeneration = (
+  request: BackupWriteOptions & { cluster: StoredCluster; generation: number | null; node: string | null },
+  at: { signal: AbortSignal; report: StepProgressReporter },
+) => Promise<Taken>;
+
+interface Taken {
+  readonly made: BackupManifest;
+  /** Warnings about data that may be missing from the backup. */
+  readonly doubts: readonly string[];
+}
+
+export interface BackupDeps extends LiveFleetContext {
+  /** `clusters/` implements this. */
+  readonly fromDisks: SaveOldGeneration;
+}
+
+/**
+ * Starts a backup. It changes nothing on hosts, so it may run beside another operation. Throws FailureError
+ * `notFound`, `fileExists`.
+ */
+export async function beginBackup(deps: BackupDeps, order: BeginBackupRequest): Promise<Operation> {
+  const { clusterId, path, force, asKnownBy, generation, recipients, why } = order;
+  const { store, operations, audit } = deps;
+  const cluster = store.cluster(clusterId);
+  // Checked before any data is sent, and again before the file is moved to its path.
+  await refuseExistingFile(path, force);
+  const isEncrypted = recipients.length > 0;
+  if (isEncrypted) await encrypterFor(recipients);
+  const kind = 'clusterBackup';
+  const title = `Back up ${cluster.name}`;
+  // Has no cluster id, because that would block other operations on the cluster.
+  return operations.begin({ kind, title }, (run) => {
+    const about = { operationId: run.operationId, kind, title, cluster: cluster.name, why, plan: null };
+    return audit.of(about, async () => {
+      let outcome = '';
+      await run.step({ hostId: null, host: null, step: 'Back up' }, async (report) => {
+        const { made, doubts } = await take(deps, { ...order, cluster }, { signal: run.signal, report });
+        const unlisted = keepInList(deps, {
+          ...made,
+          path,
+          isKnownOnly: asKnownBy !== null,
+          ...(isEncrypted && { isEncrypted }),
+        });
+        const size = formatBytes(made.snapshotBytes);
+        const left = describePartialBackups(await findPartialBackups(dirname(path)));
+        const doubt =
+          asKnownBy === null
+            ? ''
+            : ` It contains only the data known to ${made.nodeName}: later changes may be missing.`;
+        outcome = `${generation === undefined ? '' : `Generation ${generation} of `}${cluster.name} up to revision ${made.revision} (slot ${made.slot}) was saved to ${path}${isEncrypted ? ', encrypted' : ''}: ${size}, SHA-256 of the snapshot ${made.snapshotSha256}.${doubt}${doubts.map((one) => ` ${one}`).join('')}${left}${unlisted}`;
+        return { state: 'succeeded', detail: `from ${made.nodeName}, ${size}` };
+      });
+      return outcome;
+    });
+  });
+}
+
+async function take(
+  deps: BackupDeps,
+  order: BeginBackupRequest & { readonly cluster: StoredCluster },
+  at: Parameters<SaveOldGeneration>[1],
+): Promise<Taken> {
+  const { store, routes, nodes, clock, fromDisks } = deps;
+  const { cluster, clusterId, asKnownBy, generation = null } = order;
+  const file = { ...order, nowUnixMs: clock() };
+  const node = asKnownBy === null ? null : store.getMember(asKnownBy);
+  if (generation !== null || node?.former) return fromDisks({ ...file, generation, node: node?.name ?? null }, at);
+  const members = inOrder(deps, clusterId).filter(({ nodeId }) => asKnownBy === null || nodeId === asKnownBy);
+  const request = {
+    routes: await routes.asConsole(cluster, members),
+    isKnownOnly: asKnownBy !== null,
+    lastResort: () => lostQuorumAdvice(nodes.status(clusterId)),
+  };
+  return { made: await takeBackup({ ...file, ...request }, at), doubts: [] };
+}
+
+/** Newest first. `clusterId` null: of all clusters, also of destroyed ones. */
+export function listTakenBackups(deps: BackupDeps, clusterId: string | null): Promise<ListedBackup[]> {
+  const taken = deps.store.findDocuments(TAKEN, (one) => clusterId === null || one.clusterId === clusterId);
+  return Promise.all(
+    taken.map(async (one) => {
+      const file = await stat(one.path).catch(() => null);
+      const isThere = file?.isFile() === true;
+      return { ...one, isThere, ...(isThere && file.size <= one.snapshotBytes && { isCutOff: true }) };
+    }),
+  );
+}
+
+/**
+ * Adds the backup to the list. A failure is only a warning, because the backup may have filled the disk but is itself
+ * complete.
+ */
+function keepInList(deps: BackupDeps, taken: Omit<ListedBackup, 'isThere'>): string {
+  try {
+    deps.store.putDocument(TAKEN.kind, taken.path, takenBackupSchema.parse(taken));
+    return '';
+  } catch (error) {
+    return ` It is missing from the list of backups: ${failureOf(error).message}`;
+  }
+}
+
+/** Working followers come first, to spare the leader. */
+function inOrder(deps: BackupDeps, clusterId: string): StoredMember[] {
+  const { working, leader } = deps.nodes.status(clusterId);
+  const rank = ({ memberSlot }: StoredMember) =>
+    (working.includes(memberSlot) ? 0 : 2) + (leader?.memberSlot === memberSlot ? 1 : 0);
+  return deps.store.listMembers(clusterId).toSorted((a, b) => rank(a) - rank(b));
+}
+
+interface PartialBackup {
+  readonly path: string;
+  readonly bytes: number;
+  readonly writtenAtUnixMs: number;
+}
+
+/**
+ * Finds unfinished backups of engines that were killed. They are reported but never removed, because a backup that
+ * another console is writing now looks the same.
+ * Sorted by path. Empty if the folder cannot be read. The backup itself then reports that.
+ */
+export async function findPartialBackups(folder: string): Promise<PartialBackup[]> {
+  const names = await readdir(folder).catch(() => []);
+  const found = await Promise.all(
+    names.filter((name) => UNFINISHED_FILE_PATTERN.test(name)).map((name) => leftoverAt(join(folder, name))),
+  );
+  return found.flatMap((one) => one ?? []).toSorted((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+/** null: it is not a backup, or was removed meanwhile. */
+async function leftoverAt(path: string): Promise<PartialBackup | null> {
+  try {
+    const { size, mtimeMs } = await stat(path);
+    return (await beginsAsBackup(path)) ? { path, bytes: size, writtenAtUnixMs: mtimeMs } : null;
+  } catch {
+    return null;
+  }
+}
+
+/** Also true for an empty file. */
+async function beginsAsBackup(path: string): Promise<boolean> {
+  const head = await firstBytesOf(path, BACKUP_MAGIC_BYTES.length);
+  return head.length === 0 || head.equals(BACKUP_MAGIC_BYTES);
+}
+
+/** One or two sentences that start with a space. Empty if there are no leftovers. */
+export function describePartialBackups(leftovers: readonly PartialBackup[]): string {
+  if (leftovers.length === 0) return '';
+  const shown = leftovers.slice(0, MAX_NAMED).map(({ path, bytes, writtenAtUnixMs }) => {
+    return `${path} (${formatBytes(bytes)}, last written ${formatZonedTime(writtenAtUnixMs)})`;
+  });
+  const more = leftovers.length > MAX_NAMED ? ` and ${leftovers.length - MAX_NAMED} more` : '';
+  return ` The same directory contains unfinished backups: ${shown.join(', ')}${more}. Remove them unless another console is writing them now.`;
+}

@@ -1,0 +1,40 @@
+import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import {
+  type HealthConditionName,
+  healthConditionNames,
+  healthConditions,
+} from '../../../../../cluster-node/shared/judgement/judge.ts';
+import { nodeConditions } from '../../../../../cluster-node/shared/judgement/node-conditions.ts';
+import { incidentKindOf } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
+import type { AlertRule } from '../../../../contract/changes/alerts.ts';
+
+/** Only a console reports these conditions. Peers see a node that is down as silent, whatever the cause. */
+const OF_CONSOLE: ReadonlySet<HealthConditionName> = new Set([
+  'silence',
+  'slowCommits',
+  'nodeDown',
+  'nodeFrozen',
+  'nodeStopped',
+  'nodeMissing',
+  'nodeStarting',
+  'nodeUnreported',
+]);
+
+export const sendsAlert = (name: HealthConditionName) =>
+  healthConditions[name].incident !== undefined && !OF_CONSOLE.has(name);
+
+export function describeCondition(name: HealthConditionName): string {
+  const { incident, says } = healthConditions[name];
+  return `${incident?.[0] === 'host' ? 'A host' : name in nodeConditions ? 'A node' : 'The cluster'} ${says[0]}`;
+}
+
+/** The rows of the table of conditions that send an alert, outages first. */
+export function alertRules(): AlertRule[] {
+  const rules = healthConditionNames.filter(sendsAlert).map((name): AlertRule => {
+    const { kind } = incidentKindOf(name);
+    return { kind, severity: isOutage({ kind }) ? 'critical' : 'warning', text: describeCondition(name) };
+  });
+  return [...new Map(rules.map((rule) => [rule.text, rule])).values()].sort((a, b) =>
+    a.severity.localeCompare(b.severity),
+  );
+}

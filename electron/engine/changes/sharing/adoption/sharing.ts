@@ -1,0 +1,87 @@
+/** Implements the calls that pass clusters and keys to other consoles. */
+import { mkdir } from 'node:fs/promises';
+import type { ClusterAdoption, AdoptionRequest } from '../../../../contract/changes/adoption.ts';
+import { noAuthorityKeyError } from '../../../state/certificates/cluster-keys.ts';
+import { certificateFingerprint } from '../../../state/certificates/validity.ts';
+import { FailureError } from '../../../state/failures/failure.ts';
+import type { ApplyContext, ClusterContext } from '../../install/host/context.ts';
+import { performAdoption } from './adoption.ts';
+import { decryptCaKeyFile, encryptCaKeyFile } from './sealed-keys.ts';
+
+export function adoptCluster(
+  deps: ApplyContext,
+  request: AdoptionRequest & { digest: string },
+): Promise<ClusterAdoption> {
+  return deps.audit.act(
+    { kind: 'clusterAdopt', title: 'Adopt a cluster from its hosts' },
+    () => performAdoption(deps, request),
+    ({ name, sequence, authority }) => `${name}, record ${sequence}, CA ${authority}`,
+  );
+}
+
+export function exportCaKey(deps: ClusterContext, request: { clusterId: string; passphrase: string }) {
+  const { name: cluster } = deps.store.cluster(request.clusterId);
+  return deps.audit.act(
+    { kind: 'keysExport', title: `Export the CA key of ${cluster}`, cluster },
+    () => sealKeys(deps, request),
+    ({ authority }) => `CA ${authority}`,
+  );
+}
+
+export function importCaKey(deps: ClusterContext, request: { sealed: string; passphrase: string }) {
+  return deps.audit.act(
+    { kind: 'keysImport', title: "Import a cluster's CA key" },
+    () => keepSealedKeys(deps, request),
+    ({ name, authority }) => `${name}, CA ${authority}`,
+  );
+}
+
+/** Throws FailureError `notFound`, `noAuthorityKey`. */
+async function sealKeys(
+  { store, keysOf }: ClusterContext,
+  { clusterId, passphrase }: { clusterId: string; passphrase: string },
+) {
+  const cluster = store.cluster(clusterId);
+  const { pair } = await keysOf(clusterId).authorityHere();
+  if (pair === null) throw noAuthorityKeyError(cluster.name);
+  const issuer = await keysOf(clusterId).issuer();
+  const sealed = await encryptCaKeyFile({ clusterId, name: cluster.name, pair, issuer }, passphrase);
+  return { sealed, authority: certificateFingerprint(pair.certificate) };
+}
+
+/** An export of a key that has been replaced since does not count. Throws FailureError `notFound`. */
+export async function recordCaKeyExport(
+  deps: ClusterContext,
+  { clusterId, authority }: { clusterId: string; authority: string },
+): Promise<void> {
+  const keys = deps.keysOf(deps.store.cluster(clusterId).clusterId);
+  const { pair } = await keys.authorityHere();
+  if (pair !== null && certificateFingerprint(pair.certificate) === authority) await keys.noteCopied(pair);
+}
+
+/** Throws FailureError `badKeyFile`, `wrongPassphrase`, `otherAuthority`. */
+async function keepSealedKeys(
+  { keysOf }: ClusterContext,
+  { sealed, passphrase }: { sealed: string; passphrase: string },
+) {
+  const { clusterId, name, pair, issuer } = await decryptCaKeyFile(sealed, passphrase);
+  const keys = keysOf(clusterId);
+  const here = await keys.authorityHere();
+  const authority = certificateFingerprint(pair.certificate);
+  // The local CA key may be the only copy, so only the key of the succeeding CA may replace it.
+  const kept = here.isSuperseded && pair.certificate === here.certificates.at(-1) ? null : here.pair;
+  const before = (kept === null ? here.certificates : [kept.certificate]).map(certificateFingerprint);
+  if (before.length > 0 && !before.includes(authority))
+    throw new FailureError({
+      kind: 'otherAuthority',
+      message: `This file has the CA ${authority} of ${name}, but this console has ${before.join(', ')} as the CA of ${clusterId}. Nothing was changed.`,
+      nextStep: `Find out which CA is correct. If the CA was replaced, first adopt the cluster from its hosts with the fingerprint ${authority}.`,
+      remedies: [{ kind: 'adoptCluster', authority }],
+    });
+  await mkdir(keys.dir, { recursive: true, mode: 0o700 });
+  if (kept === null) await keys.keepKey(pair);
+  if (issuer) await keys.issuers.import(issuer, { isFirst: here.certificates.length === 0 });
+  await keys.noteCopied(pair);
+  await keys.ensure();
+  return { clusterId, name, authority };
+}

@@ -1,0 +1,171 @@
+/** Users, roles and authentication, against a real store behind its real API. */
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
+import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
+import { partsFor } from '../../../../test/fixtures/fake-engine/keys.ts';
+import type { AccessChange, Permission } from '../../../contract/keys/users.ts';
+import type { AuditEntry } from '../../../contract/state/audit.ts';
+import type { ClientTrafficReport } from '../../../contract/monitoring/clients.ts';
+import { type AccessControlDeps, applyAccessChange, getAccessState, previewAccessChange } from './access.ts';
+
+const clusterId = 'c-aaaaaaaa';
+const enable: AccessChange = { kind: 'authEnable', hasPassword: false };
+const below = (key: string, right: Permission['right']): Permission => ({ right, scope: { kind: 'prefix', key } });
+
+const client = (certificate: string) => ({ address: '10.0.0.7', certificate, user: null });
+const usage = { calls: { ok: 5 }, receivedBytes: 0, sentBytes: 0, refusedHandshakes: {}, lastFailure: null };
+const put = {
+  agoMs: 0,
+  method: 'KV/Put',
+  prefix: 'app/',
+  outcome: 'ok',
+  tookMs: 1,
+  receivedBytes: 0,
+  sentBytes: 0,
+} as const;
+const traffic: ClientTrafficReport = {
+  fromUnixMs: 0,
+  toUnixMs: 0,
+  countedBy: ['node-1'],
+  notKnown: ['node-2 is not running.'],
+  clients: ['root', 'writer', 'reader', 'idle', 'operator', 'synod:console'].map((name) => ({
+    ...client(name),
+    ...usage,
+  })),
+  methods: [],
+  prefixes: [],
+  slowest: ['writer', 'reader'].map((name) => ({ ...put, client: client(name) })),
+  largest: [],
+};
+
+let node: SingleMachinePort;
+let access: AccessControlDeps;
+let audit: Partial<AuditEntry>[];
+let close: () => Promise<void>;
+
+beforeEach(async () => {
+  [node, audit] = [new SingleMachinePort(), []];
+  const served = await partsFor(node, (entry) => audit.push(entry));
+  ({ close } = served);
+  const trafficOf = () => Promise.resolve(traffic);
+  access = { ...served.deps, trafficOf, clock: () => 4e6 };
+});
+afterEach(async () => {
+  vi.restoreAllMocks();
+  await close();
+});
+
+const make = (change: AccessChange, password: string | null = null) =>
+  applyAccessChange(access, { clusterId, change, password, why: null });
+const state = () => getAccessState(access, { clusterId, asKnownBy: null });
+
+async function addUser(user: string, permissions: Permission[]): Promise<void> {
+  await make({ kind: 'roleAdd', role: user, permissions });
+  await make({ kind: 'userAdd', user, hasPassword: false, roles: [user] });
+}
+
+it('reads back each kind of permission as it was given', async () => {
+  const permissions: Permission[] = [
+    below('', 'read'),
+    below('a/', 'write'),
+    { right: 'readwrite', scope: { kind: 'key', key: 'b\\n' } },
+    { right: 'read', scope: { kind: 'range', key: 'c', end: 'f' } },
+    { right: 'read', scope: { kind: 'range', key: 'g', end: null } },
+  ];
+  await addUser('app', permissions);
+  expect(await state()).toMatchObject({
+    users: [{ name: 'app', hasPassword: false, roles: ['app'] }],
+    roles: [{ permissions }],
+  });
+  for (const { scope } of permissions) await make({ kind: 'roleRevoke', role: 'app', scope });
+  expect((await state()).roles).toEqual([{ name: 'app', permissions: [] }]);
+});
+
+it('says who would be refused, and what it does not know, without changing anything', async () => {
+  await addUser('writer', [below('app/', 'readwrite')]);
+  await addUser('reader', [below('app/', 'read'), below('other/', 'write')]);
+  await addUser('idle', []);
+  const { callers, runs, warnings } = await previewAccessChange(access, { clusterId, change: enable });
+  expect(callers.map(({ client: { certificate }, verdict }) => `${certificate} ${verdict}`)).toEqual([
+    'idle refused',
+    'operator refused',
+    'reader partlyRefused',
+    'writer limited',
+    'root admitted',
+  ]);
+  expect(runs).toHaveLength(3);
+  expect(warnings).toEqual(['The list of clients may be incomplete: node-2 is not running.']);
+  expect(await state()).toMatchObject({ isEnabled: false, users: { length: 3 } });
+});
+
+it('adds the user root when it turns authentication on', async () => {
+  await make(enable);
+  expect(node.machine.admin.auth.content()).toMatchObject({
+    isEnabled: true,
+    users: [{ name: 'root', roles: ['root'] }],
+  });
+});
+
+it('shows users and roles only to root', async () => {
+  await make(enable);
+  // Without TLS, the test's client is no console.
+  await expect(state()).rejects.toThrow(/user name is empty/);
+});
+
+it('sets a password, and keeps it and its hash out of answers and the audit', async () => {
+  const answers = [await make({ kind: 'userAdd', user: 'ann', hasPassword: true, roles: [] }, 'first-secret')];
+  answers.push(await make({ kind: 'userPassword', user: 'ann' }, 'second-secret'));
+  const hash = node.machine.admin.auth.users.get('ann')?.passwordHash ?? '';
+  expect(await node.passwords.matches('second-secret', hash)).toBe(true);
+  expect(audit.map(({ kind }) => kind)).toEqual(['userAdd', 'userPassword']);
+  expect(JSON.stringify([answers, audit, await state()])).not.toMatch(/secret|\$2[aby]\$/);
+});
+
+it.each<[AccessChange, RegExp]>([
+  [{ kind: 'userPassword', user: 'app' }, /can never have a password/],
+  [{ kind: 'userAdd', user: 'app', hasPassword: false, roles: [] }, /already exists/],
+  [{ kind: 'userAdd', user: 'new', hasPassword: false, roles: ['none'] }, /no role none/],
+  [{ kind: 'userRoles', user: 'app', grant: [], revoke: ['root'] }, /does not have the role/],
+  [{ kind: 'roleRevoke', role: 'app', scope: { kind: 'key', key: 'app/' } }, /no permission for exactly/],
+  [
+    { kind: 'roleGrant', role: 'app', permission: { right: 'read', scope: { kind: 'range', key: 'b', end: 'b' } } },
+    /must end after/,
+  ],
+])('refuses %j before its first step', async (change, reason) => {
+  await addUser('app', [below('app/', 'read')]);
+  const before = await state();
+  await expect(make(change)).rejects.toThrow(reason);
+  expect(await state()).toEqual(before);
+});
+
+it('reads a step back that got no answer, and says which steps were made when one is lost', async () => {
+  const propose = node.propose.bind(node);
+  const timeout = new NodeUnavailableError('timeout', true);
+  vi.spyOn(node, 'propose')
+    .mockImplementationOnce((...args) => propose(...args).then(() => Promise.reject(timeout)))
+    .mockRejectedValueOnce(timeout);
+  await expect(make(enable)).rejects.toMatchObject({
+    failure: { kind: 'changeUnknown' },
+    message: expect.stringMatching(
+      /^Done: Add the user root.* Not confirmed: Grant the user root the role root\. Turn/,
+    ) as string,
+  });
+  expect((await make(enable)).outcome).toBe('Done: Grant the user root the role root. Turn authentication on.');
+});
+
+it.each<[AccessChange, RegExp]>([
+  [
+    { kind: 'userAdd', user: 'ann ', hasPassword: true, roles: ['root'] },
+    /^The name begins or ends with a space[^\n]*$/,
+  ],
+  [{ kind: 'userAdd', user: 'jürgen', hasPassword: false, roles: ['root'] }, /^The user would be unable to log in/],
+  [{ kind: 'userAdd', user: 'jürgen', hasPassword: true, roles: ['root'] }, /^$/],
+  [{ kind: 'roleAdd', role: 'app', permissions: [below('app/*', 'read')] }, /^The \* is not a wildcard/],
+  [{ kind: 'roleAdd', role: 'app', permissions: [below('app/', 'read')] }, /^$/],
+  [
+    { kind: 'roleGrant', role: 'app', permission: { right: 'read', scope: { kind: 'key', key: 'app/' } } },
+    /^This matches a single key/,
+  ],
+])('warns of a change that will not do what was meant %#', async (change, warning) => {
+  expect((await previewAccessChange(access, { clusterId, change })).warnings.join('\n')).toMatch(warning);
+});
