@@ -24,7 +24,6 @@ import { sourceAddresses } from './packets/addresses.ts';
 import { endPacketFaults } from './packets/packet-faults.ts';
 import { endPauseFault, pauseNode } from './pauses.ts';
 import { readFlightRecordPage, readFlightRecordSummary } from './recording.ts';
-import { removeNode } from './remove-node.ts';
 import { nodeServiceOf, serviceStateOfFolder } from './service.ts';
 
 const DOWNTIME_TIMEOUT_MS = 2_000;
@@ -106,7 +105,6 @@ function agentActions(place: HostPaths): Actions {
         return service.restart();
       }),
     kill: ({ nodeId }) => change(nodeId, (service) => service.kill()),
-    remove: (params) => perNode.run(params.nodeId, () => removeNode({ place, ...params })),
     logTail: async ({ nodeId, lines }) => {
       const folder = await openFolder(place, nodeId);
       return { lines: await fromLog(folder, nodeServiceOf(folder).tailLog(lines)) };

@@ -1,10 +1,10 @@
 /** The agent as the engine meets it; the node is the stand-in of test/fixtures, which has only the admin socket. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { hostLayout, nodeLayout } from '../../../cluster-node/shared/contract/host/host-layout.ts';
+import { nodeLayout } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import { until } from '../../fixtures/until.ts';
 import type { AgentClient } from '../../fixtures/agent/agent-client.ts';
 import { HostHome, standInRelease } from './host-home.ts';
@@ -153,55 +153,15 @@ describe('nodes', () => {
     expect(refusal.message).toContain(join(nodeDir, adminSocket));
     expect(refusal.message).toMatch(/at most 100/);
   });
-});
 
-describe('remove', () => {
-  const remove = { nodeId, confirmNodeId: nodeId };
-
-  it('removes a stopped node and the parents that are empty then, and only once', async () => {
-    home.addNode(nodeId);
-    await agent.call('start', { nodeId });
-    expect(await agent.refusal('remove', remove)).toMatchObject({ kind: 'refused', nextStep: 'stop it first' });
-    await agent.call('stop', { nodeId });
-    expect(await agent.refusal('remove', { nodeId, confirmNodeId: 'n-test0002' })).toMatchObject({
-      kind: 'badRequest',
-    });
-    expect(existsSync(home.nodeDir(nodeId))).toBe(true);
-    expect(await agent.call('remove', remove)).toEqual({ removed: true });
-    expect(existsSync(join(home.path, '.synod'))).toBe(false);
-    expect(await agent.call('remove', remove)).toEqual({ removed: false });
-  });
-
-  it('leaves parents that hold anything else, and follows no link out of the folder', async () => {
-    const kept = join(home.path, 'kept');
-    mkdirSync(kept);
-    writeFileSync(join(kept, 'file'), 'dear');
-    symlinkSync(kept, join(home.addNode(nodeId), 'data', 'link'));
-    mkdirSync(join(home.path, '.synod', 'runtime'));
-    expect(await agent.call('remove', remove)).toEqual({ removed: true });
-    expect(existsSync(join(kept, 'file'))).toBe(true);
-    expect(existsSync(join(home.path, '.synod', 'runtime'))).toBe(true);
-    expect(existsSync(join(home.path, hostLayout.nodes))).toBe(false);
-  });
-
-  it('refuses a folder that is a link, lies behind one, or is not the node’s own', async () => {
+  it('refuses a folder that is a link, or is not the node’s own', async () => {
     const nodeDir = home.addNode(nodeId);
     const elsewhere = join(home.path, 'elsewhere');
     renameSync(nodeDir, elsewhere);
     symlinkSync(elsewhere, nodeDir);
-    expect(await agent.refusal('remove', remove)).toMatchObject({ kind: 'refused' });
-    expect(existsSync(join(elsewhere, nodeLayout.config))).toBe(true);
+    expect(await agent.refusal('start', { nodeId })).toMatchObject({ kind: 'refused' });
 
-    const other = 'n-test0002';
-    renameSync(home.addNode(other), home.nodeDir('n-test0003'));
-    const refusal = await agent.refusal('remove', { nodeId: 'n-test0003', confirmNodeId: 'n-test0003' });
-    expect(refusal.message).toMatch(/belongs to node n-test0002/);
-
-    home.addNode(other);
-    renameSync(join(home.path, '.synod'), join(home.path, 'real-synod'));
-    symlinkSync(join(home.path, 'real-synod'), join(home.path, '.synod'));
-    const behind = await agent.refusal('remove', { nodeId: other, confirmNodeId: other });
-    expect(behind.message).toMatch(/through a symbolic link/);
-    expect(existsSync(home.nodeDir(other))).toBe(true);
+    renameSync(home.addNode('n-test0002'), home.nodeDir('n-test0003'));
+    expect((await agent.refusal('start', { nodeId: 'n-test0003' })).message).toMatch(/belongs to node n-test0002/);
   });
 });

@@ -1,5 +1,5 @@
 /** The shipped bundle on one host as provisioning leaves it: three real nodes of one cluster, their supervisors, one agent. */
-import { copyFileSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { NodeEvent } from '../../../cluster-node/shared/contract/calls/admin.ts';
@@ -233,12 +233,9 @@ it('keeps a node through the death of its supervisor, and gives it a new one', a
   expect(home.processes('run')).toHaveLength(3);
 });
 
-it('stops and removes all, and leaves no process and no node folder', async () => {
+it('stops all, and leaves no process', async () => {
   await Promise.all(nodeIds.map((nodeId) => agent.call('stop', { nodeId })));
   expect(home.processes('run').concat(home.processes('supervise'))).toEqual([]);
   const lines = (await agent.call('logTail', { nodeId: nodeIds[1] as string, lines: 20 })).lines;
   expect(lines.join('\n')).toMatch(/the node exited with code 0 \(stopped\)/);
-  for (const nodeId of nodeIds)
-    expect(await agent.call('remove', { nodeId, confirmNodeId: nodeId })).toEqual({ removed: true });
-  expect(existsSync(join(home.path, hostLayout.nodes))).toBe(false);
 });

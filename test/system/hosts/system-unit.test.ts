@@ -1,4 +1,4 @@
-/** Nodes that the host's systemd keeps, on a real Debian host: started, watched, left down, started again, removed. */
+/** Nodes that the host's systemd keeps, on a real Debian host: started, watched, left down, and started again. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hostPaths } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { LogPageRequest } from '../../../cluster-node/shared/contract/calls/log-page.ts';
@@ -16,7 +16,7 @@ const PATIENCE_MS = 60_000;
 
 const nodeId = 'n-test0001';
 const place = hostPaths('system');
-const { unit, config, stateDir, configDir, versionLinks } = place.node(nodeId);
+const { unit, config, stateDir } = place.node(nodeId);
 /** On the data disk, which is a mount of its own. */
 const dataDir = `/srv/data/synod/${nodeId}/data`;
 
@@ -253,18 +253,5 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     agent = await agentOf(node);
     await until('figures', () => agent.latest(nodeId)?.node?.role === 'leader', PATIENCE_MS);
     expect(await service()).toMatchObject({ state: 'running', restarts: 0 });
-  });
-
-  it('removes a stopped node and nothing else', async () => {
-    expect(await agent.refusal('remove', { nodeId, confirmNodeId: nodeId })).toMatchObject({ kind: 'refused' });
-    await agent.call('stop', { nodeId });
-    await host.root('touch /srv/data/somebody-elses');
-    expect(await agent.call('remove', { nodeId, confirmNodeId: nodeId })).toEqual({ removed: true });
-    const places = [stateDir, configDir, versionLinks.dir, unit.path, '/srv/data/synod', '/run/synod'].join(' ');
-    expect(
-      await host.root(`ls -d ${places} 2>/dev/null; ls /srv/data; systemctl list-units --all 'synod-*' --no-legend`),
-    ).toBe(await host.root('ls /srv/data'));
-    expect(await host.root(`find /etc/systemd -name '*synod*'`)).toBe('');
-    expect(await agent.call('remove', { nodeId, confirmNodeId: nodeId })).toEqual({ removed: false });
   });
 });

@@ -81,8 +81,6 @@ export const agentCalls = {
   restart: { params: ofNode, result: serviceStateSchema },
   /** SIGKILL to the node's process; the service manager starts it again. */
   kill: { params: ofNode, result: z.object({ killedPid: z.number().int() }) },
-  /** Removes a stopped node's folder. `confirmNodeId` must repeat the id. */
-  remove: { params: z.object({ nodeId, confirmNodeId: nodeId }), result: z.object({ removed: z.boolean() }) },
   /** Last lines of the node's log, oldest first. */
   logTail: {
     params: z.object({ nodeId, lines: z.number().int().min(1).max(2000) }),

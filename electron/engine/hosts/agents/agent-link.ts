@@ -64,7 +64,6 @@ export const mutatingAgentCalls: ReadonlySet<AgentCall> = new Set<AgentCall>([
   'stop',
   'restart',
   'kill',
-  'remove',
   'transferLeadership',
   'reconfigure',
   'injectFault',

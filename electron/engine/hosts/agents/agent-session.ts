@@ -265,7 +265,5 @@ function timeoutOf(name: AgentCall, params: object): number {
     'timeoutMs' in params
   )
     return Number(params.timeoutMs) + TRANSFER_MARGIN_MS;
-  return name === 'start' || name === 'stop' || name === 'restart' || name === 'remove'
-    ? SERVICE_TIMEOUT_MS
-    : CALL_TIMEOUT_MS;
+  return name === 'start' || name === 'stop' || name === 'restart' ? SERVICE_TIMEOUT_MS : CALL_TIMEOUT_MS;
 }

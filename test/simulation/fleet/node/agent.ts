@@ -7,14 +7,9 @@ import type {
   AgentParams,
   AgentResult,
 } from '../../../../cluster-node/shared/contract/calls/agent.ts';
-import {
-  auditLogPathOf,
-  type InstallMode,
-  unitWantsLinkOf,
-} from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { auditLogPathOf, type InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { HostSample, AgentSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { callFailedError } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
-import { readInstalled } from './data-folder.ts';
 import type { Keeper } from './keeper.ts';
 import type { NodeProcess } from './process.ts';
 
@@ -107,7 +102,6 @@ export class SimulatedAgent {
       stop: ({ nodeId }) => keeper.service(nodeId).stop(),
       restart: ({ nodeId }) => keeper.service(nodeId).restart(),
       kill: ({ nodeId }) => keeper.service(nodeId).kill(),
-      remove: ({ nodeId }) => ({ removed: this.#remove(nodeId) }),
       logTail: () => ({ lines: [] }),
       logPage: () => ({ entries: [], skippedLines: 0 }),
       recordSurvey: () => ({ recorded: [], transitions: [], summarized: [], nextUnixMs: null }),
@@ -143,20 +137,5 @@ export class SimulatedAgent {
       heldValue: notSimulated,
       prefixSizes: notSimulated,
     };
-  }
-
-  #remove(nodeId: string): boolean {
-    const keeper = this.#keeper;
-    if (!keeper.nodeIdsIn(this.#place).includes(nodeId)) return false;
-    const { state } = keeper.state(nodeId);
-    if (state !== 'stopped' && state !== 'failed')
-      throw callFailedError('refused', `node ${nodeId} is not stopped (${state})`, 'stop it first');
-    const { files } = keeper.machine;
-    const { config, configDir, stateDir, runDir, versionLinks, unit } = keeper.place(this.#place).node(nodeId);
-    const { dataDir } = readInstalled(files, config);
-    for (const path of [unitWantsLinkOf(unit), unit.path, dataDir, stateDir, runDir, versionLinks.dir, configDir])
-      files.remove(path);
-    if (files.list(posix.dirname(configDir)).length === 0) files.remove(posix.dirname(configDir));
-    return true;
   }
 }
