@@ -29,7 +29,7 @@ import { toDisplayValue } from './shown-value.ts';
 export interface AdminHandlerDeps extends AcceptorSources {
   readonly loaded: Pick<LoadedNodeConfig, 'config'>;
   readonly boot: number;
-  readonly alerts: { test(receiver: string | null, testId?: string): Promise<AlertTestOutcome[]> };
+  readonly alerts: { test(receiver: string | null, testId: string): Promise<AlertTestOutcome[]> };
   readonly locks: {
     take(nodeId: string, request: MaintenanceLockRequest): Promise<MaintenanceLockResult>;
     release(nodeId: string, isForced: boolean, lockId?: string): Promise<MaintenanceLockResult>;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { hourlyBackups } from '../../shared/contract/calls/sample-under-test.ts';
 import { Random } from '../../shared/basics/random.ts';
-import { START_UNIX_MS, Site } from './site.under-test.ts';
+import { CALM_VITALS, START_UNIX_MS, Site } from './site.under-test.ts';
 
 async function calm(...given: ConstructorParameters<typeof Site>): Promise<Site> {
   const site = new Site(...given);
@@ -277,7 +277,7 @@ test('many long alerts still fit the frame between nodes', async () => {
   );
   for (const { memberSlot } of site.members) site.extras.set(memberSlot, { host });
   await site.run(12);
-  const vitals = { believedLeader: 1, hears: [], alarms: [], writePendingMs: 0, shortage: null, host };
+  const vitals = { ...CALM_VITALS, host };
   const alerts = site
     .alerter(1)
     .poll({ monotonicMs: site.nowMs, unixMs: START_UNIX_MS, vitals, members: site.members });

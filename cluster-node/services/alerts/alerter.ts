@@ -143,7 +143,7 @@ export class Alerter {
         ...priority,
         isAlone: others.length > 0 && peers.length === 0,
         rank: before.length + beyond.size,
-        isPeerSending: peers.some(([, { sending }]) => sending?.includes(name)),
+        isPeerSending: peers.some(([, { sending }]) => sending.includes(name)),
         isFirst: before.every(([, report]) => isOut(report)),
       });
     }

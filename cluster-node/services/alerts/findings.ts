@@ -74,7 +74,7 @@ export function alertFindingsOf(known: ClusterVitals): AlertFindings {
   const isUnheard = (nodeId: string) => members.some((one) => one.nodeId === nodeId && !reports.has(one.memberSlot));
   const isGrowthUnknown = [...reports.values()].every(({ growth }) => growth === undefined);
   const isUnproven =
-    hasQuorum === null || [...reports.values()].some(({ serving }) => (serving?.stalledMs ?? 0) >= UNPROVEN_MS);
+    hasQuorum === null || [...reports.values()].some(({ serving }) => serving.stalledMs >= UNPROVEN_MS);
   return {
     found: healthProblemsOf({ ...verdict, findings })
       .filter(({ kind }) => kind === 'host' || !isReportedByPeers(verdict, known))
@@ -99,7 +99,7 @@ function isReportedByPeers(
   { self, reports }: ClusterVitals,
 ): boolean {
   if (quorum.hasQuorum || !nodesCausingRefusals(refusedLinks).has(self)) return false;
-  const refusals = reports.get(self)?.refusals?.filter(({ memberSlot }) => voters.includes(memberSlot)) ?? [];
+  const refusals = reports.get(self)?.refusals.filter(({ memberSlot }) => voters.includes(memberSlot)) ?? [];
   const alike = Map.groupBy(refusals, ({ isOneSided, flaw, foreignCa }) => (isOneSided ? flaw : foreignCa));
   return [...alike].some(([shared, { length }]) => shared !== undefined && isMajority(length, voters.length));
 }
@@ -121,7 +121,7 @@ export function healthEvidenceFromVitals({
     if (!vitals) return { ...place, report: null, absence: 'unreachable', isDiskHanging: false };
     // Reports are up to a second old and have no ballot, so a report that names another leader counts as outdated.
     const believedLeader = vitals.believedLeader && (reports.get(self)?.believedLeader || vitals.believedLeader);
-    const { hears, alarms, serving = null } = vitals;
+    const { hears, alarms } = vitals;
     const votes = !isStoppedByAlarm(alarms, 'votes');
     const reachesQuorum = isMajority(
       voters.filter((slot) => slot === memberSlot || hears.includes(slot)).length,
@@ -129,7 +129,7 @@ export function healthEvidenceFromVitals({
     );
     return {
       ...place,
-      report: { ...vitals, believedLeader, leaderBallot: 0, reachesQuorum, doubts: [], votes, serving },
+      report: { ...vitals, believedLeader, leaderBallot: 0, reachesQuorum, doubts: [], votes },
       absence: null,
       ...nodeStrainOf(vitals, votes),
       hasStoodStill: hasStoodStill && memberSlot === self,
@@ -141,7 +141,7 @@ export function healthEvidenceFromVitals({
     atUnixMs,
     voters,
     nodes,
-    certificatesExpireAtUnixMs: Math.min(...all.map((one) => one.certificatesExpireAtUnixMs ?? Infinity)),
+    certificatesExpireAtUnixMs: Math.min(...all.map((one) => one.certificatesExpireAtUnixMs)),
     faults: members.filter(({ memberSlot }) => reports.get(memberSlot)?.holdsFault).map(({ name }) => `at ${name}`),
     backupTrouble: backupAlertIn(all.flatMap(({ backups }) => backups ?? [])),
   };

@@ -1,6 +1,5 @@
 /** A node's side of its alerts. Without receivers there is no thread and no timer. */
 import { capacitySettingsSchema } from '../../shared/contract/cluster/cluster-settings.ts';
-import { randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import type { Logger } from 'pino';
@@ -79,7 +78,7 @@ export class NodeAlerts {
   }
 
   /** Sends a test message to one receiver, or to all. With the id of an earlier call, only waits for that test. */
-  test(receiver: string | null, testId: string = randomUUID()): Promise<AlertTestOutcome[]> {
+  test(receiver: string | null, testId: string): Promise<AlertTestOutcome[]> {
     if (this.#worker === null) return Promise.resolve([]);
     const id = ++this.#lastTest;
     this.#post({ kind: 'test', id, receiver, testId });

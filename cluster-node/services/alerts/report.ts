@@ -20,7 +20,7 @@ const vitalsSchema = z.object({
   /** The id of the node in maintenance. */
   inMaintenance: z.string().optional(),
   alarms: z.array(alarmSchema),
-  refusals: z.array(peerRefusalSchema).optional(),
+  refusals: z.array(peerRefusalSchema),
   pathFlaws: networkPathProblemsSchema,
   crashes: repeatedCrashesSchema.optional(),
   /** The period in which the node was down. Reported for a few minutes after a crash. */
@@ -29,9 +29,9 @@ const vitalsSchema = z.object({
   ...detectorVerdictsSchema.shape,
   isHostBusy: z.boolean().optional(),
   holdsFault: z.boolean().optional(),
-  serving: clientServiceReportSchema.optional(),
-  store: z.object({ bytes: z.number(), quotaBytes: z.number().nullable() }).optional(),
-  certificatesExpireAtUnixMs: z.number().optional(),
+  serving: clientServiceReportSchema,
+  store: z.object({ bytes: z.number(), quotaBytes: z.number().nullable() }),
+  certificatesExpireAtUnixMs: z.number(),
   growth: storageGrowthSchema.optional(),
   backups: backupReportSchema.optional(),
   /** The serious problems of the node's host. */
@@ -47,7 +47,7 @@ export const vitalsReportSchema = vitalsSchema.extend({
   /** Receivers that the node cannot reach. */
   failing: z.array(z.string()),
   /** Receivers whose response the node is waiting for. */
-  sending: z.array(z.string()).optional(),
+  sending: z.array(z.string()),
 });
 export type VitalsReport = z.infer<typeof vitalsReportSchema>;
 

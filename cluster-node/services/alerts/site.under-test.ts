@@ -7,6 +7,19 @@ import type { NamedMember, NodeVitals } from './report.ts';
 
 export const START_UNIX_MS = Date.UTC(2026, 5, 10);
 
+export const CALM_VITALS: NodeVitals = {
+  believedLeader: 1,
+  hears: [],
+  alarms: [],
+  refusals: [],
+  serving: { probes: [], servedMsAgo: null, refusal: null, refusesPuts: false, stalledMs: 0 },
+  store: { bytes: 0, quotaBytes: null },
+  certificatesExpireAtUnixMs: Number.MAX_SAFE_INTEGER,
+  shortage: null,
+  writePendingMs: 0,
+  host: [],
+};
+
 export interface Message {
   readonly atMs: number;
   readonly from: number;
@@ -103,15 +116,7 @@ export class Site {
     for (const self of up) {
       const heard = hears(self);
       const believedLeader = self === this.leader || heard.includes(this.leader) ? this.leader : 0;
-      const vitals = {
-        believedLeader,
-        hears: heard,
-        alarms: [],
-        shortage: null,
-        writePendingMs: 0,
-        host: [],
-        ...this.extras.get(self),
-      };
+      const vitals = { ...CALM_VITALS, believedLeader, hears: heard, ...this.extras.get(self) };
       // The clocks disagree by seconds.
       const unixMs = START_UNIX_MS + this.nowMs + 1500 * (self % 3);
       const gossip = this.alerter(self).poll({ monotonicMs: this.nowMs, unixMs, vitals, members: this.members });

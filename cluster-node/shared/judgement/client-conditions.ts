@@ -99,7 +99,7 @@ export function causeSignOfRefusal(
 
 export function causeSignOfQuota(now: Known) {
   const holders = findExcessiveResourceUse(
-    sumResourceUse(now.nodes.flatMap(({ report }) => report?.serving?.largeHolders ?? [])),
+    sumResourceUse(now.nodes.flatMap(({ report }) => report?.serving.largeHolders ?? [])),
   );
   return signOf('quotaReached', holders.find(({ resource }) => resource === 'leases') ?? { resource: 'keys' }, now);
 }
@@ -120,11 +120,11 @@ export function heavyResourceUsers({ nodes, quorum }: ClusterSituation): Excessi
   }: NodeEvidence): RequestWaits => ({
     medianSyncMs: slowSyncMs,
     isSyncStalled: isDiskHanging || requestBacklogMs(syncWaitMs, pauseMs) > 0,
-    areCommitsStalled: quorum.hasQuorum === false || requestBacklogMs(report?.serving?.stalledMs ?? 0, pauseMs) > 0,
+    areCommitsStalled: quorum.hasQuorum === false || requestBacklogMs(report?.serving.stalledMs ?? 0, pauseMs) > 0,
   });
   const all = nodes.map(waitsAt);
   const holdings = nodes.flatMap((node) => {
-    const rows = node.report?.serving?.largeHolders ?? [];
+    const rows = node.report?.serving.largeHolders ?? [];
     if (!hasRequestBacklog(waitsAt(node), all)) return rows;
     return rows.map((row) => ({ ...row, excessive: row.excessive?.filter((one) => one !== 'bufferedBytes') }));
   });

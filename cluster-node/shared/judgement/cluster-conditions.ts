@@ -332,7 +332,7 @@ export const warningConditions = {
   },
   clientRevoked: {
     rule: clusterHealthRule(({ nodes }) => {
-      const refused = nodes.flatMap(({ report }) => report?.serving?.lockedOut ?? []);
+      const refused = nodes.flatMap(({ report }) => report?.serving.lockedOut ?? []);
       const names = new Set(refused.filter(({ failure }) => failure === 'revoked').map(({ client }) => client));
       return (
         names.size > 0 && tenselessOccurrence(`A revoked certificate is still in use by ${formatList([...names])}.`)
@@ -353,7 +353,7 @@ function ofBackups(condition: BackupProblem['condition']) {
 }
 
 function presentedIn({ nodes }: ClusterSituation): ExpiringCertificate[] {
-  return mostUrgentCertificates(nodes.flatMap(({ report }) => report?.serving?.expiringCertificates ?? []));
+  return mostUrgentCertificates(nodes.flatMap(({ report }) => report?.serving.expiringCertificates ?? []));
 }
 
 function expiryOf(

@@ -28,8 +28,7 @@ export interface NodeHealthReport extends Pick<DetectorVerdicts, 'longSilent' | 
   /** No alarm and no injected fault keeps the node from voting. */
   readonly votes: boolean;
   readonly alarms: readonly Alarm[];
-  /** null: unknown. */
-  readonly serving: ClientServiceReport | null;
+  readonly serving: ClientServiceReport;
   readonly refusals?: readonly PeerRefusal[] | undefined;
   readonly pathFlaws?: readonly NetworkPathProblem[] | undefined;
   readonly crashes?: RepeatedCrashes | undefined;

@@ -87,7 +87,7 @@ test.skipIf(!hasReceivers)(
       'the end',
       () => lastAt('/alertmanager')?.status === 'resolved' && hasMail(/\[RESOLVED\] \S+ had no quorum/),
     );
-    await survivor.admin('testAlerts', { receiver: 'mail', timeoutMs: ALERT_SEND_TIMEOUT_MS });
+    await survivor.admin('testAlerts', { receiver: 'mail', timeoutMs: ALERT_SEND_TIMEOUT_MS, testId: 'mail' });
     await until('the test', () => hasMail(/A test from/));
 
     // Alone, a node can call itself cut off from a leader only if it has asked the others at their client ports.

@@ -128,7 +128,7 @@ export const adminCalls = {
     params: z.object({
       receiver: z.string().nullable(),
       timeoutMs: z.literal(ALERT_SEND_TIMEOUT_MS),
-      testId: z.string().max(100).optional(),
+      testId: z.string().max(100),
     }),
     result: z.object({ results: z.array(alertTestOutcomeSchema) }),
   },

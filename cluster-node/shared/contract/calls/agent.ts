@@ -110,7 +110,7 @@ export const agentCalls = {
   /** `isComplete` false: the node cannot answer, so these are only the faults that its host holds. */
   listFaults: {
     params: ofNode,
-    result: z.object({ faults: z.array(activeFaultSchema), isComplete: z.boolean().default(true) }),
+    result: z.object({ faults: z.array(activeFaultSchema), isComplete: z.boolean() }),
   },
   ...forwardedAdminCalls,
 } as const;

@@ -48,7 +48,7 @@ export const fairSharingReportSchema = z.object({
   /** The `clientKey` of up to two clients that have sent requests since the last report. */
   active: z.array(z.string()),
   /** Whether any of the node's clients has sent a write since the last report. */
-  isWriting: z.boolean().default(true),
+  isWriting: z.boolean(),
   /** The limits whose clients have sent requests since the last report. */
   inUse: z.array(z.string()),
   orders: agedClientLimitsSchema,

@@ -49,7 +49,7 @@ export const keyVersionSchema = z.object({
   valueBytes: count,
   lease: leaseIdSchema.nullable(),
   /** null: not recorded. */
-  stamp: revisionStampSchema.nullable().default(null),
+  stamp: revisionStampSchema.nullable(),
 });
 export type KeyVersion = z.infer<typeof keyVersionSchema>;
 
@@ -62,7 +62,7 @@ export const listedLeaseSchema = z.object({
   /** Some of the lease's keys, sorted. */
   keys: z.array(z.string()),
   /** null: the node does not know. */
-  grantedBy: revisionAuthorSchema.nullable().default(null),
+  grantedBy: revisionAuthorSchema.nullable(),
 });
 export type ListedLease = z.infer<typeof listedLeaseSchema>;
 

@@ -43,10 +43,7 @@ export type UndoOutcome = (typeof undoOutcomes)[number];
 /** How many example keys are listed for this outcome. */
 export const maxUndoExampleKeys = (fate: UndoOutcome): number => (fate === 'liveLease' ? 50 : 5);
 /** For each outcome, the number of keys and the first few keys. */
-export const undoCountsSchema = z.record(
-  z.enum(undoOutcomes),
-  z.object({ count, keys: z.array(z.string()) }).default(() => ({ count: 0, keys: [] })),
-);
+export const undoCountsSchema = z.record(z.enum(undoOutcomes), z.object({ count, keys: z.array(z.string()) }));
 export type UndoCounts = z.infer<typeof undoCountsSchema>;
 
 export function buildUndoCounts(tallyOf: (fate: UndoOutcome) => UndoCounts[UndoOutcome]): UndoCounts {

@@ -82,7 +82,7 @@ export function parseUnreadableBackups(printed: string): UnreadableBackup[] {
 export const archiveExtentSchema = archiveHeadsSchema.extend({
   fork: historyForkSchema.optional(),
   /** The ends of the history's last files, in the order of their slots. */
-  points: z.array(logPointSchema).default([]),
+  points: z.array(logPointSchema),
   /** The end of a file whose slots a later segment continues, but with a different checksum. */
   abandoned: logPointSchema.optional(),
   /** A file was skipped because of this error, which may not recur. */

@@ -23,9 +23,9 @@ export const backupChainCheckSchema = z.discriminatedUnion('kind', [
     kind: z.literal('intact'),
     chain: backupChainSchema,
     /** The ends of the chain's last files. */
-    points: z.array(logPointSchema).default([]),
+    points: z.array(logPointSchema),
     /** The running checksums show that each segment continues the file before it. */
-    isJoined: z.boolean().default(false),
+    isJoined: z.boolean(),
   }),
   z.object({ kind: z.literal('empty') }),
   /**

@@ -168,7 +168,7 @@ describe('a session with an agent', () => {
     expect(events[0]?.events[0]?.atUnixMs).toBe(1_000_100);
     const answer = agents.call(hostId, 'listFaults', { nodeId });
     const { id, call } = await fake.request();
-    fake.say({ kind: 'reply', id, ok: true, result: { faults: [] } });
+    fake.say({ kind: 'reply', id, ok: true, result: { faults: [], isComplete: true } });
     expect([call, await answer]).toEqual(['listFaults', { faults: [], isComplete: true }]);
   });
 
