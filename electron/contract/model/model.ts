@@ -318,11 +318,8 @@ export const clusterViewSchema = z.object({
     })
     .nullable(),
   writesPerSecond: z.number().nullable(),
-  commitP50Ms: z.number().nullable(),
-  commitP99Ms: z.number().nullable(),
   /** The highest among the nodes. */
-  fsyncP99Ms: z.number().nullable(),
-  fsyncP99NodeId: nodeIdSchema.nullable(),
+  commitP99Ms: z.number().nullable(),
   decidedUpTo: z.number().int().nullable(),
   nodes: z.array(nodeViewSchema),
   faults: z.array(faultViewSchema),

@@ -28,9 +28,9 @@ import {
   restorableRangesSchema,
 } from '../../../cluster-node/shared/contract/services/periods.ts';
 
-/** `everyMs` null: off. A field that is missing is unknown. */
+/** `everyMs` null: off, and then there is no `handling`. */
 const backupScheduleSchema = z.object({
-  everyMs: z.number().nullish(),
+  everyMs: z.number().nullable(),
   handling: backupSettingsSummarySchema.optional(),
 });
 export type BackupSchedule = z.infer<typeof backupScheduleSchema>;
@@ -70,7 +70,7 @@ export const backupsViewSchema = backupReportSchema
     /**
      * The schedules in effect, with their nodes' names. If no node reports: the last applied schedule, without names.
      */
-    inEffect: z.array(backupScheduleSchema.extend({ nodes: z.array(z.string()) })).optional(),
+    inEffect: z.array(backupScheduleSchema.extend({ nodes: z.array(z.string()) })),
     /** The desired schedule, if a node follows a different one. */
     notApplied: backupScheduleSchema.optional(),
     /** The last backup went to a folder on this host's own disk. */
@@ -169,20 +169,18 @@ function describeHandling({ keep, isEncrypted, location }: BackupSettingsSummary
 
 /** Such as "every 6 h, keeping 7 daily, encrypted, sent to /mnt/backups". */
 export function describeBackupSchedule({ everyMs, handling }: BackupSchedule): string {
-  if (everyMs === null) return 'off';
-  const often = everyMs === undefined ? 'on' : `every ${formatDuration(everyMs)}`;
-  return `${often}, ${handling ? describeHandling(handling) : 'with earlier settings'}`;
+  return everyMs !== null && handling ? `every ${formatDuration(everyMs)}, ${describeHandling(handling)}` : 'off';
 }
 
 /** Describes the schedules in effect. If the nodes follow different schedules, names the nodes of each. */
-export function describeActiveBackupSchedule({ inEffect = [] }: BackupsView): string {
+export function describeActiveBackupSchedule({ inEffect }: BackupsView): string {
   return inEffect
     .map((one) => `${describeBackupSchedule(one)}${inEffect.length > 1 ? ` (${formatList(one.nodes)})` : ''}`)
     .join('; ');
 }
 
-export function takesBackups(view: BackupsView | undefined): boolean {
-  return view?.inEffect?.some(({ everyMs }) => everyMs !== null) ?? false;
+export function takesBackups({ inEffect }: BackupsView): boolean {
+  return inEffect.some(({ everyMs }) => everyMs !== null);
 }
 
 const WHY_EVERYTHING = {
@@ -228,11 +226,11 @@ export function couldArchiveLog({
   backups,
   settings,
 }: {
-  backups?: BackupsView | undefined;
+  backups: BackupsView;
   settings?: ClusterSettings | undefined;
 }): boolean {
-  if (settings?.recordChanges || backups?.isLogSent) return false;
-  return takesBackups(backups) && backups?.settings.store !== undefined;
+  if (settings?.recordChanges || backups.isLogSent) return false;
+  return takesBackups(backups) && backups.settings.store !== undefined;
 }
 
 /** The text that is shown after a period's revisions. */
@@ -259,12 +257,7 @@ export function describeBackupCopies({ copies }: Pick<ScheduledBackup, 'copies'>
 }
 
 /** Says which off-host backups remain. It is shown after the notice that the backups on the hosts will be deleted. */
-export function describeOffHostBackups({
-  settings: { store },
-  inEffect = [],
-  ownDiskOfHost,
-  problem,
-}: BackupsView): string {
+export function describeOffHostBackups({ settings: { store }, inEffect, ownDiskOfHost, problem }: BackupsView): string {
   if (store === undefined) return 'There is no off-host copy.';
   const stay = `The backups in ${formatBackupDestination(store)} are kept`;
   if (ownDiskOfHost !== undefined) return `${stay}, but that directory is on ${ownDiskOfHost}'s own disk.`;

@@ -72,7 +72,7 @@ export function BackupScheduleCard({ cluster }: { cluster: ClusterView }) {
 export function BackupScheduleDialog({ cluster, onClose, turnsOn }: ClusterDialogProps & { turnsOn?: boolean }) {
   const { clusterId, heartbeatMs, electionTimeoutMs, settings = {}, backups } = cluster;
   const { label, forms, show } = settingTexts.backupEveryMs;
-  const [before] = useState({ interval: show(settings), keep: formatRetention(backups?.settings.keep) });
+  const [before] = useState({ interval: show(settings), keep: formatRetention(backups.settings.keep) });
   const isOff = settings.backupEveryMs === undefined;
   const form = useForm(turnsOn && isOff ? { ...before, interval: '6h' } : before, (values, reject) => {
     const interval = parseSetting('backupEveryMs', values.interval);

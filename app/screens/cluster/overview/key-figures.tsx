@@ -57,7 +57,7 @@ function Quota({ cluster, href }: FigureProps) {
 
 function LastBackup({ cluster: { clusterId, backups: scheduled }, href }: FigureProps) {
   const { data: backups } = useManualBackups(clusterId);
-  const { lastAtUnixMs, trouble } = scheduled ?? {};
+  const { lastAtUnixMs, trouble } = scheduled;
   const isOn = takesBackups(scheduled);
   const byHand = backups?.find(({ isThere, isCutOff }) => isThere && !isCutOff);
   const isLater = lastAtUnixMs != null && lastAtUnixMs > (byHand?.createdAtUnixMs ?? 0);

@@ -107,10 +107,9 @@ function schedulesOf({ cluster, members }: ClusterStatus): Pick<BackupsView, 'in
     backups === undefined ? { everyMs: null } : { everyMs: backups.everyMs, handling: backups.handling };
   const keyOf = ({ everyMs, handling }: BackupSchedule) => JSON.stringify({ everyMs, handling });
   const reported = members.flatMap(({ name, sample }) => (sample ? { name, schedule: scheduleIn(sample) } : []));
-  const groups = [...Map.groupBy(reported, ({ schedule }) => keyOf(schedule)).values()].map((same) => ({
-    ...same[0]?.schedule,
-    nodes: same.map(({ name }) => name),
-  }));
+  const groups = [...Map.groupBy(reported, ({ schedule }) => keyOf(schedule)).values()].flatMap((same) =>
+    same[0] ? { ...same[0].schedule, nodes: same.map(({ name }) => name) } : [],
+  );
   const inEffect = groups.length > 0 ? groups : [{ ...applied, nodes: [] }];
   return { inEffect, ...(inEffect.some((one) => keyOf(one) !== keyOf(wanted)) && { notApplied: wanted }) };
 }

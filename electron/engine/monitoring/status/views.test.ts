@@ -19,7 +19,6 @@ describe('cluster view', () => {
     });
     expect(view.quorum).toEqual({ voters: 3, size: 2, working: 3, tolerates: 1 });
     expect(view.writesPerSecond).toBe(300);
-    expect([view.fsyncP99Ms, view.fsyncP99NodeId]).toEqual([5, nodeIdOf(3)]);
     expect(view.nodes.map((node) => node.condition)).toEqual(['follower', 'leader', 'follower']);
   });
 

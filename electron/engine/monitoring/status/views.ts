@@ -118,12 +118,6 @@ function judgedClusterView(observed: ObservedCluster): ClusterView {
   const status = clusterStatusOf(observed);
   const { cluster } = observed;
   const samples = status.members.flatMap((member) => member.sample ?? []);
-  const slowest = samples
-    .filter((sample) => sample.fsyncLatency.p99Ms !== null)
-    .sort((a, b) => (b.fsyncLatency.p99Ms ?? 0) - (a.fsyncLatency.p99Ms ?? 0))[0];
-  // The cluster's median cannot be computed from the nodes' medians. So this shows the median of the busiest node, and
-  // the highest 99th percentile.
-  const busiest = samples.toSorted((a, b) => b.commitLatency.count - a.commitLatency.count)[0];
   const alerts = alertsOf(status);
   const maintenance = maintenanceOf(status);
   const cautions = [
@@ -163,10 +157,7 @@ function judgedClusterView(observed: ObservedCluster): ClusterView {
     quorum: quorumView(status),
     leader: leaderView(status),
     writesPerSecond: writesPerSecondOf(status),
-    commitP50Ms: busiest?.commitLatency.p50Ms ?? null,
     commitP99Ms: largest(samples.map((sample) => sample.commitLatency.p99Ms)),
-    fsyncP99Ms: slowest?.fsyncLatency.p99Ms ?? null,
-    fsyncP99NodeId: slowest?.nodeId ?? null,
     decidedUpTo: highestDecidedSlot(status.members),
     nodes: status.members.map((member) => nodeView(member, status)),
     faults: [...observed.faults],
