@@ -8,7 +8,7 @@ import { LogClosedError } from './errors.ts';
 import { SYNC_MARK_FILE, logSegmentPath } from './log/commands.ts';
 import { LogEntryIndex } from './log/entry-index.ts';
 import { decodeSyncMark, newSyncMark } from './log/mark.ts';
-import { emptyLogPosition } from './log/position.ts';
+import { emptyLogPosition } from './log/log-under-test.ts';
 import { LogDriver } from './log-driver.ts';
 import { accepted, smallSizes } from './storage-under-test.ts';
 

@@ -19,7 +19,7 @@ import {
 import { LogEntryIndex } from '../../cluster-node/storage/log/entry-index.ts';
 import { decodeSyncMark, newSyncMark } from '../../cluster-node/storage/log/mark.ts';
 import { LogWritePlanner } from '../../cluster-node/storage/log/planner.ts';
-import { emptyLogPosition } from '../../cluster-node/storage/log/position.ts';
+import { emptyLogPosition } from '../../cluster-node/storage/log/log-under-test.ts';
 import { LOG_RECORD_HEADER_BYTES, logChecksumSaltOf } from '../../cluster-node/storage/log/record.ts';
 import { readLogEntry, type RecoveredLog, recoverLog } from '../../cluster-node/storage/log/scan.ts';
 import type { Damage, SimulatedDisk } from './simulated-disk.ts';

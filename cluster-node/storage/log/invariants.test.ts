@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
 import { LogInvariants, type PlannedWriteBatch } from './invariants.ts';
 import { accepted } from '../storage-under-test.ts';
-import { LogUnderTest } from './log-under-test.ts';
-import { emptyLogPosition } from './position.ts';
+import { emptyLogPosition, LogUnderTest } from './log-under-test.ts';
 
 const violation = (invariant: string) => expect.objectContaining({ name: 'InvariantError', invariant });
 

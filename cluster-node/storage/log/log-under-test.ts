@@ -6,11 +6,12 @@ import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import { crc32Of } from '../../shared/basics/digest.ts';
 import type { PaxosEntry } from '../../shared/contract/cluster/peer.ts';
 import type { DurablePaxosRecord } from '../../paxos/interface.ts';
+import { FIRST_LOG_RECORD_OFFSET } from './batch.ts';
 import { type DiskCommand, SYNC_MARK_FILE, logSegmentPath, parseLogSegmentNumber } from './commands.ts';
 import { LogEntryIndex } from './entry-index.ts';
 import { decodeSyncMark, newSyncMark } from './mark.ts';
 import { LogWritePlanner } from './planner.ts';
-import { emptyLogPosition } from './position.ts';
+import type { LogPosition } from './position.ts';
 import { logChecksumSaltOf } from './record.ts';
 import { readLogEntry, type RecoveredLog, type LogRecoveryOptions, recoverLog } from './scan.ts';
 import type { SealedLogFiles } from './sealed.ts';
@@ -18,6 +19,28 @@ import type { SealedLogFiles } from './sealed.ts';
 export const SEGMENT_BYTES = 8 * 1024;
 const BATCH_BYTES = 2 * 1024;
 const SALT = logChecksumSaltOf('00c0ffee00c0ffee');
+
+/** Position in a log whose first segment has just been created. */
+export function emptyLogPosition(salt: number): LogPosition {
+  return {
+    salt,
+    life: 1,
+    mark: { upTo: 0, slot: 0 },
+    segment: 1,
+    offset: FIRST_LOG_RECORD_OFFSET,
+    nextNumber: 1,
+    readySegment: 1,
+    segments: [{ segment: 1, acceptedUpTo: 0 }],
+    promised: 0,
+    decidedUpTo: 0,
+    acceptedUpTo: 0,
+    baseSlot: 0,
+    keptFrom: 1,
+    firstSegment: 1,
+    votes: [],
+    headNumber: 1,
+  };
+}
 
 /** Small, fast, seeded: mulberry32. */
 export function randomFrom(seed: number): (below: number) => number {
@@ -137,7 +160,7 @@ export class LogUnderTest {
     return [...this.accepted.values()].filter((entry) => !isKept(entry)).map(({ slot }) => slot);
   }
 
-  #plan(position: ReturnType<typeof emptyLogPosition>): LogWritePlanner {
+  #plan(position: LogPosition): LogWritePlanner {
     return new LogWritePlanner({ segmentBytes: SEGMENT_BYTES, batchBytes: BATCH_BYTES, position, index: this.index });
   }
 

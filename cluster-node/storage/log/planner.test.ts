@@ -2,9 +2,8 @@ import { expect, test } from 'vitest';
 import { accepted, entry } from '../storage-under-test.ts';
 import { type DiskCommand, type DiskCommandLane, SYNC_MARK_FILE, logSegmentPath } from './commands.ts';
 import { LogEntryIndex } from './entry-index.ts';
-import { History, LogUnderTest, randomFrom, SEGMENT_BYTES } from './log-under-test.ts';
+import { emptyLogPosition, History, LogUnderTest, randomFrom, SEGMENT_BYTES } from './log-under-test.ts';
 import { LogWritePlanner } from './planner.ts';
-import { emptyLogPosition } from './position.ts';
 
 /** A log with one slot in each segment. */
 function withSegments(count: number): LogUnderTest {

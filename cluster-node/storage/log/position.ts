@@ -1,6 +1,5 @@
 /** Where a log continues: what the planner must know about the data on disk. */
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
-import { FIRST_LOG_RECORD_OFFSET } from './batch.ts';
 import type { LogEntryIndex } from './entry-index.ts';
 import type { LogVote } from './head.ts';
 import type { SyncMark } from './mark.ts';
@@ -38,28 +37,6 @@ export interface LogPosition {
   /** Votes since the last head, and that head's number. */
   readonly votes: readonly LogVote[];
   readonly headNumber: number;
-}
-
-/** Position in a log whose first segment has just been created. */
-export function emptyLogPosition(salt: number): LogPosition {
-  return {
-    salt,
-    life: 1,
-    mark: { upTo: 0, slot: 0 },
-    segment: 1,
-    offset: FIRST_LOG_RECORD_OFFSET,
-    nextNumber: 1,
-    readySegment: 1,
-    segments: [{ segment: 1, acceptedUpTo: 0 }],
-    promised: 0,
-    decidedUpTo: 0,
-    acceptedUpTo: 0,
-    baseSlot: 0,
-    keptFrom: 1,
-    firstSegment: 1,
-    votes: [],
-    headNumber: 1,
-  };
 }
 
 export interface LogWritePlannerOptions extends LogSizes {
