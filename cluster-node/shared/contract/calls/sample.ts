@@ -116,8 +116,6 @@ export const nodeSampleSchema = z.object({
   snapshotSlot: z.number().int().min(0),
   /** What is wrong with this node now; empty when nothing is. */
   activeAlarms: z.array(alarmSchema),
-  /** The texts of `activeAlarms`. */
-  alarms: z.array(z.string()),
   /** Revision of the key-value machine. */
   revision: z.number().int().min(0),
   keys: z.number().int().min(0),
@@ -174,7 +172,8 @@ export const nodeSampleSchema = z.object({
   /** Only while the node keeps crashing. */
   crashes: repeatedCrashesSchema.optional(),
   faults: z.array(z.object({ faultId: z.string(), remainingMs: z.number().min(0) })),
-  // Only the console that downgrades a cluster reads these flags.
+  // Only the console that downgrades a cluster reads these fields. `alarms` has the texts of `activeAlarms`.
+  alarms: z.array(z.string()),
   knowsProxy: z.boolean().optional(),
   guardsStops: z.boolean().optional(),
 });
