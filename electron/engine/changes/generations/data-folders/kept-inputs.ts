@@ -42,16 +42,18 @@ export async function keepInputs(
   await syncFolder(dirname(to));
 }
 
-/** `parent` has a folder for each recovery. */
+/** `parent` has a folder for each recovery. It is deleted at any moment once a new generation has served. */
 export async function keptInputsIn(parent: string): Promise<SurveyedDisk[]> {
-  const folders = existsSync(parent) ? (await readdir(parent)).map((name) => join(parent, name)) : [];
-  return (await Promise.all(folders.map(copiesIn))).flat();
+  const names = (await readdir(parent).catch(nullIfMissing)) ?? [];
+  return (await Promise.all(names.map((name) => copiesIn(join(parent, name))))).flat();
 }
+
+const nullIfMissing = (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? null : Promise.reject(error));
 
 /** Skips what an interrupted deletion has left. */
 async function copiesIn(folder: string): Promise<SurveyedDisk[]> {
-  const path = join(folder, INDEX_FILE);
-  const index = existsSync(path) ? tryParseJson(indexSchema, await readFile(path, 'utf8')) : null;
+  const text = await readFile(join(folder, INDEX_FILE), 'utf8').catch(nullIfMissing);
+  const index = text === null ? null : tryParseJson(indexSchema, text);
   return (index ?? []).flatMap(({ memberSlot, node, survey }, at) => {
     const copy = downloadedFiles(folder, at);
     const lacksEntries = survey.chosen.length + survey.accepted.length > 0 && !existsSync(copy.entries);
