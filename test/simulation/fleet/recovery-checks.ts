@@ -8,6 +8,7 @@ import { isLaterGeneration, parseGenerationId } from '../../../cluster-node/shar
 import { startNodes } from '../../../electron/engine/changes/install/cluster/phases.ts';
 import type { SimulatedConsole } from './console.ts';
 import { type Holding, holdingsOn, keysInSnapshot, memoryOf } from './holdings.ts';
+import type { SimulatedHost } from './host/host.ts';
 import type { AcknowledgedWrite, LockHold } from './node/clients.ts';
 import { parseSnapshot } from './node/snapshot-bytes.ts';
 import type { RecoveryTerms } from './order.ts';
@@ -176,12 +177,31 @@ export class RecoveryChecks {
     this.#checkKept(attempt, missing, holdings);
     const { keepsUntilMs = 0 } = attempt;
     if (keepsUntilMs > 0) world.story.count("checks of a report's date");
-    const early = missing.find((one) => one.atMs < keepsUntilMs && one.generation <= number && !this.excuses(one, id));
+    const isComplete = keepsUntilMs >= attempt.previewedAtMs;
+    const early = missing
+      .filter((one) => one.atMs < keepsUntilMs && one.generation <= number)
+      .find((one) => !this.excuses(one, id) && !(isComplete && this.#isOfUnseenRival(one, attempt)));
     if (early !== undefined) {
       const detail = `the report keeps all writes until ${inSeconds(keepsUntilMs)}, and the seed lacks one of ${inSeconds(early.atMs)}`;
       world.story.fail('acknowledged writes are kept', detail);
     }
     this.#recovered.set(keyOf(stored), { id, seedSlot: seed.slot, keys, begunBy: attempt, last: attempt });
+  }
+
+  /** Another console has begun the write's generation, and reached none of the hosts that this attempt reaches. A report that nothing is lost names this exception. */
+  #isOfUnseenRival({ generationId, atMs }: AcknowledgedWrite, attempt: RecoveryAttempt): boolean {
+    const { world } = this.#deps;
+    const rival = this.#started(generationId)?.last;
+    if (rival === undefined || rival.console.name === attempt.console.name) return false;
+    const periods = [
+      { fromMs: rival.fromMs, toMs: atMs },
+      { fromMs: attempt.fromMs, toMs: world.scheduler.nowMs },
+    ];
+    const hasNode = (host: SimulatedHost) =>
+      rival.nodeIds.some((nodeId) => host.files.find('/').some((path) => path.includes(nodeId)));
+    return !world.hosts.all.some(
+      (host) => hasNode(host) && periods.every((period) => world.wasReachable(host.name, period)),
+    );
   }
 
   async #judgeFinishing(attempt: RecoveryAttempt, recovered: Recovered): Promise<void> {

@@ -55,7 +55,8 @@ describe('the account of the loss', () => {
   });
 
   it('says that nothing is lost only if a quorum of the disks is whole', () => {
-    expect(said(factsOf([{}, {}, null]))?.at(-1)).toMatch(/no acknowledged write is lost/);
+    expect(said(factsOf([{}, {}, {}]))?.at(-1)).toMatch(/no acknowledged write is lost\.$/);
+    expect(said(factsOf([{}, {}, null]))?.at(-1)).toMatch(/is lost, unless another console has recovered .* on db3\.$/);
     expect(said(factsOf([{}, { isWhole: false }, null]))?.at(-1)).toMatch(/are lost\.$/);
   });
 });

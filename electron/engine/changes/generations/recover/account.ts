@@ -59,7 +59,7 @@ export function dataLossReportOf(facts: Facts): DataLossReport {
       : []),
     ...dropped,
     ...(figures.lostSlots > 0 ? [entry(lostLabel, describeLost(figures, upTo, unread))] : []),
-    entry('Unknown', plan.isOneSide ? OTHER_SIDE : describeUnknown(figures, facts.status.nowUnixMs)),
+    entry('Unknown', plan.isOneSide ? OTHER_SIDE : describeUnknown(figures, facts)),
   ];
   return { ...figures, entries };
 }
@@ -126,8 +126,11 @@ function describeLost({ lostSlots }: Figures, upTo: number, unread: readonly str
   return `At least ${pluralize(lostSlots, 'slot')} after slot ${upTo}: chosen, but the disks that were read lack the next value.${elsewhere}`;
 }
 
-function describeUnknown({ isComplete, knownUntilUnixMs }: Figures, nowUnixMs: number): string {
-  if (isComplete) return 'Nothing: the disks that were read form a quorum, so no acknowledged write is lost.';
+function describeUnknown({ isComplete, knownUntilUnixMs }: Figures, { nodes, status: { nowUnixMs } }: Facts): string {
+  // A recovery that reached none of the hosts that answer now has left no trace on them.
+  const away = nodes.flatMap(({ trouble, host }) => (trouble?.kind === 'away' ? host : []));
+  const unless = away.length === 0 ? '' : `, unless another console has recovered the cluster on ${formatList(away)}`;
+  if (isComplete) return `Nothing: the disks that were read form a quorum, so no acknowledged write is lost${unless}.`;
   if (knownUntilUnixMs === null)
     return 'Any writes that the other nodes acknowledged after that are lost, and they may be of any age: it is unknown when this data last had every acknowledged write.';
   const ago = formatDuration(Math.max(1000, roundDuration(nowUnixMs - knownUntilUnixMs)));
