@@ -5,6 +5,7 @@
 
 import {
   type NodeDuties,
+  type DutiesFile,
   serializeDuties,
   type DutySecrets,
 } from '../../../../../cluster-node/shared/contract/services/duties.ts';
@@ -15,6 +16,8 @@ import type { OperationStepResult } from '../../../state/operations/operations.t
 import { catchRefusal } from '../../runner/admission.ts';
 import type { ChangePlan } from '../../runner/change.ts';
 import { mapStepErrors } from '../../runner/outcomes.ts';
+import { newestDuties } from '../../sharing/adoption/adopted-keys.ts';
+import { scanHost } from '../../sharing/adoption/found-on-host.ts';
 import type { ClusterContext } from '../host/context.ts';
 import { sha256 } from '../host/inspect-host.ts';
 import { dutiesResources } from '../plan/desired.ts';
@@ -93,7 +96,7 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
         risk: 'changesHost',
         says: 'store the settings on this computer',
         async run(work) {
-          const file = await store(work, edit);
+          const file = await store(work, edit, await storedOrOnHosts(work, nodes));
           Object.assign(stored, { text: serializeDuties(file), revision: file.duties.revision });
           // Other consoles import the duties that the record names.
           await work.claim.recordProgress();
@@ -112,8 +115,21 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
   };
 }
 
-async function store({ deps, cluster }: ClusterStepContext, edit: DutiesEdit['edit']) {
-  const before = await storedDuties(deps, cluster.clusterId);
+/** A store can have a cluster's newest record without its duties. A change must not replace those on the hosts then. */
+async function storedOrOnHosts(
+  { deps, cluster, run }: ClusterStepContext,
+  all: readonly NodeOnHost[],
+): Promise<DutiesFile | null> {
+  const { clusterId } = cluster;
+  const stored = await storedDuties(deps, clusterId);
+  if (stored !== null) return stored;
+  const options = { withKeys: true, signal: run.signal };
+  const reached = all.filter(({ host }) => deps.port.isReachable(host.hostId));
+  const found = (await Promise.all(reached.map(({ host }) => scanHost(deps, host, options)))).flat();
+  return newestDuties(found.flatMap(({ nodes }) => nodes).filter(({ config }) => config?.clusterId === clusterId));
+}
+
+async function store({ deps, cluster }: ClusterStepContext, edit: DutiesEdit['edit'], before: DutiesFile | null) {
   const { dir } = deps.keysOf(cluster.clusterId);
   const { duties, secrets } = edit(before ?? NO_DUTIES);
   const file = { duties: { ...duties, revision: (before?.duties.revision ?? 0) + 1 }, secrets };
