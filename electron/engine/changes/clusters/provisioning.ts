@@ -164,7 +164,7 @@ export function planApply(options: ClusterApplyOptions, facts: ClusterApplyFacts
       // No host is changed before the lock is acquired, so a fully provisioned cluster keeps its state.
       if (before.lifecycle === 'provisioned' && !work.claim.isTaken) work.deps.store.putCluster(before);
       else setClusterLifecycle(work, 'incomplete');
-      return error;
+      return withOutage.explain(error);
     },
   };
 }

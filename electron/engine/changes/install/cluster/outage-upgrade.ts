@@ -3,7 +3,8 @@
  * change, so two releases never run together. The steps need only a shell on the hosts, and can all be repeated.
  */
 import type { UpgradeNeed } from '../../../migrations/minimum-release.ts';
-import { FailureError } from '../../../state/failures/failure.ts';
+import { FailureError, failureOf } from '../../../state/failures/failure.ts';
+import { advice, asNextStep, nextStepOf } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { mapHostsInParallel } from './all-hosts.ts';
 import { upgradeNeedOnHosts } from './examine-hosts.ts';
@@ -18,6 +19,7 @@ export function upgradeRefusal(need: UpgradeNeed | null | undefined, isAccepted:
 /** `before`: the cluster before the apply. `isAccepted`: the operator has accepted the outage. */
 export function outageUpgradeSteps(before: StoredCluster, isAccepted: boolean) {
   let need: UpgradeNeed | null = null;
+  let hasBegunToStop = false;
   const applies = () => need !== null;
   /** Decides whether the steps apply. */
   const check = async (rollout: Rollout) => {
@@ -42,7 +44,10 @@ export function outageUpgradeSteps(before: StoredCluster, isAccepted: boolean) {
     title: 'Stop all nodes',
     risk: 'stopsVoter',
     applies,
-    run: ({ hosts }) => mapHostsInParallel(hosts, (one) => one.stop()),
+    run({ hosts }) {
+      hasBegunToStop = true;
+      return mapHostsInParallel(hosts, (one) => one.stop());
+    },
   };
   /** Follows the installation. From then on, an ordinary apply can start the nodes. */
   const storeRelease: RolloutStep = {
@@ -54,5 +59,16 @@ export function outageUpgradeSteps(before: StoredCluster, isAccepted: boolean) {
       await claim.recordProgress();
     },
   };
-  return { check, upload, stop, storeRelease };
+  const explain = (error: unknown) => (hasBegunToStop ? withOutageAdvice(before.name, error) : error);
+  return { check, upload, stop, storeRelease, explain };
+}
+
+/** Nothing starts the stopped nodes again, and the error of a host does not say that. */
+function withOutageAdvice(cluster: string, cause: unknown): FailureError {
+  const failure = failureOf(cause);
+  const outage = advice(`The nodes of ${cluster} may stay stopped until you run the upgrade again.`, {
+    kind: 'upgradeCluster',
+    cluster,
+  });
+  return new FailureError({ ...failure, ...asNextStep(nextStepOf(failure), outage) }, { cause });
 }
