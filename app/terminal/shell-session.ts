@@ -68,7 +68,7 @@ class ShellSession {
       if (this.#unreportedCharacters < REPORTED_CHARACTERS) return;
       const characters = this.#unreportedCharacters;
       this.#unreportedCharacters = 0;
-      this.#client.terminals.taken({ terminalId: this.#terminalId, characters }).catch(ended);
+      this.#client.terminals.acknowledge({ terminalId: this.#terminalId, characters }).catch(ended);
     });
   }
 

@@ -3,8 +3,8 @@
  * with these schemas.
  */
 import { consoleCalls } from './about.ts';
-import { accessCalls } from './keys/users.ts';
-import { actionCalls } from './changes/actions.ts';
+import { userCalls } from './keys/users.ts';
+import { changeCalls } from './change-kinds.ts';
 import { alertCalls } from './changes/alerts.ts';
 import { auditCalls } from './state/audit.ts';
 import { backupCalls } from './changes/backup.ts';
@@ -19,7 +19,6 @@ import { drillCalls } from './drills/drills.ts';
 import { eventCalls } from './state/events.ts';
 import { fleetCalls } from './fleet.ts';
 import { historyCalls } from './monitoring/history.ts';
-import { hostChangeCalls } from './changes/host-change.ts';
 import { hostHealthCalls } from './monitoring/host-health.ts';
 import { hostCalls } from './hosts/hosts.ts';
 import { incidentCalls } from './incidents/incidents.ts';
@@ -32,14 +31,11 @@ import { keyUndoCalls } from './keys/key-undo.ts';
 import { kvCalls } from './keys/kv.ts';
 import { labCalls } from './changes/lab.ts';
 import { leaseCalls } from './keys/leases.ts';
-import { maintenanceCalls } from './changes/maintenance.ts';
 import { operationCalls } from './state/operations.ts';
-import { plannedStepsCalls } from './changes/planned-steps.ts';
 import { preflightCalls } from './changes/preflight.ts';
 import { probeCalls } from './monitoring/probes.ts';
 import { promptCalls } from './hosts/prompts.ts';
 import { restoreCalls } from './changes/restore.ts';
-import { recoveryCalls } from './changes/recovery.ts';
 import { slotCalls } from './monitoring/slots.ts';
 import { terminalCalls } from './hosts/terminal.ts';
 import { whatIfCalls } from './drills/what-if.ts';
@@ -47,15 +43,14 @@ import { whatIfCalls } from './drills/what-if.ts';
 export const contract = {
   console: consoleCalls,
   fleet: fleetCalls,
-  hosts: { ...hostCalls, ...hostChangeCalls, ...inventoryCalls, ...preflightCalls },
-  maintenance: maintenanceCalls,
+  hosts: { ...hostCalls, ...inventoryCalls, ...preflightCalls },
   prompts: promptCalls,
+  changes: changeCalls,
   clusters: clusterCalls,
-  plans: plannedStepsCalls,
   clusterFiles: clusterFileCalls,
   backups: backupCalls,
   restores: restoreCalls,
-  kv: {
+  keys: {
     ...kvCalls,
     ...keySearchCalls,
     ...keyHistoryCalls,
@@ -64,11 +59,9 @@ export const contract = {
     ...keyUndoCalls,
   },
   leases: leaseCalls,
-  access: accessCalls,
+  users: userCalls,
   cas: caCalls,
-  recoveries: recoveryCalls,
   drills: { ...drillCalls, ...whatIfCalls },
-  actions: actionCalls,
   operations: operationCalls,
   audit: auditCalls,
   events: eventCalls,

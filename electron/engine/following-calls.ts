@@ -15,7 +15,7 @@ const calls = (...lines: string[]) => new Set(lines.flatMap((line) => line.split
 export const INDEPENDENT_CALLS = calls(
   'kv leases access.get access.preview access.change nodes journal terminals health probes lab',
   'events history incidents causes bundles audit drills.reports drills.imitate',
-  'hosts.add hosts.trustKey hosts.setWay hosts.label hosts.provideSecret hosts.check hosts.preflight hosts.fix',
+  'hosts.add hosts.trustKey hosts.setConnection hosts.label hosts.provideSecret hosts.check hosts.preflight hosts.fix',
   'backups.list restores.lastRehearsals',
   'cas.request cas.add cas.remove drills.delete',
 );
@@ -24,7 +24,7 @@ export const INDEPENDENT_CALLS = calls(
 export const SELF_GUARDED_CALLS = calls(
   'actions maintenance plans recoveries hosts backups.take backups.configure alerts.change cas.preview cas.change',
   'clusters.plan clusters.apply clusters.restart clusters.rotateCertificates clusters.configure',
-  'clusters.previewMembers clusters.changeMembers clusters.shared clusters.lookToAdopt clusters.adopt',
+  'clusters.previewMembers clusters.changeMembers clusters.shared clusters.previewAdoption clusters.adopt',
   'clusters.create clusters.exportKeys clusters.noteKeysSaved backups.restore backups.scheduled',
   'restores.preview restores.setAside restores.deleteSetAside clients.traffic clients.sizes slots access.certificates',
 );

@@ -76,7 +76,7 @@ it.for([
   ['maintenance.reboot', { hostIds: ['h-00000001'] }, 'upgradeNeeded'],
   ['maintenance.exit', { hostId: 'h-00000001' }, undefined],
   ['hosts.trustKey', { hostId: 'h-00000001' }, undefined],
-  ['kv.get', { clusterId: 'c-00000002' }, undefined],
+  ['keys.get', { clusterId: 'c-00000002' }, undefined],
 ] as const)('answers %s with %o: %s', async ([name, input, kind]) => {
   expect((await refusalOf(name, input))?.kind).toBe(kind);
 });
@@ -85,14 +85,14 @@ it.for([
   { cluster: { releaseVersion: '0.7.0-abc' } },
   { cluster: { releaseVersion: '0.10.0-abc' } },
   { recorded: '0.7.0-abc' },
-])('answers for %o', async (stored) => expect(await refusalOf('kv.get', { clusterId }, stored)).toBeNull());
+])('answers for %o', async (stored) => expect(await refusalOf('keys.get', { clusterId }, stored)).toBeNull());
 
 it.for<Stored>([
   { cluster: { beginnings: [{ kind: 'restore', hasServed: false }] as StoredCluster['beginnings'] } },
   { cluster: { lifecycle: 'destroying' } },
   { unfinished: [{ kind: 'membersChange' }] },
 ])('offers no upgrade, but another route, for %j', async (stored) => {
-  expect(await refusalOf('kv.get', { clusterId }, stored)).toMatchObject({
+  expect(await refusalOf('keys.get', { clusterId }, stored)).toMatchObject({
     nextStep: expect.stringContaining('Finish that change and upgrade the cluster with Synod 0.7.0'),
     remedies: [{ kind: 'destroyCluster' }],
   });

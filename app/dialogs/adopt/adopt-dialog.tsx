@@ -41,7 +41,7 @@ export function AdoptClusterDialog(props: {
       order={hostIds.length === 0 ? null : order}
       preview={{
         button: { label: 'Search', testId: 'adopt-look' },
-        ask: engineCalls.clusters.lookToAdopt.call,
+        ask: engineCalls.clusters.previewAdoption.call,
         render: (found) => <AdoptionView found={found} />,
         terms: ({ standing }) => ({ mayRun: standing !== 'same' }),
       }}

@@ -78,7 +78,7 @@ export function watchIncidents(): void {
       // If the connection is lost now, the engine keeps the pending notifications until the next change.
       if (areNotificationsEnabled())
         engineClient()
-          .incidents.takeNews()
+          .incidents.takeNotifications()
           .then(notifyIncidents, () => {});
     },
     whenItEnds: 'reopen',

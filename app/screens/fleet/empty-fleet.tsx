@@ -14,7 +14,7 @@ const TRIAL =
 /** Two ways to start: hosts on this computer, or your own hosts. */
 export function EmptyFleet({ onAddHost, onImport }: { onAddHost: () => void; onImport: () => void }) {
   const [nodes, setNodes] = useState(3);
-  const { tryIt, asked, failure } = useStartTrialCluster();
+  const { createTrialCluster, asked, failure } = useStartTrialCluster();
   const obstacle = useQuery(engineCalls.lab.status.queryOptions()).data?.obstacle;
   return (
     <section aria-label="Getting started" className="mx-auto mt-[6vh] grid w-full max-w-[880px] grid-cols-2 gap-4">
@@ -31,7 +31,7 @@ export function EmptyFleet({ onAddHost, onImport }: { onAddHost: () => void; onI
             size="lg"
             disabled={asked || obstacle !== undefined}
             data-testid="try-it"
-            onClick={() => tryIt(nodes)}
+            onClick={() => createTrialCluster(nodes)}
           >
             {asked ? 'Starting…' : 'Try it on this computer'}
           </Button>

@@ -14,7 +14,7 @@ export function FirstClusterSteps(props: {
   onOpen: (dialog: 'addHost' | 'importHosts' | 'checkHosts' | 'createCluster', hostIds?: string[]) => void;
 }) {
   const { hosts, onOpen } = props;
-  const { tryIt, asked, failure } = useStartTrialCluster();
+  const { createTrialCluster, asked, failure } = useStartTrialCluster();
   const free = freeHostIds(hosts);
   const isEnough = free.length >= DEFAULT_HOST_COUNT;
 
@@ -53,7 +53,7 @@ export function FirstClusterSteps(props: {
             Create cluster
           </Button>
           {hosts.some(({ origin }) => origin === 'lab') && (
-            <Button needsEngine disabled={asked} data-testid="try-it" onClick={() => tryIt(3)}>
+            <Button needsEngine disabled={asked} data-testid="try-it" onClick={() => createTrialCluster(3)}>
               Trial cluster
             </Button>
           )}

@@ -177,7 +177,7 @@ function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; 
     data: happenings = null,
     error,
     refetch,
-  } = useQuery(engineCalls.incidents.happenings.queryOptions({ input: asked, placeholderData: keepPreviousData }));
+  } = useQuery(engineCalls.incidents.activity.queryOptions({ input: asked, placeholderData: keepPreviousData }));
   const journal = useQuery(
     engineCalls.incidents.journal.queryOptions({ input: listing === 'journal' ? asked : skipToken }),
   );

@@ -45,7 +45,7 @@ export const adoptCommands = [
       const names = given.host.flatMap((list) => list.split(','));
       const hostIds = names.map((name) => findHost(fleet, name.trim()).hostId);
       const request = { hostIds, cluster: given.cluster ?? null, authority: given.authority ?? null };
-      const found = await client.clusters.lookToAdopt(request);
+      const found = await client.clusters.previewAdoption(request);
       const show = () => printResult(given, { adopted: false, adoption: found }, () => describe(found));
       await requireConsent(given, { mode: 'adoption', show, question: `Adopt ${found.name}?` });
       const { digest, newHosts } = found;

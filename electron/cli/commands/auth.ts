@@ -48,7 +48,7 @@ export const authCommands = [
     options: currentKvReadOptions,
     async run(given, client) {
       const where = await resolveKvReadTarget(client, given);
-      const state = await readClusterWithAdvice(client, client.access.get, where);
+      const state = await readClusterWithAdvice(client, client.users.get, where);
       printResult(given, state, () => describe(state));
     },
   }),

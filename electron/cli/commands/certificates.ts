@@ -93,7 +93,7 @@ company CAs with different roots. Clients then need new certificate files.`,
     options: clusterOption,
     async run(given, client) {
       const { clusterId } = await fetchStoredCluster(client, given.cluster);
-      const certificates = await client.access.certificates({ clusterId });
+      const certificates = await client.users.certificates({ clusterId });
       printResult(given, { certificates }, () => formatTable(certificates, certificateColumns) ?? 'No certificates.');
     },
   }),

@@ -42,7 +42,7 @@ export async function resolveKvReadTarget(client: EngineClient, given: OptionVal
   if (given.at === undefined) return { ...source, revision: parseRevision(given.revision) };
   if (given.revision !== undefined) throw new UsageError('specify either --at or --revision');
   const timeQuery = { ...source, atUnixMs: parseTimeOption('--at', given.at) };
-  const { revision } = await readClusterWithAdvice(client, client.kv.revisionAt, timeQuery);
+  const { revision } = await readClusterWithAdvice(client, client.keys.revisionAt, timeQuery);
   return { ...source, revision };
 }
 
@@ -68,7 +68,7 @@ const ARCHIVE_POLL_MS = 500;
 async function withArchiveProgress<T>(client: EngineClient, clusterId: string, work: Promise<T>): Promise<T> {
   const state = { lines: [] as string[], isDone: false, stopTelling: null as (() => void) | null };
   const poll = async () => {
-    const progress = await client.kv.archiveProgress({ clusterId }).catch(() => null);
+    const progress = await client.keys.archiveProgress({ clusterId }).catch(() => null);
     state.lines = progress === null ? [] : [`  ${progress.text}`];
     if (progress === null || state.isDone || state.stopTelling !== null) return;
     printNote(`Reading compacted history from the archived log: ${progress.text}`);

@@ -121,7 +121,7 @@ export const hostLoginCommands = [
     },
     async run({ transport, via, ...given }, client) {
       const { hostId } = findHost(await client.fleet.get(), given.host);
-      const host = await client.hosts.setWay({ hostId, transport, via: via === 'configured' ? null : via });
+      const host = await client.hosts.setConnection({ hostId, transport, via: via === 'configured' ? null : via });
       const { failure, state } = host.reachability;
       if (failure !== null) throw new CommandFailure(failure);
       const jumps = host.via === null ? '' : host.via === 'none' ? ', directly' : ` via ${host.via}`;

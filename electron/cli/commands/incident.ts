@@ -214,7 +214,7 @@ async function show(client: EngineClient, id: string, options: Form): Promise<vo
     });
     return printResult(options, {}, () => markdown);
   }
-  const { events = [], actions = [], notes = [] } = period ? await client.incidents.happenings(period) : {};
+  const { events = [], actions = [], notes = [] } = period ? await client.incidents.activity(period) : {};
   const renewal = isToRenew ? [certificateRenewalRemedy(cluster.name, cluster.keys)] : [];
   const symptoms = (incident.symptoms ?? []).flatMap(symptomLines);
   const unrecorded =

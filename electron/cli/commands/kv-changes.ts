@@ -99,7 +99,7 @@ export const keyChangeCommands = [
     async run(given, client, filter) {
       const { revision: upTo, ...where } = await resolveKvReadTarget(client, given);
       const order = { ...where, ...filter, upTo, limit: given.count };
-      const ask = (archive?: ArchiveAccess) => readClusterWithAdvice(client, client.kv.changes, { ...order, archive });
+      const ask = (archive?: ArchiveAccess) => readClusterWithAdvice(client, client.keys.changes, { ...order, archive });
       // A plain listing of the latest changes skips the archived log at first, so that it does not wait for a replay.
       const isPlain = [given.from, given.to, given.revision, given.identity].every((one) => one === undefined);
       let list = await ask(isPlain ? undefined : where.archive);
@@ -153,7 +153,7 @@ It is safe to run the command again.`,
     }),
     async run(given, client, question) {
       const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
-      const preview = await callClusterWithAdvice(client, client.kv.previewUndo, { clusterId, ...question });
+      const preview = await callClusterWithAdvice(client, client.keys.previewUndo, { clusterId, ...question });
       const { plan, tallies, change } = preview;
       // With --seen, run even if nothing is left to write. The run finds the previous run's revisions, which are needed to
       // reverse the undo.
@@ -257,7 +257,7 @@ async function follow(
     const back = undoHint(state.last?.revisions ?? []);
     return [`To continue: ${formatRerunCommand(goOn)}`, back && `To revert the partial undo: ${back}`].filter(Boolean);
   };
-  const steps = runKeyUndo((step) => callClusterWithAdvice(client, client.kv.undo, step), order);
+  const steps = runKeyUndo((step) => callClusterWithAdvice(client, client.keys.undo, step), order);
   const batches = withBatchProgress(steps, (progress) => progress?.outcome);
   try {
     const last = await runBatches(batches, (progress) => (state.last = progress));

@@ -53,7 +53,7 @@ export const keyFileCommands = [
     async run(given, client, path) {
       const { name: cluster } = await fetchStoredCluster(client, given.cluster);
       const order = { ...(await resolveKvReadTarget(client, given)), cluster, prefix: parseKvKey(given.prefix ?? '') };
-      const parts = exportKeyChunks((page) => readClusterWithAdvice(client, client.kv.export, page), order);
+      const parts = exportKeyChunks((page) => readClusterWithAdvice(client, client.keys.export, page), order);
       if (path !== null) {
         const { keys, revision } = await save(withBatchProgress(parts, exportProgress), path);
         const text = `Exported ${pluralize(keys, 'key')} at revision ${revision} to ${path}.`;
@@ -84,7 +84,7 @@ export const keyFileCommands = [
       await using _ = input;
       const { overwrite = false, leased: withLeased = false, why = null } = given;
       const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
-      const plan = await previewKeyImport((batch) => callClusterWithAdvice(client, client.kv.previewImport, batch), {
+      const plan = await previewKeyImport((batch) => callClusterWithAdvice(client, client.keys.previewImport, batch), {
         clusterId,
         file,
         withLeased,
@@ -94,7 +94,7 @@ export const keyFileCommands = [
       const title = `Import ${fileName} into ${name}`;
       const preview = { title, ...wordsOf(plan, given), refusals: [], tallies, missing, different, leased };
       await confirmPreview(given, preview, { more: different.map((key) => `     differs: ${key}`) });
-      const batches = runKeyImport((batch) => client.kv.import(batch), plan, { clusterId, overwrite, fileName, why });
+      const batches = runKeyImport((batch) => client.keys.import(batch), plan, { clusterId, overwrite, fileName, why });
       const last = await runBatches(batches, ({ outcome }) => {
         if (isTerminal('stderr')) showProgressLines([outcome]);
       }).finally(clearProgressLines);

@@ -77,7 +77,7 @@ export const keyHistoryCommands = [
               { ask: readClusterWithAdvice, enough: ({ length }) => length > (from ? 0 : 1) },
             );
       const range = { from: from ?? known?.versions[1]?.readAt ?? noEarlier(key), to: to ?? known?.revision ?? 1 };
-      const diff = await readClusterWithAdvice(client, client.kv.diff, { ...at, ...range });
+      const diff = await readClusterWithAdvice(client, client.keys.diff, { ...at, ...range });
       printNote(`- revision ${range.from}, + revision ${range.to}`);
       printResult(given, { ...range, ...diff }, () => verbatim(diffLines(diff)));
     },
@@ -101,10 +101,10 @@ export const keyHistoryCommands = [
       const lastChange = newest?.revision ?? 0;
       if (lastChange > (parseRevision(given.seen) ?? lastChange)) throw changedSince(key, lastChange);
       const revision = at.revision ?? earlier.find(({ version }) => version > 0)?.readAt ?? noEarlier(key);
-      const { found } = await callClusterWithAdvice(client, client.kv.get, { ...at, revision, valueBytesUpTo: 0 });
+      const { found } = await callClusterWithAdvice(client, client.keys.get, { ...at, revision, valueBytesUpTo: 0 });
       if (found === null) throw noSuchKeyFailure(key, `at revision ${revision}`);
       const seenRevision = newest?.version ? newest.revision : 0;
-      const diff = await client.kv.diff({ ...at, from: now.revision, to: revision });
+      const diff = await client.keys.diff({ ...at, from: now.revision, to: revision });
       const target = seenRevision === 0 ? 'to the deleted key' : `over the value of revision ${seenRevision}`;
       const runs = [`Write the value of revision ${found.modRevision} ${target}.`];
       const preview = {
@@ -126,7 +126,7 @@ export const keyHistoryCommands = [
       };
       // Pin these options for a rerun. Without them, a second run would undo the first.
       setRerunOptions(client, pinned);
-      const written = await callClusterWithAdvice(client, client.kv.restore, order).catch((error: unknown) => {
+      const written = await callClusterWithAdvice(client, client.keys.restore, order).catch((error: unknown) => {
         const failure = toCliFailure(error);
         if (failure.kind !== 'changeUnknown') throw error;
         const nextStep = `Check the key once the cluster responds again. This command repeats the change only if it was not applied: ${formatRerunCommand(pinned)}`;
@@ -153,7 +153,7 @@ async function historyOf(
   asked: KvReadTarget & { key: string; limit: number },
   { ask, enough }: { ask: ClusterCallWrapper; enough: (versions: KeyVersions['versions']) => boolean },
 ): Promise<KeyVersions> {
-  const list = (archive?: KvReadTarget['archive']) => ask(client, client.kv.versions, { ...asked, archive });
+  const list = (archive?: KvReadTarget['archive']) => ask(client, client.keys.versions, { ...asked, archive });
   let history = await list(asked.revision === null ? undefined : asked.archive);
   if (history.unread?.archivedUpTo && !enough(history.versions)) history = await list(asked.archive);
   if (history.versions.length > 0) return history;

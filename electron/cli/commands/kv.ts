@@ -40,7 +40,7 @@ export const keyCommands = [
     async run(given, client) {
       const where = { ...(await resolveKvReadTarget(client, given)), prefix: parseKvKey(given.prefix ?? '') };
       const order = { ...where, from: null, delimiter: given.flat ? null : '/', limit: MAX_LISTED };
-      const page = await readClusterWithAdvice(client, client.kv.list, order);
+      const page = await readClusterWithAdvice(client, client.keys.list, order);
       if (page.next !== null) printNote(`Only the first ${page.entries.length} lines are listed. Use a longer prefix.`);
       const rows = page.entries.map((one) =>
         one.kind === 'folder' ? [one.prefix, '', one.keys] : [one.key, one.modRevision, ''],
@@ -59,7 +59,7 @@ export const keyCommands = [
         key: parseKvKey(given.key),
         valueBytesUpTo: MAX_STORED_VALUE_BYTES,
       };
-      const answer = await readClusterWithAdvice(client, client.kv.get, order);
+      const answer = await readClusterWithAdvice(client, client.keys.get, order);
       const { found } = answer;
       const source = `${answer.node} at revision ${answer.revision}`;
       if (found === null) throw noSuchKeyFailure(given.key, `according to ${source}`);
@@ -85,7 +85,7 @@ export const keyCommands = [
     },
     async run({ key, why = null, ...given }, client, written) {
       const at = { clusterId: (await fetchStoredCluster(client, given.cluster)).clusterId, key: parseKvKey(key) };
-      const revision = await change(client, at, () => client.kv.put({ ...at, ...written, why }));
+      const revision = await change(client, at, () => client.keys.put({ ...at, ...written, why }));
       printResult(given, { revision }, () => `${key} was written at revision ${revision}.`);
     },
   }),
@@ -98,7 +98,7 @@ export const keyCommands = [
       const seenRevision = await revisionToDelete(client, at, seen);
       checkConfirmedName(given, key);
       await requireConsent(given, { what: `This deletes ${key}, written at revision ${seenRevision}.` });
-      const revision = await change(client, at, () => client.kv.delete({ ...at, confirmKey: key, why, seenRevision }));
+      const revision = await change(client, at, () => client.keys.delete({ ...at, confirmKey: key, why, seenRevision }));
       printResult(given, { revision }, () => `${key} was deleted at revision ${revision}.`);
     },
   }),
@@ -119,7 +119,7 @@ export const keyCommands = [
       const where = await resolveKvReadTarget(client, given);
       const found: KeySearchResult['found'] = [];
       const findPage = (from: KeySearchResult['next']): Promise<KeySearchResult> =>
-        readClusterWithAdvice(client, client.kv.find, { ...where, ...search, from, limit: count - found.length });
+        readClusterWithAdvice(client, client.keys.find, { ...where, ...search, from, limit: count - found.length });
       let last: KeySearchResult | null = null;
       while (last === null || (last.next !== null && found.length < count)) {
         last = await findPage(last?.next ?? null);
@@ -147,7 +147,7 @@ export const keyCommands = [
     },
     async run({ prefix, delimiter, ...given }, client) {
       const order = { ...(await resolveKvReadTarget(client, given)), prefix: parseKvKey(prefix ?? ''), delimiter };
-      const sizes = await readClusterWithAdvice(client, client.kv.sizes, order);
+      const sizes = await readClusterWithAdvice(client, client.keys.sizes, order);
       const rows = [...keySizeRows(sizes), { ...sizes.total, name: '(all)' }].filter(({ keys }) => keys > 0);
       printResult(given, sizes, () => formatTable(rows, keySizeColumns) ?? noKeys(prefix));
     },
@@ -202,6 +202,6 @@ function asItIsNow(revision: number | null): string {
 
 /** The revision at which the value was written. null: the key does not exist. */
 async function revisionOf(client: EngineClient, key: Key): Promise<number | null> {
-  const { found } = await client.kv.get({ ...key, asKnownBy: null, revision: null, valueBytesUpTo: 0 });
+  const { found } = await client.keys.get({ ...key, asKnownBy: null, revision: null, valueBytesUpTo: 0 });
   return found === null ? null : found.modRevision;
 }

@@ -95,7 +95,7 @@ async function provision(client: EngineClient, nodes: number): Promise<number> {
     `Starting ${pluralize(nodes, 'SSH host')} on this computer and creating a cluster of ${pluralize(nodes, 'node')} there.`,
   );
   const startedAtMs = performance.now();
-  await followOperation(client, (await client.lab.tryIt({ nodes })).operationId);
+  await followOperation(client, (await client.lab.createTrialCluster({ nodes })).operationId);
   return Math.ceil(performance.now() - startedAtMs);
 }
 

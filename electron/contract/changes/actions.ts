@@ -8,11 +8,9 @@ import {
 } from '../../../cluster-node/shared/contract/faults/fault.ts';
 import { faultKinds, faultTtlSetting } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { faultClientsSchema, faultLayerSchema } from '../../../cluster-node/shared/contract/faults/fault-traffic.ts';
-import { baseCall } from '../model/call.ts';
 import { consentSchema } from './consent.ts';
 import { clusterIdSchema, faultIdSchema, nodeIdSchema } from '../model/model.ts';
-import { operationStartedSchema } from '../state/operations.ts';
-import { objectionsSchema } from './preview.ts';
+import { changePreviewSchema } from './preview.ts';
 import {
   clientSelectorSchema,
   clientLimitRateSchema,
@@ -23,7 +21,7 @@ import {
 const lease = { clusterId: clusterIdSchema, ttlMs: faultSettingSchema(faultTtlSetting) };
 const nodeIds = z.array(nodeIdSchema).min(1).max(31);
 
-/** Every action that changes a running cluster. */
+/** The changes of one step that need only the cluster's status and its hosts' agents. */
 export const actionSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('nodeStart'), clusterId: clusterIdSchema, nodeId: nodeIdSchema }),
   /** Starts the nodes together: after a lost quorum no node can catch up alone. */
@@ -54,19 +52,11 @@ export const actionSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('clientUnlimit'), clusterId: clusterIdSchema, client: clientSelectorSchema }),
   /** Gives up the change that did not finish. The next apply changes the hosts. */
   z.object({ kind: z.literal('abandon'), clusterId: clusterIdSchema }),
-  /** `confirmName` must repeat the cluster's name: its data is deleted. */
-  z.object({
-    kind: z.literal('clusterDestroy'),
-    clusterId: clusterIdSchema,
-    confirmName: z.string(),
-    /** Deletes the data even if the archive lacks the last writes. */
-    acceptLoss: z.boolean().optional(),
-  }),
 ]);
 export type Action = z.infer<typeof actionSchema>;
 
-/** Names of an action in dialogs and lists. */
-const actionWordsSchema = z.object({
+/** Names of a change in dialogs and lists. */
+export const actionWordsSchema = z.object({
   title: z.string(),
   /** Button label: verb and object. */
   run: z.string(),
@@ -75,14 +65,6 @@ const actionWordsSchema = z.object({
   /** `fault`: injects a fault. `danger`: deletes data. */
   tone: z.enum(['plain', 'fault', 'danger']),
 });
-
-/** An action that makes sense in the cluster's present state. */
-export const availableActionSchema = actionWordsSchema.extend({
-  action: actionSchema,
-  /** Synonyms, for the search in the command palette. */
-  alias: z.string(),
-});
-export type AvailableAction = z.infer<typeof availableActionSchema>;
 
 const quorumFiguresSchema = z.object({
   working: z.number().int(),
@@ -94,14 +76,14 @@ const quorumFiguresSchema = z.object({
 });
 
 /** What an action would do, computed from the latest observations, and again when the action runs. */
-export const actionConsequenceSchema = objectionsSchema.extend({
+export const actionPreviewSchema = changePreviewSchema.extend({
   words: actionWordsSchema,
   /** What the action repairs, in one sentence. */
   result: z.string().optional(),
   /** The action's goal is already reached. */
   isNoOp: z.boolean().optional(),
   /** What will run on which host. */
-  runs: z.array(z.object({ host: z.string(), what: z.string() })),
+  runsOnHosts: z.array(z.object({ host: z.string(), what: z.string() })),
   before: quorumFiguresSchema,
   after: quorumFiguresSchema,
   /** Node that is expected to lead afterwards. null: none, or unknown. */
@@ -115,25 +97,6 @@ export const actionConsequenceSchema = objectionsSchema.extend({
   undo: z.string().nullable(),
   /** Links that the action cuts, for the diagram. */
   cutLinks: z.array(linkSchema),
-  /** Pass this back with the request. */
   consent: consentSchema,
 });
-export type ActionConsequence = z.infer<typeof actionConsequenceSchema>;
-
-export const actionCalls = {
-  /** Actions that make sense in the cluster's present state. */
-  offers: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(z.array(availableActionSchema)),
-  preview: baseCall.input(actionSchema).output(actionConsequenceSchema),
-  /**
-   * Computes the consequences again, then starts the operation or refuses it with the reason. Without
-   * `consent`, any outage is accepted.
-   */
-  run: baseCall
-    .input(
-      z.intersection(
-        actionSchema,
-        z.object({ why: z.string().max(500).nullable().default(null), consent: consentSchema.optional() }),
-      ),
-    )
-    .output(operationStartedSchema),
-};
+export type ActionConsequence = z.infer<typeof actionPreviewSchema>;

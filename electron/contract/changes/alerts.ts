@@ -172,16 +172,6 @@ export type AlertRule = z.infer<typeof alertRuleSchema>;
 export const alertCalls = {
   /** What nodes send an alert for. */
   rules: baseCall.output(z.array(alertRuleSchema)),
-  /** Makes all changes at once. The nodes follow without a restart; no quorum is needed. */
-  change: baseCall
-    .input(
-      z.object({
-        clusterId: clusterIdSchema,
-        changes: z.array(alertChangeSchema).min(1).max(64),
-        why: z.string().max(500).nullable().default(null),
-      }),
-    )
-    .output(z.object({ operationId: z.string() })),
   /** Each node sends a test message to one receiver, or with null to all. */
   test: baseCall
     .input(z.object({ clusterId: clusterIdSchema, receiver: z.string().nullable() }))

@@ -5,7 +5,7 @@ import { baseCall } from '../model/call.ts';
 import { newClusterRequestSchema } from './clusters.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from '../model/model.ts';
 import { operationStartedSchema } from '../state/operations.ts';
-import { backupSettingsChangeSchema, s3LoginSchema, scheduledBackupsSchema } from '../model/scheduled-backups.ts';
+import { s3LoginSchema, scheduledBackupsSchema } from '../model/scheduled-backups.ts';
 
 /** How a backup was made from an earlier one and the log after it. */
 const replayedSchema = z.object({
@@ -101,7 +101,8 @@ export const localPathSchema = z
   .regex(/^(\/|[A-Za-z]:[\\/]|\\\\)/, 'specify an absolute path')
   .max(4096);
 
-const restoreRequestSchema = newClusterRequestSchema.extend({
+/** Creates a new cluster with the data in the file. The file is verified before any host is changed. */
+export const restoreRequestSchema = newClusterRequestSchema.extend({
   path: localPathSchema,
   /** Raises the revision by this amount and marks all earlier ones as compacted. 0 keeps revision and history. */
   revisionBump: revisionBumpSchema.default(0),
@@ -145,14 +146,6 @@ export const backupCalls = {
   browse: baseCall.input(z.object({ folder: localPathSchema.nullable() })).output(localFolderSchema),
   /** Reads the whole file and fails if it is damaged or incomplete. */
   verify: baseCall.input(z.object({ path: localPathSchema })).output(backupContentSchema),
-  /** Creates a new cluster with the data in the file. Verifies the file before it touches any host. */
-  restore: baseCall
-    .input(restoreRequestSchema)
-    .output(operationStartedSchema.extend({ clusterId: clusterIdSchema, manifest: backupContentSchema })),
-  /** Changes the settings of scheduled backups on the running nodes. */
-  configure: baseCall
-    .input(backupSettingsChangeSchema.extend({ clusterId: clusterIdSchema, why: z.string().max(500).nullable() }))
-    .output(operationStartedSchema),
   /** Lets a node take a scheduled backup now, and send it to the destination. */
   test: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(operationStartedSchema),
   /** Lists the scheduled backups on the cluster's hosts and at its destination. */

@@ -6,8 +6,6 @@ import * as z from 'zod';
 import { revokedCertificateSchema } from '../../../cluster-node/shared/contract/cluster/trust.ts';
 import { baseCall } from '../model/call.ts';
 import { clusterIdSchema, nameSchema } from '../model/model.ts';
-import { operationStartedSchema } from '../state/operations.ts';
-import { changePreviewSchema } from './preview.ts';
 import { decodeText } from '../basics/text-file.ts';
 
 export const MAX_CERTIFICATE_FILE_BYTES = 200_000;
@@ -69,8 +67,8 @@ export const trustChangeSchema = z.discriminatedUnion('kind', [
 ]);
 export type TrustChange = z.infer<typeof trustChangeSchema>;
 
-const questionSchema = z.object({ clusterId: clusterIdSchema, change: trustChangeSchema });
-export type TrustChangeRequest = z.infer<typeof questionSchema>;
+export const trustChangeRequestSchema = z.object({ clusterId: clusterIdSchema, change: trustChangeSchema });
+export type TrustChangeRequest = z.infer<typeof trustChangeRequestSchema>;
 
 export const caKeyTypes = ['ec', 'rsa'] as const;
 const requestSchema = z.object({
@@ -101,8 +99,4 @@ export const caCalls = {
   remove: baseCall.input(z.object({ name: nameSchema })).output(z.void()),
   /** Reads only this computer's files, and contacts no node. */
   ofCluster: baseCall.input(clusterSchema).output(clusterTrustSchema),
-  /** Changes nothing. */
-  preview: baseCall.input(questionSchema).output(changePreviewSchema),
-  /** Brings the change to the running nodes. It needs no quorum, and leaves out hosts that do not answer. */
-  change: baseCall.input(questionSchema.extend({ why: z.string().max(500).nullable() })).output(operationStartedSchema),
 };

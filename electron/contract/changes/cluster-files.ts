@@ -3,11 +3,9 @@ import * as z from 'zod';
 import { baseCall } from '../model/call.ts';
 import { MAX_CLUSTER_FILE_CHARACTERS } from './cluster-file-format.ts';
 import { clusterPlanSchema } from './clusters.ts';
-import { acceptedDowngradeSchema } from './downgrade.ts';
 import { membershipPreviewSchema } from './members.ts';
 import { clusterIdSchema, hostViewSchema, nameSchema } from '../model/model.ts';
-import { operationStartedSchema } from '../state/operations.ts';
-import { objectionsSchema } from './preview.ts';
+import { changePreviewSchema } from './preview.ts';
 
 const clusterFileInputSchema = z.object({
   text: z.string().max(MAX_CLUSTER_FILE_CHARACTERS),
@@ -17,6 +15,12 @@ const clusterFileInputSchema = z.object({
   folder: z.string().max(4096).optional(),
 });
 export type ClusterFileInput = z.infer<typeof clusterFileInputSchema>;
+
+export const applyClusterFileRequestSchema = clusterFileInputSchema.extend({
+  /** The hash of the preview. A run needs it, and is refused if the plan has changed since. */
+  plan: z.string().max(64).optional(),
+});
+export type ApplyClusterFileRequest = z.infer<typeof applyClusterFileRequestSchema>;
 
 /** One step, which is an ordinary change with its preview. Its quorums assume that the earlier steps are done. */
 const clusterFileStepSchema = membershipPreviewSchema.pick({
@@ -31,7 +35,7 @@ export type ClusterFileStep = z.infer<typeof clusterFileStepSchema>;
 const secretFileSchema = z.object({ path: z.string(), goesTo: z.string() });
 export type ReferencedSecretFile = z.infer<typeof secretFileSchema>;
 
-const clusterFilePlanSchema = objectionsSchema.extend({
+export const clusterFilePlanSchema = changePreviewSchema.extend({
   name: nameSchema,
   /** null: the cluster does not exist yet. */
   clusterId: clusterIdSchema.nullable(),
@@ -43,8 +47,6 @@ const clusterFilePlanSchema = objectionsSchema.extend({
   secretFiles: z.array(secretFileSchema).optional(),
   /** The changes of files and processes, if the hosts were examined for a step. */
   onHosts: clusterPlanSchema.nullable(),
-  /** Names of the nodes that are deleted with their data. */
-  deletes: z.array(z.string()),
   stopsWrites: z.boolean(),
   /** The fault tolerance of a cluster on the file's hosts. */
   survival: clusterPlanSchema.shape.survival,
@@ -66,27 +68,10 @@ export function describeSecretFiles({ secretFiles = [] }: ClusterFilePlan): stri
 export const clusterFileCalls = {
   /** The wanted state as YAML, without secrets. Contacts no host. */
   write: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(z.object({ text: z.string() })),
-  /** Changes nothing, neither on hosts nor in the fleet. */
-  plan: baseCall.input(clusterFileInputSchema).output(clusterFilePlanSchema),
   /**
    * Adds the file's hosts that the fleet lacks, and trusts the keys whose fingerprints the file gives. Returns those of
    * them that wait for an answer about their key or login. A host that cannot be reached, or has another key, is not
    * added, and the call fails.
    */
   addHosts: baseCall.input(clusterFileInputSchema).output(z.object({ waiting: z.array(hostViewSchema) })),
-  /** Runs the steps in order under one lock, each as its own operation. Applying the same file again resumes. */
-  apply: baseCall
-    .input(
-      clusterFileInputSchema.extend({
-        /** The hash of the plan that was shown. Refused if the plan has changed since. */
-        plan: z.string().max(64),
-        /** Must repeat each name in `deletes`. */
-        confirmNames: z.array(z.string().max(100)).max(100),
-        acceptOutage: z.boolean(),
-        acceptDowngrade: acceptedDowngradeSchema,
-        why: z.string().max(500).nullable(),
-      }),
-    )
-    .output(operationStartedSchema),
 };
-export type ApplyClusterFileRequest = z.infer<NonNullable<(typeof clusterFileCalls.apply)['~orpc']['inputSchema']>>;

@@ -1,4 +1,4 @@
-/** Calls that plan, create, change and share clusters. */
+/** Plans of clusters, and the calls that configure and share clusters on this console. */
 import * as z from 'zod';
 import { paxosTimingBounds, boundedIntSchema } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
 import {
@@ -10,19 +10,14 @@ import {
 } from './adoption.ts';
 import { baseCall, optionalWhySchema } from '../model/call.ts';
 import { certificateFilesSchema } from './cas.ts';
-import { certificateRotationRequestSchema } from '../model/certificates.ts';
-import { consentSchema } from './consent.ts';
-import { acceptedDowngradeSchema } from './downgrade.ts';
 import { hostNetworkSchema } from '../model/host-network.ts';
-import { membershipChangeSchema, membershipPreviewSchema } from './members.ts';
 import { clusterIdSchema, folderSchema, hostIdSchema, nameSchema, installModeSchema } from '../model/model.ts';
-import { operationStartedSchema } from '../state/operations.ts';
 import { hostPlanSchema } from './plan.ts';
-import { objectionsSchema, changePreviewSchema } from './preview.ts';
+import { changePreviewSchema } from './preview.ts';
 import { settingsChangeSchema, configuredSettingsSchema } from '../model/settings.ts';
 import { domainToleranceSchema } from '../model/survival.ts';
 
-export const clusterPlanSchema = objectionsSchema.extend({
+export const clusterPlanSchema = changePreviewSchema.extend({
   name: nameSchema,
   members: z.array(
     z.object({
@@ -43,11 +38,7 @@ export const clusterPlanSchema = objectionsSchema.extend({
   hash: z.string().nullable(),
   /** Empty when there are refusals. Hosts are changed in parallel, but running nodes are restarted one at a time. */
   hosts: z.array(hostPlanSchema),
-  /** Missing when there are refusals. */
-  runs: changePreviewSchema.shape.runs.optional(),
-  /** The restarts may lose the quorum, even with three or more voters. The consent must accept that. */
-  stopsWrites: z.boolean().optional(),
-  /** The plan stops all nodes together, to upgrade them from this release. The apply needs `acceptUpgradeOutage`. */
+  /** The plan stops all nodes together, to upgrade them from this release. */
   upgradesFrom: z.string().optional(),
   /** One line for each setting that changes. Missing for a new cluster. */
   settingChanges: z.array(z.string()).optional(),
@@ -101,68 +92,24 @@ export const certificateUserSchema = z
   .string()
   .regex(/^\w[\w.@-]{0,63}$/, 'use up to 64 letters, digits and _ . @ -, starting with a letter or digit');
 
-/** The facts that the operator was shown. Missing: the cluster's state when the operation begins is accepted. */
-const consent = consentSchema.optional();
+export const applyRequestSchema = z.object({
+  /** The cluster's id or name. A name may also be that of a new cluster whose creation was previewed. */
+  cluster: z.string().max(100),
+  /**
+   * The hash of a preview. The run is refused if the hosts or the desired state have changed since. null: whatever needs
+   * doing now.
+   */
+  plan: z
+    .string()
+    .regex(/^[0-9a-f]{4,64}$/, 'specify the hash of the plan, or at least its first 4 characters')
+    .nullable()
+    .default(null),
+  /** Previews the apply as if these values were saved. A run is refused until they are. */
+  configure: wantedSettingsSchema.optional(),
+});
 
 export const clusterCalls = {
-  /** Plans a new cluster or changes to an existing one. `configure`: as if these values were saved. Changes nothing. */
-  plan: baseCall
-    .input(
-      z.union([
-        newClusterRequestSchema,
-        z.object({ clusterId: clusterIdSchema, configure: wantedSettingsSchema.optional() }),
-      ]),
-    )
-    .output(clusterPlanSchema),
-  /**
-   * Carries out the plan for the cluster of this name. `plan`: the hash of that plan; refused if the hosts or the
-   * desired state have changed since. null: whatever needs doing now.
-   */
-  apply: baseCall
-    .input(
-      z.object({
-        name: nameSchema,
-        plan: z
-          .string()
-          .regex(/^[0-9a-f]{4,64}$/, 'specify the hash of the plan, or at least its first 4 characters')
-          .nullable(),
-        why: z.string().max(500).nullable(),
-        consent,
-        acceptDowngrade: acceptedDowngradeSchema,
-        acceptUpgradeOutage: z.boolean().optional(),
-      }),
-    )
-    .output(operationStartedSchema.extend({ clusterId: clusterIdSchema })),
-  create: baseCall
-    .input(newClusterRequestSchema.extend({ why: optionalWhySchema }))
-    .output(operationStartedSchema.extend({ clusterId: clusterIdSchema })),
-  /** Restarts the nodes one at a time, the leader last. Refused while changes are pending. */
-  restart: baseCall
-    .input(z.object({ clusterId: clusterIdSchema, why: z.string().max(500).nullable(), consent }))
-    .output(operationStartedSchema),
-  /**
-   * Gives the nodes new keys and certificates while they run, and the clients too if theirs are due. It continues a
-   * replacement that was interrupted or paused.
-   */
-  rotateCertificates: baseCall
-    .input(certificateRotationRequestSchema.extend({ clusterId: clusterIdSchema, consent }))
-    .output(operationStartedSchema),
-  /** What a change of members would do, or why it is refused, from the latest observations. Changes nothing. */
-  previewMembers: baseCall.input(membershipChangeSchema).output(membershipPreviewSchema),
-  /** Makes one change of members. The same call again continues an interrupted one. */
-  changeMembers: baseCall
-    .input(
-      z.object({
-        change: membershipChangeSchema,
-        /** Must repeat the name of the node whose data is deleted. null when none is. */
-        confirmName: z.string().nullable(),
-        acceptOutage: z.boolean(),
-        consent,
-        why: z.string().max(500).nullable(),
-      }),
-    )
-    .output(operationStartedSchema),
-  /** Sets the desired timeouts and settings. `plan` shows the effect, and `apply` restarts the nodes one at a time. */
+  /** Sets the desired timeouts and settings. They take effect with the next apply. */
   configure: baseCall.input(configureRequestSchema).output(configuredSettingsSchema),
   /** Endpoints and certificate files for etcd clients. The files are on the engine's computer. With `user`, issues a certificate in that name. */
   access: baseCall.input(z.object({ clusterId: clusterIdSchema, user: certificateUserSchema.optional() })).output(
@@ -174,7 +121,7 @@ export const clusterCalls = {
   /** Who is changing the cluster now, and whether this console knows the last change. Changes nothing. */
   shared: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(clusterRecordStatusSchema),
   /** Shows what `adopt` would take over. Changes nothing in this console or on the hosts. */
-  lookToAdopt: baseCall.input(adoptionRequestSchema).output(clusterAdoptionSchema),
+  previewAdoption: baseCall.input(adoptionRequestSchema).output(clusterAdoptionSchema),
   /**
    * Adds the cluster and its hosts to this fleet. `digest` identifies the record that was shown, and the call is
    * refused if that record has changed. Changes nothing on any host.

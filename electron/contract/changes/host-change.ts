@@ -1,7 +1,6 @@
 /** Changing a host's name, address or login, and the effect on the clusters whose nodes it carries. */
 import * as z from 'zod';
 import { addressInputSchema } from '../basics/address.ts';
-import { baseCall, optionalWhySchema } from '../model/call.ts';
 import { consentSchema } from './consent.ts';
 import { hostNetworkChangeSchema } from '../model/host-network.ts';
 import { jumpHostsInputSchema, hostAuthSchema, sshTransportSchema } from '../model/login.ts';
@@ -11,6 +10,7 @@ import { remediesSchema } from '../model/remedies.ts';
 
 const { name, port, user } = hostAddressSchema.shape;
 
+/** The change is refused unless the new settings lead to the same machine. */
 export const hostChangeSchema = z.object({
   hostId: hostIdSchema,
   /** Omitted fields stay as they are. */
@@ -29,7 +29,6 @@ export const hostChangeSchema = z.object({
   fingerprint: z.string().optional(),
   /** The consents that the preview returned. */
   consents: z.array(consentSchema).max(1000).optional(),
-  why: optionalWhySchema,
 });
 export type HostChange = z.infer<typeof hostChangeSchema>;
 
@@ -50,11 +49,3 @@ export const hostChangeResultSchema = z.object({
   waiting: z.array(z.string()),
   remedies: remediesSchema,
 });
-
-/** In the contract's group `hosts`. */
-export const hostChangeCalls = {
-  /** What the change would do. Logs in with the new settings, but changes nothing. */
-  previewChange: baseCall.input(hostChangeSchema).output(hostChangePreviewSchema),
-  /** Refused unless the new settings lead to the same machine. */
-  change: baseCall.input(hostChangeSchema).output(hostChangeResultSchema),
-};

@@ -5,17 +5,14 @@ import {
   maintenanceTtlBounds,
   lockWaitBounds,
 } from '../../../cluster-node/shared/contract/services/maintenance.ts';
-import { baseCall } from '../model/call.ts';
-import { hostIdSchema, operationIdSchema } from '../model/model.ts';
+import { hostIdSchema } from '../model/model.ts';
 
 export const REBOOT_WAIT_MS = 15 * 60_000;
 export const MAINTENANCE_EXIT_WAIT_MS = 60_000;
 export const rebootWaitBounds = { ...lockWaitBounds, min: 10_000 };
 
 const within = ({ min, max }: typeof maintenanceTtlBounds) => z.number().int().min(min).max(max);
-const why = z.string().max(500).nullable().default(null);
 const forMs = within(maintenanceTtlBounds).default(DEFAULT_MAINTENANCE_TTL_MS);
-const started = z.object({ operationId: operationIdSchema });
 
 export const rebootRequestSchema = z.object({
   hostIds: z.array(hostIdSchema).min(1).max(1000),
@@ -33,7 +30,6 @@ export const rebootRequestSchema = z.object({
   /** The timeout of each wait: for the maintenance lock, for the boot, and for the nodes. */
   waitMs: within(rebootWaitBounds).default(REBOOT_WAIT_MS),
   allowsDegraded: z.boolean().default(false),
-  why,
 });
 export type RebootRequest = z.infer<typeof rebootRequestSchema>;
 
@@ -41,19 +37,10 @@ export const enterMaintenanceSchema = z.object({
   hostId: hostIdSchema,
   forMs,
   waitMs: within(lockWaitBounds).default(0),
-  why,
 });
 export const exitMaintenanceSchema = z.object({
   hostId: hostIdSchema,
+  /** Does not wait until the host's nodes have caught up. */
   isForced: z.boolean().default(false),
   waitMs: within(lockWaitBounds).default(MAINTENANCE_EXIT_WAIT_MS),
-  why,
 });
-
-export const maintenanceCalls = {
-  enter: baseCall.input(enterMaintenanceSchema).output(started),
-  /** Waits until the host's nodes have caught up, unless `isForced`. */
-  exit: baseCall.input(exitMaintenanceSchema).output(started),
-  /** Continues an unfinished reboot with the same hosts and command. */
-  reboot: baseCall.input(rebootRequestSchema).output(started),
-};

@@ -48,9 +48,8 @@ export const membershipPreviewSchema = changePreviewSchema.extend({
   quorums: z.array(quorumAtStageSchema),
   /** Fault tolerance after the change. Its risks also appear in `warnings`. Missing: the hosts have no labels. */
   survival: z.array(domainToleranceSchema).optional(),
-  /** Writes stop while the change is made, so it requires `acceptOutage`. */
+  /** Writes stop while the change is made. */
   stopsWrites: z.boolean(),
-  /** Pass this back with the request. */
   consent: consentSchema,
 });
 export type MembershipPreview = z.infer<typeof membershipPreviewSchema>;

@@ -3,7 +3,6 @@ import * as z from 'zod';
 import { baseCall } from '../model/call.ts';
 import { hostCheckResultSchema, linkCheckResultSchema } from './checks.ts';
 import { hostIdSchema, hostViewSchema } from '../model/model.ts';
-import { operationStartedSchema } from '../state/operations.ts';
 
 const port = z.number().int().min(1).max(65535);
 export const preflightRequestSchema = z.object({
@@ -19,7 +18,8 @@ export const preflightRequestSchema = z.object({
 });
 export type PreflightRequest = z.infer<typeof preflightRequestSchema>;
 
-const fixRequestSchema = z.object({
+/** Runs the fix of one item, and checks again. `commands` must equal those that were shown for these ports. */
+export const hostFixRequestSchema = z.object({
   hostId: hostIdSchema,
   check: z.string(),
   fixId: z.string(),
@@ -28,7 +28,7 @@ const fixRequestSchema = z.object({
   peerPort: port.nullish(),
   clientPort: port.nullish(),
 });
-export type HostFixRequest = z.infer<typeof fixRequestSchema>;
+export type HostFixRequest = z.infer<typeof hostFixRequestSchema>;
 
 /** In the contract's group `hosts`. */
 export const preflightCalls = {
@@ -42,6 +42,4 @@ export const preflightCalls = {
       links: z.array(linkCheckResultSchema),
     }),
   ),
-  /** Runs the fix of one item and checks again. `commands` must equal the ones that were shown for these ports. */
-  fix: baseCall.input(fixRequestSchema).output(operationStartedSchema),
 };

@@ -1,6 +1,7 @@
 /** What all previews share. Each adds the facts of its own change. */
 import * as z from 'zod';
-import { downgradeSchema } from './downgrade.ts';
+import { consentSchema } from './consent.ts';
+import { riskSchema } from './risks.ts';
 import { failureSchema } from '../model/model.ts';
 import { remediesSchema } from '../model/remedies.ts';
 
@@ -8,20 +9,19 @@ export const objectionsSchema = z.object({
   /** Why the change is refused. Empty: it is allowed. */
   refusals: z.array(z.string()),
   warnings: z.array(z.string()),
-  /** The warnings that describe a loss for clients or data. Missing: none. */
-  losses: z.array(z.string()).optional(),
-  /** The change is a downgrade. The warnings say so too, and the call must accept it. */
-  downgrade: downgradeSchema.optional(),
+  /** What the operator must accept. The warnings repeat their texts, except for deletions and possible risks. */
+  risks: z.array(riskSchema).optional(),
   remedies: remediesSchema,
   /** How the call would fail, if not as `refused`. */
   failure: failureSchema.optional(),
 });
 
-/** The common form of previews. Those with a different title or steps extend `objectionsSchema` instead. */
 export const changePreviewSchema = z.object({
   title: z.string(),
   /** What the plan's steps do, in their order. */
   runs: z.array(z.string()),
   ...objectionsSchema.shape,
+  /** The facts that the preview rests on. Pass them back with the accepted risks. */
+  consent: consentSchema.optional(),
 });
 export type ChangePreview = z.infer<typeof changePreviewSchema>;

@@ -1,10 +1,6 @@
 /** Recovering from a lost majority: the nodes that are left begin a new generation with what the disks still hold. */
 import * as z from 'zod';
-import { baseCall } from '../model/call.ts';
-import { recoveryConsentSchema } from './consent.ts';
-import { acceptedDowngradeSchema } from './downgrade.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from '../model/model.ts';
-import { operationStartedSchema } from '../state/operations.ts';
 import { changePreviewSchema } from './preview.ts';
 
 const count = z.number().int().min(0);
@@ -44,46 +40,20 @@ const dataLossReportSchema = z.object({
 });
 export type DataLossReport = z.infer<typeof dataLossReportSchema>;
 
-const recoveryPreviewSchema = changePreviewSchema.extend({
+export const recoveryPreviewSchema = changePreviewSchema.extend({
   nodes: z.array(recoveredNodeSchema),
   /** null: the recovery is refused, or an interrupted one is continued. */
   account: dataLossReportSchema.nullable(),
   /** Nothing is left of the current data. */
   losesAll: z.boolean(),
-  /** The recovery requires `acceptLoss`, because of `losesAll` or because it cannot keep writes that it has read. */
-  needsAcceptLoss: z.boolean(),
-  /** A running node has data in memory that no disk has. If saving that data fails, the recovery requires `acceptMemoryLoss`. */
-  savesMemory: z.boolean(),
-  consent: recoveryConsentSchema,
 });
 export type RecoveryPreview = z.infer<typeof recoveryPreviewSchema>;
 
-const recoverySchema = z.object({
+export const recoveryRequestSchema = z.object({
   clusterId: clusterIdSchema,
   /** Nodes to leave out of the recovered cluster although their hosts answer. Their disks are used unless the logs differ. */
   without: z.array(nodeIdSchema).max(63).default([]),
-});
-export type RecoveryPreviewRequest = z.infer<typeof recoverySchema>;
-
-const recoveryRequestSchema = recoverySchema.extend({
-  /** As in the preview. The recovery is refused if the survivors have changed since. */
-  survivors: z.array(nodeIdSchema).min(1).max(63),
-  /** The cluster's name. */
-  confirmName: z.string().max(100),
-  acceptLoss: z.boolean().default(false),
-  /** Continue even if a node's memory cannot be saved. Missing: as `acceptLoss`. */
-  acceptMemoryLoss: z.boolean().optional(),
-  /** The preview's consent. Without it, the state at the time of the call is accepted. */
-  consent: recoveryConsentSchema.optional(),
-  why: z.string().max(500).nullable(),
+  /** The surviving nodes of the preview. A run needs them, and is refused if they have changed since. */
+  survivors: z.array(nodeIdSchema).max(63).optional(),
 });
 export type RecoveryRequest = z.infer<typeof recoveryRequestSchema>;
-
-export const recoveryCalls = {
-  /** Reads every disk that is left, and reports the data loss. Changes nothing. */
-  preview: baseCall.input(recoverySchema).output(recoveryPreviewSchema),
-  /** Also continues an interrupted recovery. */
-  run: baseCall
-    .input(recoveryRequestSchema.extend({ acceptDowngrade: acceptedDowngradeSchema }))
-    .output(operationStartedSchema),
-};

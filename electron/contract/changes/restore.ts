@@ -12,10 +12,7 @@ import {
   DEFAULT_REVISION_BUMP,
 } from './backup.ts';
 import { baseCall } from '../model/call.ts';
-import { restoreConsentSchema } from './consent.ts';
-import { acceptedDowngradeSchema } from './downgrade.ts';
 import { clusterIdSchema, nameSchema } from '../model/model.ts';
-import { operationStartedSchema } from '../state/operations.ts';
 import { changePreviewSchema } from './preview.ts';
 import { lastRehearsalsSchema, restoreRehearsalSchema } from './rehearsal.ts';
 
@@ -29,7 +26,7 @@ const sourceSchema = z.discriminatedUnion('kind', [
 ]);
 export type RestoreSource = z.infer<typeof sourceSchema>;
 
-const restoreInPlaceSchema = z.object({
+export const restoreInPlaceSchema = z.object({
   clusterId: clusterIdSchema,
   source: sourceSchema,
   /** Added to the highest known revision. It has a minimum, because it must cover writes that the console has not seen. */
@@ -42,7 +39,7 @@ const count = z.number().int().min(0);
 const keyChangesSchema = z.object({ added: count, changed: count, removed: count, unchanged: count });
 export type KeyChangeCounts = z.infer<typeof keyChangesSchema>;
 
-const restorePreviewSchema = changePreviewSchema.extend({
+export const restorePreviewSchema = changePreviewSchema.extend({
   /** What is restored and what that changes, as sentences. */
   facts: z.array(z.string()),
   /** null: the source is no file. */
@@ -51,7 +48,6 @@ const restorePreviewSchema = changePreviewSchema.extend({
   ageMs: z.number().nullable(),
   /** null: unknown, because no node answers or the source is no file. */
   keys: keyChangesSchema.nullable(),
-  consent: restoreConsentSchema,
 });
 export type RestorePreview = z.infer<typeof restorePreviewSchema>;
 
@@ -136,7 +132,11 @@ export async function awaitReplayResult<Done extends { kind: 'done' }>(
   throw new Error('The engine exited before the replay finished. Nothing was changed.');
 }
 
-const confirmed = { confirmName: z.string().max(100), why: z.string().max(500).nullable() };
+export const deleteSetAsideSchema = z.object({
+  clusterId: clusterIdSchema,
+  /** Those that the operator saw. The change is refused if there are others. */
+  generations: z.array(generationSchema).optional(),
+});
 
 export const restoreCalls = {
   /**
@@ -147,25 +147,6 @@ export const restoreCalls = {
   /** Replays the latest recovery point of a destination, and keeps no data. It stops when its caller leaves. */
   rehearse: baseCall.input(rehearsalRequestSchema).output(eventIterator(rehearsalEventSchema)),
   lastRehearsals: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(lastRehearsalsSchema),
-  /** Reads the source and the cluster's present keys. Changes nothing. */
-  preview: baseCall.input(restoreInPlaceSchema).output(restorePreviewSchema),
-  /**
-   * Stops the nodes, sets their data aside, and restarts them with the source's data. `confirmName` is the cluster's
-   * name. `consent` comes from the preview. Without it, the state at the time of the call is accepted.
-   */
-  run: baseCall
-    .input(
-      restoreInPlaceSchema.extend({
-        ...confirmed,
-        consent: restoreConsentSchema.optional(),
-        acceptDowngrade: acceptedDowngradeSchema,
-      }),
-    )
-    .output(operationStartedSchema),
   /** Asks the hosts which data of earlier generations they keep. */
   setAside: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(setAsideDataSchema),
-  /** Deletes the members' set-aside data. Refused if there are other `generations` than those the operator saw. */
-  deleteSetAside: baseCall
-    .input(z.object({ clusterId: clusterIdSchema, ...confirmed, generations: z.array(generationSchema).optional() }))
-    .output(operationStartedSchema),
 };

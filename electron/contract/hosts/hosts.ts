@@ -12,7 +12,7 @@ export const hostCalls = {
   /** `fingerprint` must equal the one that the host offered. */
   trustKey: baseCall.input(z.object({ hostId: hostIdSchema, fingerprint: z.string() })).output(hostViewSchema),
   /** Reconnects with the new settings; omitted ones stay. `via` null: the jump hosts in the SSH configuration. */
-  setWay: baseCall
+  setConnection: baseCall
     .input(
       z.object({
         hostId: hostIdSchema,

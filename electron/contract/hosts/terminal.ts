@@ -27,8 +27,8 @@ const inputSchema = ofTerminal.extend({
 export type TerminalInput = z.infer<typeof inputSchema>;
 const resizeSchema = ofTerminal.extend(size);
 export type TerminalResize = z.infer<typeof resizeSchema>;
-const takenSchema = ofTerminal.extend({ characters: z.number().int().min(1) });
-export type TerminalAck = z.infer<typeof takenSchema>;
+const acknowledgementSchema = ofTerminal.extend({ characters: z.number().int().min(1) });
+export type TerminalAck = z.infer<typeof acknowledgementSchema>;
 
 export const terminalCalls = {
   /** Runs the login's shell while the client reads its output. The last event is `ended`. */
@@ -36,5 +36,5 @@ export const terminalCalls = {
   write: baseCall.input(inputSchema).output(z.void()),
   resize: baseCall.input(resizeSchema).output(z.void()),
   /** Confirms how much output was shown. Without it the engine stops sending. */
-  taken: baseCall.input(takenSchema).output(z.void()),
+  acknowledge: baseCall.input(acknowledgementSchema).output(z.void()),
 } as const;

@@ -189,14 +189,14 @@ export const incidentCalls = {
   /**
    * The incidents that began or ended since any caller last asked. This way only one window shows each notification.
    */
-  takeNews: baseCall.output(z.array(incidentSchema)),
+  takeNotifications: baseCall.output(z.array(incidentSchema)),
   thresholds: baseCall.output(incidentThresholdsSchema),
   setThresholds: baseCall.input(incidentThresholdsSchema).output(incidentThresholdsSchema),
   addNote: baseCall
     .input(incidentNoteSchema.omit({ noteId: true, who: true }).extend({ text: z.string().trim().min(1).max(2000) }))
     .output(incidentNoteSchema),
   removeNote: baseCall.input(incidentNoteSchema.pick({ noteId: true })).output(z.void()),
-  happenings: baseCall.input(clusterPeriodSchema).output(periodActivitySchema),
+  activity: baseCall.input(clusterPeriodSchema).output(periodActivitySchema),
   /** The logs of the cluster's nodes and the journals of their hosts, merged on the engine's clock. */
   journal: baseCall.input(clusterPeriodSchema).output(periodJournalSchema),
 };

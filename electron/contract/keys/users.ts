@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { clientSchema } from '../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { baseCall } from '../model/call.ts';
-import { keyWriteRequestSchema, keySchema, keyPrefixSchema, kvReadRequestSchema } from './kv.ts';
+import { keySchema, keyPrefixSchema, kvReadRequestSchema } from './kv.ts';
 import { clusterIdSchema, nameSchema } from '../model/model.ts';
 import { changePreviewSchema } from '../changes/preview.ts';
 
@@ -65,14 +65,11 @@ const callerSchema = z.object({
 });
 export type AffectedCaller = z.infer<typeof callerSchema>;
 
-const accessPreviewSchema = changePreviewSchema.extend({
+export const accessPreviewSchema = changePreviewSchema.extend({
   /** The affected clients that called in the last hour. Clients that would be refused come first. */
   callers: z.array(callerSchema),
 });
 export type AccessPreview = z.infer<typeof accessPreviewSchema>;
-
-const questionSchema = z.object({ clusterId: clusterIdSchema, change: accessChangeSchema });
-export type AccessPreviewRequest = z.infer<typeof questionSchema>;
 
 /** The length is limited because bcrypt ignores further bytes. */
 const passwordSchema = z
@@ -86,14 +83,13 @@ export function needsPassword(change: AccessChange): boolean {
   return change.kind === 'userPassword' || ('hasPassword' in change && change.hasPassword);
 }
 
-/** The password is not part of the change, which is shown and recorded. */
-const orderSchema = questionSchema
-  .extend({ password: passwordSchema.nullable(), why: keyWriteRequestSchema.shape.why })
-  .refine(
-    ({ change, password }) => needsPassword(change) === (password !== null),
-    'a password is required if the change sets a password, and is not allowed otherwise',
-  );
-export type AccessChangeRequest = z.infer<typeof orderSchema>;
+export const accessChangeRequestSchema = z.object({
+  clusterId: clusterIdSchema,
+  change: accessChangeSchema,
+  /** A run needs it if the change sets a password. It is not part of the change, which is shown and recorded. */
+  password: passwordSchema.optional(),
+});
+export type AccessChangeRequest = z.infer<typeof accessChangeRequestSchema>;
 
 const certificateSchema = z.object({
   /** `peer` and `server`: a node's certificates for peers and for clients. `operator`: for clients without a user. */
@@ -108,12 +104,8 @@ const certificateSchema = z.object({
 });
 export type ListedCertificate = z.infer<typeof certificateSchema>;
 
-export const accessCalls = {
+export const userCalls = {
   get: baseCall.input(kvReadRequestSchema.omit({ revision: true })).output(accessStateSchema),
-  /** Changes nothing. */
-  preview: baseCall.input(questionSchema).output(accessPreviewSchema),
-  /** Has the same refusals as the preview. A failure lists the completed steps. `changeUnknown`: one more may have completed. */
-  change: baseCall.input(orderSchema).output(z.object({ outcome: z.string() })),
   /** Lists the certificate files on the engine's computer. Contacts no node. */
   certificates: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(z.array(certificateSchema)),
 };

@@ -197,7 +197,7 @@ export function labHandlers(deps: LabDeps) {
   const os = implement(labCalls);
   return os.router({
     status: os.status.handler(() => viewLab(deps)),
-    tryIt: os.tryIt.handler(({ input }) => beginTrialCluster(deps, input.nodes)),
+    createTrialCluster: os.createTrialCluster.handler(({ input }) => beginTrialCluster(deps, input.nodes)),
     up: os.up.handler(({ input }) => beginLabUp(deps, input.hosts)),
     load: os.load.handler(({ input, signal }) => generateTrialLoad(deps, input.clusterId, signal)),
     down: os.down.handler(() => beginLabDown(deps)),

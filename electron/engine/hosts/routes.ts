@@ -25,7 +25,7 @@ export function hostHandlers(deps: HostActionDeps) {
       await trustFleetHostKey(deps, hostId, fingerprint);
       return hostView(hostId);
     }),
-    setWay: os.setWay.handler(async ({ input: { hostId, ...route } }) => {
+    setConnection: os.setConnection.handler(async ({ input: { hostId, ...route } }) => {
       await setHostRoute(deps, hostId, route);
       return hostView(hostId);
     }),
@@ -73,6 +73,6 @@ export function terminalHandlers(terminals: Terminals) {
     open: os.open.handler(({ input, signal }) => terminals.open(input, signal)),
     write: os.write.handler(({ input }) => terminals.write(input)),
     resize: os.resize.handler(({ input }) => terminals.resize(input)),
-    taken: os.taken.handler(({ input }) => terminals.taken(input)),
+    acknowledge: os.acknowledge.handler(({ input }) => terminals.acknowledge(input)),
   });
 }

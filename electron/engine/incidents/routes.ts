@@ -37,12 +37,12 @@ export function incidentHandlers(deps: IncidentCallDeps) {
     unsearched: os.unsearched.handler(() => watch.unsearched()),
     changes: os.changes.handler(({ signal }) => toJsonDiffs(incidents.watch(signal))),
     markRead: os.markRead.handler(({ input }) => incidents.markRead(input.upToIncidentId)),
-    takeNews: os.takeNews.handler(() => incidents.takeNews()),
+    takeNotifications: os.takeNotifications.handler(() => incidents.takeNotifications()),
     thresholds: os.thresholds.handler(() => incidents.thresholds),
     setThresholds: os.setThresholds.handler(({ input }) => incidents.setThresholds(input)),
     addNote: os.addNote.handler(({ input }) => addIncidentNote(store, input)),
     removeNote: os.removeNote.handler(({ input }) => removeIncidentNote(store, input.noteId)),
-    happenings: os.happenings.handler(async ({ input }) => {
+    activity: os.activity.handler(async ({ input }) => {
       await Promise.race([gaps.fill(input.clusterId, input), pause(FILL_PATIENCE_MS, undefined, { ref: false })]);
       await deps.audit.refresh(input.clusterId);
       return readPeriodActivity(deps, input);

@@ -69,7 +69,7 @@ export async function benchDrill(args: readonly string[]): Promise<void> {
 }
 
 async function measure(client: Client, pid: number, trial: Trial) {
-  const { clusterId } = await succeeded(client, (await client.lab.tryIt({ nodes: 5 })).operationId);
+  const { clusterId } = await succeeded(client, (await client.lab.createTrialCluster({ nodes: 5 })).operationId);
   const watching = followUsage(pid);
   await delay(IDLE_MS);
   const idle = watching.end();

@@ -17,11 +17,11 @@ const equivalents: readonly (readonly [console: string, commandLine: string])[] 
   ['journal.watch', 'nodes.log'],
   ['journal.page', 'nodes.log'],
   ['history.live', 'history.query'],
-  ['events.watch', 'incidents.happenings'],
+  ['events.watch', 'incidents.activity'],
   ['fleet.changes', 'fleet.get'],
   ['fleet.changes', 'operations.get'],
   ['fleet.changes', 'lab.status'],
-  ['hosts.change', 'hosts.setWay'],
+  ['hosts.change', 'hosts.setConnection'],
   ['clusters.apply', 'clusters.create'],
   ['nodesStart', 'nodeStart'],
 ];
@@ -36,12 +36,12 @@ const onlyInTheConsole: Readonly<Record<string, string>> = {
   'history.marks': 'labels the charts; the command line has the audit',
   'incidents.journal': 'the merged journal of a period; the command line has it in a bundle',
   'incidents.markRead': 'the count of unread incidents',
-  'incidents.takeNews': 'desktop notifications',
-  'kv.activity': 'the chart above the list of changes',
+  'incidents.takeNotifications': 'desktop notifications',
+  'keys.activity': 'the chart above the list of changes',
   'lab.load': "the trial's light load; the command line has `demo`",
   'terminals.open': 'at a terminal, there is ssh',
   'terminals.resize': 'at a terminal, there is ssh',
-  'terminals.taken': 'at a terminal, there is ssh',
+  'terminals.acknowledge': 'at a terminal, there is ssh',
   'terminals.write': 'at a terminal, there is ssh',
 };
 
@@ -51,7 +51,7 @@ const onlyOnTheCommandLine: Readonly<Record<string, string>> = {
   'history.setPrometheus': 'only `history query` reads from Prometheus',
   'history.status': 'the size of the history file; the charts say what is missing',
   'hosts.resolve': 'shows what the SSH configuration says of a name, before the host is added',
-  'kv.revisionAt': 'for --at; the console reads at a revision, and lists the time of each',
+  'keys.revisionAt': 'for --at; the console reads at a revision, and lists the time of each',
   'probes.settle': 'a command that has just started the engine waits for its first probes',
 };
 

@@ -56,7 +56,7 @@ describe.runIf(canRun)('a cluster of the previous release', { timeout: 240_000 }
     const asked = { hostIds: current.hosts.map(({ hostId }) => hostId), cluster: null, authority: null };
     const adoption = await client.clusters.adopt({
       ...asked,
-      ...(await client.clusters.lookToAdopt(asked)),
+      ...(await client.clusters.previewAdoption(asked)),
       authority: null,
     });
     for (const { hostId, reachability } of (await client.fleet.get()).hosts)
@@ -82,7 +82,7 @@ describe.runIf(canRun)('a cluster of the previous release', { timeout: 240_000 }
     expect((await view())?.keys?.authorityKey).toBe('onlyHere');
     expect(await loseConsole()).toMatchObject({ hasKey: false });
     const { client, stateDir } = current;
-    const read = await client.kv.get({ clusterId, key: 'a', asKnownBy: null, revision: null, valueBytesUpTo: 100 });
+    const read = await client.keys.get({ clusterId, key: 'a', asKnownBy: null, revision: null, valueBytesUpTo: 100 });
     expect(read.found?.value).toBe(btoa('first'));
     const order = { clusterId, path: join(stateDir, 'a.backup'), force: false, why: null };
     await succeeded(client, (await client.backups.take(order)).operationId);

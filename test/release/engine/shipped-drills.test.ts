@@ -66,7 +66,7 @@ describe('on five hosts', { timeout: 300_000 }, () => {
   it('no key is left', async () => {
     const { clusterId } = await cluster.view();
     const all = { prefix: 'synod-drill/', delimiter: null, from: null, limit: 10, asKnownBy: null, revision: null };
-    const { entries } = await until('a listing', () => cluster.client.kv.list({ clusterId, ...all }), 60_000);
+    const { entries } = await until('a listing', () => cluster.client.keys.list({ clusterId, ...all }), 60_000);
     expect(entries).toEqual([]);
   });
 });

@@ -33,7 +33,7 @@ describe.skipIf(obstacle !== null)(`slow hosts (skipped: ${obstacle})`, { timeou
     await succeeded(client, created.operationId);
     const value = randomBytes(VALUE_BYTES).toString('base64');
     for (let at = 0; at < KEYS; at++)
-      await client.kv.put({ clusterId, key: `k/${at}`, value, seenRevision: 0, why: null });
+      await client.keys.put({ clusterId, key: `k/${at}`, value, seenRevision: 0, why: null });
   }, 15 * 60_000);
   afterAll(async () => {
     await under.engine.close();
@@ -48,7 +48,7 @@ describe.skipIf(obstacle !== null)(`slow hosts (skipped: ${obstacle})`, { timeou
     const path = join(stateDir, 'backup');
     const { operationId } = await client.backups.take({ clusterId, path, force: false, why: null });
     const now = { clusterId, asKnownBy: null, revision: null };
-    expect(await client.kv.list({ ...now, prefix: 'k/', delimiter: '/', from: null, limit: 5 })).toMatchObject({
+    expect(await client.keys.list({ ...now, prefix: 'k/', delimiter: '/', from: null, limit: 5 })).toMatchObject({
       keys: KEYS,
     });
     await succeeded(client, operationId);

@@ -251,7 +251,7 @@ export const adopt = (authority: string | null = null): Order => ({
   title: authority === null ? 'adopt' : `adopt with ${authority}`,
   preview: async ({ calls, hosts }) => {
     const request = { hostIds: hosts.map(({ hostId }) => hostId), cluster: CLUSTER, authority };
-    const { digest } = await calls.clusters.lookToAdopt(request);
+    const { digest } = await calls.clusters.previewAdoption(request);
     return { run: () => calls.clusters.adopt({ ...request, digest }).then(() => null) };
   },
 });

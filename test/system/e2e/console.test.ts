@@ -68,7 +68,7 @@ describe.skipIf(!runs)('the console', () => {
 
   const decided = async (name: string) => Number(await at(`decided-${name}`).getAttribute('data-decided'));
 
-  it('provisions a cluster from the empty state', () => cluster.tryIt(), 180_000);
+  it('provisions a cluster from the empty state', () => cluster.createTrialCluster(), 180_000);
 
   it('shows the log moving under writes', async () => {
     const access = startSynod(['--state', stateDir, '--json', 'cluster', 'access']);

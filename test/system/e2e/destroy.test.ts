@@ -32,7 +32,7 @@ it('names the missing revisions, and deletes the data only when their loss is ac
   );
   await succeeded(client, (await client.backups.test({ clusterId })).operationId);
   rmSync(path, { recursive: true });
-  const { revision } = await client.kv.put({
+  const { revision } = await client.keys.put({
     clusterId,
     key: 'last',
     value: '',

@@ -76,11 +76,11 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     resources = withSmallRuntime(await buildResources(build), build);
     under = await startEngine(stateDir, resources, slowTimeouts);
     const { client } = under;
-    await succeeded(client, (await client.lab.tryIt({ nodes: 3 })).operationId);
+    await succeeded(client, (await client.lab.createTrialCluster({ nodes: 3 })).operationId);
     await client.incidents.setThresholds({ lastsSeconds: 2 });
     const { clusterId } = (await client.fleet.get()).clusters[0]!;
     const put = { clusterId, key: KEY, value: btoa(VALUE), seenRevision: 0, why: null };
-    await until('the key is written', () => client.kv.put(put), PATIENCE.timeout);
+    await until('the key is written', () => client.keys.put(put), PATIENCE.timeout);
     const sinceUnixMs = Date.now();
     cluster = await until(
       'all nodes have worked for some samples',
@@ -131,7 +131,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     );
     under = await startEngine(stateDir, resources, slowTimeouts);
     const { incidents } = under.client;
-    const news = async () => (await incidents.takeNews()).filter(({ incidentId }) => incidentId === outage.incidentId);
+    const news = async () => (await incidents.takeNotifications()).filter(({ incidentId }) => incidentId === outage.incidentId);
     expect([(await news()).length, (await news()).length]).toEqual([1, 0]);
   });
 

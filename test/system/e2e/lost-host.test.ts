@@ -35,7 +35,7 @@ describe.skipIf(!runs)('a host that moves and is lost', { timeout: 240_000 }, ()
   beforeAll(async () => {
     const dist = join(stateDir, 'dist');
     under = await startEngine(stateDir, withSmallRuntime(await buildResources(dist), dist), slowTimeouts);
-    await succeeded(under.client, (await under.client.lab.tryIt({ nodes: 3 })).operationId);
+    await succeeded(under.client, (await under.client.lab.createTrialCluster({ nodes: 3 })).operationId);
     browser = await launchBrowser();
     here = await ConsoleInBrowser.open(browser, under);
     await here.page

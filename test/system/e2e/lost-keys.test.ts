@@ -30,7 +30,7 @@ it('leads from a missing key to an exported one', { timeout: 240_000 }, async ({
   await consoles.close(lost.stateDir);
   const next = await consoles.start(resources, ['db1']);
   const asked = { hostIds: next.hosts.map(({ hostId }) => hostId), cluster: null, authority: null };
-  await next.client.clusters.adopt({ ...asked, digest: (await next.client.clusters.lookToAdopt(asked)).digest });
+  await next.client.clusters.adopt({ ...asked, digest: (await next.client.clusters.previewAdoption(asked)).digest });
 
   const browser = await launchBrowser();
   onTestFinished(() => browser.close());

@@ -83,7 +83,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await detail.getByRole('button', { name: 'Edit' }).click();
     const { clusterId } = (await first.client.fleet.get()).clusters[0] ?? { clusterId: '' };
     const put = (key: string, text: string, seenRevision: number) =>
-      first.client.kv.put({ clusterId, key, value: Buffer.from(text).toString('base64'), seenRevision, why: null });
+      first.client.keys.put({ clusterId, key, value: Buffer.from(text).toString('base64'), seenRevision, why: null });
     const seen = /written at revision ([\d,]+)/.exec(await here.dialog.innerText())?.[1] ?? '';
     await put('config/limits', 'theirs', Number(seen.replace(',', '')));
     await value.fill('ours, not ');
@@ -100,7 +100,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await detail.getByRole('button', { name: /version 2 ·/ }).click();
     await here.at('key-restore').click();
     const at = { clusterId, key: 'config/limits', asKnownBy: null, revision: null, valueBytesUpTo: 0 };
-    await put('config/limits', 'newest', (await first.client.kv.get(at)).found?.modRevision ?? 0);
+    await put('config/limits', 'newest', (await first.client.keys.get(at)).found?.modRevision ?? 0);
     await change.click();
     await here.button('Compare with the current value').click();
     await here.shown(here.dialog.getByTestId('key-difference'), /- newest\s+\+ theirs/);

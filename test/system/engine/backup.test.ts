@@ -40,7 +40,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
     const dist = join(stateDir, 'dist');
     resources = withSmallRuntime(await buildResources(dist), dist);
     under = await startEngine(stateDir, resources, slowTimeouts);
-    const { operationId } = await under.client.lab.tryIt({ nodes: 3 });
+    const { operationId } = await under.client.lab.createTrialCluster({ nodes: 3 });
     clusterId = (await succeeded(under.client, operationId)).clusterId ?? '';
     hostIds = (await under.client.fleet.get()).hosts.map((host) => host.hostId);
   });

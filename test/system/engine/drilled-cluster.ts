@@ -32,7 +32,7 @@ export class DrilledCluster {
     const resources = withSmallRuntime(await buildResources(build), build);
     if (sabotage) await buildNodeBundle(build, { sabotage });
     this.#started = { ...(await startEngine(this.stateDir, resources)), resources };
-    await succeeded(this.client, (await this.client.lab.tryIt({ nodes })).operationId);
+    await succeeded(this.client, (await this.client.lab.createTrialCluster({ nodes })).operationId);
   }
 
   get under() {
@@ -59,7 +59,7 @@ export class DrilledCluster {
     for (const { name, address, port, user, auth } of (await this.client.fleet.get()).hosts)
       hostIds.push((await trusted(other.client, { name, address, port, user, auth })).hostId);
     const asked = { hostIds, cluster: null, authority: null };
-    await other.client.clusters.adopt({ ...asked, digest: (await other.client.clusters.lookToAdopt(asked)).digest });
+    await other.client.clusters.adopt({ ...asked, digest: (await other.client.clusters.previewAdoption(asked)).digest });
     return other;
   }
 

@@ -43,7 +43,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster with authentication', {
   it("lets the console in, and a client only by a user's certificate", async () => {
     const plain = await connect({ clusterId });
     await enableAuth(plain);
-    await at.client.kv.put({ clusterId, key: 'a/1', value: base64('one'), seenRevision: 0, why: null });
+    await at.client.keys.put({ clusterId, key: 'a/1', value: base64('one'), seenRevision: 0, why: null });
     expect(await plain.call('kv/range', own)).toMatchObject({ code: 3 });
     expect(await (await connect({ clusterId, user: 'alice' })).call('kv/range', own)).toMatchObject({ count: '1' });
     for (const user of ['synod:console', '../ca'])

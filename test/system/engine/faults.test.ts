@@ -45,7 +45,7 @@ async function inject(fault: Fault, { count = 1, ttlMs = 600_000 } = {}) {
 
 async function write(): Promise<boolean> {
   const put = { clusterId: (await view()).clusterId, key: `k${written++}`, value: '', seenRevision: 0, why: null };
-  return under.client.kv.put(put).then(
+  return under.client.keys.put(put).then(
     () => true,
     () => false,
   );
@@ -71,7 +71,7 @@ describe('a fault', { timeout: 180_000 }, () => {
     const resources = withSmallRuntime(await buildResources(build), build);
     start = () => startEngine(stateDir, resources);
     under = await start();
-    await succeeded(under.client, (await under.client.lab.tryIt({ nodes: 3 })).operationId);
+    await succeeded(under.client, (await under.client.lab.createTrialCluster({ nodes: 3 })).operationId);
     await whole();
   }, 180_000);
 

@@ -62,7 +62,7 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
     const build = join(stateDir, 'build');
     resources = withSmallRuntime(await buildResources(build), build);
     under = await startEngine(stateDir, resources);
-    await succeeded(under.client, (await under.client.lab.tryIt({ nodes: 3 })).operationId);
+    await succeeded(under.client, (await under.client.lab.createTrialCluster({ nodes: 3 })).operationId);
     const cluster = await eventually('all nodes answer', async () =>
       (await under.client.fleet.get()).clusters.find(({ nodes }) => nodes.every(({ sample }) => sample)),
     );

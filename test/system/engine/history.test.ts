@@ -42,7 +42,7 @@ describe('history of a running cluster', { timeout: 60_000 }, () => {
     const build = join(stateDir, 'build');
     resources = withSmallRuntime(await buildResources(build), build);
     under = await startEngine(stateDir, resources, slowTimeouts);
-    await succeeded(under.client, (await under.client.lab.tryIt({ nodes: 1 })).operationId);
+    await succeeded(under.client, (await under.client.lab.createTrialCluster({ nodes: 1 })).operationId);
     const { hosts, clusters } = await under.client.fleet.get();
     const [host, cluster] = [hosts[0]!, clusters[0]!];
     keys = [`${cluster.nodes[0]!.nodeId}/decidedUpTo`, `${host.hostId}/cpuRatio`, `${host.hostId}:/usedRatio`];

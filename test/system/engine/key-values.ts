@@ -15,13 +15,13 @@ const base64 = (value: string | Uint8Array) => Buffer.from(value).toString('base
 
 const at = ({ client, clusterId }: ClusterToRead) => ({
   list: (request: Partial<KeyListRequest>) =>
-    client.kv.list({ clusterId, ...now, prefix: '', delimiter: '/', from: null, limit: 1000, ...request }),
+    client.keys.list({ clusterId, ...now, prefix: '', delimiter: '/', from: null, limit: 1000, ...request }),
   get: (key: string, revision: number | null = null, valueBytesUpTo = 2 ** 20) =>
-    client.kv.get({ clusterId, key, ...now, revision, valueBytesUpTo }),
+    client.keys.get({ clusterId, key, ...now, revision, valueBytesUpTo }),
   put: (key: string, value: string | Uint8Array, seenRevision = 0) =>
-    client.kv.put({ clusterId, key, value: base64(value), seenRevision, why: 'ticket 4711' }),
+    client.keys.put({ clusterId, key, value: base64(value), seenRevision, why: 'ticket 4711' }),
   remove: (key: string, seenRevision: number, confirmKey = key) =>
-    client.kv.delete({ clusterId, key, seenRevision, confirmKey, why: null }),
+    client.keys.delete({ clusterId, key, seenRevision, confirmKey, why: null }),
 });
 
 const failing = (kind: string) => ({ data: expect.objectContaining({ kind }) as unknown });

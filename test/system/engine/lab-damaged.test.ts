@@ -28,7 +28,7 @@ describe.skipIf(process.platform !== 'linux')('a damaged lab', { timeout: 60_000
 
   it('names the file, and goes down to nothing with the nodes on it', async () => {
     const { client } = under;
-    await succeeded(client, (await client.lab.tryIt({ nodes: 1 })).operationId);
+    await succeeded(client, (await client.lab.createTrialCluster({ nodes: 1 })).operationId);
     for (const name of ['lab.json', 'server.json']) writeFileSync(join(stateDir, 'lab', name), '{"root"');
     const problem = {
       kind: 'labUnreadable',

@@ -62,7 +62,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     const build = join(stateDir, 'build');
     resources = withSmallRuntime(await buildResources(build), build);
     under = await startEngine(stateDir, resources);
-    await succeeded(under.client, (await under.client.lab.tryIt({ nodes: 3 })).operationId);
+    await succeeded(under.client, (await under.client.lab.createTrialCluster({ nodes: 3 })).operationId);
     clusterId = (await under.client.fleet.get()).clusters[0]!.clusterId;
   }, 120_000);
 

@@ -118,7 +118,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
   const adopt = async () => {
     const hosts = (await second.client.fleet.get()).hosts.filter(({ name }) => name === 'host-3');
     const asked = { hostIds: hosts.map(({ hostId }) => hostId), cluster: null, authority: null };
-    const { digest, newHosts } = await second.client.clusters.lookToAdopt(asked);
+    const { digest, newHosts } = await second.client.clusters.previewAdoption(asked);
     expect(newHosts).toEqual([]);
     return second.client.clusters.adopt({ ...asked, digest });
   };

@@ -48,7 +48,7 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
 
   const adoptAt = async ({ client, hosts }: Console) => {
     const request = { hostIds: hosts.map(({ hostId }) => hostId), cluster: null, authority: null };
-    const { digest } = await client.clusters.lookToAdopt(request);
+    const { digest } = await client.clusters.previewAdoption(request);
     return client.clusters.adopt({ ...request, digest });
   };
   const restart = async ({ client }: Console) =>
@@ -65,8 +65,8 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
   it('is not needed by a console without the key that writes through SSH', async () => {
     await snapshotWhere(second.client, ({ clusters }) => clusters[0]?.health.level === 'ok');
     const asked = { clusterId, key: 'through-ssh', why: null };
-    await second.client.kv.put({ ...asked, value: btoa('written'), seenRevision: 0 });
-    const read = await first.client.kv.get({ ...asked, asKnownBy: null, revision: null, valueBytesUpTo: 100 });
+    await second.client.keys.put({ ...asked, value: btoa('written'), seenRevision: 0 });
+    const read = await first.client.keys.get({ ...asked, asKnownBy: null, revision: null, valueBytesUpTo: 100 });
     expect(read.found?.value).toBe(btoa('written'));
   });
 

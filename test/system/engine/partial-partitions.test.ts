@@ -41,7 +41,7 @@ describe('a cluster that serves in a partial partition', { timeout: 180_000 }, (
   beforeAll(async () => {
     const build = join(stateDir, 'build');
     under = await startEngine(stateDir, withSmallRuntime(await buildResources(build), build), slowTimeouts);
-    await succeeded(under.client, (await under.client.lab.tryIt({ nodes: 5 })).operationId);
+    await succeeded(under.client, (await under.client.lab.createTrialCluster({ nodes: 5 })).operationId);
     clients = await DemoCluster.connect(under.client);
     writer = new DemoWriter(
       clients.nodes.map((node) => node.client),

@@ -54,7 +54,7 @@ describe.skipIf(!canRun)("a cluster over the system's ssh", { timeout: 120_000 }
     });
     expect(reachability.state).toBe('hostKeyUnknown');
     await client.hosts.trustKey({ hostId, fingerprint: reachability.offeredKey?.fingerprint ?? '' });
-    const view = await client.hosts.setWay({ hostId, transport: 'openssh' });
+    const view = await client.hosts.setConnection({ hostId, transport: 'openssh' });
     expect(view).toMatchObject({ transport: 'openssh', reachability: { state: 'reachable' } });
     return hostId;
   }

@@ -43,7 +43,7 @@ it.skipIf(obstacle !== null)(
     await finish(client.backups.configure({ clusterId, store: { kind: 'folder', path: '/mnt/share' }, why: null }));
     await finish(client.backups.test({ clusterId }));
     const put = async (key: string) => {
-      const { revision } = await client.kv.put({ clusterId, key, value: '', seenRevision: 0, why: null });
+      const { revision } = await client.keys.put({ clusterId, key, value: '', seenRevision: 0, why: null });
       return `.r${revision}.piece`;
     };
     const archive = () => host.root('find /mnt/share -type f');

@@ -66,7 +66,7 @@ describe.skipIf(obstacle !== null)(`a second console (skipped: ${obstacle})`, { 
     clusterId = (await create('orders', ['a1', 'a2', 'a3'], 2379)).clusterId ?? '';
     await create('shop', ['a2', 'a3', 'a4'], 12_379);
     const asked = { hostIds: [await hostAt(bob, 'b1')], cluster: 'orders', authority: null };
-    await bob.clusters.adopt({ ...asked, digest: (await bob.clusters.lookToAdopt(asked)).digest });
+    await bob.clusters.adopt({ ...asked, digest: (await bob.clusters.previewAdoption(asked)).digest });
   }, 15 * 60_000);
 
   afterAll(async () => {

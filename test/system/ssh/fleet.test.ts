@@ -89,7 +89,7 @@ describe.runIf(hasSshd)('hosts of ~/.ssh/config', { timeout: 60_000 }, () => {
       data: { kind: 'duplicateHost' },
     });
     const other = await client.hosts.add({ ...host, name: 'direct', alias: null, via: 'none' });
-    await expect(client.hosts.setWay({ hostId: other.hostId, via: null })).rejects.toMatchObject({
+    await expect(client.hosts.setConnection({ hostId: other.hostId, via: null })).rejects.toMatchObject({
       data: { kind: 'duplicateHost', message: expect.stringContaining('db1') },
     });
     // Nothing of what was answered is on disk.

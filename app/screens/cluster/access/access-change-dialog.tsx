@@ -233,7 +233,7 @@ function PreviewedChange(
       run={(order, { why }) =>
         engineCalls.access.change
           .call({ ...order, password: hasPassword ? password : null, why })
-          .finally(() => refreshQueries(engineCalls.access.get))
+          .finally(() => refreshQueries(engineCalls.users.get))
       }
     />
   );

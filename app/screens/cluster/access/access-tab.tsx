@@ -24,7 +24,7 @@ export function AccessTab({ cluster }: { cluster: ClusterView }) {
   const [open, setOpen] = useState<{ request: AccessChangeDraft; state: AccessState } | null>(null);
   const [certificateOf, setCertificateOf] = useState<string | null>(null);
   const { data, error, refetch } = useQuery(
-    engineCalls.access.get.queryOptions({ input: { clusterId, asKnownBy }, refetchInterval: refetchEvery(AGAIN_MS) }),
+    engineCalls.users.get.queryOptions({ input: { clusterId, asKnownBy }, refetchInterval: refetchEvery(AGAIN_MS) }),
   );
   const state = error === null ? data : undefined;
   const onRequest =

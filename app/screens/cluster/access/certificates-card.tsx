@@ -70,7 +70,7 @@ function CertificateTable({ cluster }: { cluster: ClusterView }) {
   const { clusterId, keys, certificatesExpireAtUnixMs, nodes } = cluster;
   const occasion = JSON.stringify([keys, certificatesExpireAtUnixMs, nodes.length]);
   const { data = [], error } = useQuery(
-    refetchOnChange(occasion, engineCalls.access.certificates.queryOptions({ input: { clusterId } })),
+    refetchOnChange(occasion, engineCalls.users.certificates.queryOptions({ input: { clusterId } })),
   );
   if (error !== null) return <FailureNote failure={error} />;
   // A console without the CA key may have no certificate files, but the nodes still report theirs.

@@ -83,7 +83,7 @@ export function UserCertificateDialog(props: {
       verb="Issue"
       order={user === '' ? null : { clusterId: cluster.clusterId, user }}
       run={(order) =>
-        engineCalls.clusters.access.call(order).finally(() => refreshQueries(engineCalls.access.certificates))
+        engineCalls.clusters.access.call(order).finally(() => refreshQueries(engineCalls.users.certificates))
       }
       renderResult={(access) => (
         <div>

@@ -61,7 +61,7 @@ export function MissingHistoryNotice(props: {
 }
 
 function Progress({ clusterId }: { clusterId: string }) {
-  const queryFn = () => engineCalls.kv.archiveProgress.call({ clusterId });
+  const queryFn = () => engineCalls.keys.archiveProgress.call({ clusterId });
   const { data } = useQuery(
     debouncedQuery(POLL_MS, { queryKey: ['archiveProgress', clusterId], queryFn, refetchInterval: POLL_MS }),
   );

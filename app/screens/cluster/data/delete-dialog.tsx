@@ -23,7 +23,7 @@ export function DeleteKeyDialog(props: { target: KeyDeleteTarget; onClose: () =>
       confirm={{ name: key, called: 'the key' }}
       order={{ clusterId, key, seenRevision: seen.modRevision }}
       run={(order, { confirmName: confirmKey, why }) =>
-        engineCalls.kv.delete.call({ ...order, confirmKey, why }).then(refetchKeyData)
+        engineCalls.keys.delete.call({ ...order, confirmKey, why }).then(refetchKeyData)
       }
     >
       <p>

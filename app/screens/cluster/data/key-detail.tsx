@@ -51,7 +51,7 @@ export function KeyDetail(props: {
   const [isArchiveWanted, setArchiveWanted] = useState(reading.revision !== null);
   const at = { clusterId: cluster.clusterId, key: name, asKnownBy: reading.asKnownBy };
   const history = useQuery(
-    engineCalls.kv.versions.queryOptions({
+    engineCalls.keys.versions.queryOptions({
       input: { ...at, revision: reading.revision, limit, ...(isArchiveWanted && { archive }) },
       placeholderData: keepPreviousData,
     }),
@@ -67,7 +67,7 @@ export function KeyDetail(props: {
     revision: earlier?.readAt ?? reading.revision,
     valueBytesUpTo: isWhole ? MAX_STORED_VALUE_BYTES : AT_FIRST_BYTES,
   };
-  const value = useQuery(engineCalls.kv.get.queryOptions({ input, placeholderData: keepPreviousData }));
+  const value = useQuery(engineCalls.keys.get.queryOptions({ input, placeholderData: keepPreviousData }));
   const error = value.error ?? history.error;
   const shown = error === null ? (value.data?.found ?? null) : null;
   const isCut = shown !== null && !isWhole && shown.valueBytes > AT_FIRST_BYTES;

@@ -4,10 +4,10 @@ import { engineCalls, queryClient } from '../../../state/calls.ts';
 /** Refetches all keys and leases on the screen. A long list keeps and refetches only its first page. */
 export function refetchKeyData(): void {
   queryClient.setQueriesData<InfiniteData<unknown>>(
-    { queryKey: engineCalls.kv.key({ type: 'infinite' }) },
+    { queryKey: engineCalls.keys.key({ type: 'infinite' }) },
     (list) => list && { pages: list.pages.slice(0, 1), pageParams: list.pageParams.slice(0, 1) },
   );
-  for (const queryKey of [engineCalls.kv.key(), engineCalls.leases.key()])
+  for (const queryKey of [engineCalls.keys.key(), engineCalls.leases.key()])
     void queryClient.invalidateQueries({ queryKey });
 }
 

@@ -28,7 +28,7 @@ export function KeySizesView(source: KeyReadSource) {
   const [delimiter, setDelimiter] = useState<string>(keyDelimiters[0]);
   const prefix = path.at(-1) ?? '';
   const input = { clusterId, asKnownBy: source.asKnownBy, revision: null, prefix, delimiter };
-  const { data, error, isFetching, refetch } = useQuery(engineCalls.kv.sizes.queryOptions({ input }));
+  const { data, error, isFetching, refetch } = useQuery(engineCalls.keys.sizes.queryOptions({ input }));
   const sizes = error === null ? data : undefined;
   return (
     <div className="surface flex min-h-0 flex-1 flex-col overflow-hidden" data-testid="key-sizes">

@@ -42,7 +42,7 @@ const PAGE = 1000;
 export function useKeyList(wanted: Wanted, search: KeySearchInput): KeyListState {
   const searching = isSearchActive(search) ? search : null;
   const query: UseInfiniteQueryResult<InfiniteData<Page>> = useInfiniteQuery({
-    queryKey: [...engineCalls.kv.list.key({ type: 'infinite' }), wanted, searching],
+    queryKey: [...engineCalls.keys.list.key({ type: 'infinite' }), wanted, searching],
     queryFn: ({ pageParam }) => readPage(wanted, searching, pageParam),
     initialPageParam: null as Cursor,
     getNextPageParam: ({ next, revision }): Cursor => (next === null ? null : { from: next, revision }),
@@ -64,8 +64,8 @@ export function useKeyList(wanted: Wanted, search: KeySearchInput): KeyListState
 async function readPage(wanted: Wanted, search: KeySearchInput | null, cursor: Cursor): Promise<Page> {
   const part = { from: cursor?.from ?? null, limit: cursor === null ? FIRST_PAGE : PAGE };
   if (search === null)
-    return { ...(await engineCalls.kv.list.call({ ...wanted, ...part, ...cursor })), atUnixMs: engineNow() };
-  const { found, looked, revision, next } = await engineCalls.kv.find.call({ ...wanted, ...search, ...part });
+    return { ...(await engineCalls.keys.list.call({ ...wanted, ...part, ...cursor })), atUnixMs: engineNow() };
+  const { found, looked, revision, next } = await engineCalls.keys.find.call({ ...wanted, ...search, ...part });
   return {
     entries: found.map((key) => ({ kind: 'key', ...key })),
     keys: looked,

@@ -41,7 +41,7 @@ export function WriteKeyDialog(props: {
   const [key, setKey] = useState(target.key);
   const [seen, setSeen] = useState(target.seen);
   const [value, setValue] = useState(() => keyValueDraftOf(target.seen?.value ?? ''));
-  const lookup = useMutation(engineCalls.kv.get.mutationOptions({ onSuccess: ({ found }) => setSeen(found) }));
+  const lookup = useMutation(engineCalls.keys.get.mutationOptions({ onSuccess: ({ found }) => setSeen(found) }));
   const isNew = target.seen === null;
   const isGone = target.seen !== null && seen === null;
   const isOther = seen !== null && seen.modRevision !== target.seen?.modRevision;
@@ -60,7 +60,7 @@ export function WriteKeyDialog(props: {
       order={{ clusterId, key, seenRevision: seen?.modRevision ?? 0 }}
       run={async (order, { why }) => {
         lookup.reset();
-        await engineCalls.kv.put.call({ ...order, value: base64OfDraft(value), why });
+        await engineCalls.keys.put.call({ ...order, value: base64OfDraft(value), why });
         refetchKeyData();
         return order.key;
       }}

@@ -41,7 +41,7 @@ export function clusterHandlers(deps: ProvisioningDeps, follower: ClusterRecordS
     configure: os.configure.handler(({ input }) => configureCluster(deps, input)),
     access: os.access.handler(({ input }) => getClientAccess(deps, input)),
     shared: os.shared.handler(({ input }) => readClusterRecordStatus(deps, deps.store.cluster(input.clusterId))),
-    lookToAdopt: os.lookToAdopt.handler(({ input }) => previewAdoption(deps, input)),
+    previewAdoption: os.previewAdoption.handler(({ input }) => previewAdoption(deps, input)),
     adopt: os.adopt.handler(async ({ input }) => {
       const adoption = await adoptCluster(deps, input);
       await follower.follow(adoption.clusterId, { isForced: true });

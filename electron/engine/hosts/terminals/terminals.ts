@@ -82,7 +82,7 @@ export class Terminals {
   }
 
   /** The console has shown this many characters, so the terminal may send as many more. */
-  taken({ terminalId, characters }: TerminalAck): void {
+  acknowledge({ terminalId, characters }: TerminalAck): void {
     this.#open.get(terminalId)?.allowance.grant(characters);
   }
 

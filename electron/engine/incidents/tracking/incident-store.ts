@@ -62,7 +62,7 @@ export class IncidentStore {
   }
 
   /** An incident that the operator has already read about needs no notification. */
-  takeNews(): Incident[] {
+  takeNotifications(): Incident[] {
     const news = this.list().filter(({ told, isRead, endedAtUnixMs }) =>
       told === 'nothing' ? !isRead : told === 'beginning' && endedAtUnixMs !== null,
     );

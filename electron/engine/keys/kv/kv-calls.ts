@@ -13,7 +13,7 @@ import { getLease, listLeases, listLocks, revokeLease } from './leases.ts';
 import type { KvDeps } from './nodes-to-ask.ts';
 
 export function kvHandlers(deps: KvDeps, archives: LogArchives | null = null) {
-  const os = implement(contract.kv);
+  const os = implement(contract.keys);
   const history = (signal: AbortSignal | undefined) => ({ ...deps, archives, signal });
   return os.router({
     list: os.list.handler(({ input, signal }) =>

@@ -14,7 +14,7 @@ import {
   memberAddressSchema,
 } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { certificateRevocationSchema } from '../../../contract/changes/cas.ts';
-import { engineConsentSchema } from '../../../contract/changes/consent.ts';
+import { consentSchema } from '../../../contract/changes/consent.ts';
 import { hostFactsSchema } from '../../../contract/model/host-facts.ts';
 import {
   clusterIdSchema,
@@ -212,7 +212,7 @@ export const unfinishedChangeSchema = z.object({
   title: z.string(),
   /** The command that resumes the change. */
   order: remedySchema.optional(),
-  consent: engineConsentSchema.optional(),
+  consent: consentSchema.optional(),
   /** The change's steps cannot detect whether they were done, so the runner skips those in `done`. */
   skipsDone: z.boolean(),
   done: z.array(z.string()),

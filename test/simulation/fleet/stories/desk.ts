@@ -176,7 +176,7 @@ export class Desk {
   /** From the record on the first host. */
   async adopt(authority: string | null = null) {
     const asked = { hostIds: [this.hostId(1)], cluster: null, authority };
-    const { digest } = await this.calls.clusters.lookToAdopt(asked);
+    const { digest } = await this.calls.clusters.previewAdoption(asked);
     return this.calls.clusters.adopt({ ...asked, digest });
   }
 

@@ -85,7 +85,7 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
 
   it('starts a trial, and shows how a client connects', { timeout: 240_000 }, async () => {
     await expect.poll(() => desk.showsConsole(), PATIENCE).toBe(true);
-    await here.tryIt();
+    await here.createTrialCluster();
     await here.goTo('Access');
     connection = await connectionIn(here.at('connect'));
     expect(await etcdctl('put', 'greeting', 'hello')).toBe('OK');

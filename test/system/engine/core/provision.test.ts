@@ -38,8 +38,8 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
   });
 
   it('is provisioned to a leader that a majority agrees on', async () => {
-    const { operationId } = await under.client.lab.tryIt({ nodes: 3 });
-    await expect(under.client.lab.tryIt({ nodes: 3 })).rejects.toMatchObject({ data: { kind: 'busy' } });
+    const { operationId } = await under.client.lab.createTrialCluster({ nodes: 3 });
+    await expect(under.client.lab.createTrialCluster({ nodes: 3 })).rejects.toMatchObject({ data: { kind: 'busy' } });
     const operation = await succeeded(under.client, operationId);
     expect(operation.steps.every((step) => ['succeeded', 'unchanged'].includes(step.state))).toBe(true);
     expect(operation.clusterId).toMatch(/^c-/);
@@ -130,7 +130,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
       kind: 'clusterDestroy',
       outcome: expect.stringContaining('removed from all 3 hosts'),
     });
-    const again = await under.client.lab.tryIt({ nodes: 3 });
+    const again = await under.client.lab.createTrialCluster({ nodes: 3 });
     clusterId = (await succeeded(under.client, again.operationId)).clusterId ?? '';
   });
 

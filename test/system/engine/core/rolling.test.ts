@@ -49,7 +49,7 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
   beforeAll(async () => {
     resources = withSmallRuntime(await buildResources(dist), dist);
     under = await startEngine(stateDir, resources, slowTimeouts);
-    const { operationId } = await under.client.lab.tryIt({ nodes: 3 });
+    const { operationId } = await under.client.lab.createTrialCluster({ nodes: 3 });
     clusterId = (await succeeded(under.client, operationId)).clusterId ?? '';
     demo = await DemoCluster.connect(under.client);
   });

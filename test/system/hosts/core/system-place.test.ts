@@ -143,7 +143,7 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
       under = other;
       const asked = [await addHost('x1', 1, 'ops'), await addHost('x3', 3, 'root')];
       const request = { hostIds: asked, cluster: 'orders', authority: null };
-      const found = await other.client.clusters.lookToAdopt(request);
+      const found = await other.client.clusters.previewAdoption(request);
       expect(found).toMatchObject({ place: 'system', differences: [], standing: 'new' });
       expect(found.members.map(({ host, state }) => `${host} ${state}`)).toEqual(['x1 seen', 'db2 unknown', 'x3 seen']);
       expect(await other.client.clusters.adopt({ ...request, digest: found.digest })).toMatchObject({

@@ -49,7 +49,7 @@ export function KeyChangesView(source: KeyReadSource) {
   const readsArchive = isArchiveWanted || filter.fromUnixMs !== null || filter.toUnixMs !== null;
   const asked = { clusterId, asKnownBy, ...filter, ...(readsArchive && { archive }) };
   const list = useInfiniteQuery(
-    engineCalls.kv.changes.infiniteOptions({
+    engineCalls.keys.changes.infiniteOptions({
       input: (upTo: number | null) => ({ ...asked, upTo, limit: PAGE }),
       initialPageParam: null,
       getNextPageParam: ({ next }) => next,
@@ -63,7 +63,7 @@ export function KeyChangesView(source: KeyReadSource) {
   if (first !== undefined && readAt?.of !== first) setReadAt({ of: first, unixMs: toEngineTime(list.dataUpdatedAt) });
   const period = first && readAt && periodOf(filter, { first, nowUnixMs: readAt.unixMs });
   const activity = useQuery(
-    engineCalls.kv.activity.queryOptions({
+    engineCalls.keys.activity.queryOptions({
       input: { ...asked, bucketMs: period ? activityBucketMsOf(period) : MIN_AXIS_MS },
       enabled: changes.length > 0,
     }),

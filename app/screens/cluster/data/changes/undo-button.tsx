@@ -22,7 +22,7 @@ export function UndoRevisionButton(props: {
   const { onUndo, ...keys } = props.scope;
   const { ref, isNear } = useIsNearViewport<HTMLSpanElement>();
   const { data: preview } = useQuery(
-    engineCalls.kv.previewUndo.queryOptions({
+    engineCalls.keys.previewUndo.queryOptions({
       input: { ...keys, target: { kind: 'revisions', spans: [[revision, revision]] }, seen: null },
       enabled: onUndo !== null && props.mayBeUndone && isNear,
       // Writes and the Refresh button invalidate this query. Scrolling must not.

@@ -50,7 +50,7 @@ export function UndoKeyChangesDialog(props: {
   const write = async (plan: KeyUndoPlan, why: string | null): Promise<Ended> => {
     setTotal(plan.total);
     try {
-      await run(runKeyUndo((step) => engineCalls.kv.undo.call(step), { clusterId, plan, why, archive }));
+      await run(runKeyUndo((step) => engineCalls.keys.undo.call(step), { clusterId, plan, why, archive }));
       return { plan, failure: null };
     } catch (error) {
       return { plan, failure: failureOf(error) };
@@ -68,7 +68,7 @@ export function UndoKeyChangesDialog(props: {
       asksWhy
       order={question && { clusterId, ...question, seen, archive }}
       preview={{
-        ask: (order, options) => engineCalls.kv.previewUndo.call(order, options),
+        ask: (order, options) => engineCalls.keys.previewUndo.call(order, options),
         busy: 'Comparing the keys with their history…',
         ...(form !== null && { follows: 'typing' }),
         terms: ({ title, plan, tallies }) => ({

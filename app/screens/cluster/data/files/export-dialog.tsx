@@ -32,7 +32,7 @@ export function ExportKeyValuesDialog(
     const parts: Blob[] = [];
     let last = { keys: 0, revision: 0 };
     const asked = { clusterId, cluster, asKnownBy, prefix, revision, archive };
-    for await (const part of exportKeyChunks((page) => engineCalls.kv.export.call(page), asked)) {
+    for await (const part of exportKeyChunks((page) => engineCalls.keys.export.call(page), asked)) {
       if (isStopped.current) return null;
       parts.push(new Blob([part.text]));
       setProgress(part.progress);

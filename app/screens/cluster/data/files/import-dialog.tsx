@@ -33,7 +33,7 @@ export function ImportKeyValuesDialog({ clusterId, clusterName, onClose }: Targe
     setTotal(plan.total);
     const about = { clusterId, overwrite, fileName: file?.name ?? '', why };
     try {
-      await run(runKeyImport((batch) => engineCalls.kv.import.call(batch), plan, about));
+      await run(runKeyImport((batch) => engineCalls.keys.import.call(batch), plan, about));
       return null;
     } catch (error) {
       return failureOf(withFailure(error));
@@ -117,7 +117,7 @@ async function planOf(
   options: { signal: AbortSignal },
 ) {
   try {
-    return await previewKeyImport((batch) => engineCalls.kv.previewImport.call(batch, options), {
+    return await previewKeyImport((batch) => engineCalls.keys.previewImport.call(batch, options), {
       clusterId,
       withLeased,
       file: await validateKeyFile(sourceOfChosenFile(file)),

@@ -16,7 +16,7 @@ const styles = { same: '', removed: 'bg-badwash', added: 'bg-okwash', gap: 'font
 /** The lines in which a key's values at two revisions differ. They start with + or -, so colour is not needed. */
 export function KeyVersionDiff({ asked, className }: { asked: KeyDiffRequest; className?: string }) {
   const { data, error } = useQuery(
-    engineCalls.kv.diff.queryOptions({ input: { ...asked, archive: useArchiveAccess() } }),
+    engineCalls.keys.diff.queryOptions({ input: { ...asked, archive: useArchiveAccess() } }),
   );
   if (error !== null) return <FailureNote failure={error} />;
   if (data === undefined) return <BusyIndicator>Comparing…</BusyIndicator>;

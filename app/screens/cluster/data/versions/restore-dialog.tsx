@@ -42,7 +42,7 @@ export function RestoreKeyDialog({
       title={isDeleted ? 'Restore a deleted key' : 'Revert to an earlier value'}
       verb={isDeleted ? 'Restore' : 'Revert'}
       order={{ clusterId, key, revision: version.readAt, seenRevision }}
-      run={(order, { why }) => engineCalls.kv.restore.call({ ...order, why, archive }).finally(refetchKeyData)}
+      run={(order, { why }) => engineCalls.keys.restore.call({ ...order, why, archive }).finally(refetchKeyData)}
       onDone={props.onRestored}
       renderRemedy={({ kind }, startOver) =>
         (kind === 'changedSince' || kind === 'changeUnknown') && (

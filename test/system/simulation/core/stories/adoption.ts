@@ -25,7 +25,7 @@ const textsOf = ({ clusterId }: Desk, stage: Stage) =>
 const recordsOf = (desk: Desk, stage: Stage) =>
   textsOf(desk, stage).map((text) => verifyClusterRecord(text, [readFileSync(keyFile(desk, 'ca.pem'), 'utf8')]).record);
 const look = (desk: Desk, { hosts = [1], authority = null as string | null } = {}) =>
-  desk.calls.clusters.lookToAdopt({ hostIds: hosts.map((host) => desk.hostId(host)), cluster: null, authority });
+  desk.calls.clusters.previewAdoption({ hostIds: hosts.map((host) => desk.hostId(host)), cluster: null, authority });
 const exportKeys = ({ calls, clusterId }: Desk) => calls.clusters.exportKeys({ clusterId, passphrase });
 const lockOf = ({ steps }: Operation) => steps.find(({ step }) => step === 'Lock')?.detail;
 

@@ -1,0 +1,125 @@
+/**
+ * Every change to a cluster or a host, and the two calls that preview and run it. `engine/change-kinds.ts` implements
+ * each kind.
+ */
+import * as z from 'zod';
+import { type Action, actionPreviewSchema, actionSchema, actionWordsSchema } from './changes/actions.ts';
+import { alertChangeSchema } from './changes/alerts.ts';
+import { backupContentSchema, restoreRequestSchema } from './changes/backup.ts';
+import { trustChangeRequestSchema } from './changes/cas.ts';
+import { applyClusterFileRequestSchema, clusterFilePlanSchema } from './changes/cluster-files.ts';
+import { applyRequestSchema, clusterPlanSchema, newClusterRequestSchema } from './changes/clusters.ts';
+import { hostChangePreviewSchema, hostChangeResultSchema, hostChangeSchema } from './changes/host-change.ts';
+import { enterMaintenanceSchema, exitMaintenanceSchema, rebootRequestSchema } from './changes/maintenance.ts';
+import { membershipChangeSchema, membershipPreviewSchema } from './changes/members.ts';
+import { hostFixRequestSchema } from './changes/preflight.ts';
+import { type ChangePreview, changePreviewSchema } from './changes/preview.ts';
+import { recoveryPreviewSchema, recoveryRequestSchema } from './changes/recovery.ts';
+import { deleteSetAsideSchema, restoreInPlaceSchema, restorePreviewSchema } from './changes/restore.ts';
+import { acceptedSchema } from './changes/risks.ts';
+import { accessChangeRequestSchema, accessPreviewSchema } from './keys/users.ts';
+import { baseCall, optionalWhySchema } from './model/call.ts';
+import { certificateRotationRequestSchema } from './model/certificates.ts';
+import { clusterIdSchema } from './model/model.ts';
+import { backupSettingsChangeSchema } from './model/scheduled-backups.ts';
+import { operationStartedSchema } from './state/operations.ts';
+
+const ofCluster = z.object({ clusterId: clusterIdSchema });
+const request = <Kind extends string, Shape extends z.ZodRawShape>(kind: Kind, fields: z.ZodObject<Shape>) =>
+  z.object({ ...fields.shape, kind: z.literal(kind) });
+
+/** Repeating the request of an interrupted change resumes it. */
+export const changeRequestSchema = z.discriminatedUnion('kind', [
+  ...actionSchema.options,
+  request('clusterCreate', newClusterRequestSchema),
+  request('clusterApply', applyRequestSchema),
+  request('clusterFileApply', applyClusterFileRequestSchema),
+  request('clusterRestart', ofCluster),
+  request('clusterDestroy', ofCluster),
+  request('membersChange', z.object({ change: membershipChangeSchema })),
+  request('clusterRestore', restoreInPlaceSchema),
+  request('clusterRestoreAsNew', restoreRequestSchema),
+  request('clusterRecover', recoveryRequestSchema),
+  request('setAsideDelete', deleteSetAsideSchema),
+  request('certificatesRotate', certificateRotationRequestSchema.extend(ofCluster.shape)),
+  request('trustChange', trustChangeRequestSchema),
+  request('usersChange', accessChangeRequestSchema),
+  request('backupSettings', backupSettingsChangeSchema.extend(ofCluster.shape)),
+  request('alertSettings', ofCluster.extend({ changes: z.array(alertChangeSchema).min(1).max(64) })),
+  request('hostChange', hostChangeSchema),
+  request('hostFix', hostFixRequestSchema),
+  request('hostReboot', rebootRequestSchema),
+  request('maintenanceEnter', enterMaintenanceSchema),
+  request('maintenanceExit', exitMaintenanceSchema),
+]);
+export type ChangeRequest = z.input<typeof changeRequestSchema>;
+export type ParsedChangeRequest = z.output<typeof changeRequestSchema>;
+export type ChangeKind = ChangeRequest['kind'];
+export type ChangeRequestOf<Kind extends ChangeKind> = Extract<ChangeRequest, { kind: Kind }>;
+
+/** The previews that have facts of their own. */
+interface Previews extends Record<Action['kind'], z.infer<typeof actionPreviewSchema>> {
+  clusterCreate: z.infer<typeof clusterPlanSchema>;
+  clusterApply: z.infer<typeof clusterPlanSchema>;
+  clusterRestoreAsNew: z.infer<typeof clusterPlanSchema>;
+  clusterFileApply: z.infer<typeof clusterFilePlanSchema>;
+  membersChange: z.infer<typeof membershipPreviewSchema>;
+  clusterRestore: z.infer<typeof restorePreviewSchema>;
+  clusterRecover: z.infer<typeof recoveryPreviewSchema>;
+  usersChange: z.infer<typeof accessPreviewSchema>;
+  hostChange: z.infer<typeof hostChangePreviewSchema>;
+}
+export type PreviewOf<Kind extends ChangeKind> = Kind extends keyof Previews ? Previews[Kind] : ChangePreview;
+
+type Started = z.infer<typeof operationStartedSchema>;
+
+/** The results that are more, or less, than a started operation. */
+interface Results {
+  clusterCreate: Started & { clusterId: string };
+  clusterApply: Started & { clusterId: string };
+  clusterRestoreAsNew: Started & { clusterId: string; manifest: z.infer<typeof backupContentSchema> };
+  usersChange: { outcome: string };
+  hostChange: z.infer<typeof hostChangeResultSchema>;
+}
+export type ResultOf<Kind extends ChangeKind> = Kind extends keyof Results ? Results[Kind] : Started;
+
+/** A change that makes sense in a cluster's present state. `alias`: synonyms, for the search in the command palette. */
+const changeOfferSchema = actionWordsSchema.extend({ request: changeRequestSchema, alias: z.string() });
+export type ChangeOffer = z.infer<typeof changeOfferSchema>;
+
+const runSchema = z.object({ request: changeRequestSchema, accepted: acceptedSchema.prefault({}), why: optionalWhySchema });
+export type ChangeRun = z.input<typeof runSchema>;
+
+export const changeCalls = {
+  /** For menus and the command palette. */
+  offers: baseCall.input(ofCluster).output(z.array(changeOfferSchema)),
+  /** The steps, refusals and risks of a request. Changes nothing. */
+  preview: baseCall.input(changeRequestSchema).output(changePreviewSchema.loose()),
+  /** Plans the change again, and begins it unless it is refused or has a risk that was not accepted. */
+  run: baseCall.input(runSchema).output(z.looseObject({})),
+};
+
+interface ChangeClient {
+  readonly changes: {
+    preview(request: ChangeRequest, options?: { signal?: AbortSignal }): Promise<ChangePreview>;
+    run(run: ChangeRun): Promise<object>;
+  };
+}
+
+/** `changes.preview`, with the type of the request's own preview. */
+export function previewChange<Request extends ChangeRequest>(
+  { changes }: ChangeClient,
+  asked: Request,
+  options?: { signal?: AbortSignal },
+) {
+  return changes.preview(asked, options) as Promise<PreviewOf<Request['kind']>>;
+}
+
+/** `changes.run`, with the type of the request's own result. */
+export function runChange<Request extends ChangeRequest>(
+  { changes }: ChangeClient,
+  asked: Request,
+  given: Omit<ChangeRun, 'request'> = {},
+) {
+  return changes.run({ ...given, request: asked }) as Promise<ResultOf<Request['kind']>>;
+}
