@@ -87,7 +87,11 @@ export type ResultOf<Kind extends ChangeKind> = Kind extends keyof Results ? Res
 const changeOfferSchema = actionWordsSchema.extend({ request: changeRequestSchema, alias: z.string() });
 export type ChangeOffer = z.infer<typeof changeOfferSchema>;
 
-const runSchema = z.object({ request: changeRequestSchema, accepted: acceptedSchema.prefault({}), why: optionalWhySchema });
+const runSchema = z.object({
+  request: changeRequestSchema,
+  accepted: acceptedSchema.prefault({}),
+  why: optionalWhySchema,
+});
 export type ChangeRun = z.input<typeof runSchema>;
 
 export const changeCalls = {

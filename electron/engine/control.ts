@@ -2,8 +2,8 @@
  * The part of the engine that watches and changes clusters. It reaches hosts only through what it is given, so the same
  * wiring runs over SSH in `engine.ts` and on the simulated fleet in `test/simulation/fleet`.
  */
+import { createRouterClient, lazy, os, type Router } from '@orpc/server';
 import pLimit from 'p-limit';
-import type { ActionContext } from './changes/actions/actions.ts';
 import { suspendLeaderPlacement } from './changes/actions/leader-holds.ts';
 import { faultTraitsOf } from './changes/actions/registry.ts';
 import { ClusterRecordSyncer } from './changes/sharing/adoption/follower.ts';
@@ -12,9 +12,8 @@ import { FetchedBackups } from './backups/fetched.ts';
 import { clusterHandlers } from './changes/clusters/cluster-calls.ts';
 import { abandonChanges, createProvisioningDeps, monitorReturningHosts } from './changes/clusters/clusters.ts';
 import { previewAbandonGeneration } from './changes/generations/steps/abandon.ts';
-import type { HostChangeDeps } from './changes/hosts/address/host-change.ts';
 import { storedDuties } from './changes/install/cluster/duties.ts';
-import { destroyClusterChange, forgetCluster, previewClusterDestruction } from './changes/install/cluster/removal.ts';
+import { forgetCluster } from './changes/install/cluster/removal.ts';
 import type { ProvisioningDeps } from './changes/install/cluster/rollout.ts';
 import type { ApplyContext } from './changes/install/host/context.ts';
 import { HostRuntimes } from './changes/install/host/runtimes.ts';
@@ -30,17 +29,9 @@ import { AuditLogReplicator } from './changes/sharing/record/audit-copies.ts';
 import { FormerMemberMonitor } from './changes/generations/recover/former-member-monitor.ts';
 import { PointInTimeRestores } from './changes/generations/restore/point-in-time/restores.ts';
 import { restoreHandlers } from './changes/generations/restore/restore-calls.ts';
-import {
-  actionHandlers,
-  backupHandlers,
-  hostChangeHandlers,
-  maintenanceHandlers,
-  plannedStepsHandlers,
-  recoveryHandlers,
-} from './changes/routes.ts';
+import { backupHandlers, clusterFileHandlers } from './changes/routes.ts';
 import { findConflictingOperation } from './changes/runner/conflicts.ts';
 import { markChangesInterrupted } from './changes/runner/progress.ts';
-import { beginChange } from './changes/runner/runner.ts';
 import { withClusterRecordSync } from './following-calls.ts';
 import { ClientRoutes } from './hosts/registry/client-routes.ts';
 import type { PromptQueue } from './hosts/registry/prompts.ts';
@@ -67,6 +58,11 @@ import { auditHandlers, operationHandlers } from './state/routes.ts';
 import type { StateFolder } from './state/store/state-folder.ts';
 import { BackgroundWork } from './state/operations/background.ts';
 import { withUpgradeGate } from './upgrade-gate.ts';
+import { type ChangeDeps, changeHandlers } from './change-kinds.ts';
+import { caHandlers } from './changes/certificates/ca-calls.ts';
+import { sshRebootParts } from './changes/hosts/maintenance/reboot-host.ts';
+import { clientListsDependenciesOf, fetchClientTraffic } from './monitoring/clients/client-lists.ts';
+import type { ClusterFileContract } from './changes/cluster-file/parts.ts';
 
 type Given = 'store' | 'hosts' | 'privileges' | 'port' | 'agents' | 'history' | 'resources' | 'log' | 'clock';
 
@@ -132,20 +128,22 @@ export function composeControlPlane(outside: EngineEnvironment) {
   const commands = new CommandFaults(shared);
   const faults = { agents, ledger, commands, observations, clock, observed };
   const data = { nodesFor: createNodeSelector(shared), audit };
-  const actions: ActionContext = {
+  const changing: ChangeDeps = {
     ...shared,
+    ...data,
+    ...sshRebootParts(shared),
     faults,
     abandon: (clusterId, given, run) => abandonChanges(shared, { clusterId, given }, run),
     disarm: async (clusterId) => disarmAlarms(await data.nodesFor({ clusterId })),
-    previewDestruction: (clusterId) => previewClusterDestruction(shared, clusterId),
     previewAbandonment: (clusterId) => previewAbandonGeneration(store.cluster(clusterId)),
-    destroyCluster: ({ clusterId, confirmName, acceptLoss }) =>
-      beginChange(shared, destroyClusterChange, { order: { clusterId, acceptLoss }, confirmName }),
-  };
-  const changing: HostChangeDeps = {
-    ...shared,
     hostChanges: pLimit(1),
     closedPathsTo: (...to) => blockedPathsTo(shared, ...to),
+    trafficOf: (question) => fetchClientTraffic(clientListsDependenciesOf(shared), question),
+    world: hosts.world,
+    // A cluster file is planned with the calls that these changes are part of.
+    calls: createRouterClient(
+      lazy<Router<ClusterFileContract, object>>(async () => ({ default: os.use(following).router(handlers) })),
+    ),
   };
   const forgetting = { ...shared, forgetCluster: (clusterId: string) => forgetCluster(shared, clusterId) };
   const following = withUpgradeGate(store, follower).concat(withClusterRecordSync(store, follower));
@@ -157,14 +155,13 @@ export function composeControlPlane(outside: EngineEnvironment) {
   });
   const handlers = {
     fleet: fleetHandlers({ fleet, store, follower }),
-    hosts: { ...ofLogins, ...hostChangeHandlers(changing) },
-    maintenance: maintenanceHandlers(shared),
+    hosts: ofLogins,
+    changes: changeHandlers(changing),
     clusters: clusterHandlers(shared, follower),
-    plans: plannedStepsHandlers(shared),
+    clusterFiles: clusterFileHandlers(changing),
+    cas: caHandlers(shared),
     backups: backupHandlers(scheduled, fetched),
     restores: restoreHandlers(shared, new PointInTimeRestores({ ...scheduled, fetched })),
-    recoveries: recoveryHandlers(shared),
-    actions: actionHandlers(actions),
     alerts: alertHandlers(shared),
     operations: operationHandlers(operations, audit, store),
     audit: auditHandlers(audit, () => auditCopies.readAll()),
@@ -197,5 +194,5 @@ export function composeControlPlane(outside: EngineEnvironment) {
     await operations.close();
     fetched.clear();
   };
-  return { handlers, following, start, close, shared, changing, data, faults, fleet, health, archives };
+  return { handlers, following, start, close, shared, data, faults, fleet, health, archives };
 }

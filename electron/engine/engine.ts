@@ -5,15 +5,13 @@
  *
  * This file only creates the parts and connects them. Those that change clusters are in `control.ts`.
  */
-import { createRouterClient, os } from '@orpc/server';
 import type { Logger } from 'pino';
 import { installValidationMessages } from '../../cluster-node/shared/contract/common/validation-messages.ts';
 import { EngineCallers } from './callers.ts';
-import { accessHandlers } from './keys/users/access-calls.ts';
-import { caHandlers } from './changes/certificates/ca-calls.ts';
+import { userHandlers } from './keys/users/access-calls.ts';
 import { kvHandlers, leaseHandlers } from './keys/kv/kv-calls.ts';
 import { OPERATION_LOCK_TTL_SECONDS } from './changes/sharing/record/lock-file.ts';
-import { clusterFileHandlers, labHandlers, preflightHandlers } from './changes/routes.ts';
+import { labHandlers, preflightHandlers } from './changes/routes.ts';
 import { composeControlPlane, type EngineEnvironment } from './control.ts';
 import { DrillService } from './drills/library/drills.ts';
 import { drillHandlers, whatIfHandlers } from './drills/routes.ts';
@@ -188,10 +186,9 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
       ...preflightHandlers(shared),
     },
     prompts: promptHandlers(prompts),
-    kv: kvHandlers(data, control.archives),
+    keys: kvHandlers(data, control.archives),
     leases: leaseHandlers(data),
-    access: accessHandlers({ ...shared, ...data }),
-    cas: caHandlers(shared),
+    users: userHandlers({ ...shared, ...data }),
     drills: { ...drillHandlers(shared, drills), ...whatIfHandlers(judging, drills) },
     events: eventHandlers(store),
     health: healthHandlers({ health, hosts }),
@@ -207,9 +204,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     nodes: nodeHandlers(shared),
     lab: labHandlers({ ...shared, root: labRoot }),
   };
-  const calls = createRouterClient(os.use(control.following).router(handlers));
-  const clusterFiles = clusterFileHandlers({ ...control.changing, world, calls });
-  const router = createRouter({ ...handlers, clusterFiles }, { ...shared, following: control.following });
+  const router = createRouter(handlers, { ...shared, following: control.following });
   control.start(options);
   return {
     router,

@@ -8,39 +8,50 @@ import type { ClusterRecordSyncer } from './changes/sharing/adoption/follower.ts
 import { FailureError } from './state/failures/failure.ts';
 import type { FleetStore } from './state/store/store.ts';
 
-/** Each entry is a group of calls, or one call. */
+/** Each entry is a group of calls, one call, or a kind of change. */
 const calls = (...lines: string[]) => new Set(lines.flatMap((line) => line.split(' ')));
 
 /** The nodes, a host or this console's own history give the answer. These calls never wait for the record. */
 export const INDEPENDENT_CALLS = calls(
-  'kv leases access.get access.preview access.change nodes journal terminals health probes lab',
+  'keys leases users.get usersChange nodes journal terminals health probes lab',
   'events history incidents causes bundles audit drills.reports drills.imitate',
-  'hosts.add hosts.trustKey hosts.setConnection hosts.label hosts.provideSecret hosts.check hosts.preflight hosts.fix',
+  'hosts.add hosts.trustKey hosts.setConnection hosts.label hosts.provideSecret hosts.check hosts.preflight hostFix',
   'backups.list restores.lastRehearsals',
   'cas.request cas.add cas.remove drills.delete',
 );
 
 /** These refuse in their own way, must work nevertheless, or only ask the known nodes. Previews get a warning. */
 export const SELF_GUARDED_CALLS = calls(
-  'actions maintenance plans recoveries hosts backups.take backups.configure alerts.change cas.preview cas.change',
-  'clusters.plan clusters.apply clusters.restart clusters.rotateCertificates clusters.configure',
-  'clusters.previewMembers clusters.changeMembers clusters.shared clusters.previewAdoption clusters.adopt',
-  'clusters.create clusters.exportKeys clusters.noteKeysSaved backups.restore backups.scheduled',
-  'restores.preview restores.setAside restores.deleteSetAside clients.traffic clients.sizes slots access.certificates',
+  'changes hosts backups.take backups.scheduled restores.setAside clients.traffic clients.sizes slots users.certificates',
+  'clusters.configure clusters.shared clusters.previewAdoption clusters.adopt clusters.exportKeys clusters.noteKeysSaved',
 );
 
 /** These read the hosts first. For the others, a record as recent as the last samples is enough. */
-const REREADING_CALLS = calls('hosts maintenance clusters plans backups restores recoveries actions alerts');
+const REREADING_CALLS = calls('changes hosts clusters backups restores alerts');
 /** Calls that screens poll. They begin no change, so they read only the hosts whose samples show news. */
-const REPEATED = new Set(['preview', 'previewMembers', 'offers', 'scheduled']);
+const REPEATED = new Set(['preview', 'offers', 'scheduled']);
+/** No screen polls these previews. They examine the hosts, which must be compared with the current desired state. */
+const EXAMINING = calls('clusterApply hostChange');
 
 const namesSchema = z
-  .object({ clusterId: z.string(), name: z.string(), hostId: z.string(), hostIds: z.array(z.string()) })
+  .object({
+    kind: z.string(),
+    cluster: z.string(),
+    clusterId: z.string(),
+    name: z.string(),
+    hostId: z.string(),
+    hostIds: z.array(z.string()),
+  })
   .partial();
 const nested = namesSchema.optional().catch(undefined);
 const inputSchema = namesSchema.extend({ change: nested, on: nested });
 
 const previewSchema = z.looseObject({ refusals: z.array(z.string()).optional(), warnings: z.array(z.string()) });
+
+/** The part of a call's input that names its cluster or hosts. */
+export function subjectOfCall(path: readonly string[], input: unknown): unknown {
+  return path.join('.') === 'changes.run' ? (input as { request?: unknown } | undefined)?.request : input;
+}
 
 type Follower = Pick<ClusterRecordSyncer, 'follow' | 'followOnce' | 'whyOutdated'>;
 
@@ -49,16 +60,24 @@ export function withClusterRecordSync(
   follower: Follower,
 ) {
   return os.middleware(async ({ next, path }, input: unknown, answer) => {
-    const isIn = (listed: ReadonlySet<string>) => listed.has(path[0] ?? '') || listed.has(path.join('.'));
+    const { change, on, kind = '', ...given } = inputSchema.safeParse(subjectOfCall(path, input)).data ?? {};
+    const names = [path[0] ?? '', path.join('.'), ...(path[0] === 'changes' ? [kind] : [])];
+    const isIn = (listed: ReadonlySet<string>) => names.some((one) => listed.has(one));
     if (isIn(INDEPENDENT_CALLS)) return next();
-    const { change, on, ...given } = inputSchema.safeParse(input).data ?? {};
-    const { clusterId, name, hostId, hostIds = hostId === undefined ? [] : [hostId] } = { ...change, ...on, ...given };
+    const all = { ...change, ...on, ...given };
+    const {
+      cluster,
+      clusterId = cluster,
+      name = cluster,
+      hostId,
+      hostIds = hostId === undefined ? [] : [hostId],
+    } = all;
     const concerned =
       (clusterId ?? name) === undefined
         ? hostIds.flatMap((one) => store.listMembersOnHost(one))
         : store.listClusters().filter((one) => one.clusterId === clusterId || one.name === name);
     const clusterIds = [...new Set(concerned.map((one) => one.clusterId))];
-    const isForced = !REPEATED.has(path.at(-1) ?? '');
+    const isForced = isIn(EXAMINING) || !REPEATED.has(path.at(-1) ?? '');
     await Promise.all(
       clusterIds.map((one) => (isIn(REREADING_CALLS) ? follower.follow(one, { isForced }) : follower.followOnce(one))),
     );

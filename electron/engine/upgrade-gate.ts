@@ -8,14 +8,17 @@ import type { ClusterRecordSyncer } from './changes/sharing/adoption/follower.ts
 import { FailureError } from './state/failures/failure.ts';
 import type { FleetStore } from './state/store/store.ts';
 import { upgradeNeedOf } from './state/store/upgrade-need.ts';
+import { subjectOfCall } from './following-calls.ts';
 
-/** Groups of calls, or single calls. They upgrade the cluster, hand it to another console, or read this console's own history. */
+/** Groups of calls, or single calls. They hand the cluster to another console, or read this console's own history. */
 export const CALLS_BEFORE_UPGRADE = new Set([
-  ...'clusters.plan clusters.shared clusters.exportKeys clusters.noteKeysSaved actions.offers probes.settle'.split(' '),
-  ...'events history incidents causes drills.reports restores.lastRehearsals'.split(' '),
+  ...'clusters.shared clusters.exportKeys clusters.noteKeysSaved changes.offers probes.settle'.split(' '),
+  ...'events history incidents causes drills.reports backups.list restores.lastRehearsals'.split(' '),
 ]);
+/** An apply upgrades the cluster. */
+const CHANGES_BEFORE_UPGRADE = new Set(['clusterApply', 'clusterDestroy']);
 /** Their `hostId` or `hostIds` go down with all their nodes. */
-const STOPPING_HOSTS = new Set(['maintenance.enter', 'maintenance.reboot']);
+const STOPPING_HOSTS = new Set(['maintenanceEnter', 'hostReboot']);
 
 const namesSchema = z
   .object({
@@ -50,16 +53,16 @@ export function withUpgradeGate(store: Store, follower: Pick<ClusterRecordSyncer
 function gatedClusterIds(store: Store, path: readonly string[], input: unknown): string[] {
   const call = path.join('.');
   if (CALLS_BEFORE_UPGRADE.has(call) || CALLS_BEFORE_UPGRADE.has(path[0] ?? '')) return [];
-  const { change, on, of, period, ...given } = inputSchema.safeParse(input).data ?? {};
+  const { change, on, of, period, ...given } = inputSchema.safeParse(subjectOfCall(path, input)).data ?? {};
   const {
-    kind,
+    kind = '',
     clusterId,
     nodeId,
     hostId,
     hostIds = hostId ? [hostId] : [],
   } = { ...change, ...on, ...of, ...period, ...given };
-  if (kind === 'clusterDestroy') return [];
-  if (STOPPING_HOSTS.has(call))
+  if (CHANGES_BEFORE_UPGRADE.has(kind)) return [];
+  if (STOPPING_HOSTS.has(kind))
     return hostIds.flatMap((one) => store.listMembersOnHost(one).map((node) => node.clusterId));
   return [clusterId ?? store.getMember(nodeId ?? '')?.clusterId ?? []].flat();
 }

@@ -38,6 +38,8 @@ export const clusterPlanSchema = changePreviewSchema.extend({
   hash: z.string().nullable(),
   /** Empty when there are refusals. Hosts are changed in parallel, but running nodes are restarted one at a time. */
   hosts: z.array(hostPlanSchema),
+  /** Writes stop, or may. */
+  stopsWrites: z.boolean().optional(),
   /** The plan stops all nodes together, to upgrade them from this release. */
   upgradesFrom: z.string().optional(),
   /** One line for each setting that changes. Missing for a new cluster. */

@@ -49,3 +49,4 @@ export const hostChangeResultSchema = z.object({
   waiting: z.array(z.string()),
   remedies: remediesSchema,
 });
+export type HostChangeResult = z.infer<typeof hostChangeResultSchema>;

@@ -19,7 +19,9 @@ export const labStatusSchema = z.object({
 export const labCalls = {
   status: baseCall.output(labStatusSchema),
   /** Creates lab hosts, adds them to the fleet and creates a cluster on them. */
-  createTrialCluster: baseCall.input(z.object({ nodes: z.number().int().min(1).max(9) })).output(operationStartedSchema),
+  createTrialCluster: baseCall
+    .input(z.object({ nodes: z.number().int().min(1).max(9) }))
+    .output(operationStartedSchema),
   up: baseCall.input(z.object({ hosts: z.number().int().min(1).max(9) })).output(operationStartedSchema),
   /** Writes and reads a few keys of a lab cluster until the caller cancels or the cluster is destroyed. Yields once, at the start. */
   load: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(eventIterator(z.null())),

@@ -51,6 +51,7 @@ export const abandonChangeAction: ActionKind<ActionOf<'abandon'>> = {
   },
   touches: () => 'all',
   endsOrders: true,
+  disrupts: true,
   async run(port, run, { clusterId }) {
     const status = port.nodes.status(clusterId);
     const { name: cluster, beforeDestroy } = status.cluster;
@@ -95,7 +96,6 @@ function takingBack(status: ClusterStatus, draft: ConsequenceDraft): Consequence
   const silent = isBegun ? members.filter(({ fresh }) => !fresh) : [];
   const warnings = [
     ...draft.warnings,
-    ...(isBegun ? ['This stops all nodes, so clients get no responses in the meantime.'] : []),
     ...(hasRun
       ? [
           'Clients that have read the new data saw a higher revision than the old data has: restart the clients that use watches.',
@@ -108,7 +108,10 @@ function takingBack(status: ClusterStatus, draft: ConsequenceDraft): Consequence
   const alive = [...new Set([...draft.after.alive, ...members.filter(starts).map(({ memberSlot }) => memberSlot)])];
   return {
     ...draft,
-    ...(isBegun && { stopsAll: true, interruptionMs: estimatedRestartMs(status) }),
+    ...(isBegun && {
+      stopsAll: 'This stops all nodes, so clients get no responses in the meantime.',
+      interruptionMs: estimatedRestartMs(status),
+    }),
     after: { ...draft.after, alive },
     warnings,
     undo: 'Run the restore or recovery again.',

@@ -1,6 +1,6 @@
 /**
- * The interface of one kind of action. Each kind is one file in this folder and one line in registry.ts. Code that
- * handles all kinds alike (preview, refusal, audit, display) uses only this interface.
+ * An action is a change of one step that needs only the cluster's status and the agents, so a drill can run it too.
+ * Each kind is one file in this folder and one line in registry.ts. `actions.ts` makes the `Change` of it.
  */
 
 import type { Fault } from '../../../../cluster-node/shared/contract/faults/fault.ts';
@@ -26,23 +26,16 @@ export interface ActionDeps {
     given: readonly UnfinishedWork[],
     run: OperationRun,
   ) => Promise<ChangeOutcome | null>;
+  /** The steps that abandoning the cluster's restore or recovery would run. */
+  readonly previewAbandonment: (clusterId: string) => readonly string[];
   /** Ends the activated alarms, and returns their names. `kv` implements this. */
   readonly disarm: (clusterId: string) => Promise<readonly string[]>;
-}
-
-/** `clusters/` implements this. */
-export interface ActionDelegates {
-  readonly previewDestruction: (clusterId: string) => Promise<ActionConsequence['runs']>;
-  readonly previewAbandonment: (clusterId: string) => readonly string[];
-  readonly destroyCluster: (action: ActionOf<'clusterDestroy'>) => Promise<Operation>;
 }
 
 export type ActionOf<K extends Action['kind']> = Extract<Action, { kind: K }>;
 type Words = ActionConsequence['words'];
 
-export type ActionKind<A extends Action = Action> = Description<A> & (InSteps<A> | InOneStep<A> | BeginsItself<A>);
-
-interface Description<A extends Action> {
+export interface ActionKind<A extends Action = Action> {
   /** The kind under which its operation is recorded. */
   readonly recordedAs: Operation['kind'];
   /** Title of its operation: "Stop node-2". */
@@ -59,36 +52,19 @@ interface Description<A extends Action> {
   already?(status: ClusterStatus, action: A): string | null;
   /** Predicts the effect, including any reasons to refuse the action. Pure. */
   consequence(status: ClusterStatus, action: A): ConsequenceDraft;
-  /** For an action that delegates to another change: the step descriptions from that change's plan. */
-  runs?(port: ActionDelegates, status: ClusterStatus): ActionConsequence['runs'] | Promise<ActionConsequence['runs']>;
-  /** What the action affects besides the nodes it stops. A multi-step action affects all nodes and the leader. */
+  /** For an action that runs another change: the lines of that change's plan. */
+  runs?(port: Pick<ActionDeps, 'previewAbandonment'>, status: ClusterStatus): ActionConsequence['runsOnHosts'];
+  /** What the action affects besides the node that it stops. */
   touches?(action: A, status: ClusterStatus): Pick<ConflictScope, 'changes' | 'needs'> | 'all';
   /** The action may run even while another operation or another console is changing the cluster. */
   readonly waitsForNobody?: true;
   /** The action resolves an unfinished restore, recovery or destruction, during which other actions are refused. */
   readonly endsOrders?: true;
-}
-
-/** The preview shows these steps. Multiple steps run under the operation lock, which keeps other consoles out. */
-interface InSteps<A extends Action> {
-  /** Pure. A rerun after an interruption skips the completed steps and repeats the step that was running. */
-  steps(status: ClusterStatus, action: A): readonly ActionStep[];
-}
-
-export interface ActionStep extends Pick<ChangeStep<never>, 'title' | 'stops'> {
-  /** The step's lines in the preview. */
-  readonly says: ActionConsequence['runs'];
-  readonly run: (port: ActionDeps, run: OperationRun) => Promise<ChangeOutcome>;
-}
-
-/** The step stops no node. The action's consequence describes it. */
-interface InOneStep<A extends Action> {
-  readonly run: (port: ActionDeps, run: OperationRun, action: A) => Promise<ChangeOutcome>;
-}
-
-/** An action that delegates its work to another change. */
-interface BeginsItself<A extends Action> {
-  readonly begin: (port: ActionDelegates, action: A) => Operation | Promise<Operation>;
+  /** The action exists to take nodes or links away. If writes stop, that is an `interruption` and no `outage`. */
+  readonly disrupts?: true;
+  /** The action stops this node first. */
+  stops?(action: A): NonNullable<ChangeStep<never>['stops']>;
+  run(port: ActionDeps, run: OperationRun, action: A): Promise<ChangeOutcome>;
 }
 
 /** Implemented by actions that inject the fault of the same name. */

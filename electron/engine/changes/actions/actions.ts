@@ -1,14 +1,15 @@
-/** Every action is one change. Its kind (`registry.ts`) gives the consequence and the steps. */
-import type { Action, ActionConsequence, AvailableAction } from '../../../contract/changes/actions.ts';
-import type { Operation } from '../../../contract/model/model.ts';
+/** Every action is a change of one step. Its kind (`registry.ts`) gives the consequence and the work. */
+import type { Action, ActionConsequence } from '../../../contract/changes/actions.ts';
+import type { Consent } from '../../../contract/changes/consent.ts';
 import { mutatingAgentCalls } from '../../hosts/agents/agent-link.ts';
 import type { AgentPool } from '../../hosts/agents/agents.ts';
 import { type ClusterStatus, clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
 import { advice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
+import type { OperationRun } from '../../state/operations/operations.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import { planChange, previewOfPlan, type ChangeRequest, refusalError } from '../runner/admission.ts';
+import { planChange, previewOfPlan } from '../runner/admission.ts';
 import {
   type Change,
   type ReadOnlyChangeContext,
@@ -19,16 +20,14 @@ import {
   type ChangeStepContext,
 } from '../runner/change.ts';
 import { nodeResource, type ConflictScope } from '../runner/conflicts.ts';
-import { refuseOutdatedConsent } from '../runner/consent.ts';
-import { joinChangeOutcomes, withPartialProgress, stepResultOf } from '../runner/outcomes.ts';
-import { beginChange } from '../runner/runner.ts';
-import type { ActionDeps, ActionDelegates } from './action-kind.ts';
-import { noOpMessage, consentToCheck, actionConsequenceOf, actionLabelsOf } from './consequence.ts';
+import { stopVoter } from '../runner/stop-voter.ts';
+import type { ActionDeps } from './action-kind.ts';
+import { noOpMessage, consentToCheck, actionConsequenceOf, actionLabelsOf, stepLinesOf } from './consequence.ts';
 import type { FaultAccess } from './fault-port.ts';
 import { actionKinds, actionKindOf } from './registry.ts';
-import { actionStepsOf } from './steps.ts';
+import { upperFirst } from '../../../../cluster-node/shared/contract/common/wording.ts';
 
-export type ActionContext = ActionDeps & ActionDelegates & ChangeRunnerContext;
+export type ActionContext = ActionDeps & ChangeRunnerContext;
 
 interface Facts {
   readonly cluster: StoredCluster;
@@ -36,8 +35,12 @@ interface Facts {
   readonly consequence: ActionConsequence;
 }
 
-const act: Change<Action, Facts, ActionContext> = {
+export const actionChange: Change<Action, Facts, ActionContext> = {
   name: 'action',
+  offers: (status) =>
+    Object.values(actionKinds)
+      .flatMap((kind): readonly Action[] => kind.offers(status))
+      .map((request) => ({ request, ...actionLabelsOf(status, request), alias: actionKindOf(request).alias })),
   observe({ faults, store }: { faults: Pick<FaultAccess, 'observed'>; store: FleetStore }, action) {
     const observed = faults.observed(action.clusterId);
     const status = clusterStatusOf(observed);
@@ -51,25 +54,20 @@ const act: Change<Action, Facts, ActionContext> = {
   },
   plan(action, { cluster, status, consequence }) {
     const kind = actionKindOf(action);
-    const { waitsForNobody } = kind;
-    const already = noOpMessage(status, action);
     const checked = consentToCheck(consequence);
-    const outcomes: ChangeOutcome[] = [];
-    const steps = (already === null ? actionStepsOf(status, action) : []).map(
-      ({ title, says, stops, run }): ChangeStep<ChangeStepContext<ActionContext>> => ({
-        title,
-        saysOnHosts: 'steps' in kind ? says : consequence.runs,
-        risk: stops || checked ? 'stopsVoter' : 'changesHost',
-        ...(stops && { stops }),
-        done: () => stepResultOf(joinChangeOutcomes(outcomes)).detail,
-        async run(work) {
-          outcomes.push(await run(auditedPort(work), work.run));
-          return typeof outcomes.at(-1) === 'string' ? undefined : UNKNOWN_OUTCOME;
-        },
-      }),
-    );
-    const hasSeveral = steps.length > 1;
-    const order = { kind: 'continueChange', cluster: cluster.name, action } as const;
+    const stops = kind.stops?.(action);
+    let outcome: ChangeOutcome = noOpMessage(status, action) ?? '';
+    const step: ChangeStep<ChangeStepContext<ActionContext>> = {
+      id: action.kind,
+      title: stops ? `${upperFirst(stops.verb)} the node` : action.kind,
+      says: consequence.runs,
+      effect: stops || checked ? 'stopsVoter' : undefined,
+      ...(stops && { stops }),
+      async run(work) {
+        outcome = await kind.run(auditedPort(work), work.run, action);
+        return typeof outcome === 'string' ? undefined : UNKNOWN_OUTCOME;
+      },
+    };
     const [first, ...more] = consequence.refusals;
     return {
       kind: kind.recordedAs,
@@ -78,13 +76,12 @@ const act: Change<Action, Facts, ActionContext> = {
       nodeId: 'nodeId' in action ? action.nodeId : 'target' in action ? action.target : null,
       refusals: first === undefined ? [] : [advice(first, ...(consequence.remedies ?? [])), ...more],
       consent: checked,
-      touches: hasSeveral ? { changes: ['nodes', 'leader'] } : touchesOf(status, action),
-      resume: hasSeveral ? { order, skipsDone: true } : undefined,
+      risks: consequence.risks ?? [],
+      touches: touchesOf(status, action),
       unfinished: 'judged',
-      lock: waitsForNobody ? 'ignore' : hasSeveral ? 'majority' : 'respect',
-      steps,
-      onFailure: (_, error, done) => withPartialProgress(error, done, 'To continue, run it again.'),
-      outcome: () => already ?? joinChangeOutcomes(outcomes),
+      lock: kind.waitsForNobody ? 'ignore' : 'respect',
+      steps: consequence.isNoOp ? [] : [step],
+      outcome: () => outcome,
     };
   },
 };
@@ -94,12 +91,10 @@ function touchesOf(status: ClusterStatus, action: Action): ConflictScope | undef
   const kind = actionKindOf(action);
   const own = kind.touches?.(action, status) ?? {};
   if (own === 'all') return undefined;
-  const stops = actionStepsOf(status, action).flatMap(({ stops }) => (stops && stops.verb !== 'kill' ? stops : []));
-  const changes = [...(own.changes ?? []), ...stops.map(({ nodeId }) => nodeResource(nodeId))];
+  const stop = kind.stops?.(action);
+  const changes = [...(own.changes ?? []), ...(stop && stop.verb !== 'kill' ? [nodeResource(stop.nodeId)] : [])];
   // A stop also conflicts with work on the node's host, because a reboot would start the node again.
-  const stopped = status.members.find((one) =>
-    stops.some(({ nodeId, verb }) => verb === 'stop' && nodeId === one.nodeId),
-  );
+  const stopped = status.members.find(({ nodeId }) => stop?.verb === 'stop' && stop.nodeId === nodeId);
   const needs = kind.waitsForNobody ? [] : ['members' as const, ...changes, ...(own.needs ?? [])];
   return { changes, needs, hostId: stopped?.hostId };
 }
@@ -109,28 +104,21 @@ export async function previewAction(
   deps: ReadOnlyChangeContext<ActionContext>,
   action: Action,
 ): Promise<ActionConsequence> {
-  const { facts, plan } = await planChange(deps, act, { order: action });
-  const { consequence } = facts;
-  const kind = actionKindOf(action);
-  const { refusals, warnings } = previewOfPlan(plan);
-  return {
-    ...consequence,
-    refusals,
-    warnings: [...consequence.warnings, ...warnings],
-    runs: (await kind.runs?.(deps, facts.status)) ?? plan.steps.flatMap(({ saysOnHosts = [] }) => saysOnHosts),
-  };
+  const { facts, plan } = await planChange(deps, actionChange, { order: action });
+  const { consequence, status } = facts;
+  const runsOnHosts = actionKindOf(action).runs?.(deps, status) ?? consequence.runsOnHosts;
+  return { ...consequence, refusals: previewOfPlan(plan).refusals, runs: stepLinesOf(runsOnHosts), runsOnHosts };
 }
 
-/** Without a consent, any outage is accepted. Throws FailureError `refused`, `consentOutdated`, `notFound`. */
-export async function beginAction(deps: ActionContext, request: ChangeRequest<Action>): Promise<Operation> {
-  const kind = actionKindOf(request.order);
-  if (!('begin' in kind)) return beginChange(deps, act, { ...request, acceptOutage: true });
-  const preview = await previewAction(deps, request.order);
-  if (preview.refusals.length > 0) throw refusalError(preview);
-  refuseOutdatedConsent(request.consent, deps.nodes.status(request.order.clusterId), consentToCheck(preview));
-  const operation = await kind.begin(deps, request.order);
-  deps.audit.explain(operation.operationId, request.why ?? null);
-  return operation;
+/** A drill has its own admission checks and audit entry. */
+export function runActionInDrill(
+  port: ActionDeps,
+  run: OperationRun,
+  { action, consent }: { readonly action: Action; readonly consent: Consent },
+): Promise<ChangeOutcome> {
+  const kind = actionKindOf(action);
+  const [stops, work] = [kind.stops?.(action), () => kind.run(port, run, action)];
+  return stops ? stopVoter(port.nodes, { ...stops, consent, signal: run.signal }, work) : work();
 }
 
 /** Records an action's requests to the hosts' agents in its audit log entry. */
@@ -143,18 +131,4 @@ function auditedPort({ deps, log }: ChangeStepContext<ActionDeps & ChangeRunnerC
   };
   const agents = { call, stateOf: (hostId: string) => faults.agents.stateOf(hostId) };
   return { ...deps, nodes: { ...nodes, agents }, faults: { ...faults, agents } };
-}
-
-/**
- * Lists the actions that make sense on a cluster now, with their names and search words, for menus and the palette.
- * Order: actions on the whole cluster, then those on each node, then those that delete data.
- */
-export function availableActionsOf(status: ClusterStatus): AvailableAction[] {
-  const placeOf = ({ tone, targetId }: AvailableAction) =>
-    tone === 'danger' ? Number.POSITIVE_INFINITY : status.members.findIndex(({ nodeId }) => nodeId === targetId);
-  return Object.values(actionKinds)
-    .flatMap((kind): readonly Action[] => kind.offers(status))
-    .filter(({ kind }) => !status.upgrade || kind === 'clusterDestroy')
-    .map((action) => ({ action, ...actionLabelsOf(status, action), alias: actionKindOf(action).alias }))
-    .sort((one, other) => placeOf(one) - placeOf(other));
 }

@@ -6,6 +6,7 @@
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Action, ActionConsequence } from '../../../contract/changes/actions.ts';
 import type { Consent } from '../../../contract/changes/consent.ts';
+import type { Risk } from '../../../contract/changes/risks.ts';
 import type { DomainTolerance } from '../../../contract/model/survival.ts';
 import { type ClusterStatus, clusterStatusOf, memberBySlot } from '../../monitoring/status/cluster-status.ts';
 import { availabilityAt, connectivityNow, quorumSummary } from '../../monitoring/status/connectivity.ts';
@@ -14,27 +15,31 @@ import { maintenanceCautions, maintenanceOf } from '../../monitoring/status/main
 import { describeHangingDisks } from '../../monitoring/status/node-words.ts';
 import type { ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
 import { domainLossWarnings, currentDomainTolerance } from '../../monitoring/status/survival.ts';
-import { refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
+import { type Advice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import { consentOf } from '../runner/consent.ts';
 import type { ConsequenceDraft } from './draft.ts';
 import { NO_CLIENT_SERVED_MESSAGE, servesNoClient } from './faults/traffic.ts';
 import { actionKindOf } from './registry.ts';
-import { actionStepsOf } from './steps.ts';
 
-type Foreseen = ActionConsequence & { readonly consent: Consent };
-
-export function actionConsequenceOf(observed: ObservedCluster, action: Action): Foreseen {
+export function actionConsequenceOf(observed: ObservedCluster, action: Action): ActionConsequence {
   const status = clusterStatusOf(observed);
   const already = noOpMessage(status, action);
   const draft = already === null ? actionKindOf(action).consequence(status, action) : nothingToDo(status, already);
-  const runs = draft.runs ?? actionStepsOf(status, action).flatMap(({ says }) => says);
+  const { runs = [] } = draft;
+  const words = actionLabelsOf(status, action);
+  // Every fault disrupts. So does the restart of a single voter, which has no other way.
+  const isOnPurpose = actionKindOf(action).disrupts || 'ttlMs' in action || status.voters.length === 1;
   return {
-    ...completed(status, draft),
-    runs,
-    words: actionLabelsOf(status, action),
+    ...completed(status, draft, isOnPurpose),
+    title: words.title,
+    runs: stepLinesOf(runs),
+    runsOnHosts: runs,
+    words,
     ...(already !== null && { isNoOp: true }),
   };
 }
+
+export const stepLinesOf = (runs: ActionConsequence['runsOnHosts']) => runs.map(({ host, what }) => `${host}: ${what}`);
 
 /**
  * The current consent, to compare with the one that the operator gave. undefined: the action cannot be worse than its
@@ -63,26 +68,31 @@ function nothingToDo(status: ClusterStatus, already: string): ConsequenceDraft {
   return { refusals: [], warnings: [already], runs: [], after: connectivityNow(status) };
 }
 
-function completed(status: ClusterStatus, draft: ConsequenceDraft): Omit<Foreseen, 'words' | 'runs'> {
+function completed(status: ClusterStatus, draft: ConsequenceDraft, isOnPurpose: boolean) {
   const { interruptionMs = 0, quorumBackMs = null, undo = null } = draft;
   const before = quorumSummary(connectivityNow(status), status);
   const after = quorumSummary(draft.after, status);
   const availability = availabilityAt(draft.after, status.quorumSize);
   const predicted = memberBySlot(status, availability.leader);
   const unheard = status.members.filter((member) => member.alive === null).map((member) => member.name);
-  const warnings = [...draft.warnings];
+  const warnings: Advice[] = [...draft.warnings];
+  // If the quorum is unknown anyway, an action that takes no node away must not be blocked: it may be the repair.
+  const isNoWorse = before.writable === null && after.working >= before.working;
+  const warnOfOutage = (text: string) =>
+    warnings.unshift({ kind: isOnPurpose || isNoWorse ? 'interruption' : 'outage', text } satisfies Risk);
   const serving = status.working.filter((slot) => draft.after.alive.includes(slot));
   const mayStopWrites = () => !draft.onlyStarts && before.writable !== false && after.writable !== true;
-  if (mayStopWrites()) warnings.unshift(quorumLoss(after));
+  if (mayStopWrites()) warnOfOutage(quorumLoss(after));
   else if (after.writable && servesNoClient(status, draft)) {
     after.writable = null;
-    warnings.unshift(`Writes may stop: ${NO_CLIENT_SERVED_MESSAGE}.`);
+    warnOfOutage(`Writes may stop: ${NO_CLIENT_SERVED_MESSAGE}.`);
   } else if (after.writable && draft.stopsVoter && draft.after.cut.length > 0 && serving.length < status.quorumSize) {
     after.writable = null;
-    warnings.unshift('Writes may stop: not all remaining nodes can reach the current leader.');
+    warnOfOutage('Writes may stop: not all remaining nodes can reach the current leader.');
   } else if (after.writable && after.tolerates === 0 && before.tolerates > 0)
     warnings.push(`${quorumBackMs === null ? 'Afterwards' : 'Until then'} no further failure is tolerated.`);
   else if (after.writable && after.tolerates > 0) warnings.push(...newRisks(status, draft));
+  if (draft.stopsAll && !mayStopWrites()) warnOfOutage(draft.stopsAll);
   if (after.working < before.working) warnings.push(...maintenanceCautions(status).map(({ cause }) => cause));
   warnings.push(...describeHangingDisks(status));
   if (unheard.length > 0)
@@ -100,7 +110,7 @@ function completed(status: ClusterStatus, draft: ConsequenceDraft): Omit<Foresee
     cutLinks: draft.cutLinks ?? [],
     consent: {
       ...consentOf(status, {
-        outage: draft.stopsAll || mayStopWrites(),
+        outage: draft.stopsAll !== undefined || mayStopWrites(),
         serving,
       }),
       maintenance: maintenanceOf(status)?.nodeId,

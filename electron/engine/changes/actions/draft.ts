@@ -10,13 +10,12 @@ export interface ConsequenceDraft {
   readonly warnings: readonly string[];
   /** What the action repairs, beyond what the figures show. */
   readonly result?: string;
-  /** Defaults to the descriptions of the action's steps. */
-  readonly runs?: ActionConsequence['runs'];
+  readonly runs?: ActionConsequence['runsOnHosts'];
   readonly after: Connectivity;
   /** The action uses `stopVoter`, which counts only the nodes that work with the current leader. */
   readonly stopsVoter?: true;
-  /** All nodes are down for a while before the cluster reaches the `after` state. */
-  readonly stopsAll?: boolean;
+  /** All nodes are down for a while before the cluster reaches the `after` state. The text says so. */
+  readonly stopsAll?: string;
   /** The action cannot reduce service to clients, even if the quorum is unknown. */
   readonly onlyStarts?: true;
   readonly abandons?: Consent['abandons'];

@@ -104,6 +104,6 @@ export function hostCommandPreview(
   status: ClusterStatus,
   member: MemberStatus,
   what: string,
-): ActionConsequence['runs'][number] {
+): ActionConsequence['runsOnHosts'][number] {
   return { host: hostNameOf(status, member), what };
 }

@@ -12,7 +12,6 @@ import type { FaultTraits } from '../../monitoring/faults/pure/fault-state.ts';
 import { abandonChangeAction } from './abandon.ts';
 import type { ActionKind, ActionOf, FaultKind } from './action-kind.ts';
 import { clientLimitAction, clientUnlimitAction } from './client-limit.ts';
-import { clusterDestroyAction } from './destroy.ts';
 import { alarmsDisarmAction } from './disarm.ts';
 import { failoverAction } from './failover.ts';
 import { clientFaultAction } from './faults/on-clients.ts';
@@ -48,7 +47,6 @@ export const actionKinds: {
   partition: partitionAction,
   pause: pauseAction,
   abandon: abandonChangeAction,
-  clusterDestroy: clusterDestroyAction,
 };
 
 function hasOwnFile(kind: string): kind is OwnKind {

@@ -7,7 +7,7 @@ import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { ChangeOutcome } from '../runner/change.ts';
 import type { PlannedNodeStop } from '../runner/stop-obstacles.ts';
-import type { ActionStep } from './action-kind.ts';
+import type { ActionDeps } from './action-kind.ts';
 import type { ConsequenceDraft } from './draft.ts';
 import { type NodeActionContext, nodeActionContext } from './node-service.ts';
 import {
@@ -41,16 +41,14 @@ export function nodeStopBehaviour<Kind extends 'nodeStop' | 'nodeRestart' | 'nod
     offers: (status: ClusterStatus) =>
       nodesNotDown(status).map(({ nodeId }) => ({ kind, clusterId: status.cluster.clusterId, nodeId })),
     consequence: (status: ClusterStatus, { nodeId }: OfNode) =>
-      draftNodeConsequence(status, nodeId, (member) => stop.consequence(status, member, lossOf(status, member))),
-    steps: (status: ClusterStatus, { clusterId, nodeId }: OfNode): ActionStep[] =>
-      status.members
-        .filter((member) => member.nodeId === nodeId)
-        .map((member) => ({
-          title: `${verb} the node`,
-          says: [hostCommandPreview(status, member, stop.says(member))],
-          stops: { nodeId, verb: stop.verb },
-          run: ({ nodes }, run) => stop.run(nodes, run, nodeActionContext(nodes, { clusterId, nodeId })),
-        })),
+      draftNodeConsequence(status, nodeId, (member) => ({
+        ...stop.consequence(status, member, lossOf(status, member)),
+        runs: [hostCommandPreview(status, member, stop.says(member))],
+      })),
+    ...(stop.verb !== 'restart' && { disrupts: true as const }),
+    stops: ({ nodeId }: OfNode) => ({ nodeId, verb: stop.verb }),
+    run: ({ nodes }: ActionDeps, run: OperationRun, action: OfNode) =>
+      stop.run(nodes, run, nodeActionContext(nodes, action)),
   };
 }
 

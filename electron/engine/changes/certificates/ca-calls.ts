@@ -5,9 +5,7 @@ import { listClientCertificates } from '../../state/certificates/client-files.ts
 import { EMPTY_CLIENT_TRUST } from '../../state/certificates/client-trust.ts';
 import { firstCertificateOf, issuerViewOf } from '../../state/certificates/issuer.ts';
 import { certificateExpiry, certificateFingerprint } from '../../state/certificates/validity.ts';
-import { previewTrustChange, trustChange } from './trust-change.ts';
 import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
-import { beginChange } from '../runner/runner.ts';
 
 const os = implement(caCalls);
 
@@ -30,8 +28,6 @@ export function caHandlers(deps: ProvisioningDeps) {
       audit.act({ kind: 'caRemove', title: `Remove the intermediate CA ${name}` }, () => cas.remove(name)),
     ),
     ofCluster: os.ofCluster.handler(({ input }) => trustOf(deps, input.clusterId)),
-    preview: os.preview.handler(({ input }) => previewTrustChange(deps, input)),
-    change: os.change.handler(({ input: { why, ...order } }) => beginChange(deps, trustChange, { order, why })),
   });
 }
 

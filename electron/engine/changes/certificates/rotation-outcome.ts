@@ -45,8 +45,9 @@ function runningNodes({ deps, cluster }: ClusterStepContext, { hosts }: Certific
 
 /** Fails with `notServing`. */
 export const verifyClientConnectionStep = (progress: CertificateRotationProgress): ClusterStep => ({
+  id: 'connectAsClient',
   title: 'Connect as a client',
-  risk: 'none',
+  effect: 'none',
   says: 'connect to each running node as a client',
   async run(work) {
     const files = work.deps.keysOf(work.cluster.clusterId).access();
@@ -61,8 +62,9 @@ export const verifyClientConnectionStep = (progress: CertificateRotationProgress
 
 /** The certificates are in place either way, so a missing quorum is reported and is no failure. */
 export const quorumAfterRotationStep = (progress: CertificateRotationProgress): ClusterStep => ({
+  id: 'awaitQuorum',
   title: 'Wait for a quorum',
-  risk: 'none',
+  effect: 'none',
   async run(work) {
     const { state } = await work.run.step({ ...CLUSTER_WIDE_STEP, step: 'Quorum' }, () => seeQuorum(work, progress));
     progress.hasQuorum = state === 'succeeded';
@@ -198,10 +200,10 @@ async function describeIntermediate({ deps, cluster }: Done): Promise<Advice[]> 
   return [isFine ? text : advice(text, { kind: 'importCa' }, { kind: 'useCa', cluster: cluster.name })];
 }
 
-function describeHosts({ cluster, hosts, ending }: Done): Advice[] {
+function describeHosts({ cluster, hosts }: Done): Advice[] {
   const left = describeSkippedNodes(hosts);
   const again = advice('Run this again once the problem is fixed.', {
-    kind: ending === 'paused' ? 'replaceAuthority' : 'rotateCertificates',
+    kind: 'rotateCertificates',
     cluster: cluster.name,
   });
   return left.length === 0 ? [] : [...left, again];

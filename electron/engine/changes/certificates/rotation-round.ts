@@ -8,7 +8,11 @@ import type { CertificateRotationRequest } from '../../../contract/model/certifi
 import { lostHostAdvice } from '../../hosts/registry/host-in-use.ts';
 import type { ClusterTlsKeys } from '../../state/certificates/cluster-keys.ts';
 import type { IntermediateIssuer } from '../../state/certificates/issuer.ts';
-import { type CaRotationPhase, caRotationPhaseSchema } from '../../state/certificates/key-rotation.ts';
+import {
+  type CaRotationPhase,
+  caRotationPhaseSchema,
+  isFinishingRotation,
+} from '../../state/certificates/key-rotation.ts';
 import {
   type KeyRotationFacts,
   nextKeyRotationRound,
@@ -39,7 +43,7 @@ export interface CertificateRotationProgress {
   hasQuorum?: boolean;
 }
 
-interface RoundOrder extends Pick<CertificateRotationRequest, 'authority' | 'hold' | 'clients'> {
+interface RoundOrder extends Pick<CertificateRotationRequest, 'authority' | 'finish' | 'clients'> {
   readonly clusterId: string;
   readonly wanted: KeyRotationRequest;
   readonly progress: CertificateRotationProgress;
@@ -89,8 +93,8 @@ export const certificateRotationRound: Change<RoundOrder, Facts, ProvisioningDep
     const round = nextKeyRotationRound(keys, order.wanted);
     const resumed = round === 'continue' ? keys.rotation : null;
     // A pause keeps clients of the old CA working. It renews the nodes' certificates if they have expired.
-    const canHold = keys.validAuthority !== null && !order.wanted.finish && round !== 'keepFormer';
-    const hold = canHold && (order.hold || (resumed?.hold === true && resumed.phase === 'trustBoth'));
+    const replacesCa = round === 'newAuthority' || round === 'continue';
+    const hold = replacesCa && keys.validAuthority !== null && !order.wanted.finish && !isFinishingRotation(resumed);
     const course = { ...order.progress, order, round, hold, isExpired: keys.isExpired, resumedIn: resumed?.phase };
     const { steps, ending } = stepsOf(course);
     return {
@@ -131,7 +135,7 @@ function stepsIn(course: Course, phase: CaRotationPhase): ClusterStep[] {
       return [...install(course, phase), ...(needsMost ? [needMajority(course, phase)] : [])];
     }
     case 'handOut':
-      // Requesting the pause again delivers the files to hosts that were skipped.
+      // A renewal during the pause delivers the files to hosts that were skipped.
       return [
         ...(hold && resumedIn === phase ? install(course, phase) : []),
         renewClients(course, resumedIn === phase ? [] : NEW_FILES),
@@ -151,15 +155,12 @@ function stepsIn(course: Course, phase: CaRotationPhase): ClusterStep[] {
 
 /** A step that changes the keys on this computer. They determine the hosts' files, so the step needs the lock too. */
 function onKeys(title: string, run: (keys: ClusterTlsKeys, work: ClusterStepContext) => Promise<unknown>): ClusterStep {
-  return { title, risk: 'changesHost', run: (work) => run(work.deps.keysOf(work.cluster.clusterId), work) };
+  return { id: 'changeKeys', title, run: (work) => run(work.deps.keysOf(work.cluster.clusterId), work) };
 }
 
-function begin({ round, order, issuer }: Course): ClusterStep {
+function begin({ round, issuer }: Course): ClusterStep {
   const authority = round === 'dropFormer' ? 'own' : round === 'newAuthority' ? 'new' : null;
-  const isOrdered = authority === 'new' && order.authority && !order.hold;
-  return onKeys('Begin the replacement', (keys) =>
-    keys.beginRotation({ authority, hold: order.hold, isOrdered, issuer }),
-  );
+  return onKeys('Begin the replacement', (keys) => keys.beginRotation({ authority, issuer }));
 }
 
 function enter(phase: CaRotationPhase): ClusterStep {
@@ -228,7 +229,12 @@ function needMajority(course: Course, phase: keyof typeof ifTooFew): ClusterStep
     const message = `Only ${reached} of ${all.length} nodes ${ifTooFew[phase]}. Left out: ${names}. ${failure.message}`;
     throw new FailureError({ ...failure, message });
   };
-  return inStage(course, phase, { title: `${stages[phase]}: check that most nodes have it`, risk: 'none', run });
+  return inStage(course, phase, {
+    id: 'checkMajority',
+    title: `${stages[phase]}: check that most nodes have it`,
+    effect: 'none',
+    run,
+  });
 }
 
 /** The nodes that are left out but still work with the others, each with its error. */
@@ -249,17 +255,27 @@ function refuseToCutOff(course: Course, phase: HostPhase): ClusterStep {
       throw new FailureError({ ...failure, message, ...asNextStep(nextStepOf(failure), without) });
     }
   };
-  return inStage(course, phase, { title: `${stages[phase]}: check that no node is cut off`, risk: 'none', run });
+  return inStage(course, phase, {
+    id: 'checkCutOff',
+    title: `${stages[phase]}: check that no node is cut off`,
+    effect: 'none',
+    run,
+  });
 }
 
 /** Adds the stage, and the request that resumes it, to the step's failure. */
-function inStage({ hold, order }: Course, phase: HostPhase, step: ClusterStep): ClusterStep {
+function inStage({ order }: Course, phase: HostPhase, step: ClusterStep): ClusterStep {
   return mapStepErrors(step, (error, { cluster, run }) => {
     const nextAction = advice('Then replace the certificates again, which continues where it stopped.', {
-      kind: hold ? 'replaceAuthority' : order.authority ? 'continueAuthority' : 'rotateCertificates',
+      kind: rotationRemedyKind(order),
       cluster: cluster.name,
     });
     const done = `The certificate replacement stopped at the stage "${stages[phase]}".`;
     return run.signal.aborted ? error : withPartialProgress(error, done, nextAction);
   });
+}
+
+/** The command that repeats this request. */
+export function rotationRemedyKind({ authority, finish }: Pick<RoundOrder, 'authority' | 'finish'>) {
+  return finish ? 'finishAuthority' : authority ? 'continueAuthority' : 'rotateCertificates';
 }

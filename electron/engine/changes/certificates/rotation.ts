@@ -6,7 +6,6 @@
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { CertificateRotationRequest } from '../../../contract/model/certificates.ts';
-import type { Remedy } from '../../../contract/model/remedies.ts';
 import { EMPTY_CLIENT_TRUST } from '../../state/certificates/client-trust.ts';
 import { noAuthorityKeyError } from '../../state/certificates/cluster-keys.ts';
 import { checkChainGoCompatibility } from '../../state/certificates/go-rules.ts';
@@ -42,10 +41,11 @@ import {
   verifyClientConnectionStep,
   describeCertificateRotation,
 } from './rotation-outcome.ts';
-import { type CertificateRotationProgress, certificateRotationRound } from './rotation-round.ts';
+import { type CertificateRotationProgress, certificateRotationRound, rotationRemedyKind } from './rotation-round.ts';
+import type { PlannedRisk } from '../runner/risks.ts';
+import { isFinishingRotation } from '../../state/certificates/key-rotation.ts';
 
-/** The reason and the consent come with the request. */
-type Order = Omit<CertificateRotationRequest, 'why'> & { readonly clusterId: string };
+type Order = CertificateRotationRequest & { readonly clusterId: string };
 
 export interface CertificateRotationFacts extends ClusterNodesFacts {
   readonly keys: KeyRotationFacts;
@@ -59,8 +59,8 @@ export interface CertificateRotationFacts extends ClusterNodesFacts {
 }
 
 /**
- * These refusals end the operation, before any change: `noAuthorityKey`, `rotationUnderWay`, `notConfirmed`,
- * `refused`, `caCannotSign`, `wrongClock`, `noMajority`.
+ * These refusals end the operation, before any change: `noAuthorityKey`, `rotationUnderWay`, `refused`,
+ *, `caCannotSign`, `wrongClock`, `noMajority`.
  */
 export const certificateRotationChange: Change<Order, CertificateRotationFacts, ProvisioningDeps> = {
   name: 'rotation',
@@ -106,8 +106,9 @@ export const certificateRotationChange: Change<Order, CertificateRotationFacts, 
       // certificates and the CA key.
       unfinished: needsRepair && cluster.lifecycle !== 'destroying' ? 'judged' : undefined,
       refusals: refusal ? [refusal] : [],
+      risks: refusal ? [] : risksOf(order, facts),
       touches: { changes: ['nodes', 'leader'] },
-      resume: { order: { kind: remedyKindOf(order), cluster: name } },
+      resume: { order: { kind: rotationRemedyKind(order), cluster: name } },
       lock: 'some',
       steps: isFinished || refusal ? [] : [...preparation(order, keys, progress), ...rounds(order, facts, progress)],
       outcome: (work) =>
@@ -118,9 +119,20 @@ export const certificateRotationChange: Change<Order, CertificateRotationFacts, 
   },
 };
 
-function remedyKindOf({ authority, hold, finish }: Order): Remedy['kind'] {
-  if (hold) return 'replaceAuthority';
-  return finish ? 'finishAuthority' : authority ? 'continueAuthority' : 'rotateCertificates';
+/** The end of a rotation is a lockout, because Synod cannot know whether every client has the new files. */
+function risksOf({ authority, finish }: Order, { cluster: { name }, keys }: CertificateRotationFacts): PlannedRisk[] {
+  const { hasKey, validAuthority, rotation, former } = keys;
+  const isOwnDropped = validAuthority !== null && (authority || rotation?.authority);
+  const risks: PlannedRisk[] = [];
+  if (!hasKey)
+    risks.push({
+      kind: 'deletion',
+      subject: name,
+      text: `The CA key of ${name} is not on this console. A new CA takes control of the cluster away from any console that has that key.`,
+    });
+  if (finish && (isOwnDropped || !hasKey || former === 'trusted' || former === 'shown'))
+    risks.push({ kind: 'lockout', text: `Clients of ${name} that still use the files of the old CA will be refused.` });
+  return risks;
 }
 
 function refusalOf(
@@ -142,27 +154,13 @@ function refusalOf(
       ...asNextStep(supersededCaAdvice(name)),
     });
   if (!hasKey && !order.authority) return noAuthorityKeyError(name);
-  if (!hasKey && order.confirmName !== name)
-    return new FailureError({
-      kind: 'notConfirmed',
-      message: `The CA key of ${name} is not on this console. A new CA takes control of the cluster away from any console that has that key. The cluster name was not entered as confirmation.`,
-      nextStep: `Type ${name} to confirm.`,
-    });
-  if (begun?.isOrdered && !order.authority && !order.finish && !isExpired)
-    return unfinishedChangeError(
-      advice(
-        `The CA of ${name} is being replaced. A renewal does not continue the replacement, because that would lock out clients with the old files.`,
-        { kind: 'continueAuthority', cluster: name },
-        { kind: 'abandonChange', cluster: name },
-      ),
-    );
-  const canHold = begun?.authority ? ['trustBoth', 'handOut'].includes(begun.phase) : order.authority;
-  if (!order.hold || (canHold && !order.finish)) return null;
-  return new FailureError({
-    kind: 'refused',
-    message: `There is no stage to pause at: ${order.finish ? 'you asked to finish the replacement' : begun?.authority ? 'the interrupted replacement is already past that stage' : 'the CA is not being replaced'}. Nothing was changed.`,
-    nextStep: 'Replace the certificates without the pause.',
-  });
+  if (!isFinishingRotation(begun) || order.finish || isExpired || keys.validAuthority === null) return null;
+  return unfinishedChangeError(
+    advice(
+      `The replacement of the CA of ${name} was interrupted after its pause. Finish it, which refuses clients with the old files.`,
+      { kind: 'finishAuthority', cluster: name },
+    ),
+  );
 }
 
 const roundOf = ({ authority, finish = false }: Order, keys: KeyRotationFacts) =>
@@ -174,8 +172,8 @@ function preparation(order: Order, keys: KeyRotationFacts, progress: Certificate
   const round = roundOf(order, keys);
   const isChosen = order.authority && validAuthority !== null && (round === 'newAuthority' || round === 'renew');
   const takeIssuer: ClusterStep = {
+    id: 'installIntermediateCa',
     title: 'Install the intermediate CA',
-    risk: 'changesHost',
     says: `let ${order.ca ?? "the cluster's own CA"} sign the certificates that clients see`,
     run: (work) => installIssuer(work, progress.issuer ?? null),
   };
@@ -198,8 +196,8 @@ function rounds(
   const wanted = { authority: order.authority && hasKey, finish: order.finish ?? false };
   const round = { ...order, wanted, progress };
   const first: ClusterStep = {
+    id: 'replaceCertificates',
     title: 'Replace the certificates',
-    risk: 'changesHost',
     says: hasKey ? previewStepsOf(certificateRotationRound.plan(round, { cluster, keys })) : afterLostKey(order),
     run: (work) => runNestedChange(work, certificateRotationRound, { order: round, consent: work.consent }),
   };
@@ -233,8 +231,9 @@ function afterLostKey({ finish }: Order): string[] {
  * only as a last resort.
  */
 const refuseMinority = (hosts: FileRecipients): ClusterStep => ({
+  id: 'checkMostHosts',
   title: 'Check that most hosts respond',
-  risk: 'none',
+  effect: 'none',
   run({ cluster }) {
     if (isMajority(reachedRecipients(hosts).length, hosts.all.length)) return;
     const away = formatList([...hosts.leftOut.keys()].map(({ host }) => host.name));
@@ -252,8 +251,8 @@ const refuseMinority = (hosts: FileRecipients): ClusterStep => ({
  * present that CA's certificates, which cannot be reissued.
  */
 const fetchNodeKeys = (hosts: FileRecipients): ClusterStep => ({
+  id: 'fetchCertificates',
   title: "Fetch the nodes' certificates",
-  risk: 'changesHost',
   async run({ deps, cluster, run }) {
     const keys = deps.keysOf(cluster.clusterId);
     for (const { member, host } of reachedRecipients(hosts)) {
@@ -266,8 +265,8 @@ const fetchNodeKeys = (hosts: FileRecipients): ClusterStep => ({
 });
 
 const addOwnAuthority = ({ all }: FileRecipients): ClusterStep => ({
+  id: 'replaceLostCa',
   title: 'Create a CA to replace the lost CA',
-  risk: 'changesHost',
   says: 'create a CA on this computer',
   async run({ deps, cluster }) {
     const keys = deps.keysOf(cluster.clusterId);

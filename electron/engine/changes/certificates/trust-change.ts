@@ -4,7 +4,6 @@
  */
 
 import type { TrustChange, TrustChangeRequest } from '../../../contract/changes/cas.ts';
-import type { ChangePreview } from '../../../contract/changes/preview.ts';
 import { deleteRevokedCertificates, listClientCertificates } from '../../state/certificates/client-files.ts';
 import {
   EMPTY_CLIENT_TRUST,
@@ -33,8 +32,7 @@ import {
 } from '../install/cluster/node-files.ts';
 import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { planChange, previewOfPlan } from '../runner/admission.ts';
-import type { Change, ReadOnlyChangeContext } from '../runner/change.ts';
+import type { Change } from '../runner/change.ts';
 import { mapStepErrors } from '../runner/outcomes.ts';
 
 const BRING = 'The nodes apply the change without a restart.';
@@ -78,8 +76,8 @@ export const trustChange: Change<TrustChangeRequest, Facts, ProvisioningDeps> = 
       lock: 'some',
       steps: [
         {
+          id: 'storeTrustSettings',
           title: 'Store the trust settings',
-          risk: 'changesHost',
           says: meaning.runs,
           run: (work) => storeTrust(work, change),
         },
@@ -99,13 +97,6 @@ export const trustChange: Change<TrustChangeRequest, Facts, ProvisioningDeps> = 
     };
   },
 };
-
-export async function previewTrustChange(
-  deps: ReadOnlyChangeContext<ProvisioningDeps>,
-  order: TrustChangeRequest,
-): Promise<ChangePreview> {
-  return previewOfPlan((await planChange(deps, trustChange, { order })).plan);
-}
 
 function refusalsOf({ cluster: { name }, authority }: Facts): readonly Advice[] {
   if (authority === 'here') return [];
@@ -141,5 +132,5 @@ function noteLeftOut({ leftOut }: FileRecipients): ClusterStep {
     const nodeIds = [...leftOut.keys()].map(({ member }) => member.nodeId);
     return keys.noteLeftOut([...new Set([...readTlsKeyMetadata(keys.dir).leftOut, ...nodeIds])]);
   };
-  return { title: 'Note the nodes that were left out', risk: 'none', run };
+  return { id: 'noteLeftOut', title: 'Note the nodes that were left out', effect: 'none', run };
 }

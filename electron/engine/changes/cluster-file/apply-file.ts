@@ -14,7 +14,7 @@ import { type Change, type ChangePlan } from '../runner/change.ts';
 import type { ClusterFileDeps, ClusterFileApplyContext, ClusterFilePlanStep } from './parts.ts';
 import { type ClusterFileFacts, observeClusterFile, clusterFilePlanOf } from './plan-file.ts';
 
-/** The call fails with `badClusterFile`, `refused`, `stalePlan`, `notConfirmed` or `notAgreed`, before any change. */
+/** The call fails with `badClusterFile`, `refused`, `stalePlan` or an unaccepted risk, before any change. */
 export const applyClusterFileChange: Change<ApplyClusterFileRequest, ClusterFileFacts, ClusterFileDeps, null> = {
   name: 'clusterFile',
   observe: observeClusterFile,
@@ -22,16 +22,16 @@ export const applyClusterFileChange: Change<ApplyClusterFileRequest, ClusterFile
     const { cluster, steps } = facts;
     const shown = clusterFilePlanOf(facts);
     const [first, ...more] = shown.refusals;
-    const notAgreed = [whyNotAgreed(shown, order) ?? []].flat();
+    const notPlanned = [whyNotPlanned(shown, order) ?? []].flat();
     const done: Operation[] = [];
     return {
       kind: 'clusterCreate',
-      title: `Apply the cluster file for ${shown.name}`,
+      title: shown.title,
       cluster: null,
       lock: 'ignore',
       touches: { reserves: cluster ? [cluster.clusterId] : [] },
-      downgrade: shown.downgrade,
-      refusals: first === undefined ? notAgreed : [advice(first, ...(shown.remedies ?? [])), ...more],
+      risks: shown.risks ?? [],
+      refusals: first === undefined ? notPlanned : [advice(first, ...(shown.remedies ?? [])), ...more],
       steps: steps.map((step, at) => {
         const isLast = steps.slice(at + 1).every(({ isDuty }) => isDuty);
         return rowOf(step, { number: at + 1, isLast, done });
@@ -44,7 +44,11 @@ export const applyClusterFileChange: Change<ApplyClusterFileRequest, ClusterFile
   },
 };
 
-function whyNotAgreed(plan: ClusterFilePlan, order: ApplyClusterFileRequest): FailureError | null {
+export async function previewClusterFile(deps: ClusterFileDeps, order: ApplyClusterFileRequest) {
+  return clusterFilePlanOf(await observeClusterFile(deps, order));
+}
+
+function whyNotPlanned(plan: ClusterFilePlan, order: ApplyClusterFileRequest): FailureError | null {
   const failure = (kind: FailureKind, message: string, nextStep: string) =>
     new FailureError({ kind, message: `${message} Nothing was changed.`, nextStep });
   const missing = plan.newHosts.map(({ name }) => name);
@@ -60,13 +64,6 @@ function whyNotAgreed(plan: ClusterFilePlan, order: ApplyClusterFileRequest): Fa
       `${plan.name} or its file has changed since the plan was created.`,
       'Create a new plan.',
     );
-  const unconfirmed = plan.deletes.filter((name) => !order.confirmNames.includes(name));
-  if (unconfirmed.length > 0) {
-    const names = formatList(unconfirmed);
-    return failure('notConfirmed', `The data of ${names} would be deleted.`, `Type ${names} to confirm.`);
-  }
-  if (plan.stopsWrites && !order.acceptOutage)
-    return failure('notAgreed', 'Writes would stop for a while.', 'Accept the outage first.');
   return null;
 }
 
@@ -77,8 +74,9 @@ function rowOf(
 ): ChangePlan<ClusterFileDeps, null>['steps'][number] {
   const row = { ...CLUSTER_WIDE_STEP, step: `${number}. ${step.title}` };
   return {
+    id: 'applyPart',
     title: 'Apply a change from the file',
-    risk: 'none',
+    effect: 'none',
     rows: [row],
     run: (work) =>
       work.run.step(row, async (report) => {

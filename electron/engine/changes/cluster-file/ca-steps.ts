@@ -65,7 +65,7 @@ export async function planCaSteps(
   const { clusterId, name } = cluster;
   const present = await calls.cas.ofCluster({ clusterId });
   const trustStep = async (title: string, change: TrustChange): Promise<ClusterFilePlanStep> => ({
-    ...(await calls.cas.preview({ clusterId, change })),
+    ...(await calls.changes.preview({ kind: 'trustChange', clusterId, change })),
     title,
     begin: (work) => beginSubChange(work, trustChange, { order: { clusterId, change } }),
   });
@@ -107,7 +107,7 @@ export async function planCaSteps(
   if (refusals.length > 0) return { steps: [], ...refusalAndWarningFields(refusals, []) };
   const begin = (work: ClusterFileApplyContext) =>
     beginSubChange(work, certificateRotationChange, {
-      order: { clusterId, authority: false, hold: false, ca: file.ca },
+      order: { clusterId, authority: false, ca: file.ca },
     });
   return {
     steps: [...steps, { title: `Have the intermediate CA ${file.ca} sign new certificates for the nodes`, begin }],

@@ -6,6 +6,7 @@ import { failureAsAdvice, refusalAndWarningFields } from '../../state/failures/p
 import { beginHostChange } from '../hosts/address/host-change.ts';
 import { loginDifferences, type ClusterFileHost, loginsDiffer } from './file-hosts.ts';
 import type { ClusterFilePlanContext, ClusterFileApplyContext, PlanObjections, ClusterFilePlanStep } from './parts.ts';
+import { previewChange } from '../../../contract/change-kinds.ts';
 
 /** Contacts the hosts whose login stays, so that their reachability is known. Refuses a key that is not the file's. */
 export async function contactHosts(
@@ -66,8 +67,9 @@ async function changeSteps(
     fingerprint: entry.fingerprint,
     ...Object.fromEntries(fields.map((field) => [field, login[field] ?? null])),
   };
-  const preview = await calls.hosts.previewChange(change);
+  const preview = await previewChange(calls, { kind: 'hostChange', ...change });
+  const order = { ...change, consents: preview.consents };
   const begin = async ({ deps, asPart }: ClusterFileApplyContext) =>
-    (await beginHostChange(deps, { ...change, consents: preview.consents }, { clusterId, asPart })).operations;
+    (await beginHostChange(deps, { ...asPart, order }, { clusterId, asPart })).operations;
   return [{ ...preview, begin }];
 }

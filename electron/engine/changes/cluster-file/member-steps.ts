@@ -4,10 +4,11 @@ import type { MembershipChange } from '../../../contract/changes/members.ts';
 import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
 import { advice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import type { AssumedQuorum } from '../members/facts.ts';
-import { membershipChangesByKind, previewMembershipChange } from '../members/members.ts';
+import { membershipChangesByKind, nodeDeletionRisk, previewMembershipChange } from '../members/members.ts';
 import { type ClusterFileHost, isHostReady } from './file-hosts.ts';
 import { diffMembers, type NodeChange, type PresentNode, type WantedNode } from './member-changes.ts';
 import { beginSubChange, type ClusterFilePlanContext, type PlanObjections, type ClusterFilePlanStep } from './parts.ts';
+import type { Risk } from '../../../contract/changes/risks.ts';
 
 interface DesiredMembers {
   readonly file: ClusterFile;
@@ -88,7 +89,6 @@ async function stepOf(
 ): Promise<ClusterFilePlanStep> {
   const { change, status, assumed, isKnown } = at;
   const { store } = deps;
-  const deletes = change.kind === 'remove' || change.kind === 'replace' ? change.node.name : null;
   const asked = (): MembershipChange => {
     const coming = 'coming' in change ? change.coming.host : null;
     const named = store.listHosts().find(({ name }) => name === coming);
@@ -97,17 +97,16 @@ async function stepOf(
   const isNamed = !('coming' in change) || store.listHosts().some(({ name }) => name === change.coming.host);
   const preview = isKnown && isNamed ? await previewMembershipChange(deps, { ...asked(), assumed }) : null;
   const stopsWrites = preview?.stopsWrites ?? (change.kind === 'move' && assumed.voters.length < 3);
+  const title = titleOf(change);
+  const foreseen: Risk[] = [
+    ...(change.kind === 'remove' || change.kind === 'replace' ? [nodeDeletionRisk(change.node.name)] : []),
+    ...(stopsWrites ? [{ kind: 'outage', text: `Writes stop during this step: ${title}.` } as const] : []),
+  ];
   return {
-    ...preview,
-    title: titleOf(change),
+    ...(preview ?? refusalAndWarningFields([], foreseen)),
+    title,
     stopsWrites,
-    ...(deletes !== null && { deletes }),
-    begin: (work) =>
-      beginSubChange(work, membershipChangesByKind[change.kind], {
-        order: asked(),
-        confirmName: deletes,
-        acceptOutage: stopsWrites,
-      }),
+    begin: (work) => beginSubChange(work, membershipChangesByKind[change.kind], { order: asked() }),
   };
 }
 

@@ -13,6 +13,7 @@ import {
   type ClusterFileApplyContext,
   type ClusterFilePlanDraft,
 } from './parts.ts';
+import { previewChange } from '../../../contract/change-kinds.ts';
 
 /** `isKnown`: the fleet has all hosts as the file describes them, so they can be examined. */
 export async function planClusterCreationSteps(
@@ -47,7 +48,7 @@ export async function planClusterCreationSteps(
       settings: settingsChangeTo(settings),
     } satisfies ParsedNewClusterRequest;
   };
-  const onHosts = isKnown ? await calls.clusters.plan(request()) : null;
+  const onHosts = isKnown ? await previewChange(calls, { kind: 'clusterCreate', ...request() }) : null;
   const begin = (work: ClusterFileApplyContext) => beginSubChange(work, createClusterChange, { order: request() });
   const title = `Create ${file.name} on ${formatList(hosts.map(({ entry }) => entry.name))}`;
   const seen = (onHosts?.refusals.length ? onHosts.members : []).map((member) => ({

@@ -3,7 +3,7 @@ import type { ContractRouterClient } from '@orpc/contract';
 import type { ClusterFileStep } from '../../../contract/changes/cluster-files.ts';
 import type { ClusterPlan } from '../../../contract/changes/clusters.ts';
 import type { Contract } from '../../../contract/contract.ts';
-import type { Downgrade } from '../../../contract/changes/downgrade.ts';
+import type { Risk } from '../../../contract/changes/risks.ts';
 import type { Operation } from '../../../contract/model/model.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';
 import type { SshConfigEnvironment } from '../../hosts/ssh/config/world.ts';
@@ -13,14 +13,16 @@ import type { ChangeRequest } from '../runner/admission.ts';
 import { type Change, type ReadOnlyChangeContext, type ChangeStepContext } from '../runner/change.ts';
 import { beginChange } from '../runner/runner.ts';
 
+export type ClusterFileContract = {
+  hosts: Pick<Contract['hosts'], 'add' | 'remove' | 'trustKey' | 'label'>;
+  cas: Pick<Contract['cas'], 'list' | 'ofCluster'>;
+  changes: Contract['changes'];
+  fleet: Pick<Contract['fleet'], 'get'>;
+};
+
 export interface ClusterFileDeps extends HostChangeDeps {
-  /** The calls that begin no operation. They also check their input. */
-  readonly calls: ContractRouterClient<{
-    hosts: Pick<Contract['hosts'], 'add' | 'remove' | 'trustKey' | 'label' | 'previewChange'>;
-    cas: Pick<Contract['cas'], 'list' | 'ofCluster' | 'preview'>;
-    clusters: Pick<Contract['clusters'], 'plan'>;
-    fleet: Pick<Contract['fleet'], 'get'>;
-  }>;
+  /** For previews, and for calls that begin no operation. They also check their input. */
+  readonly calls: ContractRouterClient<ClusterFileContract>;
   readonly world: SshConfigEnvironment;
 }
 
@@ -44,16 +46,13 @@ export function clusterIdOf({ deps }: ClusterFileApplyContext, name: string): st
 export interface PlanObjections {
   readonly refusals?: readonly string[];
   readonly warnings?: readonly string[];
-  readonly losses?: readonly string[] | undefined;
+  readonly risks?: readonly Risk[] | undefined;
   readonly remedies?: readonly Remedy[] | undefined;
 }
 
 /** One of the changes that bring a cluster to the file's state. */
 export interface ClusterFilePlanStep extends Partial<ClusterFileStep>, PlanObjections {
   readonly title: string;
-  /** Name of the node that the step deletes. */
-  readonly deletes?: string;
-  readonly downgrade?: Downgrade | undefined;
   /** The step changes only duties, so it does not complete hosts that an earlier step skipped. */
   readonly isDuty?: boolean;
   /** Makes the change, and returns the operations that it has started. */

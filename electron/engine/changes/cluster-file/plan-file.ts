@@ -99,13 +99,11 @@ function withPresentRecording({ file, has }: ParsedClusterFile, cluster: StoredC
 export function clusterFilePlanOf(facts: ClusterFileFacts): ClusterFilePlan {
   const { file, clientCas, cluster, newHosts, steps, onHosts, survival, objections } = facts;
   const refusals = [...new Set(objections.flatMap((one) => one.refusals ?? []))];
-  const downgrade = steps.find((step) => step.downgrade)?.downgrade;
+  const risks = [...new Map(objections.flatMap((one) => one.risks ?? []).map((risk) => [risk.text, risk])).values()];
   const shown = {
     name: file.name,
     clusterId: cluster?.clusterId ?? null,
-    deletes: steps.flatMap(({ deletes }) => deletes ?? []),
     stopsWrites: steps.some(({ stopsWrites }) => stopsWrites),
-    ...(downgrade && { downgrade }),
   };
   // Omit the hosts' plan of a new cluster from the hash, because each such plan generates new ids and picks free ports
   // again.
@@ -120,6 +118,8 @@ export function clusterFilePlanOf(facts: ClusterFileFacts): ClusterFilePlan {
   };
   return {
     ...shown,
+    title: `Apply the cluster file for ${file.name}`,
+    runs: steps.map(({ title }) => title),
     newHosts,
     steps: steps.map(({ title, runs = [], quorums = [], stopsWrites = false }) => ({
       title,
@@ -132,7 +132,7 @@ export function clusterFilePlanOf(facts: ClusterFileFacts): ClusterFilePlan {
     survival,
     refusals,
     warnings: [...new Set(objections.flatMap((one) => one.warnings ?? []))],
-    losses: [...new Set(objections.flatMap((one) => one.losses ?? []))],
+    risks,
     ...remediesOf(objections),
     hash: refusals.length > 0 ? null : sha256(canonicalJson(agreed)).slice(0, 16),
   };

@@ -2,7 +2,7 @@
 import { type ClusterFile, clusterFileSettingsOf } from '../../../contract/changes/cluster-file-format.ts';
 import type { ClusterFileStep } from '../../../contract/changes/cluster-files.ts';
 import type { ClusterPlan } from '../../../contract/changes/clusters.ts';
-import { describeDowngrade } from '../../../contract/changes/downgrade.ts';
+import type { Risk } from '../../../contract/changes/risks.ts';
 import { labelOf } from '../../../contract/model/labels.ts';
 import { hasRestarts } from '../../../contract/changes/plan.ts';
 import { settingsChangeTo } from '../../../contract/model/settings.ts';
@@ -32,6 +32,7 @@ import {
   type ClusterFilePlanStep,
   type ClusterFilePlanDraft,
 } from './parts.ts';
+import { consentOf } from '../runner/consent.ts';
 
 /** An engine that has just started needs this long for the first samples of a slow host. */
 const HEARD_WITHIN_MS = 15_000;
@@ -78,10 +79,17 @@ export async function planExistingClusterSteps(
     !placed.some(({ host }) => changesLeaderSite(file, host));
   const planned = planApply({}, readClusterApplyFacts(deps, cluster.clusterId));
   const runs = (isForeseen && inspected.runs) || previewStepsOf(planned);
-  const downgrade = inspected?.downgrade ?? planned.downgrade;
-  const needsAll = (!isForeseen || hasRestarts(inspected)) && !needsStart && hosts.length < 3;
+  const needsAll = (!isForeseen || hasRestarts(inspected)) && isServing(status) !== false && hosts.length < 3;
   const stopsWrites = needsAll || inspected?.stopsWrites === true;
-  const apply = (title: string) => applyStep(desired, { title, runs, stopsWrites, downgrade });
+  const text = `Writes stop while nodes restart, because ${cluster.name} has no node to spare for its quorum.`;
+  const risks: Risk[] = [
+    ...(needsAll ? [{ kind: hosts.length > 1 ? 'outage' : 'interruption', text } as const] : []),
+    ...(inspected === null ? (planned.risks ?? []).filter(({ kind }) => kind === 'downgrade') : []),
+  ];
+  const apply = (title: string) => ({
+    ...applyStep(desired, { title, runs, stopsWrites }),
+    ...refusalAndWarningFields([], risks),
+  });
   const title = differences.length > 0 ? `Change ${differences.join(', ')}` : 'Apply the pending changes to the hosts';
   const steps =
     needsStart && members.steps.length > 0
@@ -219,28 +227,18 @@ function settingDifferences(cluster: StoredCluster, file: ClusterFile): string[]
 /** The step that stores a file's settings and applies the cluster's plan to its hosts. */
 function applyStep(
   { file, cluster }: { file: ClusterFile; cluster: StoredCluster },
-  { title, runs, stopsWrites, downgrade }: Omit<ClusterFileStep, 'quorums'> & Pick<ClusterFilePlanStep, 'downgrade'>,
+  step: Omit<ClusterFileStep, 'quorums'>,
 ): ClusterFilePlanStep {
-  const { clusterId, name } = cluster;
+  const { clusterId } = cluster;
   return {
-    title,
-    runs,
-    stopsWrites,
-    downgrade,
-    warnings: [
-      ...(downgrade ? [describeDowngrade(downgrade)] : []),
-      ...(stopsWrites ? [`Writes stop while nodes restart, because ${name} has no node to spare for its quorum.`] : []),
-    ],
+    ...step,
     async begin(work) {
-      const { deps, run, acceptDowngrade } = work;
+      const { deps, run } = work;
       const settings = settingsChangeTo(file.settings.settings);
       if (settingDifferences(deps.store.cluster(clusterId), file).length > 0)
         await configureCluster(deps, { clusterId, ...file.settings, settings }, run.operationId);
-      return beginSubChange(work, clusterApplyChange, {
-        order: { clusterId },
-        acceptDowngrade,
-        ...(stopsWrites && { acceptOutage: true }),
-      });
+      const consent = step.stopsWrites ? consentOf(deps.nodes.status(clusterId), { outage: true }) : undefined;
+      return beginSubChange(work, clusterApplyChange, { order: { clusterId }, consent });
     },
   };
 }

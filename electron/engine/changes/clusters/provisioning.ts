@@ -5,7 +5,7 @@
 import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { describeAuthor } from '../../../contract/model/authors.ts';
 import type { ClusterPlan } from '../../../contract/changes/clusters.ts';
-import { downgradeTo } from '../../../contract/changes/downgrade.ts';
+import { downgradeRisks } from '../../../contract/changes/downgrade.ts';
 import type { HostAddress } from '../../../contract/model/model.ts';
 import { hasRestarts } from '../../../contract/changes/plan.ts';
 import { describeSettingChanges, titleWithChanges } from '../../../contract/model/settings.ts';
@@ -23,7 +23,7 @@ import {
   hostNamesOf,
   reportUnreachableHosts,
 } from '../install/cluster/hosts-away.ts';
-import { checkPendingSettings } from '../install/cluster/new-settings.ts';
+import { checkPendingSettings, settingLossWarnings } from '../install/cluster/new-settings.ts';
 import * as phase from '../install/cluster/phases.ts';
 import { findStoredPlan, planStoredCluster, refusedPlan, withThisBuildVersions } from '../install/cluster/planning.ts';
 import {
@@ -49,11 +49,18 @@ import {
 import { staleClusterRecordAdvice } from '../sharing/record/shared-record.ts';
 import { refusalError, previewStepsOf } from '../runner/admission.ts';
 import type { Change, ChangePlan } from '../runner/change.ts';
-import { needsEveryVoter } from '../runner/consent.ts';
-import { refuseDowngrade } from '../runner/downgrade.ts';
-import { outageUpgradeSteps, upgradeRefusal } from '../install/cluster/outage-upgrade.ts';
-import { REPAIR_BEFORE_UPGRADE_ADVICE, type UpgradeNeed } from '../../migrations/minimum-release.ts';
+import { consentOf, needsEveryVoter, restartRisks } from '../runner/consent.ts';
+import { refuseUnacceptedRisks } from '../runner/risks.ts';
+import { outageUpgradeSteps } from '../install/cluster/outage-upgrade.ts';
+import {
+  isUnsupportedRelease,
+  REPAIR_BEFORE_UPGRADE_ADVICE,
+  type UpgradeNeed,
+} from '../../migrations/minimum-release.ts';
 import { upgradeNeedOf } from '../../state/store/upgrade-need.ts';
+import { upgradeOutageRisk } from '../install/cluster/examine-hosts.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import type { Risk } from '../../../contract/changes/risks.ts';
 
 export interface ClusterApplyOptions {
   /** Defaults to "Apply to" and the cluster's name. */
@@ -64,8 +71,6 @@ export interface ClusterApplyOptions {
   readonly follows?: boolean;
   /** Replaces the default lines in the preview. */
   readonly says?: ApplyPreviewLines | undefined;
-  /** All nodes may be stopped together, if their release needs that. */
-  readonly acceptUpgradeOutage?: boolean | undefined;
 }
 
 export type ApplyPreviewLines = Record<'install' | 'start', readonly string[]>;
@@ -109,9 +114,7 @@ export function readClusterApplyFacts(deps: ClusterContext, clusterId: string): 
 
 export function planApply(options: ClusterApplyOptions, facts: ClusterApplyFacts): ChangePlan<ProvisioningDeps> {
   const { before, wanted, hosts, leftovers = [], upgrade } = facts;
-  const { acceptUpgradeOutage = false } = options;
-  const withOutage = outageUpgradeSteps(before, acceptUpgradeOutage);
-  const refusal = upgradeRefusal(upgrade, acceptUpgradeOutage);
+  const withOutage = outageUpgradeSteps(before);
   const settingChanges = describeSettingChanges(before.lastApplied ?? before, before);
   const { title = `Apply to ${before.name}`, agreed = null, follows = false, says = linesOf(agreed) } = options;
   const titles = hostStepTitlesOf('present', before.place).toSpliced(2, 0, ...(upgrade ? ['Upload', 'Stop node'] : []));
@@ -121,7 +124,7 @@ export function planApply(options: ClusterApplyOptions, facts: ClusterApplyFacts
     phase.readClusterRecordStep,
     { ...checkHostsStep(needs), rows: hostRows },
     refuseWipedHosts(before),
-    checkInstalledReleases(withOutage.check),
+    checkRisksOnHosts(withOutage.check),
     ...(facts.isNew ? [] : [checkSettings]),
     ...(agreed === null ? [] : [phase.refuseStalePlan(agreed)]),
     ...(follows ? [phase.skipStoppedNodes] : []),
@@ -152,8 +155,12 @@ export function planApply(options: ClusterApplyOptions, facts: ClusterApplyFacts
     title,
     audit: { title: titleWithChanges(title, settingChanges), plan: agreed?.hash ?? null },
     cluster: { ...wanted, lifecycle: 'provisioning' },
-    ...(refusal && { refusals: [refusal] }),
-    downgrade: downgradeTo(wanted.releaseVersion, [before.releaseVersion]),
+    refusals: upgrade?.isBlocked ? [new FailureError(upgrade)] : [],
+    risks: [
+      ...(upgrade ? [upgradeOutageRisk(upgrade)] : []),
+      ...downgradeRisks(wanted.releaseVersion, [before.releaseVersion]),
+      ...settingLossWarnings(before),
+    ],
     resume: { order: { kind: 'applyPlan', cluster: before.name } },
     unfinished: unfinishedReseed(before)?.stage === 'served' ? 'ends' : undefined,
     lock: 'byStep',
@@ -169,14 +176,18 @@ export function planApply(options: ClusterApplyOptions, facts: ClusterApplyFacts
   };
 }
 
-/** After an unfinished upgrade or downgrade, only the hosts show that some nodes still have the other release. */
-const checkInstalledReleases = (checkUpgrade: (rollout: Rollout) => Promise<void>): RolloutStep => ({
+/** Only the hosts show which nodes must restart, and which release they have after an unfinished upgrade or downgrade. */
+const checkRisksOnHosts = (checkUpgrade: (rollout: Rollout) => Promise<void>): RolloutStep => ({
+  id: 'checkRisks',
   title: 'Refuse a downgrade or an outage that was not confirmed',
-  risk: 'none',
+  effect: 'none',
   run(rollout) {
-    const { cluster, hosts, acceptDowngrade } = rollout;
+    const { deps, cluster, hosts, accepted } = rollout;
     const installed = hosts.map(({ inspected }) => inspected.release);
-    refuseDowngrade(cluster.name, downgradeTo(cluster.releaseVersion, installed), acceptDowngrade);
+    const restarts = hosts.some(({ inspected }) => inspected.steps.some(({ change }) => change === 'restart'));
+    const isUpgrade = installed.some(isUnsupportedRelease);
+    const ofRestarts = restarts && !isUpgrade ? restartRisks(deps.nodes.status(cluster.clusterId)) : [];
+    refuseUnacceptedRisks([...downgradeRisks(cluster.releaseVersion, installed), ...ofRestarts], accepted);
     return checkUpgrade(rollout);
   },
 });
@@ -201,8 +212,8 @@ function linesOf(agreed: StoredPlan | null): ApplyPreviewLines {
 }
 
 export const lockClusterIfNeeded: RolloutStep = {
+  id: 'takeLock',
   title: 'Take the lock, unless there is nothing to do',
-  risk: 'changesHost',
   run: ({ changes, isRecorded, claim }) => (changes > 0 || !isRecorded) && claim.take(),
 };
 
@@ -212,8 +223,9 @@ const endWithoutSomeHosts: readonly RolloutStep[] = [
 ];
 
 const checkSettings: ClusterStep = {
+  id: 'checkSettings',
   title: 'Hold the settings against the present facts',
-  risk: 'none',
+  effect: 'none',
   async run({ deps, cluster, run }) {
     const refusals = await checkPendingSettings(deps, cluster, run.signal);
     if (refusals.length > 0) throw refusalError(refusalAndWarningFields(refusals, []));
@@ -221,8 +233,9 @@ const checkSettings: ClusterStep = {
 };
 
 const markProvisioning = ({ runtimeVersion, releaseVersion }: StoredCluster): ClusterStep => ({
+  id: 'markProvisioning',
   title: 'Mark the cluster as being provisioned',
-  risk: 'none',
+  effect: 'none',
   async run({ deps, cluster, run }) {
     run.concerns(cluster.clusterId);
     await deps.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name);
@@ -231,8 +244,9 @@ const markProvisioning = ({ runtimeVersion, releaseVersion }: StoredCluster): Cl
 });
 
 const markProvisioned: ClusterStep = {
+  id: 'markClusterProvisioned',
   title: 'Mark the cluster as provisioned',
-  risk: 'none',
+  effect: 'none',
   async run(work) {
     setClusterLifecycle(work, 'provisioned');
     await work.deps.seeds.planted(work.cluster.clusterId);
@@ -283,8 +297,20 @@ export async function previewApply(
     hasRestarts(plan) && isAboveQuota(status) && working.length <= quorumSize && !needsEveryVoter(status);
   const outage = `Only ${working.length} of ${voters.length} voters are working, so quorum is lost during each restart: reads, deletes and leases also stop for a few seconds.`;
   const shown = withLeftoverMemberSteps(plan, deps, cluster);
-  const warnings = [...(stopsWrites ? [outage] : []), ...describeOverridden(deps, status, plan), ...shown.warnings];
-  return { ...shown, runs, warnings, ...(stopsWrites && { stopsWrites }) };
+  const warnings = [...describeOverridden(deps, status, plan), ...shown.warnings];
+  const consent = consentOf(status, { outage: stopsWrites || plan.stopsWrites || needsEveryVoter(status) });
+  return withOutages({ ...shown, runs, warnings, consent }, stopsWrites ? [{ kind: 'outage', text: outage }] : []);
+}
+
+/** Not part of `previewApply`, because a cluster file may change the voters before its apply. */
+export function withRestartRisks(plan: ClusterPlan, status: ClusterStatus): ClusterPlan {
+  return withOutages(plan, hasRestarts(plan) && plan.upgradesFrom === undefined ? restartRisks(status) : []);
+}
+
+function withOutages(plan: ClusterPlan, outages: readonly Risk[]): ClusterPlan {
+  if (outages.length === 0) return plan;
+  const warnings = [...outages.map(({ text }) => text), ...plan.warnings];
+  return { ...plan, warnings, risks: [...outages, ...(plan.risks ?? [])], stopsWrites: true };
 }
 
 /** Describes what this plan would undo that other operators may have set deliberately. */

@@ -27,8 +27,9 @@ export function checkInPlaceReplacement(
 ): ClusterStep {
   const row = stepNameOnHost(host, 'Check for the new node');
   return {
+    id: 'checkInPlace',
     title: row.step,
-    risk: 'none',
+    effect: 'none',
     rows: [row],
     run: (work) =>
       work.run.step(row, async () => {

@@ -17,7 +17,7 @@ import {
   domainLossWarnings,
   domainToleranceOf,
 } from '../../monitoring/status/survival.ts';
-import { type Advice, advice, asLossWarning, joinAdvice, remediesOf } from '../../state/failures/pure/advice.ts';
+import { type Advice, advice, joinAdvice, remediesOf } from '../../state/failures/pure/advice.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import { settingLossWarnings, settingRefusals } from '../install/cluster/new-settings.ts';
 import { consentOf } from '../runner/consent.ts';
@@ -205,7 +205,10 @@ function warningsOf(input: MembershipChangeContext, quorums: readonly QuorumAtSt
   const { status, member, change, hosts } = input;
   const [now] = quorums;
   const after = quorums.find(({ when }) => when === 'after');
-  const warnings: Advice[] = warningsDuringChange(quorums, member?.name);
+  const stopsWrites = change.kind === 'move' && quorums.some(({ tolerates }) => tolerates < 0);
+  const warnings = warningsDuringChange(quorums, member?.name).map(
+    (text): Advice => (stopsWrites ? { kind: 'outage', text } : text),
+  );
   if (after && now && after.tolerates < now.tolerates)
     warnings.push(
       `Afterwards ${after.tolerates === 0 ? 'no failure is' : after.tolerates === 1 ? '1 failure is' : `${after.tolerates} failures are`} tolerated.`,
@@ -262,9 +265,10 @@ function optionsOf(input: MembershipChangeContext): Advice[] {
     const chosen = input.status.members.find(({ dataFolder }) => dataFolder);
     if (change.dataFolder !== null || !chosen?.dataFolder) return [];
     return [
-      asLossWarning(
-        `${goTo}, which may be on the system disk; ${chosen.name} has its data in ${chosen.dataFolder}. Specify a directory to use a data disk.`,
-      ),
+      {
+        kind: 'consequence',
+        text: `${goTo}, which may be on the system disk; ${chosen.name} has its data in ${chosen.dataFolder}. Specify a directory to use a data disk.`,
+      },
     ];
   }
   if (member.dataFolder !== change.dataFolder)

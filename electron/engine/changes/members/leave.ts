@@ -48,16 +48,18 @@ export function leaveSteps(facts: MembershipFacts, { ifNotCleaned }: { ifNotClea
   return {
     cleaning,
     handOver: {
+      id: 'transferLeadership',
       title: 'Transfer leadership',
-      risk: 'stopsVoter',
+      effect: 'stopsVoter',
       checkConsent: (work) => checkConsent(work, member),
       says: `transfer leadership if ${member.name} is the leader`,
       isDone: isOut,
       run: (work) => refuseNewRival(work, member).then(() => handOverLeadership(work, member)),
     },
     remove: {
+      id: 'removeMember',
       title: REMOVE.step,
-      risk: 'stopsVoter',
+      effect: 'stopsVoter',
       checkConsent: (work) => checkConsent(work, member),
       says: `remove ${member.name} from the configuration`,
       isDone: isOut,
@@ -66,8 +68,9 @@ export function leaveSteps(facts: MembershipFacts, { ifNotCleaned }: { ifNotClea
       run: (work) => remove(work, member),
     },
     clean: {
+      id: 'deleteOldNode',
       title: 'Delete the old node',
-      risk: 'touchesData',
+      effect: 'touchesData',
       says: `${host.name}: stop ${member.name} and delete it with its data, if the host is reachable`,
       rows: stepNamesForHosts([host], ...hostStepTitlesOf('gone', cluster.place)),
       async run(work) {
@@ -84,8 +87,9 @@ export function leaveSteps(facts: MembershipFacts, { ifNotCleaned }: { ifNotClea
       },
     },
     forget: {
+      id: 'forgetOldNode',
       title: 'Forget the old node',
-      risk: 'none',
+      effect: 'none',
       applies: () => cleaning().left === null,
       run: ({ deps }) => deps.store.removeMember(member.nodeId),
     },

@@ -69,14 +69,16 @@ function stepFor({ name, moving, isAbandoned }: StoredMember): HostPlan['steps']
 }
 
 export const countLeftoverMembers: RolloutStep = {
+  id: 'countLeftovers',
   title: 'Count the leftovers',
-  risk: 'none',
+  effect: 'none',
   run: (rollout) => (rollout.changes += leftoverMembers(rollout.deps.store, rollout.cluster.clusterId).length),
 };
 
 export const revertUnfinishedDataMoves: RolloutStep = {
+  id: 'revertMoves',
   title: 'Put half moved data back',
-  risk: 'touchesData',
+  effect: 'touchesData',
   async run(work) {
     for (const one of work.hosts.filter(({ desired }) => desired.member.moving?.isCopied === false)) {
       const member = await withObservedDataMove(work, one.desired.member);
@@ -90,8 +92,9 @@ export const revertUnfinishedDataMoves: RolloutStep = {
 };
 
 export const removeLeftoverMembers: RolloutStep = {
+  id: 'removeAbandonedNodes',
   title: 'Remove abandoned nodes and old copies',
-  risk: 'touchesData',
+  effect: 'touchesData',
   applies: shouldServe,
   async run(work) {
     const { deps, cluster, run } = work;

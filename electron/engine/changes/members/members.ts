@@ -8,14 +8,16 @@ import type { MembershipChange, MembershipPreview } from '../../../contract/chan
 import type { Operation } from '../../../contract/model/model.ts';
 import { readClusterRecordStep } from '../install/cluster/phases.ts';
 import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
-import { planChange, previewOfPlan } from '../runner/admission.ts';
-import type { AcceptedRisks, Change, ReadOnlyChangeContext, ChangePlan } from '../runner/change.ts';
+import { type ChangeRequest, planChange, previewOfPlan } from '../runner/admission.ts';
+import type { ChangeCalls } from '../runner/change-calls.ts';
+import type { Change, ReadOnlyChangeContext, ChangePlan } from '../runner/change.ts';
 import { beginChange } from '../runner/runner.ts';
 import { membershipConsequencesOf } from './consequences.ts';
 import { type MembershipFacts, type MembershipChangeInput, observeMembers } from './facts.ts';
 import { moveNodeSequence } from './move.ts';
 import { addNodeSequence, retryMembershipChangeRemedy, removeNodeSequence, replaceNodeSequence } from './sequences.ts';
 import { type StepSequence } from './work.ts';
+import type { Risk } from '../../../contract/changes/risks.ts';
 
 export const membershipChangesByKind = {
   add: changeOf('addNode', addNodeSequence),
@@ -51,15 +53,16 @@ function planOf(facts: MembershipFacts, sequence: StepSequence): ChangePlan<Prov
     ...(behind === null ? { refusals: [...refusals, ...ofKey] } : { refusals: [behind], unfinished: 'judged' }),
     warnings,
     consent,
-    confirms: deleted && {
-      name: deleted.name,
-      refusal: `${deleted.name} would be deleted with its data, and its name was not typed to confirm that.`,
-    },
+    risks: deleted ? [nodeDeletionRisk(deleted.name)] : [],
     // `enlist` takes the lock after it has stored the new node, so that the node's host is locked too.
     lock: 'hostId' in change ? 'byStep' : 'majority',
     ...sequence,
     steps: [readClusterRecordStep, ...sequence.steps],
   };
+}
+
+export function nodeDeletionRisk(name: string): Risk {
+  return { kind: 'deletion', subject: name, text: `This deletes ${name} and its data.` };
 }
 
 /** Throws FailureError `notFound`. */
@@ -72,12 +75,15 @@ export async function previewMembershipChange(
   return { ...previewOfPlan(plan), ...(survival.length > 0 && { survival }), quorums, stopsWrites, consent };
 }
 
-export type MembershipChangeRequest = AcceptedRisks & { readonly change: MembershipChange };
-
 /** Throws FailureError `refused`, `consentOutdated`, `notConfirmed`, `notAgreed`, `notFound`, `noAuthorityKey`. */
 export function beginMembershipChange(
   deps: ProvisioningDeps,
-  { change, ...accepted }: MembershipChangeRequest,
+  request: ChangeRequest<MembershipChange>,
 ): Promise<Operation> {
-  return beginChange(deps, membershipChangesByKind[change.kind], { ...accepted, order: change });
+  return beginChange(deps, membershipChangesByKind[request.order.kind], request);
 }
+
+export const membershipCalls: ChangeCalls<{ change: MembershipChange }, ProvisioningDeps, MembershipPreview> = {
+  preview: (deps, { change }) => previewMembershipChange(deps, change),
+  begin: (deps, request) => beginMembershipChange(deps, { ...request, order: request.order.change }),
+};

@@ -53,16 +53,17 @@ export function moveNodeSequence(facts: MembershipFacts): StepSequence {
   return {
     steps: [
       {
+        id: 'checkDirectories',
         title: 'Check the directories',
-        risk: 'none',
+        effect: 'none',
         says: `${host.name}: check that there is enough space`,
         isDone: wasCopied,
         rows: stepNamesForHosts([host], DATA_MOVE_STEPS.room),
         run: async (work) => setMove(await checkDataMove(work, member, to)),
       },
       {
+        id: 'storeMove',
         title: 'Store the move',
-        risk: 'changesHost',
         done: `${name} lost no data. The cluster runs without it until it has caught up.`,
         async run(work) {
           putMember(work, { ...move().member, moving: move().moving });
@@ -71,16 +72,17 @@ export function moveNodeSequence(facts: MembershipFacts): StepSequence {
         },
       },
       {
+        id: 'prepareStop',
         title: 'Prepare the stop',
-        risk: 'changesHost',
         says: `transfer leadership if ${name} is the leader`,
         isDone: wasCopied,
         applies: isNotCopied,
         run: (work) => prepareStop(work, member),
       },
       {
+        id: 'stopNode',
         title: 'Stop the node',
-        risk: 'stopsVoter',
+        effect: 'stopsVoter',
         stops: { nodeId, verb: 'stop' },
         rows: stepNamesForHosts([host], STOP),
         applies: isNotCopied,
@@ -90,8 +92,9 @@ export function moveNodeSequence(facts: MembershipFacts): StepSequence {
         },
       },
       {
+        id: 'copyData',
         title: DATA_MOVE_STEPS.copy,
-        risk: 'touchesData',
+        effect: 'touchesData',
         says: `${host.name}: stop ${name}, copy its data and verify the copy with SHA-256`,
         isDone: wasCopied,
         rows: stepNamesForHosts([host], DATA_MOVE_STEPS.copy),
@@ -99,8 +102,8 @@ export function moveNodeSequence(facts: MembershipFacts): StepSequence {
         run: (work) => copyNodeData(work, move()),
       },
       {
+        id: 'markCopyComplete',
         title: 'Store that the copy is complete',
-        risk: 'changesHost',
         applies: isNotCopied,
         async run(work) {
           putMember(work, moved());
@@ -108,15 +111,16 @@ export function moveNodeSequence(facts: MembershipFacts): StepSequence {
         },
       },
       {
+        id: 'startOnCopy',
         title: 'Start the node on the copy',
-        risk: 'changesHost',
         says: `${host.name}: start the node with the copied data, and wait until it has caught up`,
         rows: stepNamesForHosts([host], ...hostStepTitlesOf('present', cluster.place), CATCH_UP),
         run: (work) => startOnCopy(work, moved(), { wasDown: isServing(status) === false }),
       },
       {
+        id: 'deleteOldCopy',
         title: DATA_MOVE_STEPS.forget,
-        risk: 'touchesData',
+        effect: 'touchesData',
         says: `${host.name}: delete the old copy`,
         rows: stepNamesForHosts([host], DATA_MOVE_STEPS.forget),
         run: (work) => finishDataMove(work, moved()),

@@ -38,8 +38,9 @@ export function currentCluster({ deps, cluster }: ClusterStepContext): StoredClu
 /** `including`: a node that must be among those that follow the leader. */
 export function checkServingStep(including?: () => Pick<StoredMember, 'memberSlot'>): ClusterStep {
   return {
+    id: 'checkClusterServes',
     title: 'Check that the cluster serves',
-    risk: 'none',
+    effect: 'none',
     says: 'check that a leader has a quorum, and that every working node reads a test write',
     rows: [QUORUM_STEP, WRITE_AND_READ_STEP],
     async run(work) {

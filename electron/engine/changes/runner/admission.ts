@@ -3,12 +3,12 @@ import type { Consent } from '../../../contract/changes/consent.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';
 import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { failureAsAdvice, refusalAndWarningFields, adviceText } from '../../state/failures/pure/advice.ts';
+import { failureAsAdvice, isRisk, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import type { RunningOperation } from '../../state/operations/operations.ts';
 import { watchKnownClusterRecords } from '../../state/store/known-records.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import {
-  type AcceptedRisks,
+  type ChangeCaller,
   type AnyChangePlanOutline,
   type Change,
   type ReadOnlyChangeContext,
@@ -21,12 +21,12 @@ import {
   conflictsWithOperation,
   unfinishedChangeError,
 } from './conflicts.ts';
-import { consentOf, refuseOutdatedConsent } from './consent.ts';
-import { refuseDowngrade } from './downgrade.ts';
+import { refuseOutdatedConsent } from './consent.ts';
 import { withoutDoneSteps } from './progress.ts';
+import { refuseUnacceptedRisks } from './risks.ts';
 import { takesLock } from './run-steps.ts';
 
-export interface ChangeRequest<Order> extends AcceptedRisks {
+export interface ChangeRequest<Order> extends ChangeCaller {
   readonly order: Order;
 }
 
@@ -112,20 +112,20 @@ function behindFor(
   return behind && !isAdvised ? new FailureError(behind) : null;
 }
 
-type Shown = Pick<AnyChangePlanOutline, 'title' | 'refusals' | 'warnings' | 'downgrade'> & {
+type Shown = Pick<AnyChangePlanOutline, 'title' | 'refusals' | 'warnings' | 'risks' | 'consent'> & {
   readonly steps: readonly ChangeStep<never>[];
 };
 
 /** The fields that all previews have. */
 export function previewOfPlan(plan: Shown) {
-  const { title, refusals = [], warnings = [], downgrade } = plan;
+  const { title, refusals = [], warnings = [], risks = [], consent } = plan;
   const texts = refusals.map((one) => (one instanceof FailureError ? failureAsAdvice(one.failure) : one));
   const failure = refusals[0] instanceof FailureError && { failure: refusals[0].failure };
   return {
     title,
     runs: previewStepsOf(plan),
-    ...refusalAndWarningFields(texts, warnings),
-    ...(downgrade && { downgrade }),
+    ...refusalAndWarningFields(texts, [...warnings, ...risks]),
+    ...(consent && { consent }),
     ...failure,
   };
 }
@@ -137,39 +137,23 @@ export function previewStepsOf({ steps }: Pick<Shown, 'steps'>): string[] {
 
 /**
  * Returns the consent under which nodes are stopped. Nothing may be awaited between this and the start of the operation.
- * Throws the plan's refusals, and FailureError `consentOutdated`, `notAgreed`, `downgradeNotAccepted`, `notConfirmed`.
- * Then nothing was changed.
+ * Throws FailureError for a refusal, an outdated consent, or a risk that was not accepted. Then nothing was changed.
  */
 export function admitChange(
   deps: ChangeRunnerContext,
   plan: AnyChangePlanOutline,
-  accepted: AcceptedRisks,
+  { consent: given, risks: accepted = [] }: ChangeCaller,
 ): Consent | undefined {
-  const { refusals: [refusal] = [], warnings = [], consent, confirms, cluster } = plan;
-  const { consent: given, acceptOutage, confirmName } = accepted;
-  const status = () => deps.nodes.status(cluster?.clusterId ?? '');
-  // Report an outdated consent first, so that nobody is asked to accept data loss for a plan that they have not seen.
-  const isLossRefusal = refusal instanceof FailureError && refusal.failure.kind === 'lossNotAccepted';
-  if (consent && (refusal === undefined || isLossRefusal)) refuseOutdatedConsent(given, status(), consent);
+  const { refusals: [refusal] = [], warnings = [], risks = [], consent, cluster } = plan;
   if (refusal !== undefined) throw refusal instanceof FailureError ? refusal : refusalError(previewOfPlan(plan));
-  if (consent?.outage && acceptOutage === false)
-    throw new FailureError({
-      kind: 'notAgreed',
-      message: `${warnings.map(adviceText).join(' ')} Nothing was changed.`,
-      nextStep: 'Accept that writes may stop, or bring back nodes first.',
-    });
-  refuseDowngrade(cluster?.name, plan.downgrade, accepted.acceptDowngrade);
-  if (confirms && confirmName !== confirms.name)
-    throw new FailureError({
-      kind: 'notConfirmed',
-      message: confirms.refusal,
-      nextStep: `Type ${confirms.name} to confirm.`,
-    });
+  // Report an outdated consent first, so that nobody is asked to accept a risk of a plan that they have not seen.
+  if (consent) refuseOutdatedConsent(given, deps.nodes.status(cluster?.clusterId ?? ''), consent);
+  refuseUnacceptedRisks([...warnings.filter(isRisk), ...risks], accepted);
   plan.admit?.(deps);
-  // A consent to data loss does not say which nodes serve, so it is not returned. The steps of a restore or recovery check
-  // that consent themselves.
-  if (given !== undefined || acceptOutage === undefined) return given?.data ? undefined : given;
-  return { ...consentOf(status(), { outage: acceptOutage }), serving: consent?.serving ?? [] };
+  // Without a preview, nobody has seen the warning about a node in maintenance.
+  const agreed = given ?? (consent && { ...consent, maintenance: undefined });
+  // A consent to data loss does not say which nodes serve. The steps of a restore or recovery check it themselves.
+  return agreed?.data ? undefined : agreed;
 }
 
 /** For `observe`: returns a check's failure as a fact for the plan's refusals. null: the check passed. */

@@ -4,11 +4,12 @@
  * already done, so repeating the request resumes an interrupted change.
  */
 import type { Logger } from 'pino';
+import type { ChangeOffer } from '../../../contract/change-kinds.ts';
 import { type Consent } from '../../../contract/changes/consent.ts';
-import type { Downgrade } from '../../../contract/changes/downgrade.ts';
 import type { Operation } from '../../../contract/model/model.ts';
 import type { HostReader } from '../../hosts/port/host-port.ts';
 import type { NodeAccess, NodeReader } from '../../monitoring/live/node-port.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { AuditLog } from '../../state/audit/audit.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
 import type { FailureError } from '../../state/failures/failure.ts';
@@ -22,6 +23,7 @@ import type {
 import { type StoredCluster, type UnfinishedChange } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { ConflictScope } from './conflicts.ts';
+import type { AcceptedRisks, PlannedRisk } from './risks.ts';
 import type { PlannedNodeStop } from './stop-obstacles.ts';
 
 /**
@@ -31,6 +33,8 @@ import type { PlannedNodeStop } from './stop-obstacles.ts';
 export interface Change<Order, Facts, Context extends ChangeRunnerContext, Cluster = StoredCluster> {
   /** Unique among all changes: "restart". */
   readonly name: string;
+  /** The requests that make sense now. The console's command palette lists them, and opens its dialog for each. */
+  readonly offers?: ((status: ClusterStatus) => readonly ChangeOffer[]) | undefined;
   /** The only I/O that a preview performs. Changes nothing on a host. Receives `work` once the operation runs. */
   observe(
     deps: ReadOnlyChangeContext<Context>,
@@ -71,12 +75,10 @@ export interface ChangePlan<Context extends ChangeRunnerContext, Cluster = Store
   /** The call fails with the first refusal if that is a FailureError, and otherwise with all refusals as `refused`. */
   readonly refusals?: readonly (Advice | FailureError)[];
   readonly warnings?: readonly Advice[];
-  /** The risks that this plan needs consent for. The call fails if they exceed the consent that the caller sent. */
+  /** The call fails unless the caller has accepted these, and the risks among the warnings. */
+  readonly risks?: readonly PlannedRisk[];
+  /** The facts that the plan rests on. The call fails if they are worse than those in the caller's consent. */
   readonly consent?: Consent | undefined;
-  /** The plan downgrades the cluster. The call fails unless the caller accepts that. */
-  readonly downgrade?: Downgrade | undefined;
-  /** Data is deleted or replaced, so the operator must type `name`. `refusal` is the message if they did not. */
-  readonly confirms?: { readonly name: string; readonly refusal: string } | null;
   readonly touches?: ConflictScope | undefined;
   /**
    * Default: the plan is refused during an unfinished restore, recovery or destruction. `judged`: the plan has checked
@@ -111,17 +113,15 @@ export type AnyChangePlanOutline = Omit<AnyChangePlan, 'outcome'>;
 export type AnyChangeStepContext = ChangeStepContext<ChangeRunnerContext, StoredCluster | null>;
 export type ChangeOutcome = Awaited<ReturnType<OperationBody>>;
 
-/** `none`: changes no host, so it needs no lock. */
-type Risk = 'none' | 'changesHost' | 'stopsVoter' | 'touchesData';
-
 export interface ChangeStep<Given> {
+  /** The step's key in the stored progress, which later releases read too. */
+  readonly id: string;
   /** Names no host or node, so that the step can be recognised in logs and simulations. */
   readonly title: string;
-  readonly risk: Risk;
+  /** Default: the step changes a host. `none`: it does not, so it needs no lock. */
+  readonly effect?: 'none' | 'stopsVoter' | 'touchesData' | undefined;
   /** The step's lines in the preview. */
   readonly says?: string | readonly string[];
-  /** Like `says`, for a preview that lists its lines by host. */
-  readonly saysOnHosts?: readonly { readonly host: string; readonly what: string }[];
   /**
    * An earlier run completed the step, so the preview omits it. The step still runs, and checks for itself. `ifStored`:
    * the facts are inconclusive, so the stored progress decides.
@@ -155,13 +155,11 @@ export function sharedStepValue<T>(): [get: () => T, set: (value: T) => void] {
 }
 
 /** What the operator has sent with the request. */
-export interface AcceptedRisks {
+export interface ChangeCaller {
+  /** Default: none. */
+  readonly risks?: AcceptedRisks | undefined;
   /** The consent that came with the preview. */
   readonly consent?: Consent | undefined;
-  /** false: refuse a plan whose consent includes an outage. */
-  readonly acceptOutage?: boolean;
-  readonly acceptDowngrade?: Downgrade | undefined;
-  readonly confirmName?: string | null;
   readonly why?: string | null;
   /** The running operation that asks for the change. It does not count as a conflict. */
   readonly askedBy?: string | undefined;
@@ -176,14 +174,15 @@ export interface ChangeStepContext<Context extends ChangeRunnerContext, Cluster 
   readonly cluster: Cluster;
   readonly claim: Cluster extends null ? ClusterLock : ReturnType<Context['newClaim']>;
   /** Pass this to `beginChange` to make the new change a part of this change. All parts must be on one cluster. */
-  readonly asPart: Pick<AcceptedRisks, 'askedBy' | 'outer' | 'why'>;
-  readonly acceptDowngrade?: AcceptedRisks['acceptDowngrade'];
+  readonly asPart: Pick<ChangeCaller, 'askedBy' | 'outer' | 'why' | 'risks'>;
+  /** For a risk that only a step can find (see `risks.ts`). */
+  readonly accepted: AcceptedRisks;
   /** The run's signal also aborts when the lock is lost. */
   readonly run: OperationRun;
   readonly log: CommandLog;
   /** Records in the stored progress that a part of a step is done. */
   readonly noteDone?: (key: string) => void;
-  /** Omitted if the call included no consent and said nothing about outages. */
+  /** Omitted if neither the call nor the plan has one. */
   readonly consent?: Consent | undefined;
 }
 

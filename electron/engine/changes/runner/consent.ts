@@ -2,7 +2,8 @@
 import { describeClientLimit } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Consent } from '../../../contract/changes/consent.ts';
-import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import type { Risk } from '../../../contract/changes/risks.ts';
+import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { dataChangeSinceConsent, outdatedPreviewError } from './data-consent.ts';
 
@@ -23,6 +24,13 @@ export function consentOf(
 /** With one or two voters, stopping any voter stops writes. */
 export function needsEveryVoter({ voters, quorumSize }: ClusterStatus): boolean {
   return voters.length - 1 < quorumSize;
+}
+
+/** What restarting the nodes one by one costs clients. A single voter cannot avoid it, so there it is no `outage`. */
+export function restartRisks(status: ClusterStatus): Risk[] {
+  if (!needsEveryVoter(status) || isServing(status) === false) return [];
+  const text = `Writes to ${status.cluster.name} stop while its nodes restart, because its quorum needs all of them.`;
+  return [{ kind: status.voters.length > 1 ? 'outage' : 'interruption', text }];
 }
 
 /** The consent that a preview would come with now, if it stopped no node. */

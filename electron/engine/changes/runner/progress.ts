@@ -24,13 +24,6 @@ import { clusterIdentityChanges } from './consent.ts';
 type AnyStep = ChangeStep<AnyChangeStepContext>;
 
 /**
- * A step's key in the stored progress, which later releases read too. Do not reword the steps of a `skipsDone` change,
- * an `ifStored` step, or the title of a change that has either: an interrupted run would no longer be recognised.
- */
-const keyOf = ({ title, says, saysOnHosts = says }: { title: string; says?: unknown; saysOnHosts?: unknown }) =>
-  JSON.stringify([title, saysOnHosts]);
-
-/**
  * Marks or removes the steps that an interrupted run has completed. Each stored entry matches only one of several
  * identical steps.
  */
@@ -45,7 +38,7 @@ export function withoutDoneSteps(
   if (done.length === 0) return plan;
   const unmatched = [...done];
   const wasDone = (step: AnyStep) => {
-    const at = unmatched.indexOf(keyOf(step));
+    const at = unmatched.indexOf(step.id);
     return at >= 0 && unmatched.splice(at, 1).length > 0;
   };
   const continued = { ...plan, resume: { ...resume, done } };
@@ -70,7 +63,7 @@ export function trackChangeProgress(
   const consent = given ?? plan.consent;
   const { kind, title, steps, resume: { order, skipsDone = false, progress, done: before = [] } = {} } = plan;
   const done = [...before];
-  const last = steps.findLast(({ risk }) => risk !== 'none');
+  const last = steps.findLast(({ effect }) => effect !== 'none');
   let reached: string | undefined;
   let [isStored, isOver] = [false, false];
   const put = () => {
@@ -79,7 +72,7 @@ export function trackChangeProgress(
     putChange(store, plan, isOver ? null : change);
   };
   const note = (step: AnyStep | string) => {
-    const key = typeof step === 'string' ? step : keyOf(step);
+    const key = typeof step === 'string' ? step : step.id;
     if (skipsDone || !done.includes(key)) done.push(key);
     if (typeof step !== 'string' && step.says?.length) reached = step.title;
     isOver ||= skipsDone && step === last;

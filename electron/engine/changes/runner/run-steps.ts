@@ -26,7 +26,7 @@ export async function runChangeSteps(
   for (const step of steps) {
     if (step.applies?.(work) === false) continue;
     deps.log.debug({ ...names, step: step.title }, 'step of a change');
-    if (step.risk !== 'none') {
+    if (step.effect !== 'none') {
       run.signal.throwIfAborted();
       if (!isChanging) await beforeFirstChange(work, plan);
       if (takesLock(lock) && lock !== 'byStep') await claim.take();

@@ -100,7 +100,7 @@ function underLock(
 ) {
   const { cluster, lock, unfinished, resume } = admitted;
   const { operationId } = run;
-  const { why = null, outer, acceptDowngrade } = job.request;
+  const { why = null, outer, risks = [] } = job.request;
   const { name, planLater } = job.change;
   const { kind, title, plan: hash = null } = { ...admitted, ...admitted.audit };
   return deps.audit.of({ operationId, kind, title, cluster: cluster?.name ?? null, why, plan: hash }, async (log) => {
@@ -110,8 +110,8 @@ function underLock(
     const claim: ClusterLock & { shared?: ChangeSequenceLock } = cluster
       ? deps.newClaim({ cluster, kind, title, needs, change, endsOrder: unfinished === 'ends' }, { run, log, outer })
       : lockForParts(deps.newLock(title, { run, log }), run);
-    const asPart = { askedBy: operationId, outer: claim.shared, why };
-    const work = { deps, cluster, claim, run: claim.run, log, consent, acceptDowngrade, asPart };
+    const asPart = { askedBy: operationId, outer: claim.shared, why, risks };
+    const work = { deps, cluster, claim, run: claim.run, log, consent, accepted: risks, asPart };
     const checkPuts = checkPutsAfterChange(deps, admitted);
     try {
       if (planLater) await runChangeSteps(work, { name, plan: admitted });

@@ -35,21 +35,23 @@ const change: Change<Actions, null, ChangeRunnerContext> = {
     title: 'Change orders',
     cluster,
     lock: 'majority',
-    steps: actions.map((run) => ({ title: 'Act', risk: 'changesHost', run })),
+    steps: actions.map((run) => ({ id: 'act', title: 'Act', run })),
     outcome: () => 'Done.',
   }),
 };
 
 const part = (...order: Actions): ChangeStep<ChangeStepContext<Deps, null>> => ({
+  id: 'part',
   title: 'Part',
-  risk: 'none',
+  effect: 'none',
   run: async (work) =>
     awaitSubOperation(work, await beginChange(work.deps, change, { order, ...work.asPart }), { progress() {} }),
 });
 
 const intruder: ChangeStep<ChangeStepContext<Deps, null>> = {
+  id: 'intrude',
   title: 'Intrude',
-  risk: 'none',
+  effect: 'none',
   run: ({ deps }) => beginChange(deps, change, { order: [] }),
 };
 
@@ -143,8 +145,9 @@ it('does not begin with refusals', async () => {
 it('stops a part that begins after it was stopped', async () => {
   const { deps, sequence } = setUp();
   const stops: ChangeStep<ChangeStepContext<Deps, null>> = {
+    id: 'stop',
     title: 'Stop',
-    risk: 'none',
+    effect: 'none',
     run: ({ run }) => void deps.operations.stop(run.operationId),
   };
   let wasStopped = true;
@@ -164,7 +167,7 @@ it.each([
   'a change that is planned later reads its facts in its operation, before the lock (%#)',
   async (refusals, end, order) => {
     const { deps, happened, writes } = setUp();
-    const checks = { title: 'Check', risk: 'none', run: () => happened.push('checks') } as const;
+    const checks = { id: 'check', title: 'Check', effect: 'none', run: () => happened.push('checks') } as const;
     const later: typeof change = {
       ...change,
       planLater: {

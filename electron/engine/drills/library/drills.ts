@@ -67,6 +67,7 @@ export class DrillService {
       changeMembers: (request) => beginMembershipChange(options, request),
       probedNodes: (clusterId) => this.#probedNodes(clusterId),
       abandon: noStepOfDrills,
+      previewAbandonment: noStepOfDrills,
       disarm: noStepOfDrills,
     };
     options.background.onStop(() => this.#finish());

@@ -36,8 +36,8 @@ export async function runDrillMembersChange(
   // A change of members may restart any node.
   running.foreignHeals.release();
   const why = `drill ${drill.name} (${running.operationId})`;
-  const request = { change, confirmName: leaves?.name ?? null, acceptOutage: false, why };
-  const { operationId } = await port.changeMembers({ ...request, askedBy: running.operationId });
+  const risks = leaves ? [{ kind: 'deletion', subject: leaves.name } as const] : [];
+  const { operationId } = await port.changeMembers({ order: change, risks, why, askedBy: running.operationId });
   await waitUntil(() => port.operations.get(operationId).endedAtUnixMs !== null, signal);
   probe.useNodes(await port.probedNodes(order.clusterId));
   const { failure, outcome } = port.operations.get(operationId);

@@ -8,7 +8,7 @@ import { type Remedy } from '../../../contract/model/remedies.ts';
 import { noOpMessage, actionConsequenceOf } from '../../changes/actions/consequence.ts';
 import { runFailover } from '../../changes/actions/hand-over.ts';
 import { VERIFY_FAULT_STEP } from '../../changes/actions/verify-partition.ts';
-import { runActionInDrill } from '../../changes/actions/steps.ts';
+import { runActionInDrill } from '../../changes/actions/actions.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import {
   type DrillEvent,

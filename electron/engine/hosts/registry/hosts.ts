@@ -69,6 +69,7 @@ export class HostRegistry {
   readonly #secretSources: SecretSources;
   /** How to log in to each host. */
   readonly targets: SshTargetResolver;
+  readonly world: SshConfigEnvironment;
   readonly #live = new Map<string, LiveHost>();
   readonly #listeners = new Listeners<string>();
   /** Calls the listener with a host's id when its reachability or facts change. */
@@ -79,6 +80,7 @@ export class HostRegistry {
   constructor(options: HostRegistryOptions) {
     this.#options = options;
     this.#secretSources = { secrets: options.secrets, prompts: options.prompts, answered: new Map() };
+    this.world = options.world;
     this.targets = new SshTargetResolver({ ...options, secretSources: this.#secretSources });
     this.#pool = new SshPool({ knownHostsPaths: this.targets.knownHostsPaths, nodePath: options.nodePath });
     this.#link = options.link ?? this.#sshLink();

@@ -1,10 +1,11 @@
 /** Reads and changes a cluster's users, roles and authentication. Changes are previewed, and recorded in the audit. */
 import { MAX_LISTED_TRAFFIC_ROWS } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
-import type {
-  AccessChangeRequest,
-  AccessPreview,
-  AccessPreviewRequest,
-  AccessState,
+import {
+  type AccessChange,
+  type AccessChangeRequest,
+  type AccessPreview,
+  type AccessState,
+  needsPassword,
 } from '../../../contract/keys/users.ts';
 import type { ClientTrafficQuery, ClientTrafficReport } from '../../../contract/monitoring/clients.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
@@ -15,8 +16,14 @@ import { findAffectedCallers } from './callers.ts';
 import { planAccessChange } from './plan.ts';
 import { type AccessRules, readAccessRules } from './read-access.ts';
 import type { AccessStep } from './steps.ts';
+import { type ChangeRequest, catchRefusal, previewOfPlan, refusalError } from '../../changes/runner/admission.ts';
+import type { ChangeCalls } from '../../changes/runner/change-calls.ts';
+import { refuseIfConflicting } from '../../changes/runner/conflicts.ts';
+import { refuseUnacceptedRisks } from '../../changes/runner/risks.ts';
+import type { LiveFleetContext } from '../../monitoring/live/context.ts';
+import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
 
-export interface AccessControlDeps extends KvDeps {
+export interface AccessChangeDeps extends KvDeps, Pick<LiveFleetContext, 'store' | 'operations' | 'keysOf'> {
   readonly trafficOf: (question: ClientTrafficQuery) => Promise<ClientTrafficReport>;
   readonly clock: () => number;
 }
@@ -25,39 +32,50 @@ const LATELY_MS = 3_600_000;
 const CHECK = 'Once the cluster has a quorum, check the users and roles, and make the changes that are missing.';
 
 export async function getAccessState(
-  deps: AccessControlDeps,
+  deps: KvDeps,
   asked: { clusterId: string; asKnownBy: string | null },
 ): Promise<AccessState> {
   return stateOf(await deps.nodesFor(asked), asked.asKnownBy !== null);
 }
 
-export async function previewAccessChange(
-  deps: AccessControlDeps,
-  question: AccessPreviewRequest,
-): Promise<AccessPreview> {
-  const { plan, before } = await planAccess(deps, question);
-  const { title, steps, refusals, warnings } = plan;
-  const shown = { title, runs: steps.map(({ text }) => text), refusals: [...refusals] };
+/** The steps are calls of etcd's API and need no host, so the change has no operation and takes no lock. */
+export const accessChangeCalls: ChangeCalls<AccessChangeRequest, AccessChangeDeps, AccessPreview, { outcome: string }> =
+  {
+    preview: async (deps, order) => previewOf(deps, order, await planAccess(deps, order)),
+    begin: applyAccessChange,
+  };
+
+type Planned = Awaited<ReturnType<typeof planAccess>>;
+
+async function previewOf(deps: AccessChangeDeps, order: AccessChangeRequest, { plan, before, refusals }: Planned) {
+  const { title, steps } = plan;
   const after = steps.reduce((rules: AccessRules, step) => step.after(rules), before);
   const concernsNobody =
-    refusals.length > 0 || steps.length === 0 || !after.isEnabled || question.change.kind === 'roleAdd';
-  if (concernsNobody) return { ...shown, warnings: [...warnings], callers: [] };
-  const { reports, doubts } = await latestCallers(deps, question.clusterId);
-  return { ...shown, warnings: [...warnings, ...doubts], callers: findAffectedCallers(reports, { before, after }) };
+    refusals.length > 0 || steps.length === 0 || !after.isEnabled || order.change.kind === 'roleAdd';
+  const { reports, doubts } = concernsNobody ? { reports: [], doubts: [] } : await latestCallers(deps, order.clusterId);
+  const callers = findAffectedCallers(reports, { before, after });
+  const refused = callers.filter(({ verdict }) => verdict === 'refused' || verdict === 'partlyRefused').length;
+  const text = `${pluralize(refused, 'client')} that called in the last hour would be refused.`;
+  const risks = refused === 0 ? [] : [{ kind: 'lockout', text } as const];
+  const shown = previewOfPlan({ title, steps: [], refusals, warnings: [...plan.warnings, ...doubts], risks });
+  return { ...shown, runs: steps.map((step) => step.text), callers };
 }
 
-export async function applyAccessChange(
-  deps: AccessControlDeps,
-  order: AccessChangeRequest,
+async function applyAccessChange(
+  deps: AccessChangeDeps,
+  { order, risks = [], why = null }: ChangeRequest<AccessChangeRequest>,
 ): Promise<{ outcome: string }> {
-  const { plan, nodes } = await planAccess(deps, order);
-  const { title, steps, refusals } = plan;
-  if (refusals.length > 0) {
-    const nextStep = 'Nothing was changed. Fix the problem, then try again.';
-    throw new FailureError({ kind: 'refused', message: refusals.join(' '), nextStep });
-  }
+  if (needsPassword(order.change) !== (order.password !== undefined))
+    throw refusalError({ refusals: ['A password is required if the change sets one, and is not allowed otherwise.'] });
+  refuseIfConflicting(deps.operations, { cluster: deps.store.cluster(order.clusterId), touches: { needs: ['data'] } });
+  const planned = await planAccess(deps, order);
+  const { plan, nodes, refusals } = planned;
+  const { title, steps } = plan;
+  if (refusals[0] instanceof FailureError) throw refusals[0];
+  if (refusals.length > 0) throw refusalError({ refusals: plan.refusals });
   if (steps.length === 0) return { outcome: 'This is already the case. Nothing was changed.' };
-  const about = { operationId: newId('a'), kind: order.change.kind, title, why: order.why, plan: null };
+  refuseUnacceptedRisks((await previewOf(deps, order, planned)).risks ?? [], risks);
+  const about = { operationId: newId('a'), kind: order.change.kind, title, why, plan: null };
   const outcome = await deps.audit.of({ ...about, cluster: nodes.cluster }, async () => {
     for (const [at, step] of steps.entries())
       await make(nodes, step, order.password ?? '').catch((error: unknown) => {
@@ -68,14 +86,24 @@ export async function applyAccessChange(
   return { outcome };
 }
 
-async function planAccess(deps: AccessControlDeps, { clusterId, change }: AccessPreviewRequest) {
+async function planAccess(deps: AccessChangeDeps, { clusterId, change }: AccessChangeRequest) {
   const nodes = await deps.nodesFor({ clusterId });
   const before = await stateOf(nodes, false);
-  return { nodes, before, plan: planAccessChange(before, change) };
+  const plan = planAccessChange(before, change);
+  const missingKey =
+    grantsAccess(change) && (await catchRefusal(deps.keysOf(clusterId).refuseWithoutKey(nodes.cluster)));
+  return { nodes, before, plan, refusals: missingKey ? [missingKey] : plan.refusals };
+}
+
+/** Only a console with the CA key may do that. Any console may take access away, as an emergency can require. */
+function grantsAccess(change: AccessChange): boolean {
+  if (change.kind === 'userRoles') return change.grant.length > 0;
+  if (change.kind === 'authEnable') return change.hasPassword;
+  return !['userDelete', 'roleDelete', 'roleRevoke'].includes(change.kind);
 }
 
 /** Running nodes report more of the last minute's clients than their flight records store. */
-async function latestCallers({ trafficOf, clock }: AccessControlDeps, clusterId: string) {
+async function latestCallers({ trafficOf, clock }: AccessChangeDeps, clusterId: string) {
   const period = { fromUnixMs: clock() - LATELY_MS, toUnixMs: clock() };
   const reports = await Promise.all([trafficOf({ clusterId }), trafficOf({ clusterId, period })]);
   const isCut = reports.some(

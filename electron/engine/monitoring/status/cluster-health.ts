@@ -4,7 +4,6 @@ import { formatList } from '../../../../cluster-node/shared/contract/common/word
 import { healthHeadlineOf, mainCauseOf, conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
 import { healthConditions, type HealthFinding } from '../../../../cluster-node/shared/judgement/judge.ts';
 import { healthProblemsOf } from '../../../../cluster-node/shared/judgement/health-problem.ts';
-import { certificateRenewalRemedy } from '../../../contract/model/certificates.ts';
 import type { ClusterView } from '../../../contract/model/model.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';
 import { remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
@@ -30,7 +29,7 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
   if (clients === null && level === 'bad' && !status.behind)
     remedies.push({ kind: 'readRunbook', runbook: 'no-quorum' });
   if (findings.some(({ condition }) => healthConditions[condition].incident?.[0] === 'certificates'))
-    remedies.unshift(certificateRenewalRemedy(status.cluster.name, status.keys));
+    remedies.unshift({ kind: 'rotateCertificates', cluster: status.cluster.name });
   for (const { client } of activeClientLimitsIn(status.members.map(({ sample }) => sample?.serving)))
     remedies.push({ kind: 'unlimitClient', cluster: status.cluster.name, client });
   const isFilling = findings.some(({ condition }) => healthConditions[condition].incident?.[0] === 'growth');

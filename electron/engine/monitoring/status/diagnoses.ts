@@ -10,7 +10,6 @@ import {
   isCausedByChange,
 } from '../../../../cluster-node/shared/judgement/judge.ts';
 import { peerRefusalConditions } from '../../../../cluster-node/shared/judgement/link-conditions.ts';
-import { certificateRenewalRemedy } from '../../../contract/model/certificates.ts';
 import type { Diagnosis } from '../../../contract/model/diagnoses.ts';
 import {
   type Advice,
@@ -81,7 +80,7 @@ export function adviceForFinding(
   const { text, remedies } = adviceOnFinding(finding, nodes, status.evidence);
   const renewal =
     healthConditions[finding.condition].incident?.[0] === 'certificates'
-      ? [certificateRenewalRemedy(cluster, status.keys)]
+      ? [{ kind: 'rotateCertificates', cluster } as const]
       : [];
   return advice(text, ...renewal, ...remediesInCluster(cluster, remedies));
 }

@@ -6,7 +6,6 @@ import { type CauseName, causeOfAlarm, causeOfExit } from '../../../../cluster-n
 import { adviceOnDiagnosis } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import { causeSignOfQuota } from '../../../../cluster-node/shared/judgement/client-conditions.ts';
 import { causeOfShortage } from '../../../../cluster-node/shared/judgement/detectors/shortage.ts';
-import { certificateRenewalRemedy } from '../../../contract/model/certificates.ts';
 import type { FailureKind } from '../../../contract/model/failure-kinds.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';
 import { type Advice, advice, adviceText } from '../../state/failures/pure/advice.ts';
@@ -178,7 +177,7 @@ export function nextStepsOf(status: ClusterStatus): Advice[] {
   );
   const expired =
     (certificatesExpireAtUnixMs ?? Number.POSITIVE_INFINITY) <= nowUnixMs
-      ? [advice('Replace the expired certificates.', certificateRenewalRemedy(cluster.name, status.keys))]
+      ? [advice('Replace the expired certificates.', { kind: 'rotateCertificates', cluster: cluster.name })]
       : [];
   // A node cannot tell an injected fault from a real one.
   const troubled = status.members.filter(({ disabledBy }) => disabledBy.length === 0);

@@ -2,12 +2,18 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { RENEW_CERTIFICATES_BEFORE_MS, certificateRenewalRemedy } from '../../../contract/model/certificates.ts';
+import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/model/certificates.ts';
 import { tryOrNull } from '../basics/attempt.ts';
 import { type Advice, advice } from '../failures/pure/advice.ts';
 import { splitPemCertificates } from './certificates.ts';
 import { readTlsKeyMetadata } from './key-notes.ts';
-import { canRevertRotation, CA_ROTATION_FILE, type CaRotation, caRotationSchema } from './key-rotation.ts';
+import {
+  canRevertRotation,
+  CA_ROTATION_FILE,
+  type CaRotation,
+  caRotationSchema,
+  isFinishingRotation,
+} from './key-rotation.ts';
 import { type AuthorityAfterAbandon, type ClusterTlsKeysState, unfinishedRotationAdvice } from './pure/keys-state.ts';
 import { certificateExpiry, isMatchingKeyPair, isValidAt } from './validity.ts';
 
@@ -78,7 +84,7 @@ function knownIn(folder: string): Known | null {
       leftOut,
       newestSinceUnixMs: Math.max(...authorities.map((one) => new X509Certificate(one).validFromDate.getTime())),
       ...(rotation && { ifAbandoned: ifAbandoned(rotation, { folder, own }) }),
-      ...(rotation?.isOrdered && { isAuthorityOrdered: true }),
+      ...(isFinishingRotation(rotation) && { isFinishing: true }),
       ...(damaged.length > 0 && { damaged }),
     },
   };
@@ -108,5 +114,5 @@ export function certificateWarnings(
   const date = new Date(expireAtUnixMs).toISOString().slice(0, 10);
   const verb = expireAtUnixMs < at.nowUnixMs ? 'expired' : 'expires';
   const text = `The first of the cluster's certificates ${verb} on ${date}. Replace them.`;
-  return [...warnings, advice(text, certificateRenewalRemedy(cluster.name, keys))];
+  return [...warnings, advice(text, { kind: 'rotateCertificates', cluster: cluster.name })];
 }

@@ -184,8 +184,6 @@ export class ClusterTlsKeys {
   /** `authority`: the only CA that is trusted afterwards, a `new` CA or this console's `own`. null: no CA change. */
   async beginRotation(order: {
     authority: 'new' | 'own' | null;
-    hold: boolean;
-    isOrdered?: boolean;
     issuer?: IntermediateIssuer | null | undefined;
   }): Promise<CaRotation> {
     const { authority } = order;

@@ -34,10 +34,6 @@ export const caRotationSchema = z.object({
   formatVersion: z.literal(1),
   /** Also replace the authority. */
   authority: z.boolean(),
-  /** The rotation must pause in `handOut`, even if it is interrupted before that phase. */
-  hold: z.boolean().optional(),
-  /** The operator requested a new CA without a pause. A plain renewal must not finish that rotation. */
-  isOrdered: z.literal(true).optional(),
   phase: caRotationPhaseSchema,
   startedAtUnixMs: z.number(),
 });
@@ -59,13 +55,16 @@ export function canRevertRotation(
   return authority && at.isOldValid && !isShown;
 }
 
+/** The rotation has passed its pause, and its next phases refuse the clients of the old CA. */
+export function isFinishingRotation(rotation: CaRotation | null): boolean {
+  return rotation?.authority === true && (rotation.phase === 'renew' || rotation.phase === 'forgetOld');
+}
+
 interface Beginning {
-  readonly isOrdered?: boolean;
   /** The only trusted CA after the rotation. null: the CA does not change. */
   readonly authority: KeyPair | null;
   /** The intermediate that belongs to the new CA. null: none. Omitted: the current intermediate. */
   readonly issuer?: IntermediateIssuer | null | undefined;
-  readonly hold?: boolean;
 }
 
 export class KeyRotation {
@@ -93,7 +92,7 @@ export class KeyRotation {
   }
 
   /** Starts a replacement, in place of any that was begun. */
-  async begin({ authority, issuer, hold = false, isOrdered }: Beginning): Promise<CaRotation> {
+  async begin({ authority, issuer }: Beginning): Promise<CaRotation> {
     await this.abandon();
     if (authority !== null) await saveKeyPair(this.nextDir, CA_KEY_PAIR_NAME, authority);
     if (authority !== null && issuer !== undefined)
@@ -103,8 +102,6 @@ export class KeyRotation {
     return this.#enter({
       formatVersion: 1,
       authority: authority !== null,
-      hold,
-      ...(isOrdered && { isOrdered }),
       phase,
       startedAtUnixMs: this.#clock(),
     });

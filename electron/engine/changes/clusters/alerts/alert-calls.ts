@@ -5,8 +5,7 @@ import { type AlertTestResult, alertCalls } from '../../../../contract/changes/a
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import type { ProvisioningDeps } from '../../install/cluster/rollout.ts';
-import { beginChange } from '../../runner/runner.ts';
-import { alertSettingsChange, receiverNamed } from './changes.ts';
+import { receiverNamed } from './changes.ts';
 import { alertRules } from './rules.ts';
 
 const os = implement(alertCalls);
@@ -17,7 +16,6 @@ export function alertHandlers(deps: ProvisioningDeps) {
   const { store, audit, nodes } = deps;
   return os.router({
     rules: os.rules.handler(alertRules),
-    change: os.change.handler(({ input: { why, ...order } }) => beginChange(deps, alertSettingsChange, { order, why })),
     test: os.test.handler(async ({ input: { clusterId, receiver } }) => {
       const { name: cluster, duties } = store.cluster(clusterId);
       const all = duties?.alerts?.receivers ?? [];

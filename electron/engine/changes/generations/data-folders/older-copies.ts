@@ -19,8 +19,8 @@ import { connectToNodeHost, surveyDataFolder } from './read-folder.ts';
 import type { SurveyedDisk } from './salvage.ts';
 
 export const refuseOutdatedNodeData: RolloutStep = {
+  id: 'checkReinstalledHosts',
   title: 'Compare the data on reinstalled hosts with what the other nodes know of it',
-  risk: 'changesHost',
   applies: (rollout) => withData(rollout).some(isReinstalled),
   async run(rollout) {
     const hosts = withData(rollout);

@@ -1,5 +1,6 @@
 /** Turns what disks hold into one snapshot file on this computer, with which a generation can begin. */
 import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -45,6 +46,8 @@ export function downloadedFiles(folder: string, at: number) {
   return { snapshot: join(folder, 'snapshot'), entries: join(folder, `entries-${at}`) };
 }
 
+type ReportedReadOptions = RemoteReadOptions & { readonly report: StepProgressReporter };
+
 interface SnapshotToWrite {
   readonly plan: SalvagePlan<SurveyedDisk>;
   /** This file is created atomically. */
@@ -57,7 +60,7 @@ interface SnapshotToWrite {
 export async function writeSalvagedSnapshot(
   deps: ClusterContext,
   { plan, to, keepInputs }: SnapshotToWrite,
-  at: RemoteReadOptions & { readonly report: StepProgressReporter },
+  at: ReportedReadOptions,
 ): Promise<SalvagedSnapshot> {
   const work = join(dirname(to), 'salvage');
   await rm(work, { recursive: true, force: true });
@@ -79,10 +82,26 @@ export async function writeSalvagedSnapshot(
   }
 }
 
+/** Gives `read` a snapshot file that is deleted afterwards. Throws like `writeSalvagedSnapshot`. */
+export async function withSalvagedSnapshot<T>(
+  deps: ClusterContext,
+  { cluster, plan, ...at }: { cluster: StoredCluster; plan: SalvagePlan<SurveyedDisk> } & ReportedReadOptions,
+  read: (path: string, snapshot: SalvagedSnapshot) => Promise<T>,
+): Promise<T> {
+  // A restore or recovery may build its seed at the same time.
+  const folder = join(dirname(deps.seeds.pathOf(cluster.clusterId)), `reading-${randomBytes(4).toString('hex')}`);
+  try {
+    const to = join(folder, 'snapshot');
+    return await read(to, await writeSalvagedSnapshot(deps, { plan, to }, at));
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
 async function fetchInputs(
   deps: ClusterContext,
   { plan: { base, takes }, work }: { plan: SalvagePlan<SurveyedDisk>; work: string },
-  at: RemoteReadOptions & { readonly report: StepProgressReporter },
+  at: ReportedReadOptions,
 ): Promise<Pick<SalvageBuildRequest, 'snapshot' | 'revisionBump' | 'entries'>> {
   let snapshot: string | null = null;
   let revisionBump: number | undefined;

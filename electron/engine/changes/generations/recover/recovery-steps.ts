@@ -47,6 +47,7 @@ import { recoveryConsentOf } from './consent.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { SurveyedNode } from './find-disks.ts';
 import { findSurvivingData, type SurvivingData, rescuedStatePath } from './remains.ts';
+import { isRiskAccepted, type PlannedRisk } from '../../runner/risks.ts';
 
 const READ_AGAIN = { ...CLUSTER_WIDE_STEP, step: 'Read the disks again' };
 const BUILD = { ...CLUSTER_WIDE_STEP, step: 'Build the snapshot' };
@@ -56,11 +57,13 @@ type Steps = Pick<ChangePlan<ProvisioningDeps>, 'steps' | 'outcome'>;
 /** A placeholder, so that hosts can be checked and get their programs before the seed exists. It is never stored. */
 const NO_SEED = { slot: 0, sha256: '0'.repeat(64), bytes: 0, revisionBump: 0, isPlanted: true };
 
+export function memoryLossRisk({ name }: StoredMember): PlannedRisk {
+  const text = `If the data in the memory of ${name} cannot be saved, it is lost. Unless you accept that, the recovery stops instead.`;
+  return { kind: 'loss', subject: 'memory', isPossible: true, text };
+}
+
 /** `facts`: as found while the nodes still ran. */
-export function newRecoverySteps(
-  facts: RecoveryFacts,
-  { survivors, acceptLoss }: { survivors: readonly SurveyedNode[]; acceptLoss: boolean },
-): Steps {
+export function newRecoverySteps(facts: RecoveryFacts, survivors: readonly SurveyedNode[]): Steps {
   const { cluster, toRescue } = facts;
   const names = namesOf(survivors);
   const nodeIds = survivors.map(({ member }) => member.nodeId);
@@ -77,10 +80,11 @@ export function newRecoverySteps(
     leftOut: facts.nodes.filter((node) => !survivors.includes(node) && mayRun(node)).map(({ member }) => member),
   });
   const rescue = (member: StoredMember): ClusterStep => ({
+    id: 'saveMemory',
     title: 'Save the data that exists only in memory',
-    risk: 'none',
+    effect: 'none',
     says: `Save the state of ${member.name}, which has data in memory that is not on any disk.`,
-    run: async (work) => (isAllSaved = await rescueMemory({ ...work, cluster }, member, acceptLoss)),
+    run: async (work) => (isAllSaved = await rescueMemory({ ...work, cluster }, member)),
   });
   const { steps, rollout } = workOn(survivors, [
     aim,
@@ -89,15 +93,17 @@ export function newRecoverySteps(
     ...(toRescue === null ? [] : [rescue(toRescue)]),
     { ...fence, says: `Stop ${names}, read the disks again, and build one snapshot from them on this computer.` },
     {
+      id: 'readDisksAgain',
       title: 'Read the disks again',
       rows: [READ_AGAIN],
-      risk: 'none',
+      effect: 'none',
       run: async (work) => setRemains(await readAgain(work, facts, isAllSaved)),
     },
     {
+      id: 'createInitialSnapshot',
       title: 'Create the initial snapshot from the disks',
       rows: [BUILD],
-      risk: 'none',
+      effect: 'none',
       async run(work) {
         const salvaged = await buildSeed(work, remains());
         const { plan, origin, nodes } = remains();
@@ -157,18 +163,19 @@ function workOn(survivors: readonly SurveyedNode[], steps: readonly RolloutStep[
 /** `replaced`: the number of the generation that was recovered from. */
 function lastSteps(replaced: number): ClusterStep[] {
   return [
-    { title: 'Stop the former members whose hosts respond', risk: 'changesHost', run: stopFormer },
+    { id: 'stopFormerMembers', title: 'Stop the former members whose hosts respond', run: stopFormer },
     setClusterLifecycleStep('provisioned'),
     {
+      id: 'deleteSavedMemory',
       title: "Delete the copy of a node's memory",
-      risk: 'none',
+      effect: 'none',
       run: ({ deps, cluster }) => rm(rescuedStatePath(deps, cluster, replaced), { force: true }),
     },
   ];
 }
 
 /** Returns false if saving the node's in-memory data failed and the loss is accepted. */
-async function rescueMemory({ deps, cluster, run }: ClusterStepContext, toRescue: StoredMember, acceptLoss: boolean) {
+async function rescueMemory({ deps, cluster, run, accepted }: ClusterStepContext, toRescue: StoredMember) {
   const save = async (report: StepProgressReporter) => {
     const routes = await deps.routes.asConsole(cluster, [toRescue]);
     const request = { cluster, routes, path: rescuedStatePath(deps, cluster), nowUnixMs: deps.clock() };
@@ -182,7 +189,7 @@ async function rescueMemory({ deps, cluster, run }: ClusterStepContext, toRescue
         (cause: unknown): OperationStepResult => {
           run.signal.throwIfAborted();
           const { message } = failureOf(cause);
-          if (acceptLoss) return { state: 'skipped', detail: message };
+          if (isRiskAccepted(memoryLossRisk(toRescue), accepted)) return { state: 'skipped', detail: message };
           throw new FailureError(
             {
               kind: 'lossNotAccepted',

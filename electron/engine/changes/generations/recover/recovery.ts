@@ -1,12 +1,6 @@
 /** Recovers a cluster from a lost majority, with the nodes and disks that are left. */
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { asRecoveryConsent } from '../../../../contract/changes/consent.ts';
-import { downgradeTo } from '../../../../contract/changes/downgrade.ts';
-import type {
-  RecoveryPreviewRequest,
-  RecoveryRequest,
-  RecoveryPreview,
-} from '../../../../contract/changes/recovery.ts';
+import type { RecoveryRequest, RecoveryPreview } from '../../../../contract/changes/recovery.ts';
 import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { asNextStep } from '../../../state/failures/pure/advice.ts';
@@ -18,7 +12,7 @@ import { abandonReseedUnderLock, reseedPlanDefaults } from '../steps/stored-orde
 import { mapHostsInParallel } from '../../install/cluster/all-hosts.ts';
 import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../../install/cluster/rollout.ts';
 import { staleClusterRecordAdvice } from '../../sharing/record/shared-record.ts';
-import { previewOfPlan } from '../../runner/admission.ts';
+import { planChange, previewOfPlan, refusalError } from '../../runner/admission.ts';
 import type { Change } from '../../runner/change.ts';
 import { previewAgainAdvice } from '../../runner/data-consent.ts';
 import { dataLossReportOf } from './account.ts';
@@ -26,15 +20,16 @@ import { recoveryConsentOf } from './consent.ts';
 import { describeDropped } from './dropped.ts';
 import { findRecoveryFacts, type RecoveryFacts, refuseWithoutCaKey } from './facts.ts';
 import { refuseIfMajorityReturned } from './majority-lost.ts';
-import { newRecoverySteps, resumedRecoverySteps } from './recovery-steps.ts';
+import { memoryLossRisk, newRecoverySteps, resumedRecoverySteps } from './recovery-steps.ts';
 import { recoveryCandidatesOf } from './remains.ts';
 import { type RecoveryVerdict, recoveryVerdictOf } from './verdict.ts';
+import type { ChangeCalls } from '../../runner/change-calls.ts';
+import { refuseIfConflicting } from '../../runner/conflicts.ts';
+import type { PlannedRisk } from '../../runner/risks.ts';
+import { beginChange } from '../../runner/runner.ts';
 
-type Agreed = Pick<RecoveryRequest, 'survivors' | 'acceptLoss' | 'acceptMemoryLoss'>;
-
-interface Order extends RecoveryPreviewRequest {
-  /** Omitted for a preview. */
-  readonly agreed?: Agreed;
+/** Only a preview omits `survivors`. */
+interface Order extends RecoveryRequest {
   /** Ends the reading for a preview. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -42,12 +37,12 @@ interface Order extends RecoveryPreviewRequest {
 export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningDeps> = {
   name: 'recover',
   planLater: {
-    outline: ({ store }, { clusterId, agreed }) => ({
-      ...headOf(store.cluster(clusterId), agreed?.survivors ?? []),
+    outline: ({ store }, { clusterId, survivors = [] }) => ({
+      ...headOf(store.cluster(clusterId), survivors),
       // These steps precede the reading of the disks, which is slow.
       steps: [
-        { title: 'Check that this console has the CA key', risk: 'none', run: refuseWithoutCaKey },
-        installMissingRuntimes(agreed?.survivors ?? []),
+        { id: 'checkCaKey', title: 'Check that this console has the CA key', effect: 'none', run: refuseWithoutCaKey },
+        installMissingRuntimes(survivors),
       ],
     }),
     row: {
@@ -58,44 +53,41 @@ export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningDeps> = {
       },
     },
   },
-  async observe(deps, { clusterId, without, agreed, signal = new AbortController().signal }, work) {
+  async observe(deps, { clusterId, without, survivors, signal = new AbortController().signal }, work) {
     // The preview already waited for the other hosts. Any host that has returned since is connected by now.
     const asks = ({ nodeId, hostId }: StoredMember) =>
-      agreed === undefined || agreed.survivors.includes(nodeId) || deps.hosts.isReachable(hostId);
+      survivors === undefined || survivors.includes(nodeId) || deps.hosts.isReachable(hostId);
     const scan = { signal: work?.run.signal ?? signal, log: work?.log, asks, without };
     const facts = await findRecoveryFacts(deps, deps.store.cluster(clusterId), scan);
-    if (agreed !== undefined) return facts;
+    if (survivors !== undefined) return facts;
     // Check for a newer record. If another console has moved or replaced the data, the disks would seem to have lost it.
     const nodeIds = recoveryVerdictOf(facts).nodes.flatMap(({ nodeId, survives }) => (survives ? nodeId : []));
     return { ...facts, behind: await staleClusterRecordAdvice(deps, facts.cluster, { signal, nodeIds }) };
   },
-  plan({ agreed }, facts) {
+  plan({ survivors: agreed }, facts) {
     const verdict = recoveryVerdictOf(facts);
     const { continues, refusals, warnings } = verdict;
     const survivors = facts.nodes.filter((_, at) => verdict.nodes[at]?.survives);
     const lost = facts.nodes
       .filter(({ trouble, member }) => trouble?.kind === 'away' && (member.isLeaving || !continues))
       .map(({ member }) => member);
-    const acceptLoss = (agreed?.acceptMemoryLoss ?? agreed?.acceptLoss) === true;
-    const { steps, outcome } = continues
-      ? resumedRecoverySteps(facts, survivors)
-      : newRecoverySteps(facts, { survivors, acceptLoss });
+    const { steps, outcome } = continues ? resumedRecoverySteps(facts, survivors) : newRecoverySteps(facts, survivors);
     const checkConsent = (work: ClusterStepContext) => refuseIfMajorityReturned(work, lost);
     const command = { kind: 'recover' as const, without: [...facts.without] };
     const obstacle = facts.missingKey ?? (agreed && refusals.length === 0 && whatIsNotAgreed(facts, verdict, agreed));
+    const nodeIds = survivors.map(({ member }) => member.nodeId);
+    const head = headOf(facts.cluster, nodeIds);
+    const ofMemory = continues || facts.toRescue === null ? [] : [memoryLossRisk(facts.toRescue)];
     return {
-      ...headOf(
-        facts.cluster,
-        survivors.map(({ member }) => member.nodeId),
-      ),
+      ...head,
       ...(continues && { title: `Finish the recovery of ${facts.cluster.name}` }),
       refusals: [...refusals, ...(obstacle ? [obstacle] : [])],
       warnings: facts.missingKey ? [] : warnings,
       resume: { order: { kind: 'continueChange', cluster: facts.cluster.name, command } },
       consent: recoveryConsentOf(facts, continues),
-      downgrade: downgradeTo(facts.releaseVersion, [facts.cluster.releaseVersion]),
+      risks: refusals.length > 0 ? [] : [...lossRisks(facts, verdict), ...ofMemory, ...head.risks],
       steps: steps.map((step) =>
-        ['stopsVoter', 'touchesData'].includes(step.risk) ? { ...step, checkConsent } : step,
+        step.effect === 'stopsVoter' || step.effect === 'touchesData' ? { ...step, checkConsent } : step,
       ),
       outcome,
       onFailure: async (work, error) => abandonIfReturned(work, await reseedPlanDefaults.onFailure(work, error)),
@@ -103,17 +95,25 @@ export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningDeps> = {
   },
 };
 
+export const recoveryCalls: ChangeCalls<RecoveryRequest, ProvisioningDeps, RecoveryPreview> = {
+  async preview(deps, { clusterId, without }, signal) {
+    refuseIfConflicting(deps.operations, { cluster: deps.store.cluster(clusterId) });
+    return recoveryPreviewOf((await planChange(deps, recoveryChange, { order: { clusterId, without, signal } })).facts);
+  },
+  async begin(deps, request) {
+    if (request.order.survivors?.length) return beginChange(deps, recoveryChange, request);
+    throw refusalError({ refusals: ['A recovery needs the surviving nodes that its preview has named.'] });
+  },
+};
+
 export function recoveryPreviewOf(facts: RecoveryFacts): RecoveryPreview {
-  const { continues, nodes, refusals, losesAll, needsAcceptLoss } = recoveryVerdictOf(facts);
+  const { continues, nodes, refusals, losesAll } = recoveryVerdictOf(facts);
   const order = { clusterId: facts.cluster.clusterId, without: [...facts.without] };
   return {
     ...previewOfPlan(recoveryChange.plan(order, facts)),
     nodes,
     account: continues || refusals.length > 0 ? null : dataLossReportOf(facts),
     losesAll,
-    needsAcceptLoss,
-    savesMemory: !continues && facts.toRescue !== null,
-    consent: asRecoveryConsent(recoveryConsentOf(facts, continues)),
   };
 }
 
@@ -123,10 +123,7 @@ function headOf(cluster: StoredCluster, survivors: readonly string[]) {
     kind: 'clusterRecover',
     title: `Recover ${name}`,
     cluster,
-    confirms: {
-      name,
-      refusal: `Recovering ${name} may lose acknowledged writes. The cluster name was not entered as confirmation.`,
-    },
+    risks: [{ kind: 'deletion', subject: name, text: `Recovering ${name} may lose acknowledged writes.` }],
     lock: { nodeIds: survivors },
     unfinished: reseedPlanDefaults.unfinished,
     touches: reseedPlanDefaults.touches,
@@ -136,8 +133,8 @@ function headOf(cluster: StoredCluster, survivors: readonly string[]) {
 /** Returns a refusal unless this is the recovery that the operator has accepted. */
 function whatIsNotAgreed(
   facts: RecoveryFacts,
-  { nodes, losesAll, dropped, needsAcceptLoss }: RecoveryVerdict,
-  { survivors, acceptLoss }: Agreed,
+  { nodes }: RecoveryVerdict,
+  survivors: readonly string[],
 ): FailureError | null {
   const cluster = facts.cluster.name;
   const now = nodes.filter(({ survives }) => survives);
@@ -156,19 +153,17 @@ function whatIsNotAgreed(
       nextStep: 'Run this again, which installs the runtime.',
       remedies: [{ kind: 'recoverCluster', cluster }],
     });
-  if (acceptLoss || !needsAcceptLoss) return null;
-  const losses = [
-    ...(losesAll ? [`Nothing is left of the current data of ${cluster}.`] : []),
-    ...describeDropped(dropped),
-  ];
-  const lacksData = losesAll || dropped.some(({ why }) => why === 'behindGap');
-  return new FailureError({
-    kind: 'lossNotAccepted',
-    message: `${losses.join(' ')} Nothing was changed.`,
-    nextStep: lacksData
+  return null;
+}
+
+function lossRisks({ cluster }: RecoveryFacts, { losesAll, dropped }: RecoveryVerdict): PlannedRisk[] {
+  if (!losesAll && dropped.length === 0) return [];
+  const ofAll = losesAll ? [`Nothing is left of the current data of ${cluster.name}.`] : [];
+  const nextStep =
+    losesAll || dropped.some(({ why }) => why === 'behindGap')
       ? `Bring back a disk that has the missing data, or accept the loss${losesAll ? ' and restore a backup afterwards' : ''}.`
-      : "Accept the loss. The nodes' old data stays on their hosts.",
-  });
+      : "Accept the loss. The nodes' old data stays on their hosts.";
+  return [{ kind: 'loss', text: [...ofAll, ...describeDropped(dropped)].join(' '), ifRefused: { nextStep } }];
 }
 
 /**
@@ -191,9 +186,10 @@ async function abandonIfReturned(work: ClusterStepContext, cause: unknown): Prom
  * therefore installs missing runtimes first. `survivors`: the surviving nodes' ids, as in the preview.
  */
 const installMissingRuntimes = (survivors: readonly string[]): ClusterStep => ({
+  id: 'installRuntimes',
   title: 'Install the runtime where it is needed to read data',
   // The step takes the lock itself, because most recoveries change nothing here.
-  risk: 'none',
+  effect: 'none',
   async run(work) {
     const { deps, cluster, claim } = work;
     const { members } = deps.nodes.status(cluster.clusterId);

@@ -3,7 +3,6 @@
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { generationIdOf, parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { certificateRenewalRemedy } from '../../../../contract/model/certificates.ts';
 import type { RecoveredNode } from '../../../../contract/changes/recovery.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
@@ -12,7 +11,7 @@ import { generationOf, sharesPort } from '../../../state/store/records.ts';
 import { settingLossWarnings } from '../../install/cluster/new-settings.ts';
 import { logsDiffer, describeUnusedDisk } from '../data-folders/pure/compatible-disks.ts';
 import { releaseChangeWarnings } from '../../runner/downgrade.ts';
-import { adviceOnDropped, describeDropped, type Dropped } from './dropped.ts';
+import { adviceOnDropped, type Dropped } from './dropped.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { SurveyedNode } from './find-disks.ts';
 import { rivalGenerationSince } from './remains.ts';
@@ -27,7 +26,6 @@ export interface RecoveryVerdict {
   /** Nothing is left of the current data. */
   readonly losesAll: boolean;
   readonly dropped: Dropped;
-  readonly needsAcceptLoss: boolean;
 }
 
 export function recoveryVerdictOf(facts: RecoveryFacts): RecoveryVerdict {
@@ -38,17 +36,12 @@ export function recoveryVerdictOf(facts: RecoveryFacts): RecoveryVerdict {
   const behind = facts.behind ? [facts.behind] : [];
   const dropped = continues ? facts.droppedByFinishing : facts.dropped;
   const losesAll = !continues && (facts.losesAll || rivalGenerationSince(facts) !== null);
-  const loss = { dropped, losesAll, needsAcceptLoss: losesAll || dropped.length > 0 };
+  const loss = { dropped, losesAll };
   const away = nodes.flatMap(({ disk, host }) => (disk === 'away' ? host : []));
   const ofDropped = dropped.length === 0 ? [] : [adviceOnDropped(dropped, away)];
   if (continues) {
     const former = nodes.filter((_, at) => facts.nodes[at]?.member.isLeaving);
-    const warnings = [
-      ...ofDropped,
-      ...describeDropped(dropped),
-      ...unreadableWarnings(facts),
-      ...formerWarnings(facts, former),
-    ];
+    const warnings = [...ofDropped, ...unreadableWarnings(facts), ...formerWarnings(facts, former)];
     const shown = nodes.map((node, at) => {
       const isLeftOut = !former.includes(node) && (!node.survives || facts.nodes[at]?.isEmptied);
       return isLeftOut ? { ...node, survives: false, staysMember: true } : node;
@@ -212,7 +205,7 @@ function hasExpired({ expired }: RecoveryFacts, survivors: readonly RecoveredNod
 
 function renewal({ cluster: { name }, status }: RecoveryFacts, when: 'first' | 'afterwards'): Advice {
   const text = `Certificates of ${name} have expired, so the recovered nodes could not serve any client. Renew them ${when}; renewal does not need a majority.`;
-  return advice(text, certificateRenewalRemedy(name, status.keys));
+  return advice(text, { kind: 'rotateCertificates', cluster: name });
 }
 
 function restoreWarnings({ cluster, generation }: RecoveryFacts): Advice[] {
@@ -285,7 +278,7 @@ function formerWarnings({ status, isBegun }: RecoveryFacts, nodes: readonly Reco
 
 function otherWarnings({ cluster, releaseVersion }: RecoveryFacts, survivors: readonly RecoveredNode[]): Advice[] {
   const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
-  const warnings = settingLossWarnings(cluster);
+  const warnings: Advice[] = settingLossWarnings(cluster);
   if (unmanaged.length > 0)
     warnings.push(
       `No console has installed ${formatList(unmanaged)}: stop each such node manually. Its disk is not read.`,

@@ -28,7 +28,7 @@ it('asks for the name and a majority of the locks', () => {
   expect(planOf([copy])).toMatchObject({
     confirms: { name: 'orders' },
     lock: 'majority',
-    steps: [{ risk: 'touchesData' }],
+    steps: [{ effect: 'touchesData' }],
   });
 });
 

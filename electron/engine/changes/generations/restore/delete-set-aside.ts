@@ -49,8 +49,9 @@ export const deleteOldGenerationsChange: Change<Order, Facts, ProvisioningDeps> 
       .filter((one) => order.generations?.includes(one) === false);
     const members = facts.members.filter(({ name }) => copies.some(({ node }) => node === name));
     const deletion: ClusterStep = {
+      id: 'deleteSetAside',
       title: 'Delete the data that was set aside',
-      risk: 'touchesData',
+      effect: 'touchesData',
       says: copies.map(({ host, path, bytes }) => `${host}: delete ${path} (${formatBytes(bytes)})`),
       run: (work) => mapHostsInParallel(members, (member) => deleteMemberOldGenerations(work, member)),
     };
@@ -67,10 +68,10 @@ export const deleteOldGenerationsChange: Change<Order, Facts, ProvisioningDeps> 
 
 function headOf(cluster: StoredCluster) {
   const { name } = cluster;
-  const refusal = `This deletes the data that was set aside in ${name}, and the cluster name was not entered as confirmation. Nothing was changed.`;
+  const text = `This deletes the data that was set aside in ${name}.`;
   const title = `Delete the data that was set aside in ${name}`;
-  const confirms = { name, refusal };
-  return { kind: 'setAsideDelete', title, cluster, confirms, touches: { changes: [] }, lock: 'majority' } as const;
+  const risks = [{ kind: 'deletion', subject: name, text }] as const;
+  return { kind: 'setAsideDelete', title, cluster, risks, touches: { changes: [] }, lock: 'majority' } as const;
 }
 
 function notShown({ name }: StoredCluster, unseen: readonly number[]): FailureError {

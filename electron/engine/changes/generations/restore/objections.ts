@@ -1,8 +1,7 @@
 /** Finds the objections to an in-place restore. Pure. */
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList, formatDistinctByteSizes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { certificateRenewalRemedy } from '../../../../contract/model/certificates.ts';
-import { type Advice, advice, asLossWarning } from '../../../state/failures/pure/advice.ts';
+import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
 import { settingLossWarnings } from '../../install/cluster/new-settings.ts';
 import { releaseChangeWarnings } from '../../runner/downgrade.ts';
 import type { RestoreFacts } from './facts.ts';
@@ -23,7 +22,7 @@ export function restoreRefusals({ cluster, members, away, isExpired, certificate
     refusals.push(
       advice(
         `Certificates of ${name} have expired, so its nodes would be unable to reconnect to each other. Renew them first.`,
-        certificateRenewalRemedy(name, certificates),
+        { kind: 'rotateCertificates', cluster: name },
       ),
     );
   if (lifecycle === 'destroying')
@@ -59,7 +58,7 @@ export function restoreWarnings({ cluster, source, auth, away, stopped, releaseV
   const [size, limit] = formatDistinctByteSizes(bytes, quota);
   const tooLarge = `The backup holds ${size}, so every put would be refused until you raise the quota of ${limit}.`;
   return [
-    ...(bytes > quota ? [asLossWarning(tooLarge)] : []),
+    ...(bytes > quota ? [{ kind: 'outage', text: tooLarge } as const] : []),
     ...settingLossWarnings(cluster),
     ...source.warnings,
     ...describeAuth(auth),

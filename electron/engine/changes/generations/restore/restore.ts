@@ -4,8 +4,7 @@
  */
 import { pluralize } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { formatKeyCount } from '../../../../contract/keys/change-list.ts';
-import { asRestoreConsent, consentToDataLoss, type DataLossConsent } from '../../../../contract/changes/consent.ts';
-import { downgradeTo } from '../../../../contract/changes/downgrade.ts';
+import { consentToDataLoss, type DataLossConsent } from '../../../../contract/changes/consent.ts';
 import type { KeyChangeCounts, RestorePreview } from '../../../../contract/changes/restore.ts';
 import { generationOf, type StoredMember } from '../../../state/store/records.ts';
 import { connectToNodeHost } from '../data-folders/read-folder.ts';
@@ -62,11 +61,7 @@ export const restoreChange: Change<RestoreInput, RestoreFacts, ProvisioningDeps>
       ],
       warnings: restoreWarnings(facts),
       consent: found,
-      downgrade: downgradeTo(facts.releaseVersion, [cluster.releaseVersion]),
-      confirms: {
-        name: cluster.name,
-        refusal: `This replaces the data of ${cluster.name}, and the cluster name was not entered as confirmation. Nothing was changed.`,
-      },
+      risks: [{ kind: 'deletion', subject: cluster.name, text: `This replaces the data of ${cluster.name}.` }],
       lock: 'majority',
       ...reseedPlanDefaults,
       resume: { order: { kind: 'continueChange', cluster: cluster.name, command: source.command(order.revisionBump) } },
@@ -95,7 +90,7 @@ export function restorePreviewOf(order: RestoreInput, facts: RestoreFacts): Rest
         ],
       }
     : { title, facts: [about, ...effects] };
-  return { ...said, ...planned, backup, ageMs, keys, consent: asRestoreConsent(consent) };
+  return { ...said, ...planned, backup, ageMs, keys };
 }
 
 function consentOf(
@@ -138,8 +133,9 @@ function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted
   return createRolloutSteps([
     readClusterRecordStep,
     {
+      id: 'createInitialSnapshot',
       title: 'Create the initial snapshot',
-      risk: 'none',
+      effect: 'none',
       rows: [READ, FIND_HIGHEST],
       run: async (rollout) => handOn(await makeRestoreSeed(rollout, source, revisionBump)),
     },

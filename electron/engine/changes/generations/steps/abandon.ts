@@ -144,8 +144,9 @@ function cannotTell(order: StoredReseedRequest, { cluster, members, away }: Aban
 function stopGeneration(order: StoredReseedRequest, nodes: readonly ConnectedNode[]): ClusterStep[] {
   let isUsed = false;
   const inspect = (title: string): ClusterStep => ({
+    id: 'checkForWrites',
     title,
-    risk: 'none',
+    effect: 'none',
     run: async (work) => (isUsed = await mayHaveServed(work, order, nodes)),
   });
   const ifUsed = (step: ClusterStep): ClusterStep => ({
@@ -153,8 +154,9 @@ function stopGeneration(order: StoredReseedRequest, nodes: readonly ConnectedNod
     applies: (work) => isUsed && step.applies?.(work) !== false,
   });
   const refuse = ifUsed({
+    id: 'refuseToLoseWrites',
     title: 'Refuse to lose new writes',
-    risk: 'none',
+    effect: 'none',
     run: (work) => Promise.reject(hasServed(work, order)),
   });
   const stop = (work: ClusterStepContext, on: ConnectedNode) =>
@@ -164,8 +166,9 @@ function stopGeneration(order: StoredReseedRequest, nodes: readonly ConnectedNod
     refuse,
     setClusterLifecycleStep('provisioning'),
     {
+      id: 'stopNewGeneration',
       title: 'Stop the nodes of the new generation',
-      risk: 'stopsVoter',
+      effect: 'stopsVoter',
       says: 'stop the nodes, unless the new data has received a write',
       run: (work) => mapHostsInParallel(nodes, async (on) => void (await stop(work, on))),
     },

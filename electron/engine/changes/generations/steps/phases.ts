@@ -83,27 +83,30 @@ export function prepareGenerationSteps({
   return {
     /** Makes the following steps target the next generation. Stores nothing. */
     aim: {
+      id: 'planNextGeneration',
       title: 'Plan for the next generation',
-      risk: 'none',
+      effect: 'none',
       run: (rollout) => aim(rollout, orderIn(rollout), next()),
     },
     check: { ...checkHostsStep(needs), rows: stepNamesForHosts(hosts, 'Connect', 'Check host') },
     /** Changes nothing that a running node uses. */
     upload: {
+      id: 'uploadSeed',
       title: 'Upload the programs and the seed',
-      risk: 'changesHost',
       rows: stepNamesForHosts(hosts, 'Upload'),
       run: (rollout) => mapHostsInParallel(rollout.hosts, (one) => one.upload()),
     },
     fence: {
+      id: 'fence',
       title: 'Store the order, stop the nodes and fence their data',
-      risk: 'stopsVoter',
+      effect: 'stopsVoter',
       rows: stepNamesForHosts(hosts, 'Stop node'),
       run: (rollout) => fenceNodes(rollout, orderIn(rollout), leftOut),
     },
     begin: {
+      id: 'beginGeneration',
       title: 'Store and record the next generation',
-      risk: 'touchesData',
+      effect: 'touchesData',
       // Includes the per-host progress rows of `startGenerationSteps`, which runs next.
       rows: [BEGIN, ...stepNamesForHosts(hosts, ...hostStepTitlesOf('present', place))],
       run: (rollout) => beginGeneration(rollout, orderIn(rollout), next()),
@@ -115,9 +118,14 @@ export function prepareGenerationSteps({
 export function startGenerationSteps(says: Partial<Record<'setAside' | 'start' | 'serve', string>>): RolloutStep[] {
   const saying = (line: string | undefined, step: RolloutStep) => (line === undefined ? step : { ...step, says: line });
   return [
-    { title: 'Plan again', risk: 'none', run: ({ hosts }) => mapHostsInParallel(hosts, (one) => one.recheck()) },
+    {
+      id: 'planAgain',
+      title: 'Plan again',
+      effect: 'none',
+      run: ({ hosts }) => mapHostsInParallel(hosts, (one) => one.recheck()),
+    },
     phase.issueCertificates,
-    saying(says.setAside, { ...phase.installHostFiles, risk: 'touchesData' }),
+    saying(says.setAside, { ...phase.installHostFiles, effect: 'touchesData' }),
     saying(says.start, phase.startNodes),
     phase.verifyHosts,
     phase.awaitQuorum,
@@ -139,8 +147,8 @@ export function continueGenerationSteps(says?: string): RolloutStep[] {
 
 export function setClusterLifecycleStep(lifecycle: 'provisioning' | 'provisioned'): ClusterStep {
   return {
+    id: 'setLifecycle',
     title: `Mark the cluster as ${lifecycle}`,
-    risk: 'changesHost',
     run: (work) => setClusterLifecycle(work, lifecycle),
   };
 }

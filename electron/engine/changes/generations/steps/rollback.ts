@@ -25,13 +25,14 @@ export function planGenerationRollback(order: StoredReseedRequest): {
   const isLeft = ({ nodeId }: { nodeId: string }) => left.some((member) => member.nodeId === nodeId);
   const steps: ClusterStep[] = [
     {
+      id: 'restoreRecord',
       title: 'Store and record the cluster from before',
-      risk: 'changesHost',
       run: (work) => storeBefore(work, order),
     },
     {
+      id: 'restorePreviousData',
       title: 'Restore the previous data',
-      risk: 'touchesData',
+      effect: 'touchesData',
       says: 'restore the previous data',
       run: (work) =>
         mapHostsInParallel(membersOf(work, order.fenced), async (member) => {
@@ -39,8 +40,8 @@ export function planGenerationRollback(order: StoredReseedRequest): {
         }),
     },
     {
+      id: 'startPreviousNodes',
       title: 'Start the nodes that were running',
-      risk: 'changesHost',
       says: 'start the nodes that were running before',
       async run(work) {
         const ran = order.fenced.filter((one) => one.didRun && !isLeft(one));
@@ -51,8 +52,9 @@ export function planGenerationRollback(order: StoredReseedRequest): {
       },
     },
     {
+      id: 'endOrder',
       title: 'End the order',
-      risk: 'none',
+      effect: 'none',
       run({ deps: { store }, cluster: { clusterId } }) {
         const ended = withAbandonEnded(
           store.cluster(clusterId),

@@ -21,7 +21,7 @@ import {
   adviceText,
 } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../../state/store/records.ts';
-import { consentOf, needsEveryVoter } from '../../runner/consent.ts';
+import { consentOf, needsEveryVoter, restartRisks } from '../../runner/consent.ts';
 import { type HostMove, hostMoveTitle } from './host-move.ts';
 import { homeFolderChangeRefusals, homeFolderChangeWarnings, type HomeFolderChange } from './other-home.ts';
 
@@ -73,7 +73,9 @@ export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview,
   const refusals = hostChangeRefusals(facts);
   const following = clusters.filter((one) => !pendingClusterUpdate(facts, one)?.waits);
   const restarting = moves ? clusters : [];
-  const stopping = restarting.filter(({ status }) => needsEveryVoter(status));
+  const outages = (moves || homeFolderChangeIn(facts)?.hasNodes ? clusters : []).flatMap(({ status }) =>
+    restartRisks(status),
+  );
   const [was, is] = [before, wanted].map((host) => clientAddressOf(nodeAddressesOf(host)));
   const otherHome = refusals.length === 0 && homeFolderChangeIn(facts);
   const warnings = [
@@ -87,9 +89,7 @@ export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview,
     ...(refusals.length === 0 ? duplicateHostsOf(wanted, others).map((other) => describeStale(other, wanted)) : []),
     ...clusters.flatMap((one) => pendingClusterUpdate(facts, one)?.why ?? []),
     ...restarting.flatMap(describeStopped),
-    ...stopping.map(
-      ({ cluster }) => `Writes to ${cluster.name} stop while its nodes restart, because its quorum needs all of them.`,
-    ),
+    ...outages,
     ...(was === is ? [] : restarting).map(({ cluster: { name } }) =>
       advice(`Clients of ${name} that use ${was} need the new address.`, { kind: 'showAccess', cluster: name }),
     ),
@@ -99,7 +99,8 @@ export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview,
     warnings: warnings.map(adviceText),
     refusals: refusals.map(adviceText),
     ...remediesOf(refusals.length > 0 ? refusals : warnings),
-    stopsWrites: stopping.length > 0,
+    risks: outages,
+    stopsWrites: outages.length > 0,
     restartsNodes: moves && following.length > 0,
     consents: restarting.map(({ status }) => consentOf(status, { outage: needsEveryVoter(status) })),
   };
@@ -150,9 +151,9 @@ export function pendingClusterUpdate(
 ): Behind | null {
   const { before, wanted, moves } = facts;
   const { name } = cluster;
-  // A host can be changed during an unfinished restore or recovery, which may need the host at its new address.
-  const unfinished = blockingReseedAdvice(status);
-  if (unfinished !== null) return { waits: true, why: joinAdvice([`${name} cannot be updated yet.`, unfinished]) };
+  // A host can be changed before an upgrade and during an unfinished restore or recovery, which may need the host at its new address.
+  const obstacle = status.upgrade ? failureAsAdvice(status.upgrade) : blockingReseedAdvice(status);
+  if (obstacle !== null) return { waits: true, why: joinAdvice([`${name} cannot be updated yet.`, obstacle]) };
   if (!moves && !hasKey) {
     const kept = `The hosts of ${name} keep their old record of ${before.name}, so other consoles will not see this change.`;
     return { waits: true, why: joinAdvice([kept, describeNoKey(cluster)]) };

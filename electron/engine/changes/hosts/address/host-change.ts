@@ -4,13 +4,13 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { LimitFunction } from 'p-limit';
-import type { HostChange, HostChangePreview } from '../../../../contract/changes/host-change.ts';
+import type { HostChange, HostChangePreview, HostChangeResult } from '../../../../contract/changes/host-change.ts';
 import { hasNetworkOverrides, nodeAddressesOf } from '../../../../contract/model/host-network.ts';
 import type { Operation } from '../../../../contract/model/model.ts';
 import type { GatheredHostFacts } from '../../../hosts/registry/facts.ts';
 import { unfinishedGenerationAdvice } from '../../../monitoring/status/unfinished-order.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
+import { type Advice, advice, adviceText, remediesOf } from '../../../state/failures/pure/advice.ts';
 import type { OperationStepResult } from '../../../state/operations/operations.ts';
 import {
   withNewAddresses,
@@ -30,9 +30,9 @@ import type { ProvisioningDeps } from '../../install/cluster/rollout.ts';
 import { stepNameOnHost } from '../../install/host/host-apply.ts';
 import { addressFindings } from '../../install/plan/address-fitness.ts';
 import { objectionsToHost } from '../../install/plan/fitness.ts';
-import { previewStepsOf } from '../../runner/admission.ts';
+import { type ChangeRequest, previewStepsOf } from '../../runner/admission.ts';
 import {
-  type AcceptedRisks,
+  type ChangeCaller,
   type Change,
   sharedStepValue,
   type ReadOnlyChangeContext,
@@ -56,6 +56,7 @@ import {
 } from './host-change-plan.ts';
 import { hostMovePreviewLines, type HostMove, hostMoveOf, portConflicts, hostMoveTitle } from './host-move.ts';
 import type { HomeFolderChange } from './other-home.ts';
+import type { ChangeCalls } from '../../runner/change-calls.ts';
 
 export interface HostChangeDeps extends ProvisioningDeps {
   /** Host changes run one at a time, because each must see the operations that the previous change started. */
@@ -68,9 +69,8 @@ type Reader = ReadOnlyChangeContext<HostChangeDeps>;
 
 interface Order {
   readonly change: HostChange;
-  readonly why: string | null;
   /** The calling operation, and the cluster whose lock it holds. */
-  readonly whole?: { readonly clusterId: string | undefined; readonly asPart: AcceptedRisks } | undefined;
+  readonly whole?: { readonly clusterId: string | undefined; readonly asPart: ChangeCaller } | undefined;
   readonly onFollowed?: (followed: Followed) => void;
 }
 
@@ -105,8 +105,8 @@ export const propagateHostChange: Change<FollowOrder, ClusterApplyFacts, Provisi
       // Taking the lock writes the record.
       steps: [
         {
+          id: 'writeRecord',
           title: 'Write the record',
-          risk: 'changesHost',
           says: "write the change to the record on the cluster's hosts",
           run: () => undefined,
         },
@@ -139,17 +139,20 @@ const hostChange: Change<Order, Facts, HostChangeDeps, null> = {
       lock: 'ignore',
       title: hostMoveTitle(facts),
       refusals: hostChangeRefusals(facts),
+      risks: judgeHostChange(facts).risks ?? [],
       steps: [
         {
+          id: 'storeHost',
           title: row.step,
-          risk: 'none',
+          effect: 'none',
           says: `log in as ${describeLogin(wanted)}, and use the host key to verify that it is the same machine`,
           rows: [row],
           run: ({ deps, run }) => run.step(row, () => storeHost(deps, order, facts)),
         },
         {
+          id: 'updateClusters',
           title: 'Let the clusters follow',
-          risk: 'none',
+          effect: 'none',
           says: clusters.filter((one) => !pendingClusterUpdate(facts, one)?.waits).flatMap(sayFollowing),
           run: (work) =>
             beginFollowing(work, order, facts).then(order.onFollowed, (error: unknown) =>
@@ -162,19 +165,31 @@ const hostChange: Change<Order, Facts, HostChangeDeps, null> = {
   },
 };
 
-/** Tries the new login and changes nothing. Throws FailureError `notFound`. */
-export async function previewHostChange(deps: Reader, change: HostChange): Promise<HostChangePreview> {
-  const order = { change, why: null };
-  const facts = await observe(deps, order);
-  return { ...judgeHostChange(facts), runs: previewStepsOf(hostChange.plan(order, facts)) };
-}
+export const hostChangeCalls: ChangeCalls<HostChange, HostChangeDeps, HostChangePreview, HostChangeResult> = {
+  async preview(deps, change) {
+    const facts = await observe(deps, { change });
+    return { ...judgeHostChange(facts), runs: previewStepsOf(hostChange.plan({ change }, facts)) };
+  },
+  async begin(deps, request) {
+    const { operations, waiting } = await beginHostChange(deps, request);
+    return {
+      host: deps.hostView(request.order.hostId),
+      operationIds: operations.map(({ operationId }) => operationId),
+      waiting: waiting.map(adviceText),
+      ...remediesOf(waiting),
+    };
+  },
+};
 
 /** Returns once the host is stored. Throws FailureError `refused` with all reasons, `consentOutdated` and `busy`. */
-export function beginHostChange(deps: HostChangeDeps, change: HostChange, whole?: Order['whole']): Promise<Followed> {
+export function beginHostChange(
+  deps: HostChangeDeps,
+  { order: change, risks, why = null }: ChangeRequest<HostChange>,
+  whole?: Order['whole'],
+): Promise<Followed> {
   const [followed, onFollowed] = sharedStepValue<Followed>();
   return deps.hostChanges(async () => {
-    const order = { change, whole, onFollowed, why: whole?.asPart.why ?? change.why ?? null };
-    const { operationId } = await beginChange(deps, hostChange, { order, why: order.why });
+    const { operationId } = await beginChange(deps, hostChange, { order: { change, whole, onFollowed }, risks, why });
     const { failure } = await deps.operations.settled(operationId);
     if (failure !== null) throw new FailureError(failure);
     return followed();
@@ -356,8 +371,8 @@ function followOrder(facts: Facts, { clusterId, name }: StoredCluster): FollowOr
 }
 
 async function beginFollowing(
-  { deps, run }: ChangeStepContext<HostChangeDeps, null>,
-  { change, whole, why }: Order,
+  { deps, run, asPart: { risks, why = null } }: ChangeStepContext<HostChangeDeps, null>,
+  { change, whole }: Order,
   facts: Facts,
 ): Promise<Followed> {
   // Hosts that are reached through this host may have become reachable only now.
@@ -370,6 +385,7 @@ async function beginFollowing(
     beginChange(deps, propagateHostChange, {
       order: followOrder(facts, cluster),
       consent: consentFor(change, cluster),
+      risks,
       why,
       ...(cluster.clusterId === whole?.clusterId && whole.asPart),
     });

@@ -11,6 +11,7 @@ import { SshError } from '../../../hosts/ssh/basics/ssh-error.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import type { OperationBody, OperationRun } from '../../../state/operations/operations.ts';
 import { singleHostPreflight, runPreflight } from './preflight.ts';
+import type { ChangeCalls } from '../../runner/change-calls.ts';
 
 /** How the fix accesses the host. */
 interface FixDeeds {
@@ -20,10 +21,20 @@ interface FixDeeds {
   readonly execute: () => Promise<unknown>;
 }
 
-export function beginHostFix(deps: HostContext, request: HostFixRequest): Operation {
+export const hostFixCalls: ChangeCalls<HostFixRequest, HostContext> = {
+  async preview(deps, request) {
+    return { title: titleOf(deps, request), runs: request.commands, refusals: [], warnings: [] };
+  },
+  begin: async (deps, { order }) => beginHostFix(deps, order),
+};
+
+const titleOf = ({ hosts }: HostContext, { hostId, check }: HostFixRequest) =>
+  `Fix on ${hosts.get(hostId).name}: ${check}`;
+
+function beginHostFix(deps: HostContext, request: HostFixRequest): Operation {
   const { hostId, check, commands, peerPort = null, clientPort = null } = request;
   const { name: host } = deps.hosts.get(hostId);
-  return deps.operations.begin({ kind: 'hostFix', title: `Fix on ${host}: ${check}` }, (run) => {
+  return deps.operations.begin({ kind: 'hostFix', title: titleOf(deps, request) }, (run) => {
     const { signal } = run;
     const poll = async () => {
       const { hosts } = await runPreflight(deps, { ...singleHostPreflight(hostId), peerPort, clientPort }, signal);

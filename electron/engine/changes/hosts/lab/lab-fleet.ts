@@ -17,7 +17,7 @@ import type { OperationRun } from '../../../state/operations/operations.ts';
 import type { StoredHost } from '../../../state/store/records.ts';
 import { createClusterChange } from '../../clusters/new-cluster.ts';
 import { clusterApplyChange } from '../../clusters/provisioning.ts';
-import { destroyClusterChange } from '../../install/cluster/removal.ts';
+import { destroyClusterChange, LAST_WRITES_LOST } from '../../install/cluster/removal.ts';
 import { type ProvisioningDeps, CLUSTER_WIDE_STEP } from '../../install/cluster/rollout.ts';
 import { forgetOrphanedNodesIn } from '../../members/returned-host.ts';
 import { refuseIfConflicting } from '../../runner/conflicts.ts';
@@ -187,8 +187,8 @@ async function destroyClusters(deps: LabDeps, labHosts: readonly StoredHost[], r
     await run.step({ ...CLUSTER_WIDE_STEP, step: `Destroy ${name}` }, async () => {
       try {
         const outcome = await runChange(deps, destroyClusterChange, {
-          order: { clusterId, acceptLoss: true },
-          confirmName: name,
+          order: { clusterId },
+          risks: [{ kind: 'deletion', subject: name }, LAST_WRITES_LOST],
           run,
         });
         return stepResultOf(outcome);

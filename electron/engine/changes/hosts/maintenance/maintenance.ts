@@ -16,7 +16,6 @@ export type MaintenanceDeps = ChangeRunnerContext & MaintenanceLockDeps & { read
 interface Order {
   readonly hostId: string;
   readonly waitMs: number;
-  readonly why: string | null;
 }
 
 const observe = (deps: ReadOnlyChangeContext<MaintenanceDeps>, { hostId }: Order) => nodesOnHost(deps, hostId);
@@ -45,8 +44,8 @@ export const enterMaintenance: Change<Order & { readonly forMs: number }, HostNo
     }
     const row = { hostId, host, step: 'Enter maintenance' };
     const enter: ChangeStep<ChangeStepContext<MaintenanceDeps, null>> = {
+      id: 'enterMaintenance',
       title: row.step,
-      risk: 'changesHost',
       says: `${host}: take the maintenance lock of its clusters for ${formatDuration(forMs)}, and transfer leadership away from its nodes`,
       rows: [row],
       async run({ deps, run }) {
@@ -76,8 +75,8 @@ export const endMaintenance: Change<Order & { readonly isForced: boolean }, Host
     const row = { hostId, host, step: 'End maintenance' };
     let wasHeld = false;
     const end: ChangeStep<ChangeStepContext<MaintenanceDeps, null>> = {
+      id: 'endMaintenance',
       title: row.step,
-      risk: 'changesHost',
       says: `${host}: release the maintenance lock${isForced ? '' : ' once its nodes have caught up'}`,
       rows: [row],
       run: ({ deps, run }) =>

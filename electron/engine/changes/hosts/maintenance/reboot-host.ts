@@ -11,8 +11,10 @@ import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { waitForStatus, memberOf } from '../../runner/follow.ts';
 import { adoptRemedyFor, type HostNodes, nodesOnHost, describeHostNodes, type UnlistedNode } from './host-nodes.ts';
 import { type MaintenanceLockDeps, MaintenanceLocks } from './maintenance-locks.ts';
-import type { RebootTarget } from './reboot.ts';
+import type { RebootDeps, RebootTarget } from './reboot.ts';
 import { isUnlistedNodeDown, startUnlistedNode } from './unlisted-node.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { localMachineIdentity } from '../../../state/computer/identity.ts';
 
 /**
  * Runs the operator's command. Its output goes to an unlinked temporary file, so that a lost connection does not kill
@@ -218,4 +220,15 @@ export class SshRebootTarget implements RebootTarget {
 /** Ignores a start timeout, because replaying a long log takes time. The later wait for catch-up detects real failures. */
 function unlessSlow(error: unknown): void {
   if (failureOf(error).kind !== 'timeout') throw error;
+}
+
+const REBOOT_POLL_MS = 1000;
+
+/** What a reboot needs besides the context of all changes. */
+export function sshRebootParts(deps: RebootTargetDeps): Pick<RebootDeps, 'hostOf' | 'ownIdentity' | 'pause'> {
+  return {
+    hostOf: (hostId, signal = new AbortController().signal) => new SshRebootTarget(deps, hostId, signal),
+    ownIdentity: localMachineIdentity,
+    pause: (signal) => sleep(REBOOT_POLL_MS, undefined, { signal }),
+  };
 }

@@ -110,8 +110,8 @@ function stepsOn({ hostId, name }: HostFacts, { waitMs }: RebootRequest) {
   return (title: string, action: (on: OnHost) => Promise<string> | Promise<void>): RebootStep => {
     const row = { hostId, host: name, step: title };
     return {
+      id: 'onHost',
       title,
-      risk: 'changesHost',
       says: `${name}: ${title.toLowerCase()}`,
       rows: [row],
       run: ({ deps, run }) =>
@@ -141,8 +141,9 @@ function rebootOf(of: HostFacts, order: RebootRequest, progress: Progress): Rebo
     return text;
   };
   const note = (title: string, isDone: boolean): RebootStep => ({
+    id: 'markRebooted',
     title,
-    risk: 'none',
+    effect: 'none',
     run: () => (progress[of.hostId] = { bootId, isDone }),
   });
   const preparation = [

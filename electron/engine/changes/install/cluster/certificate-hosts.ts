@@ -60,8 +60,9 @@ export function checkClocks(to: FileRecipients, authority: string | null): Clust
     });
   };
   return {
+    id: 'compareClocks',
     title: "Compare the hosts' clocks",
-    risk: 'none',
+    effect: 'none',
     says: "compare the hosts' clocks with this computer's",
     run,
   };

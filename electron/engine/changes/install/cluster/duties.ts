@@ -92,8 +92,8 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
     lock: 'some',
     steps: [
       {
+        id: 'storeSettings',
         title: 'Store the settings',
-        risk: 'changesHost',
         says: 'store the settings on this computer',
         async run(work) {
           const file = await store(work, edit, await storedOrOnHosts(work, nodes));

@@ -12,6 +12,8 @@ import { compareReleases } from '../../../../contract/changes/downgrade.ts';
 import { isUnsupportedRelease, type UpgradeNeed } from '../../../migrations/minimum-release.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { upgradeNeedOf } from '../../../state/store/upgrade-need.ts';
+import { describeUpgradeOutage } from '../../../migrations/minimum-release.ts';
+import type { PlannedRisk } from '../../runner/risks.ts';
 
 /** Advice for a host that does not answer and may never return, if the cluster works without it. */
 export function unreachableHostAdvice(
@@ -69,4 +71,8 @@ export function upgradeNeedOnHosts(
   const running = cluster.lifecycle === 'provisioned' ? [] : hosts.map(({ runningRelease }) => runningRelease);
   const releases = [cluster.releaseVersion, ...hosts.map(({ release }) => release), ...running];
   return upgradeNeedOf(store, cluster, releases.filter(isUnsupportedRelease).toSorted(compareReleases)[0]);
+}
+
+export function upgradeOutageRisk(need: UpgradeNeed): PlannedRisk {
+  return { kind: 'outage', subject: 'upgrade', text: describeUpgradeOutage(need), ifRefused: need };
 }

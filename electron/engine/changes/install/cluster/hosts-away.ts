@@ -17,8 +17,9 @@ import { hasStoppedWriting } from './some-hosts.ts';
  * cluster has lost its quorum, because the change cannot make that worse. `allToBegin`: all, for a new cluster.
  */
 export const checkHostsStep = (needs: 'all' | 'allToBegin' | 'allWhileServing' | 'majority'): RolloutStep => ({
+  id: 'checkHosts',
   title: 'Check the hosts',
-  risk: 'none',
+  effect: 'none',
   async run(rollout) {
     const { deps, cluster, hosts, run } = rollout;
     const away = new Map<HostApplier, unknown>();
@@ -43,8 +44,9 @@ export const checkHostsStep = (needs: 'all' | 'allToBegin' | 'allWhileServing' |
 
 /** Ends the rollout with this failure if hosts did not answer. */
 export const reportUnreachableHosts = (failure: (rollout: Rollout) => FailureError): RolloutStep => ({
+  id: 'reportSkippedHosts',
   title: 'Report the hosts that did not respond',
-  risk: 'none',
+  effect: 'none',
   applies: ({ away }) => away.length > 0,
   run(rollout) {
     throw failure(rollout);

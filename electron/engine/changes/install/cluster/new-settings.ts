@@ -4,18 +4,20 @@ import { DEFAULT_MAX_CONNECTIONS } from '../../../../../cluster-node/shared/cont
 import { formatBytes, formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { isSettingLowered, settingNames, settingTexts } from '../../../../contract/model/settings.ts';
 import { type ClusterStatus, isServing } from '../../../monitoring/status/cluster-status.ts';
-import { type Advice, advice, asLossWarning } from '../../../state/failures/pure/advice.ts';
+import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { awaitHostReports } from '../../runner/follow.ts';
 import type { ClusterContext } from '../host/context.ts';
+import type { Risk } from '../../../../contract/changes/risks.ts';
 
 type Configured = Pick<StoredCluster, 'electionTimeoutMs' | 'settings' | 'lastApplied'>;
 
-export function settingLossWarnings({ settings: now = {}, lastApplied }: Configured): Advice[] {
+export function settingLossWarnings({ settings: now = {}, lastApplied }: Configured): Risk[] {
   return settingNames.flatMap((name) => {
     const [{ label, show, showPlain = show, lossOf }, before] = [settingTexts[name], lastApplied?.settings ?? now];
     const loss = show(now) !== show(before) && lossOf(now, before);
-    return loss ? asLossWarning(`“${label}” changes from ${showPlain(before)} to ${showPlain(now)}: ${loss}.`) : [];
+    const text = `“${label}” changes from ${showPlain(before)} to ${showPlain(now)}: ${loss}.`;
+    return loss ? { kind: 'consequence', subject: name, text } : [];
   });
 }
 

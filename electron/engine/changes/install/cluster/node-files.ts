@@ -111,9 +111,9 @@ interface Delivery {
 /** Writes the files on the hosts, and waits for the nodes to load them. */
 export function deliverFiles({ title, says, to, rows, filesOf, versionIn, judge }: Delivery): ClusterStep {
   return {
+    id: 'deliverFiles',
     title,
     says,
-    risk: 'changesHost',
     async run(work) {
       const versions = new Map<NodeOnHost, NodeFiles['version']>();
       const write = async (one: NodeOnHost): Promise<OperationStepResult> => {

@@ -7,17 +7,13 @@ import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { advice, asNextStep, nextStepOf } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { mapHostsInParallel } from './all-hosts.ts';
-import { upgradeNeedOnHosts } from './examine-hosts.ts';
+import { upgradeNeedOnHosts, upgradeOutageRisk } from './examine-hosts.ts';
 import { checkHostsStep } from './hosts-away.ts';
 import type { Rollout, RolloutStep } from './rollout.ts';
+import { refuseUnacceptedRisks } from '../../runner/risks.ts';
 
-/** null: the upgrade may run. */
-export function upgradeRefusal(need: UpgradeNeed | null | undefined, isAccepted: boolean): FailureError | null {
-  return need && (need.isBlocked || !isAccepted) ? new FailureError(need) : null;
-}
-
-/** `before`: the cluster before the apply. `isAccepted`: the operator has accepted the outage. */
-export function outageUpgradeSteps(before: StoredCluster, isAccepted: boolean) {
+/** `before`: the cluster before the apply. */
+export function outageUpgradeSteps(before: StoredCluster) {
   let need: UpgradeNeed | null = null;
   let hasBegunToStop = false;
   const applies = () => need !== null;
@@ -28,21 +24,22 @@ export function outageUpgradeSteps(before: StoredCluster, isAccepted: boolean) {
       before,
       rollout.hosts.map(({ inspected }) => inspected),
     );
-    const refusal = upgradeRefusal(need, isAccepted);
-    if (refusal !== null) throw refusal;
+    if (need?.isBlocked) throw new FailureError(need);
+    if (need !== null) refuseUnacceptedRisks([upgradeOutageRisk(need)], rollout.accepted);
     if (need === null || rollout.away.length === 0) return;
     [rollout.hosts, rollout.away] = [[...rollout.hosts, ...rollout.away], []];
     await checkHostsStep('all').run(rollout);
   };
   const upload: RolloutStep = {
+    id: 'uploadPrograms',
     title: 'Upload the programs while the nodes run',
-    risk: 'changesHost',
     applies,
     run: ({ hosts }) => mapHostsInParallel(hosts, (one) => one.upload()),
   };
   const stop: RolloutStep = {
+    id: 'stopNodes',
     title: 'Stop all nodes',
-    risk: 'stopsVoter',
+    effect: 'stopsVoter',
     applies,
     run({ hosts }) {
       hasBegunToStop = true;
@@ -51,8 +48,8 @@ export function outageUpgradeSteps(before: StoredCluster, isAccepted: boolean) {
   };
   /** Follows the installation. From then on, an ordinary apply can start the nodes. */
   const storeRelease: RolloutStep = {
+    id: 'storeNewRelease',
     title: 'Store the new release',
-    risk: 'changesHost',
     applies,
     async run({ deps: { store }, cluster: { clusterId, runtimeVersion, releaseVersion }, claim }: Rollout) {
       store.putCluster({ ...store.cluster(clusterId), runtimeVersion, releaseVersion });

@@ -27,14 +27,16 @@ export const WRITE_AND_READ_STEP = { ...CLUSTER_WIDE_STEP, step: 'Write and read
 
 /** Comes first, because changes by another console would look like pending changes. */
 export const readClusterRecordStep: ChangeStep<ClusterStepContext & { isRecorded?: boolean }> = {
+  id: 'readClusterRecord',
   title: "Read the cluster's record",
-  risk: 'none',
+  effect: 'none',
   run: async (work) => (work.isRecorded = await work.claim.poll()),
 };
 
 export const refuseStalePlan = (agreed: StoredPlan): RolloutStep => ({
+  id: 'compareAgreedPlan',
   title: 'Compare with the agreed plan',
-  risk: 'none',
+  effect: 'none',
   run({ hosts }) {
     const now = hosts.map((one) => storedHostPlanOf(one.desired.host, one.inspected));
     if (JSON.stringify(now) === JSON.stringify(agreed.hosts)) return;
@@ -47,8 +49,9 @@ export const refuseStalePlan = (agreed: StoredPlan): RolloutStep => ({
 });
 
 export const skipStoppedNodes: RolloutStep = {
+  id: 'skipStoppedNodes',
   title: 'Leave nodes alone that were stopped on purpose',
-  risk: 'none',
+  effect: 'none',
   async run(rollout) {
     // A restore or recovery starts every node, and so does the apply that completes it.
     if (rollout.cluster.beginnings?.at(-1)?.hasServed === false) return;
@@ -59,27 +62,31 @@ export const skipStoppedNodes: RolloutStep = {
 };
 
 export const countHostChanges: RolloutStep = {
+  id: 'countChanges',
   title: 'Count the changes',
-  risk: 'none',
+  effect: 'none',
   run: (rollout) => (rollout.changes = rollout.hosts.reduce((sum, one) => sum + one.inspected.steps.length, 0)),
 };
 
 /** Comes before the lock, which is the first file that Synod creates on a host. */
 export const captureHostBaselines: RolloutStep = {
+  id: 'captureBaselines',
   title: 'Note the state of the hosts before the first change',
-  risk: 'none',
+  effect: 'none',
   run: ({ deps, hosts }) => captureBaselinesOfHosts(deps, hosts),
 };
 
 export const ensureClusterCa: RolloutStep = {
+  id: 'ensureCa',
   title: 'Create the CA if there is none',
-  risk: 'none',
+  effect: 'none',
   run: ({ deps, cluster }) => deps.keysOf(cluster.clusterId).ensure(),
 };
 
 export const issueCertificates: RolloutStep = {
+  id: 'issueCertificates',
   title: "Issue the nodes' certificates",
-  risk: 'none',
+  effect: 'none',
   run({ deps, cluster, hosts }) {
     const keys = deps.keysOf(cluster.clusterId);
     return mapHostsInParallel(hosts, async (one) => one.planWith({ keys: await keys.ofNode(one.desired.member) }));
@@ -87,8 +94,8 @@ export const issueCertificates: RolloutStep = {
 };
 
 export const installHostFiles: RolloutStep = {
+  id: 'installFiles',
   title: 'Install the files',
-  risk: 'changesHost',
   async run({ deps, cluster, hosts }) {
     await mapHostsInParallel(hosts, (one) => one.put());
     await deps.keysOf(cluster.clusterId).noteInstalled(hosts.map(({ desired }) => desired.member.nodeId));
@@ -96,8 +103,9 @@ export const installHostFiles: RolloutStep = {
 };
 
 export const startNodes: RolloutStep = {
+  id: 'startNodes',
   title: 'Start stopped nodes, and restart one by one those whose files have changed',
-  risk: 'stopsVoter',
+  effect: 'stopsVoter',
   run: (rollout) =>
     startAll(rollout).catch((error: unknown) => {
       const { kind, message } = failureOf(error);
@@ -107,8 +115,9 @@ export const startNodes: RolloutStep = {
 
 /** `done`: ids of the nodes that an interrupted run has restarted, and that work. */
 export const restartNodes = (done: readonly string[]): RolloutStep => ({
+  id: 'restartNodes',
   title: 'Restart the nodes one by one',
-  risk: 'stopsVoter',
+  effect: 'stopsVoter',
   run({ deps, cluster: { clusterId }, hosts, away, consent, run, noteDone }) {
     const nodes = hosts
       .filter(({ desired }) => !done.includes(desired.member.nodeId))
@@ -122,8 +131,9 @@ export const restartNodes = (done: readonly string[]): RolloutStep => ({
  * its certificates does not fail a repair.
  */
 export const awaitCertificateReload: RolloutStep = {
+  id: 'awaitCertificateReload',
   title: 'Wait until the nodes that were not restarted have read their new certificates',
-  risk: 'none',
+  effect: 'none',
   async run(rollout) {
     const { deps, cluster, hosts, run } = rollout;
     const wait = { clusterId: cluster.clusterId, timeoutMs: progressTimeoutsMs.start, signal: run.signal };
@@ -145,14 +155,16 @@ export const awaitCertificateReload: RolloutStep = {
 };
 
 export const verifyHosts: RolloutStep = {
+  id: 'checkHostsAgain',
   title: 'Check the hosts again',
-  risk: 'none',
+  effect: 'none',
   run: ({ hosts }) => mapHostsInParallel(hosts, (one) => one.verify()),
 };
 
 export const awaitQuorum: RolloutStep = {
+  id: 'awaitQuorum',
   title: 'Wait for a quorum',
-  risk: 'none',
+  effect: 'none',
   rows: [QUORUM_STEP],
   applies: shouldServe,
   run: ({ deps, cluster: { clusterId }, run }) =>
@@ -163,15 +175,17 @@ export const awaitQuorum: RolloutStep = {
 };
 
 export const markClusterServing: RolloutStep = {
+  id: 'noteGenerationServes',
   title: 'Note that the generation serves',
-  risk: 'none',
+  effect: 'none',
   run: ({ deps, cluster, away, emptied }) =>
     deps.seeds.planted(cluster.clusterId, { isEverywhere: away.length + emptied.length === 0 }),
 };
 
 export const testWriteStep: RolloutStep = {
+  id: 'testWrite',
   title: 'Write a key and read it from every node',
-  risk: 'touchesData',
+  effect: 'touchesData',
   rows: [WRITE_AND_READ_STEP],
   applies: shouldServe,
   run(rollout) {
@@ -187,8 +201,8 @@ export const testWriteStep: RolloutStep = {
 };
 
 export const recordUnmanagedMembersStep: RolloutStep = {
+  id: 'recordUnmanagedMembers',
   title: 'Record members that an etcd client has added',
-  risk: 'changesHost',
   applies: shouldServe,
   async run(rollout) {
     if (await recordUnmanagedMembers(rollout.deps, rollout.cluster.clusterId, rollout.claim)) rollout.changes++;

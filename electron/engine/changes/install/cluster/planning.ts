@@ -11,7 +11,7 @@ import {
 } from '../../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { serializeDuties } from '../../../../../cluster-node/shared/contract/services/duties.ts';
 import type { ClusterPlan, newClusterRequestSchema } from '../../../../contract/changes/clusters.ts';
-import { describeDowngrade, downgradeTo } from '../../../../contract/changes/downgrade.ts';
+import { downgradeRisks } from '../../../../contract/changes/downgrade.ts';
 import { nodeAddressesOf } from '../../../../contract/model/host-network.ts';
 import type { HostAddress } from '../../../../contract/model/model.ts';
 import {
@@ -64,7 +64,7 @@ import { isSettingsStep } from '../plan/settings-step.ts';
 import { mapHostsInParallel } from './all-hosts.ts';
 import { checkPendingSettings, settingLossWarnings } from './new-settings.ts';
 import { plannedCas, signingRefusals } from './planned-cas.ts';
-import { describeUpgradeOutage } from '../../../migrations/minimum-release.ts';
+import { upgradeOutageRisk } from './examine-hosts.ts';
 
 /** The request with its defaults filled in. */
 export type ParsedNewClusterRequest = z.output<typeof newClusterRequestSchema>;
@@ -148,7 +148,7 @@ export async function signingRefusalsForNodes(
   return signingRefusals(await keysOf(clusterId).issuer(), nodes);
 }
 
-/** Uses the versions of this build, whether they are later or earlier. A change that calls this must set `Plan.downgrade`. */
+/** Uses the versions of this build, whether they are later or earlier. A change that calls this must list `downgradeRisks`. */
 export function withThisBuildVersions(deps: ClusterContext, cluster: StoredCluster): StoredCluster {
   const { runtimeVersion, nodeBundleVersion } = deps.resources;
   return { ...cluster, runtimeVersion, releaseVersion: nodeBundleVersion };
@@ -341,7 +341,7 @@ async function planOnHosts(
   deps.store.putDocument(PLANS, record.hash, record);
   const later = refusalsOf(true);
   const doubts = inOrder.flatMap(({ desired, found }) => objectionsToHost(desired.host.name, found.findings).warnings);
-  const downgrade = downgradeTo(deps.resources.nodeBundleVersion, [
+  const downgrade = downgradeRisks(deps.resources.nodeBundleVersion, [
     stored?.releaseVersion ?? '',
     ...inOrder.map(({ found }) => found.release),
   ]);
@@ -353,13 +353,15 @@ async function planOnHosts(
       inOrder.map(({ found }) => found),
     );
   if (upgrade?.isBlocked) return refusedPlan(judged, [failureAsAdvice(upgrade)]);
+  const ofRelease = [...(upgrade ? [upgradeOutageRisk(upgrade)] : []), ...downgrade];
   return {
     ...judged,
-    ...(downgrade && { downgrade }),
+    title: `${draft ? 'Create' : 'Apply to'} ${judged.name}`,
+    runs: [],
     ...(upgrade && { upgradesFrom: upgrade.release, stopsWrites: true }),
+    risks: [...ofRelease, ...(judged.risks ?? [])],
     warnings: [
-      ...(upgrade ? [describeUpgradeOutage(upgrade)] : []),
-      ...(downgrade ? [describeDowngrade(downgrade)] : []),
+      ...ofRelease.map(adviceText),
       ...judged.warnings,
       ...desiredHosts.slice(0, 1).flatMap(({ cluster }) => describeSettingsConflict(cluster) ?? []),
       ...describeReinstalledHosts(seen),
@@ -394,5 +396,6 @@ export function storedPlanOf(name: string, draft: ClusterDraft | null, hosts: re
 /** The plan without steps, with these refusals added. */
 export function refusedPlan(plan: PreliminaryPlan, more: readonly Advice[]): ClusterPlan {
   const refusals = [...plan.refusals, ...more.map(adviceText)];
-  return { ...plan, refusals, ...remediesOf([plan, ...more]), hash: null, hosts: [], changes: 0 };
+  const none = { runs: [], risks: [], hash: null, hosts: [], changes: 0 };
+  return { title: `Plan for ${plan.name}`, ...plan, refusals, ...remediesOf([plan, ...more]), ...none };
 }

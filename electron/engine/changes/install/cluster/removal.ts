@@ -6,8 +6,7 @@ import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { advice, asNextStep, joinAdvice, nextStepOf } from '../../../state/failures/pure/advice.ts';
 import { dataFoldersOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
 import { forgetKnownClusterRecord } from '../../../state/store/known-records.ts';
-import { planChange } from '../../runner/admission.ts';
-import type { Change, ReadOnlyChangeContext } from '../../runner/change.ts';
+import type { Change } from '../../runner/change.ts';
 import { DATA_REPLACEMENT_SCOPE } from '../../runner/conflicts.ts';
 import { compareWithBaseline, deleteHostBaseline } from '../host/baseline.ts';
 import type { ClusterContext } from '../host/context.ts';
@@ -27,14 +26,24 @@ import {
   CLUSTER_WIDE_STEP,
 } from './rollout.ts';
 import { isUnsupportedRelease } from '../../../migrations/minimum-release.ts';
+import { describeEffectOnBackups } from '../../../monitoring/status/backups-view.ts';
+import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
+import { consentOf } from '../../runner/consent.ts';
+import { isRiskAccepted, type PlannedRisk } from '../../runner/risks.ts';
 
 interface Order {
   readonly clusterId: string;
-  /** Deletes the data even if the archive lacks the last writes. */
-  readonly acceptLoss?: boolean | undefined;
 }
 
+export const LAST_WRITES_LOST: PlannedRisk = {
+  kind: 'loss',
+  subject: 'archive',
+  isPossible: true,
+  text: 'The last writes may be missing from the archive. Unless you accept that, nothing is deleted until Synod has read them back from the backup destination.',
+};
+
 interface Facts {
+  readonly status: ClusterStatus;
   readonly before: StoredCluster;
   /** Includes removed nodes that still have files on their hosts. */
   readonly nodes: readonly NodeOnHost[];
@@ -42,11 +51,22 @@ interface Facts {
 
 export const destroyClusterChange: Change<Order, Facts, ProvisioningDeps> = {
   name: 'destroy',
+  offers: ({ cluster: { clusterId, name } }) => [
+    {
+      request: { kind: 'clusterDestroy', clusterId },
+      title: `Destroy ${name} and its data`,
+      run: 'Destroy',
+      targetId: clusterId,
+      tone: 'danger',
+      alias: 'delete remove drop uninstall',
+    },
+  ],
   observe: (deps, { clusterId }) => ({
     before: deps.store.cluster(clusterId),
+    status: deps.nodes.status(clusterId),
     nodes: deps.store.listNodes(clusterId).map((member) => ({ member, host: deps.hosts.get(member.hostId) })),
   }),
-  plan({ acceptLoss = false }, { before, nodes }) {
+  plan(_, { before, status, nodes }) {
     const hosts = nodes.map(({ host }) => host);
     const { name, clusterId, place, lifecycle } = before;
     const beforeDestroy = lifecycle === 'destroying' ? before.beforeDestroy : lifecycle;
@@ -55,29 +75,33 @@ export const destroyClusterChange: Change<Order, Facts, ProvisioningDeps> = {
     const gone = `${name} was removed from ${count === 1 ? 'its host' : count === 0 ? 'its hosts' : `all ${count} hosts`}.`;
     const proofs: HostComparison[] = [];
     let isBegun = false;
-    const archiving = archiveStep(before, acceptLoss);
+    const archiving = archiveStep(before);
     // Once data is deleted, the last writes are no longer known.
     const archives = beforeDestroy !== undefined && archiveLocationOf(before) !== null;
     return {
       kind: 'clusterDestroy',
       title: `Destroy ${name}`,
       cluster,
-      confirms: { name, refusal: `Destroying ${name} deletes its data, and its name was not typed to confirm that.` },
+      warnings: [...describeEffectOnBackups(status), ...describeUnreachable(status)],
+      risks: [deletionOf(status), ...(archives ? [LAST_WRITES_LOST] : [])],
+      consent: consentOf(status, { outage: true }),
       unfinished: 'judged',
       resume: { order: { kind: 'destroyCluster', cluster: name } },
       touches: DATA_REPLACEMENT_SCOPE,
       lock: 'reachable',
       steps: [
         {
+          id: 'markDestroying',
           title: 'Mark the cluster as being destroyed',
-          risk: 'none',
+          effect: 'none',
           run: ({ deps }) => deps.store.putCluster(cluster),
         },
         ...(archives ? [archiving.step] : []),
         {
+          id: 'removeNodes',
           title: 'Take the nodes off their hosts',
-          risk: 'touchesData',
-          saysOnHosts: nodes.flatMap((node) => describeTakingOff(before, node)),
+          effect: 'touchesData',
+          says: nodes.flatMap((node) => describeTakingOff(before, node)),
           rows: [
             { ...CLUSTER_WIDE_STEP, step: 'Lock' },
             ...hosts.flatMap((host) => stepNamesForHosts([host], ...hostStepTitlesOf('gone', place))),
@@ -87,7 +111,12 @@ export const destroyClusterChange: Change<Order, Facts, ProvisioningDeps> = {
             return takeAllOff(work, proofs);
           },
         },
-        { title: 'Forget the cluster and its keys', risk: 'none', run: ({ deps }) => forgetCluster(deps, clusterId) },
+        {
+          id: 'forgetCluster',
+          title: 'Forget the cluster and its keys',
+          effect: 'none',
+          run: ({ deps }) => forgetCluster(deps, clusterId),
+        },
       ],
       outcome: () =>
         [gone, ...archiving.findings, ...(proofs.length === 0 ? [] : [describeCleanHosts(proofs)])].join(' '),
@@ -99,12 +128,25 @@ export const destroyClusterChange: Change<Order, Facts, ProvisioningDeps> = {
   },
 };
 
-function archiveStep(before: StoredCluster, acceptLoss: boolean) {
+function deletionOf({ cluster: { name }, members }: ClusterStatus): PlannedRisk {
+  const keys = Math.max(0, ...members.map(({ observation }) => observation?.sample?.keys ?? 0));
+  const count = keys > 0 ? ` (${pluralize(keys, 'key')})` : '';
+  return { kind: 'deletion', subject: name, text: `This deletes the nodes of ${name} with all their data${count}.` };
+}
+
+function describeUnreachable({ members, hosts, upgrade }: ClusterStatus): string[] {
+  // A cluster that needs an upgrade has no agents.
+  return members
+    .filter(({ hostId }) => (upgrade ? hosts.get(hostId)?.failure : !hosts.get(hostId)?.agentConnected))
+    .map(({ name }) => `${name} cannot be reached now: its files stay on its host.`);
+}
+
+function archiveStep(before: StoredCluster) {
   const location = archiveLocationOf(before);
   const row = { ...CLUSTER_WIDE_STEP, step: 'Check the archive' };
   const findings: string[] = [];
   let lastWrites: LastWrites | null = null;
-  const skipCheck = () => {
+  const skipCheck = (acceptLoss: boolean) => {
     const doubt = `${before.name} needs an upgrade, so this console cannot check whether ${location} has its last writes.`;
     const nextStep = 'Nothing was deleted. Upgrade the cluster first, or accept that the last writes may be lost.';
     if (!acceptLoss) throw new FailureError({ kind: 'lossNotAccepted', message: doubt, nextStep });
@@ -113,7 +155,8 @@ function archiveStep(before: StoredCluster, acceptLoss: boolean) {
   };
   const check = async (work: ClusterStepContext) => {
     const { deps, cluster } = work;
-    if (isUnsupportedRelease(cluster.releaseVersion)) return skipCheck();
+    const acceptLoss = isRiskAccepted(LAST_WRITES_LOST, work.accepted);
+    if (isUnsupportedRelease(cluster.releaseVersion)) return skipCheck(acceptLoss);
     lastWrites = new LastWrites(work, { isResumed: before.beforeDestroy === 'incomplete' });
     await lastWrites.askNodes();
     if (lastWrites.revision === null && !(await mayHaveNodesOnHosts(work)))
@@ -125,9 +168,9 @@ function archiveStep(before: StoredCluster, acceptLoss: boolean) {
     return { state: 'succeeded', detail: gap ? 'the loss of the last writes was accepted' : 'complete' } as const;
   };
   const step: ClusterStep = {
+    id: 'archiveLastWrites',
     title: 'Archive the last writes',
-    risk: 'changesHost',
-    saysOnHosts: [{ host: 'all hosts', what: `stop the nodes, and check that ${location} has their last writes` }],
+    says: `all hosts: stop the nodes, and check that ${location} has their last writes`,
     rows: [{ ...CLUSTER_WIDE_STEP, step: 'Lock' }, row],
     run: (work) => work.run.step(row, () => check(work)),
   };
@@ -146,11 +189,6 @@ async function mayHaveNodesOnHosts({ deps, cluster, run }: ClusterStepContext): 
   );
 }
 
-export async function previewClusterDestruction(deps: ReadOnlyChangeContext<ProvisioningDeps>, clusterId: string) {
-  const { plan } = await planChange(deps, destroyClusterChange, { order: { clusterId } });
-  return plan.steps.flatMap(({ saysOnHosts = [] }) => saysOnHosts);
-}
-
 function describeTakingOff({ place }: StoredCluster, { member, host }: NodeOnHost) {
   const { configDir, stateDir } = hostPaths(place, '~').node(member.nodeId);
   const chosen = dataFoldersOf(member).map((folder) => nodeFolderOn(folder, member.nodeId));
@@ -160,7 +198,7 @@ function describeTakingOff({ place }: StoredCluster, { member, host }: NodeOnHos
     ...(place === 'system' ? ['remove the timer that checks drive health for the node'] : []),
     `remove the programs (runtime, release) in ${programs} that no other node there uses`,
     'check that the node is completely removed',
-  ].map((what) => ({ host: host.name, what }));
+  ].map((what) => `${host.name}: ${what}`);
 }
 
 /** Removes all that this console keeps of a cluster. */

@@ -8,8 +8,11 @@ import { checkHostsStep, notRestartedError, reportUnreachableHosts } from './hos
 import { type NodeOnHost, observeNodes } from './node-files.ts';
 import { readClusterRecordStep, restartNodes } from './phases.ts';
 import { createRolloutSteps, type ProvisioningDeps, type RolloutStep, stepNamesForHosts } from './rollout.ts';
+import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
+import { consentOf, needsEveryVoter, restartRisks } from '../../runner/consent.ts';
 
 interface Facts {
+  readonly status: ClusterStatus;
   readonly cluster: StoredCluster;
   readonly nodes: readonly NodeOnHost[];
   /** The nodes that an interrupted run has restarted, and that work now. */
@@ -36,15 +39,17 @@ export const rollingRestartChange: Change<{ clusterId: string }, Facts, Provisio
       .map((node) => ({ ...node, needsOnlyStart: !hasNewSettings }));
     const restarted = status.storedChanges?.find(({ kind }) => kind === 'clusterRestart')?.done ?? [];
     const working = nodes.map(({ member }) => member).filter(({ memberSlot }) => status.working.includes(memberSlot));
-    return { cluster, nodes, pending, skipped: working.filter(({ nodeId }) => restarted.includes(nodeId)) };
+    return { cluster, status, nodes, pending, skipped: working.filter(({ nodeId }) => restarted.includes(nodeId)) };
   },
-  plan(_, { cluster, nodes, skipped, pending }) {
+  plan(_, { cluster, status, nodes, skipped, pending }) {
     const left = nodes.filter(({ member }) => !skipped.includes(member));
     const which = left.length === nodes.length ? 'the nodes' : formatList(left.map(({ member }) => member.name));
     const hostsOf = (some: Facts['nodes']) => some.map(({ host }) => host);
     return {
       ...headOf(cluster),
       refusals: pending.length === 0 ? [] : [pendingChanges(cluster, pending)],
+      risks: restartRisks(status),
+      consent: consentOf(status, { outage: needsEveryVoter(status) }),
       resume: { order: { kind: 'restartCluster', cluster: cluster.name }, skipsDone: true },
       steps: createRolloutSteps([
         { ...checkHostsStep('majority'), rows: stepNamesForHosts(hostsOf(nodes), 'Connect', 'Check host') },
@@ -72,8 +77,9 @@ function headOf(cluster: StoredCluster) {
 
 /** A restart must not apply pending changes as a side effect. It does replace a missing supervisor. */
 export const refusePendingChanges: RolloutStep = {
+  id: 'refusePendingChanges',
   title: 'Refuse pending changes',
-  risk: 'none',
+  effect: 'none',
   run({ cluster, hosts }) {
     const pending = hosts
       .filter(({ inspected }) => inspected.steps.some(({ onlySupervises }) => !onlySupervises))

@@ -66,7 +66,7 @@ export function createRolloutSteps(steps: readonly RolloutStep[], target?: Targe
     ...(checkConsent && { checkConsent: () => checkConsent(rollout()) }),
     run: () => run(rollout()),
   });
-  const first: ClusterStep = { title: 'Plan for the hosts', risk: 'none', run: open };
+  const first: ClusterStep = { id: 'planHosts', title: 'Plan for the hosts', effect: 'none', run: open };
   return { steps: [first, ...steps.map(withRollout)], rollout };
 }
 

@@ -10,8 +10,9 @@ import { type Rollout, type RolloutStep } from './rollout.ts';
 
 /** `before`: the cluster before this operation. */
 export const refuseWipedHosts = (before: StoredCluster): RolloutStep => ({
+  id: 'refuseWipedVoters',
   title: 'Refuse to start a voter without its data',
-  risk: 'none',
+  effect: 'none',
   run(rollout) {
     const refusal = wipedHostsRefusal(before, rolloutMembers(rollout));
     if (refusal !== null) throw refusalError(refusalAndWarningFields([refusal], []));
@@ -20,8 +21,9 @@ export const refuseWipedHosts = (before: StoredCluster): RolloutStep => ({
 
 /** Used when a restore or recovery is resumed, because no node can be replaced until the new generation serves. */
 export const skipWipedHosts: RolloutStep = {
+  id: 'skipWipedVoters',
   title: 'Leave out the voters that have lost their data',
-  risk: 'none',
+  effect: 'none',
   run(rollout) {
     const { cluster, hosts, away } = rollout;
     const emptied = wipedMembers(cluster, rolloutMembers(rollout));

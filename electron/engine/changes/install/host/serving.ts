@@ -5,7 +5,6 @@
 import { randomBytes } from 'node:crypto';
 import { VERIFY_KEY_PREFIX } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import { formatDuration, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { certificateRenewalRemedy } from '../../../../contract/model/certificates.ts';
 import type { Remedy } from '../../../../contract/model/remedies.ts';
 import { EtcdCallError } from '../../../hosts/etcd/call-error.ts';
 import { DEFAULT_ETCD_TIMEOUTS, EtcdClient } from '../../../hosts/etcd/client.ts';
@@ -121,7 +120,7 @@ export async function verifyServing(
     key: `${VERIFY_KEY_PREFIX}${randomBytes(6).toString('hex')}`,
     value: randomBytes(12).toString('hex'),
   };
-  const trying = { signal, renew: certificateRenewalRemedy(cluster.name, keys) };
+  const trying = { signal, renew: { kind: 'rotateCertificates', cluster: cluster.name } as const };
   const remove = (client: EtcdClient) => client.deleteRange({ key: Buffer.from(probe.key) });
   let isRemoved = false;
   const each = routes.length === 1 ? 'its node' : 'each node';

@@ -42,7 +42,7 @@ import {
 import { rebootSurvivalFinding, rebootWarnings } from './lifetime-fitness.ts';
 
 /** The part of a plan that needs no inspection of the hosts' files. */
-export type PreliminaryPlan = Omit<ClusterPlan, 'hash' | 'hosts' | 'changes'>;
+export type PreliminaryPlan = Omit<ClusterPlan, 'title' | 'runs' | 'hash' | 'hosts' | 'changes'>;
 
 export const DEFAULT_PEER_PORT = 2380;
 export const DEFAULT_CLIENT_PORT = 2379;

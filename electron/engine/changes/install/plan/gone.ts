@@ -81,7 +81,6 @@ function data({ place, nodeId, clusterId, isClusterStaying, dataFolders }: NodeR
   const inside = [...trees].filter((path) => ![...trees].some((other) => path.startsWith(`${other}/`)));
   return [
     ...inside.map((path): HostResource => ({ phase: 'Remove data', kind: 'noTree', path })),
-    { phase: 'Remove data', kind: 'noTree', path: `${place.nodesDir}/.removing-${nodeId}` },
     ...ofCluster.flatMap((path): HostResource[] => [
       { phase: 'Remove data', kind: 'noFile', path },
       { phase: 'Remove data', kind: 'noFile', path: `${path}.synod-new` },

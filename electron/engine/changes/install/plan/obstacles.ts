@@ -36,7 +36,7 @@ export interface InstallObstacleInput {
 }
 
 /** Names that Synod itself creates as root. */
-const ownNames = /^(runtime|releases|nodes|clusters|locks|n-[a-z0-9]{8}|\.removing-n-[a-z0-9]{8})$/;
+const ownNames = /^(runtime|releases|nodes|clusters|locks|n-[a-z0-9]{8})$/;
 const MAX_NAMED = 5;
 
 /** The first obstacle, or null. */

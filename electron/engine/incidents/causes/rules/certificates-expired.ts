@@ -1,7 +1,6 @@
 /** Certificates of the cluster or of a client had expired. Connections that are already open go on. */
 import { isLinkRefusalByPeer } from '../../../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import { adviceOnDiagnosis } from '../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
-import { certificateRenewalRemedy } from '../../../../contract/model/certificates.ts';
 import type { Period } from '../../../../contract/basics/period.ts';
 import { episodesOf, toPeriod } from '../../../../shared/periods.ts';
 import { advice } from '../../../state/failures/pure/advice.ts';
@@ -63,7 +62,7 @@ function ofCluster(facts: IndexedIncidentFacts): DetectedCause[] {
       // A host whose clock is wrong finds valid certificates out of date.
       symptomOf: hadWrongClock(facts) ? ['peerRefused'] : [],
       evidence: episode.parts.map((part) => journalEvidence(part, part.node, part.text)),
-      advice: advice(step.text, certificateRenewalRemedy(facts.clusterName, facts.keys), ...step.remedies),
+      advice: advice(step.text, { kind: 'rotateCertificates', cluster: facts.clusterName }, ...step.remedies),
     };
   });
 }

@@ -2,7 +2,7 @@
 import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { type ClusterKeysView, certificateRenewalRemedy } from '../../../../contract/model/certificates.ts';
+import { type ClusterKeysView } from '../../../../contract/model/certificates.ts';
 import { type Advice, advice } from '../../failures/pure/advice.ts';
 
 /** The authority that the cluster has after a replacement is abandoned. */
@@ -15,8 +15,8 @@ export interface ClusterTlsKeysState extends ClusterKeysView {
   readonly newestSinceUnixMs?: number;
   /** Omitted if this console has no rotation that it could abandon. */
   readonly ifAbandoned?: AuthorityAfterAbandon;
-  /** The unfinished rotation replaces the CA, and only the same request resumes it. */
-  readonly isAuthorityOrdered?: true;
+  /** The unfinished rotation has passed its pause. */
+  readonly isFinishing?: true;
   /** Paths of certificates on this computer that cannot be read. */
   readonly damaged?: readonly string[];
 }
@@ -74,15 +74,14 @@ export function unfinishedRotationAdvice({ cluster: { name: cluster }, keys, mem
     unfinished.push(
       advice(
         `The last certificate replacement skipped ${formatList(missing.map(({ name }) => name))}. Replace the certificates again once every host responds.${orElse}`,
-        certificateRenewalRemedy(cluster, keys),
+        { kind: 'rotateCertificates', cluster },
         ...silent.map(({ name: node }) => ({ kind: 'removeNode', cluster, node }) as const),
       ),
     );
   if (replacement === null) return unfinished;
   // Clients must keep their files until a majority accepts the new files.
   if (replacement === 'keepsFormer' && !isMajority(members.length - missing.length, members.length)) return unfinished;
-  const again = keys.isAuthorityOrdered ? 'continueAuthority' : 'rotateCertificates';
-  const kind = replacement === 'interrupted' ? again : 'finishAuthority';
+  const kind = replacement === 'interrupted' && !keys.isFinishing ? 'rotateCertificates' : 'finishAuthority';
   const giveUp = keys.ifAbandoned === 'oldAuthority' ? [{ kind: 'abandonChange', cluster } as const] : [];
   return [...unfinished, advice(sentences[replacement], { kind, cluster }, ...giveUp)];
 }
@@ -90,5 +89,5 @@ export function unfinishedRotationAdvice({ cluster: { name: cluster }, keys, mem
 export function describeDamagedKeys({ cluster, keys }: Observed): Advice[] {
   if (!keys?.damaged) return [];
   const text = `Damaged files on this computer: ${formatList(keys.damaged)}. Replace the certificates to create new files.`;
-  return [advice(text, certificateRenewalRemedy(cluster.name, keys))];
+  return [advice(text, { kind: 'rotateCertificates', cluster: cluster.name })];
 }

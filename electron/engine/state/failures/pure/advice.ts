@@ -1,5 +1,6 @@
 /** Texts for the operator that keep their remedies while they are combined into failures, plans and previews. */
 import { asSentence } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import type { Risk } from '../../../../contract/changes/risks.ts';
 import type { Failure } from '../../../../contract/model/model.ts';
 import type { Remedy } from '../../../../contract/model/remedies.ts';
 
@@ -7,8 +8,8 @@ interface WithRemedies {
   readonly remedies?: readonly Remedy[] | undefined;
 }
 
-/** Complete sentences, and the remedies that they recommend. A plain string has none. */
-export type Advice = string | (WithRemedies & { readonly text: string; readonly isLoss?: true });
+/** Complete sentences, and the remedies that they recommend. A plain string has none. A `Risk` is advice too. */
+export type Advice = string | Risk | (WithRemedies & { readonly text: string });
 
 export function advice(text: string, ...remedies: readonly Remedy[]): Advice {
   return { text, remedies };
@@ -25,7 +26,7 @@ export function adviceText(one: Advice): string {
 
 /** The field `remedies` with those of all sources, to be spread into a result. Empty if they have none. */
 export function remediesOf(sources: readonly (Advice | WithRemedies | null | undefined)[]): WithRemedies {
-  const remedies = sources.flatMap((one) => (typeof one === 'string' ? [] : (one?.remedies ?? [])));
+  const remedies = sources.flatMap((one) => (one instanceof Object && 'remedies' in one && one.remedies) || []);
   return remedies.length === 0 ? {} : { remedies };
 }
 
@@ -50,16 +51,16 @@ export function failureAsAdvice(failure: NextStep & Pick<Failure, 'message'>): A
   return joinAdvice([asSentence(failure.message), nextStepOf({ ...failure, nextStep })]);
 }
 
-/** The fields `refusals`, `warnings`, `losses` and `remedies` of a plan or preview. */
+/** The fields `refusals`, `warnings`, `risks` and `remedies` of a plan or preview. */
 export function refusalAndWarningFields(refusals: readonly Advice[], warnings: readonly Advice[]) {
-  const losses = warnings.filter((one) => typeof one !== 'string' && one.isLoss).map(adviceText);
+  const risks = warnings.filter(isRisk);
+  const isShown = (one: Advice) => !isRisk(one) || (one.kind !== 'deletion' && !one.isPossible);
   const texts = {
     refusals: refusals.map(adviceText),
-    warnings: warnings.map(adviceText),
-    ...(losses.length > 0 && { losses }),
+    warnings: warnings.filter(isShown).map(adviceText),
+    ...(risks.length > 0 && { risks }),
   };
   return { ...texts, ...remediesOf([...warnings, ...refusals]) };
 }
 
-/** A warning that the operator must accept. */
-export const asLossWarning = (text: string): Advice => ({ text, isLoss: true });
+export const isRisk = (one: Advice): one is Risk => typeof one !== 'string' && 'kind' in one;
