@@ -10,6 +10,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { runChange } from '../../electron/contract/change-kinds.ts';
 import { nodeExitCodes } from '../../cluster-node/shared/contract/common/exit-codes.ts';
 import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
 import { startSynod } from '../fixtures/cli/synod.ts';
@@ -86,7 +87,7 @@ async function provision({ hosts }: Lab, stateDir: string): Promise<EtcdClient> 
     const hostIds = await Promise.all(hosts.map((host) => addLabHost(client, host, { name: host.name, user: 'ops' })));
     const dataFolders = Object.fromEntries(hostIds.map((hostId) => [hostId, '/srv/data']));
     const wanted = { name: 'bench', hostIds, place: 'system', dataFolders, peerPort: null, clientPort: null } as const;
-    const { clusterId, operationId } = await client.clusters.create(wanted);
+    const { clusterId, operationId } = await runChange(client, { kind: 'clusterCreate', ...wanted });
     await succeeded(client, operationId);
     const { endpoints, tls: files } = await client.clusters.access({ clusterId });
     const read = (path = '') => readFileSync(path, 'utf8');

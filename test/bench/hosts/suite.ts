@@ -6,6 +6,8 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
+import { destroyCluster } from '../../fixtures/engine/changes.ts';
 import {
   buildResources,
   type Client,
@@ -110,25 +112,25 @@ async function measure(bench: { lab: Lab; client: Client; options: Options }): P
       return { name, hostIds, peerPort: port + 1, clientPort: port, place: options.place, dataFolders: {} };
     };
     const create = async (name: string, port: number) => {
-      const { operationId, clusterId } = await client.clusters.create(request(name, port));
+      const { operationId, clusterId } = await runChange(client, { kind: 'clusterCreate', ...request(name, port) });
       showSteps((await succeeded(client, operationId)).steps);
       return clusterId;
     };
     const cold = await timed({ name: 'from nothing to a verified cluster', wanted: 10 }, () => create('cold', 2379));
     await timed({ name: 'a second apply that changes nothing', wanted: 3 }, async () => {
-      const { operationId } = await client.clusters.apply({ name: 'cold', plan: null, why: null });
+      const { operationId } = await runChange(client, { kind: 'clusterApply', cluster: 'cold' });
       const { outcome } = await succeeded(client, operationId);
       if (!outcome?.startsWith('Nothing to do')) throw new Error(`a second apply said: ${outcome}`);
     });
     const warm = await timed({ name: 'another one, where the runtime is there', wanted: 10 }, () =>
       create('warm', 2479),
     );
-    for (const [clusterId, confirmName] of [
+    for (const [clusterId, name] of [
       [warm, 'warm'],
       [cold, 'cold'],
     ] as const)
-      await timed({ name: `${confirmName} destroyed, with proof` }, async () => {
-        const { operationId } = await client.actions.run({ kind: 'clusterDestroy', clusterId, confirmName });
+      await timed({ name: `${name} destroyed, with proof` }, async () => {
+        const { operationId } = await destroyCluster(client, { clusterId, name });
         await succeeded(client, operationId);
       });
   }
@@ -152,7 +154,8 @@ async function measureMany(
     Promise.all(
       logins.clusters.map(async (hostIds, index) => {
         const port = 4001 + 2 * index;
-        const plan = await client.clusters.plan({
+        const plan = await previewChange(client, {
+          kind: 'clusterCreate',
           name: `many-${index}`,
           hostIds: [...hostIds],
           peerPort: port,

@@ -16,6 +16,7 @@ import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { startSynod } from '../../fixtures/cli/synod.ts';
 import { makeStateDir, startEngine, succeeded } from '../../fixtures/engine/engine-under-test.ts';
 import { until } from '../../fixtures/until.ts';
@@ -82,7 +83,8 @@ async function provision({ hosts }: Lab, folder: string, url: string): Promise<s
   const { client, engine } = await startEngine(join(folder, 'state'), await buildLightResources(join(folder, 'dist')));
   try {
     const hostIds = await Promise.all(hosts.map((host) => addLabHost(client, host, { name: host.name, user: 'ops' })));
-    const { clusterId, operationId } = await client.clusters.create({
+    const { clusterId, operationId } = await runChange(client, {
+      kind: 'clusterCreate',
       name: 'bench',
       hostIds,
       place: 'system',
@@ -90,7 +92,8 @@ async function provision({ hosts }: Lab, folder: string, url: string): Promise<s
       clientPort: null,
     });
     await succeeded(client, operationId);
-    const changed = await client.alerts.change({
+    const changed = await runChange(client, {
+      kind: 'alertSettings',
       clusterId,
       changes: [
         { kind: 'add', receiver: { kind: 'webhook', url } },

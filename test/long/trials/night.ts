@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { gunzipSync } from 'node:zlib';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import type { S3Login } from '../../../electron/contract/model/scheduled-backups.ts';
 import { startEngine, succeeded } from '../../fixtures/engine/engine-under-test.ts';
 import { MAIL_LOGIN, startReceivers } from '../../fixtures/alert-receivers.ts';
@@ -44,9 +45,9 @@ export async function benchNight(args: readonly string[]): Promise<void> {
   const client = await testbed.console();
   const mail = { to: ['ops@example.org'], smtp: `smtps://${address}:${mailPorts.implicit}`, ca, ...MAIL_LOGIN };
   const changes = [{ kind: 'add', receiver: { kind: 'mail', ...mail } } as const];
-  await succeeded(client, (await client.alerts.change({ clusterId, changes })).operationId);
-  const backups = { clusterId, recipients, store: { kind: 's3', url, ...login } as const, secretKey, why: null };
-  await succeeded(client, (await client.backups.configure(backups)).operationId);
+  await succeeded(client, (await runChange(client, { kind: 'alertSettings', clusterId, changes })).operationId);
+  const backups = { clusterId, recipients, store: { kind: 's3', url, ...login } as const, secretKey };
+  await succeeded(client, (await runChange(client, { kind: 'backupSettings', ...backups })).operationId);
   await testbed.closeConsole();
 
   await testbed.etcdctl('put', 'colour', 'blue');
@@ -127,7 +128,7 @@ async function siteIsLost({ lab }: Testbed, { place, url, login, identity, since
     const hostIds = [await addLabHost(client, elsewhere.host(1), { name: 'new', user: 'root' })];
     const { path } = await client.backups.open({ from: (await newest())?.path ?? '', login, identity });
     const request = { name: 'bench', hostIds, place: 'system', peerPort: null, clientPort: null, path } as const;
-    const { clusterId, operationId } = await client.backups.restore(request);
+    const { clusterId, operationId } = await runChange(client, { kind: 'clusterRestoreAsNew', ...request });
     await succeeded(client, operationId);
     const { endpoints, tls } = await client.clusters.access({ clusterId });
     assert.ok(tls);

@@ -5,7 +5,9 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
+import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
 import { missing, startPatroni } from '../../fixtures/clients/patroni.ts';
+import { accepting, allOf, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import { succeeded } from '../../fixtures/engine/engine-under-test.ts';
 import { until } from '../../fixtures/until.ts';
 import { documented, skipWithout, WAIT_MS } from './client-site.ts';
@@ -26,7 +28,11 @@ beforeAll(async () => {
   cluster = await createManagedCluster({ watchProgressMs: 5000, autoCompaction: null });
 });
 afterEach(async () => {
-  const { operationId } = await cluster.client.actions.run({ kind: 'clientUnlimit', ...target() });
+  const { operationId } = await runChange(
+    cluster.client,
+    { kind: 'clientUnlimit', ...target() },
+    accepting(INTERRUPTION),
+  );
   await succeeded(cluster.client, operationId);
 });
 afterAll(() => cluster?.close());
@@ -34,9 +40,9 @@ afterAll(() => cluster?.close());
 /** Returns the preview's warnings. */
 async function limitTo(rate: number): Promise<string> {
   const action = { kind: 'clientLimit', ...target(), rate, durationMs: 600_000 } as const;
-  const { warnings, consent } = await cluster.client.actions.preview(action);
-  await succeeded(cluster.client, (await cluster.client.actions.run({ ...action, consent })).operationId);
-  return warnings.join(' ');
+  const preview = await previewChange(cluster.client, action);
+  await succeeded(cluster.client, (await runChange(cluster.client, action, { accepted: allOf(preview) })).operationId);
+  return preview.warnings.join(' ');
 }
 
 async function throughout(check: () => Promise<void>): Promise<void> {

@@ -1,7 +1,9 @@
 /** A cluster of three that an engine has created on lab hosts, for clients that go through an expiry, a restore and a recovery. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import type { SettingsChange } from '../../../electron/contract/model/settings.ts';
+import { accepting, deletionOf, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import {
   buildResources,
   cleanUp,
@@ -42,9 +44,11 @@ export async function createManagedCluster(settings: SettingsChange = {}) {
     const { hosts } = await client.fleet.get();
     // This process serves SSH for two hosts, so that they can lose their power.
     for (const { hostId, name, address } of hosts.filter((host) => MORTAL.includes(host.name)))
-      await client.hosts.change({ hostId, ...(await addresses.answersAt(name, address)) });
+      await runChange(client, { kind: 'hostChange', hostId, ...(await addresses.answersAt(name, address)) });
     const hostIds = hosts.map(({ hostId }) => hostId);
-    return done(client.clusters.create({ name: NAME, hostIds, peerPort: null, clientPort: null, settings }));
+    return done(
+      runChange(client, { kind: 'clusterCreate', name: NAME, hostIds, peerPort: null, clientPort: null, settings }),
+    );
   };
   const created = await create().catch((error: unknown) => close().then(() => Promise.reject(error)));
   const clusterId = created.clusterId ?? '';
@@ -75,8 +79,14 @@ export async function createManagedCluster(settings: SettingsChange = {}) {
     },
     /** It stays down until `heal`. */
     killLeader: async () =>
-      done(client.actions.run({ kind: 'kill', clusterId, nodeIds: [(await leader()).nodeId], ttlMs: 300_000 })),
-    heal: () => done(client.actions.run({ kind: 'healAll', clusterId })),
+      done(
+        runChange(
+          client,
+          { kind: 'kill', clusterId, nodeIds: [(await leader()).nodeId], ttlMs: 300_000 },
+          accepting(INTERRUPTION),
+        ),
+      ),
+    heal: () => done(runChange(client, { kind: 'healAll', clusterId }, accepting(INTERRUPTION))),
     /** The nodes' certificates expire, and all connections end, as they would one by one. */
     async expire(): Promise<void> {
       const running = await until('all nodes', async () => {
@@ -87,10 +97,16 @@ export async function createManagedCluster(settings: SettingsChange = {}) {
       await expireCertificates({ stateDir, cluster: { clusterId, nodes: running }, homes }, 'nodes');
       for (const { sample } of running) if (sample !== null) process.kill(sample.pid, 'SIGKILL');
     },
-    renew: () => done(client.clusters.rotateCertificates({ clusterId, authority: false, hold: false, why: null })),
+    renew: () => done(runChange(client, { kind: 'certificatesRotate', clusterId, authority: false })),
     backUp: () => done(client.backups.take({ clusterId, path, force: true, why: null })),
     restore: () =>
-      done(client.restores.run({ clusterId, source: { kind: 'backup', path }, confirmName: NAME, why: null })),
+      done(
+        runChange(
+          client,
+          { kind: 'clusterRestore', clusterId, source: { kind: 'backup', path } },
+          accepting(deletionOf(NAME)),
+        ),
+      ),
     async loseMajorityAndRecover(): Promise<void> {
       for (const host of MORTAL) await addresses.cutPower(host);
       // The last samples of the dead nodes still name a leader, and a recovery is refused while any node does.

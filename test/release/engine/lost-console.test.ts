@@ -1,10 +1,12 @@
 /** A cluster of the previous release: its certificates expire, and then its only console is lost. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type ChangeRun, runChange } from '../../../electron/contract/change-kinds.ts';
 import type { CertificateRotationRequest } from '../../../electron/contract/model/certificates.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { releasedBundle, hasReleased, PREVIOUS_RELEASE } from '../../fixtures/released-bundle.ts';
 import { until } from '../../fixtures/until.ts';
+import { accepting, deletionOf } from '../../fixtures/engine/changes.ts';
 import { admitted, type ClientFiles, copyClientFiles, swapped } from '../../fixtures/engine/client-files.ts';
 import {
   buildResources,
@@ -34,7 +36,7 @@ describe.runIf(canRun)('a cluster of the previous release', { timeout: 240_000 }
     current = await consoles.start({ ...resources, nodeBundlePath, nodeBundleVersion: '0.7.0' }, ['a1', 'a2', 'a3']);
     const hostIds = current.hosts.map(({ hostId }) => hostId);
     const ports = { peerPort: 17_740, clientPort: 17_739 };
-    const created = await current.client.clusters.create({ name: 'orders', hostIds, ...ports });
+    const created = await runChange(current.client, { kind: 'clusterCreate', name: 'orders', hostIds, ...ports });
     await succeeded(current.client, created.operationId);
     clusterId = created.clusterId;
     current = await consoles.again(current, resources);
@@ -44,9 +46,9 @@ describe.runIf(canRun)('a cluster of the previous release', { timeout: 240_000 }
   afterAll(() => consoles.down());
 
   const view = async () => (await current.client.fleet.get()).clusters[0];
-  const rotate = async (order: Partial<CertificateRotationRequest>) => {
-    const whole = { clusterId, authority: false, hold: false, why: null, ...order };
-    return ended(current.client, (await current.client.clusters.rotateCertificates(whole)).operationId);
+  const rotate = async (order: Partial<CertificateRotationRequest>, given: Omit<ChangeRun, 'request'> = {}) => {
+    const request = { kind: 'certificatesRotate', clusterId, authority: false, ...order } as const;
+    return ended(current.client, (await runChange(current.client, request, given)).operationId);
   };
   /** The next console knows one host when it adopts, so it cannot read the others' certificates then. */
   const loseConsole = async () => {
@@ -90,16 +92,20 @@ describe.runIf(canRun)('a cluster of the previous release', { timeout: 240_000 }
 
   it('gets a new authority on a typed confirmation, while its clients keep their files', async () => {
     expect(printed((await rotate({})).failure)).toContain('rotate-certificates orders --authority');
-    expect((await rotate({ authority: true, confirmName: 'order' })).failure?.kind).toBe('notConfirmed');
+    expect((await rotate({ authority: true }, accepting(deletionOf('order')))).failure?.kind).toBe('notConfirmed');
     expect((await view())?.keys?.authorityKey).toBe('missing');
-    const taken = await rotate({ authority: true, confirmName: 'orders', why: 'stolen' });
+    const taken = await rotate({ authority: true }, { ...accepting(deletionOf('orders')), why: 'stolen' });
     expect(taken).toMatchObject({ state: 'succeeded' });
     expect(printed(taken)).toContain('--finish');
     expect(await current.client.audit.list({ limit: 1 })).toMatchObject([
       { title: 'Replace the CA of orders without its key', why: 'stolen' },
     ]);
     expect([await admitted(old), await admitted(await copyClientFiles(current.client, clusterId))]).toEqual([ALL, ALL]);
-    const { operationId } = await current.client.clusters.apply({ name: 'orders', plan: null, why: 'an upgrade' });
+    const { operationId } = await runChange(
+      current.client,
+      { kind: 'clusterApply', cluster: 'orders' },
+      { why: 'an upgrade' },
+    );
     await succeeded(current.client, operationId);
     // The same command again, as after an interruption, must not end the old clients.
     expect(await rotate({ authority: true })).toMatchObject({ state: 'succeeded' });

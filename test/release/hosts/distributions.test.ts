@@ -1,6 +1,8 @@
 /** Settings and programs that other distributions have by default, on a real host. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
+import { destroyCluster } from '../../fixtures/engine/changes.ts';
 import {
   cleanUp,
   type EngineUnderTest,
@@ -52,10 +54,10 @@ describe.skipIf(obstacle !== null)(`a host (skipped: ${obstacle})`, { timeout: 3
   /** Returns the function that destroys the cluster. */
   async function create(place: 'home' | 'system', peerPort?: number) {
     const { client } = under;
-    const { operationId, clusterId } = await client.clusters.create(request(place, peerPort));
+    const { operationId, clusterId } = await runChange(client, { kind: 'clusterCreate', ...request(place, peerPort) });
     await succeeded(client, operationId);
-    const destroy = { kind: 'clusterDestroy', clusterId, confirmName: place } as const;
-    return async () => void (await succeeded(client, (await client.actions.run(destroy)).operationId));
+    return async () =>
+      void (await succeeded(client, (await destroyCluster(client, { clusterId, name: place })).operationId));
   }
 
   const group = async () => (await host.tryRoot('getent group synod')).stdout;
@@ -74,7 +76,7 @@ describe.skipIf(obstacle !== null)(`a host (skipped: ${obstacle})`, { timeout: 3
     await setUserGroups('yes');
     await host.root('groupadd --gid 777 --users plain synod');
     onTestFinished(async () => void (await host.tryRoot('groupdel synod')));
-    const { refusals } = await under.client.clusters.plan(request('system'));
+    const { refusals } = await previewChange(under.client, { kind: 'clusterCreate', ...request('system') });
     expect(refusals).toEqual([expect.stringContaining("its members (plain) could read the node's keys")]);
     await host.root('gpasswd --delete plain synod');
     const destroy = await create('system');

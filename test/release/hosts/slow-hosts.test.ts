@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { progressTimeoutsMs } from '../../../electron/engine/state/failures/limits.ts';
 import { type EngineUnderTest, makeStateDir, startEngine, succeeded } from '../../fixtures/engine/engine-under-test.ts';
 import { slowTimeouts } from '../../fixtures/light.ts';
@@ -28,7 +29,12 @@ describe.skipIf(obstacle !== null)(`slow hosts (skipped: ${obstacle})`, { timeou
     const { client } = under;
     hostIds = await Promise.all(lab.hosts.map((host) => addLabHost(client, host, { name: host.name, user: 'ops' })));
     const ports = { peerPort: 2380, clientPort: 2379 };
-    const created = await client.clusters.create({ name: 'slow', hostIds: hostIds.slice(0, 1), ...ports });
+    const created = await runChange(client, {
+      kind: 'clusterCreate',
+      name: 'slow',
+      hostIds: hostIds.slice(0, 1),
+      ...ports,
+    });
     clusterId = created.clusterId;
     await succeeded(client, created.operationId);
     const value = randomBytes(VALUE_BYTES).toString('base64');
@@ -64,12 +70,7 @@ describe.skipIf(obstacle !== null)(`slow hosts (skipped: ${obstacle})`, { timeou
     await lab.host(2).limitRate(1500);
     const places = { peerPort: null, clientPort: null, dataFolder: null };
     const change = { kind: 'add', clusterId, hostId: hostIds[1] ?? '', ...places } as const;
-    const { operationId } = await client.clusters.changeMembers({
-      change,
-      confirmName: null,
-      acceptOutage: false,
-      why: null,
-    });
+    const { operationId } = await runChange(client, { kind: 'membersChange', change });
     const shown: string[] = [];
     for await (const one of await client.operations.watch({ operationId })) shown.push(JSON.stringify(one));
     await succeeded(client, operationId);

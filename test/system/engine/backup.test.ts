@@ -6,11 +6,13 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
 import { DemoWriter } from '../../../electron/cli/demo/writer.ts';
+import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
 import type { BackupContent } from '../../../electron/contract/changes/backup.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { ETCDCTL, hasEtcdctl } from '../../fixtures/etcd/real-etcd.ts';
 import { slowTimeouts } from '../../fixtures/light.ts';
+import { accepting, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import {
   buildResources,
   cleanUp,
@@ -61,7 +63,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
   };
   const take = (force = false) => under.client.backups.take({ clusterId, path: file, force, why: 'a test' });
   const restore = (path: string, name: string) =>
-    under.client.backups.restore({ path, name, hostIds, peerPort: null, clientPort: null });
+    runChange(under.client, { kind: 'clusterRestoreAsNew', path, name, hostIds, peerPort: null, clientPort: null });
   /** All pairs as they were at a revision, with create and mod revision, version and lease. */
   const pairsAt = async (client: EtcdClient, revision: number) =>
     (await client.range({ ...everything, revision: BigInt(revision) })).kvs.map((pair) => ({
@@ -155,7 +157,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
     const put = await restored[0]?.put('a/new', 'x');
     expect(Number(put?.header?.revision)).toBeGreaterThan(manifest.revision);
     expect(put?.header?.clusterId).not.toBe((await from.put('a/other', 'y')).header?.clusterId);
-    expect(await under.client.clusters.plan({ clusterId: started.clusterId })).toMatchObject({
+    expect(await previewChange(under.client, { kind: 'clusterApply', cluster: started.clusterId })).toMatchObject({
       changes: 0,
       warnings: [],
     });
@@ -165,7 +167,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
         expect(readdirSync(join(home, '.synod/nodes', node))).not.toContain('seed.snapshot');
     const again = await ended(
       under.client,
-      (await under.client.clusters.restart({ clusterId: started.clusterId, why: null })).operationId,
+      (await runChange(under.client, { kind: 'clusterRestart', clusterId: started.clusterId })).operationId,
     );
     expect(again.state).toBe('succeeded');
     expect(await pairsAt(restored[1] as EtcdClient, manifest.revision)).toEqual(wanted);
@@ -177,7 +179,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
     const access = [`--endpoints=${endpoints[0]}`, `--cacert=${tls?.ca}`, `--cert=${tls?.cert}`, `--key=${tls?.key}`];
     await promisify(execFile)(ETCDCTL, [...access, 'snapshot', 'save', path]);
     const place = { name: 'raised', hostIds: hostIds.slice(0, 1), peerPort: null, clientPort: null };
-    const started = await under.client.backups.restore({ ...place, path, revisionBump: 5e9 });
+    const started = await runChange(under.client, { kind: 'clusterRestoreAsNew', ...place, path, revisionBump: 5e9 });
     expect(started.manifest).toMatchObject({ format: 'etcd' });
     await succeeded(under.client, started.operationId);
     const { revision } = started.manifest;
@@ -186,23 +188,25 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
       expect(await pairsAt(to, revision + 5e9)).toEqual(await pairsAt(from as EtcdClient, revision));
       await expect(pairsAt(to, revision)).rejects.toThrow('compacted');
     }
-    expect(await under.client.clusters.plan({ clusterId: started.clusterId })).toMatchObject({ changes: 0 });
+    expect(await previewChange(under.client, { kind: 'clusterApply', cluster: started.clusterId })).toMatchObject({
+      changes: 0,
+    });
   });
 
-  it('saves what one node knows where the others are gone for good, as it advises', async () => {
+  it('saves the data of the last node with the advised option when the other nodes are gone', async () => {
     const nodes = (await under.client.fleet.get()).clusters.find((one) => one.clusterId === clusterId)?.nodes ?? [];
     const [left, ...gone] = nodes;
     for (const { nodeId } of gone)
       await succeeded(
         under.client,
-        (await under.client.actions.run({ kind: 'nodeStop', clusterId, nodeId })).operationId,
+        (await runChange(under.client, { kind: 'nodeStop', clusterId, nodeId }, accepting(INTERRUPTION))).operationId,
       );
     const advice = `--as-known-by ${left?.name}`;
     const { failure } = await ended(under.client, (await take(true)).operationId);
     expect(failure).toMatchObject({ kind: 'backupFailed' });
     expect(printed(failure)).toContain(advice);
     const removing = { kind: 'remove', clusterId, nodeId: gone[0]?.nodeId ?? '' } as const;
-    expect(printed(await under.client.clusters.previewMembers(removing))).toContain(advice);
+    expect(printed(await previewChange(under.client, { kind: 'membersChange', change: removing }))).toContain(advice);
     const rescued = join(stateDir, 'rescued.backup');
     const order = { clusterId, path: rescued, force: false, asKnownBy: left?.nodeId ?? '', why: null };
     const { outcome } = await succeeded(under.client, (await under.client.backups.take(order)).operationId);

@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { probeOutagesOf } from '../../../electron/engine/monitoring/health/broken-paths.ts';
@@ -12,6 +13,7 @@ import {
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { FleetStore } from '../../../electron/engine/state/store/store.ts';
 import { AnyClient, base64, enableAuth } from '../../fixtures/etcd/any-call.ts';
+import { accepting, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import { buildResources, snapshotWhere, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
 import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
 
@@ -50,7 +52,7 @@ describe.skipIf(process.platform !== 'linux')('whether clients are served', { ti
     await consoles.up(resources, 3);
     at = await consoles.start(resources, ['d-1', 'd-2', 'd-3']);
     const hostIds = at.hosts.map(({ hostId }) => hostId);
-    const created = await at.client.clusters.create({ name: 'orders', hostIds, ...ports });
+    const created = await runChange(at.client, { kind: 'clusterCreate', name: 'orders', hostIds, ...ports });
     clusterId = created.clusterId;
     const levels = new Set<string>();
     await viewWhere(({ health, lifecycle }) => levels.add(health.level).has('bad') || lifecycle === 'provisioned');
@@ -83,7 +85,7 @@ describe.skipIf(process.platform !== 'linux')('whether clients are served', { ti
     // Neither this node nor the next console has seen the path work in its own life.
     const action = { kind: 'nodeKill', clusterId, nodeId: first?.nodeId ?? '' } as const;
     await viewWhere((view) => Boolean(pathsThatAre('untrusted')(view)));
-    await succeeded(at.client, (await at.client.actions.run(action)).operationId);
+    await succeeded(at.client, (await runChange(at.client, action, accepting(INTERRUPTION))).operationId);
     at = await consoles.again(at, resources);
 
     const broken = await viewWhere((view) => pathsThatAre('untrusted')(view) === 3);

@@ -6,8 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Random } from '../../../cluster-node/shared/basics/random.ts';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { crashSeed } from '../../fixtures/crash/patience.ts';
+import { accepting, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import { type Client, snapshotWhere, succeeded } from '../../fixtures/engine/engine-under-test.ts';
 import { DrilledCluster, drillOf } from './drilled-cluster.ts';
 
@@ -18,12 +20,13 @@ afterAll(() => cluster.close(), 60_000);
 /** Each returns when its work has begun. The engine closes during that work. */
 const jobs: readonly ((client: Client, view: ClusterView) => Promise<unknown>)[] = [
   () => cluster.start(drillOf(['isolate: leader, for: 2 s', 'wait: 1 min'])),
-  async ({ actions }, { clusterId, nodes }) =>
-    actions.run({ kind: 'nodeKill', clusterId, nodeId: nodes[0]?.nodeId ?? '' }),
+  async (client, { clusterId, nodes }) =>
+    runChange(client, { kind: 'nodeKill', clusterId, nodeId: nodes[0]?.nodeId ?? '' }, accepting(INTERRUPTION)),
   async (client, { clusterId, nodes }) => {
-    const paused = await client.actions.run({ kind: 'pause', clusterId, nodeId: nodes[1]?.nodeId ?? '', ttlMs: 2000 });
+    const pause = { kind: 'pause', clusterId, nodeId: nodes[1]?.nodeId ?? '', ttlMs: 2000 } as const;
+    const paused = await runChange(client, pause, accepting(INTERRUPTION));
     await succeeded(client, paused.operationId);
-    return client.actions.run({ kind: 'healAll', clusterId });
+    return runChange(client, { kind: 'healAll', clusterId }, accepting(INTERRUPTION));
   },
 ];
 

@@ -2,12 +2,12 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import {
-  type ApplyClusterFileRequest,
-  isClusterFilePlanEmpty,
-} from '../../../electron/contract/changes/cluster-files.ts';
+import { type ChangeRequestOf, previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
+import { isClusterFilePlanEmpty } from '../../../electron/contract/changes/cluster-files.ts';
+import type { Accepted } from '../../../electron/contract/changes/risks.ts';
 import { AS_AUTHORITY, Company } from '../../fixtures/company-ca.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
+import { deletionOf, OUTAGE } from '../../fixtures/engine/changes.ts';
 import { buildResources, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
 import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
 
@@ -23,18 +23,25 @@ afterAll(() => consoles.down(), 60_000);
 
 const given = (file: object) => ({ text: JSON.stringify(file), source: 'orders.yaml' });
 const failure = (kind: string) => ({ data: { kind } });
+const preview = (input: ReturnType<typeof given>) => previewChange(client, { kind: 'clusterFileApply', ...input });
 
-async function orderFor(file: object): Promise<ApplyClusterFileRequest> {
-  const { hash, refusals } = await client.clusterFiles.plan(given(file));
+async function orderFor(file: object): Promise<ChangeRequestOf<'clusterFileApply'>> {
+  const { hash, refusals } = await preview(given(file));
   expect(refusals).toEqual([]);
-  return { ...given(file), plan: hash ?? '', confirmNames: [], acceptOutage: true, why: null };
+  return { kind: 'clusterFileApply', ...given(file), plan: hash ?? '' };
 }
 
-async function apply(order: ApplyClusterFileRequest): Promise<void> {
-  await succeeded(client, (await client.clusterFiles.apply(order)).operationId);
+async function apply(
+  order: ChangeRequestOf<'clusterFileApply'>,
+  risks: Accepted['risks'] = [],
+  why?: string,
+): Promise<void> {
+  await succeeded(client, (await runChange(client, order, { accepted: { risks }, why })).operationId);
 }
 
-it('creates, writes and changes a cluster', { timeout: 240_000 }, async () => {
+it('a cluster file creates a cluster, and changes it only when its risks are accepted', {
+  timeout: 240_000,
+}, async () => {
   const [peerPort, clientPort] = await freePorts(2);
   const [db1, db2] = ['db1', 'db2'].map((name, at) => {
     const { address, port, user } = consoles.addressOf(at, name);
@@ -56,7 +63,7 @@ it('creates, writes and changes a cluster', { timeout: 240_000 }, async () => {
   };
 
   const wrongKey = { ...first, hosts: [{ ...db1, fingerprint: `SHA256:${'A'.repeat(43)}` }] };
-  expect(await client.clusterFiles.plan(given(wrongKey))).toMatchObject({ newHosts: [{ name: 'db1' }] });
+  expect(await preview(given(wrongKey))).toMatchObject({ newHosts: [{ name: 'db1' }] });
   await expect(client.clusterFiles.addHosts(given(wrongKey))).rejects.toMatchObject(failure('hostKeyMismatch'));
   expect((await client.fleet.get()).hosts).toEqual([]);
   const { waiting } = await client.clusterFiles.addHosts(given({ ...first, hosts: [db1, db2] }));
@@ -71,10 +78,8 @@ it('creates, writes and changes a cluster', { timeout: 240_000 }, async () => {
   const { clusterId = '' } = (await client.fleet.get()).clusters[0] ?? {};
   const { text } = await client.clusterFiles.write({ clusterId });
   expect(parse(text)).toMatchObject({ ...first, hosts: [one], settings: { heartbeat: '60ms' } });
-  expect(isClusterFilePlanEmpty(await client.clusterFiles.plan({ text, source: 'written' }))).toBe(true);
-  const { refusals } = await client.clusterFiles.plan(
-    given({ ...wrongKey, ca: undefined, place: 'system', 'peer-port': 1234 }),
-  );
+  expect(isClusterFilePlanEmpty(await preview({ text, source: 'written' }))).toBe(true);
+  const { refusals } = await preview(given({ ...wrongKey, ca: undefined, place: 'system', 'peer-port': 1234 }));
   expect(refusals.join()).toMatch(
     /does not have the key.*"place" cannot change.*"peer-port" cannot change.*"ca" cannot change/,
   );
@@ -85,7 +90,7 @@ it('creates, writes and changes a cluster', { timeout: 240_000 }, async () => {
   const refusalsUnder = async (ca: string, root: string) => {
     const chain = [`${ca}.pem`, `${ca}.key`, `${root}.pem`].map((file) => company.text(file));
     await client.cas.add({ name: ca, files: chain, passphrase: null });
-    return (await client.clusterFiles.plan(given({ ...first, ca, hosts: [one] }))).refusals.join();
+    return (await preview(given({ ...first, ca, hosts: [one] }))).refusals.join();
   };
   expect(await refusalsUnder('foreign', 'namesake')).toContain('another root');
   expect(await refusalsUnder('narrow', 'root')).toContain(`is not allowed to sign for ${db1?.address}`);
@@ -98,11 +103,15 @@ it('creates, writes and changes a cluster', { timeout: 240_000 }, async () => {
     settings: { quota: '64MiB' },
   };
   const order = await orderFor(second);
-  await expect(apply(order)).rejects.toMatchObject(failure('notConfirmed'));
-  const agreed = { ...order, confirmNames: ['node-1'] };
-  await expect(apply({ ...agreed, acceptOutage: false })).rejects.toMatchObject(failure('notAgreed'));
-  await expect(apply({ ...agreed, plan: 'abcd' })).rejects.toMatchObject(failure('stalePlan'));
-  await apply({ ...agreed, why: 'the second file' });
+  const { risks = [] } = await preview(given(second));
+  expect(risks).toEqual(
+    expect.arrayContaining([deletionOf('node-1'), OUTAGE].map((risk) => expect.objectContaining(risk))),
+  );
+  const without = (refused: string) => risks.filter(({ kind }) => kind !== refused);
+  await expect(apply(order, without('deletion'))).rejects.toMatchObject(failure('notConfirmed'));
+  await expect(apply(order, without('outage'))).rejects.toMatchObject(failure('notAgreed'));
+  await expect(apply({ ...order, plan: 'abcd' }, risks)).rejects.toMatchObject(failure('stalePlan'));
+  await apply(order, risks, 'the second file');
 
   const entries = await client.audit.list({ limit: 50, search: 'the second file' });
   const releasing = entries.filter(({ commands }) =>
@@ -112,7 +121,7 @@ it('creates, writes and changes a cluster', { timeout: 240_000 }, async () => {
   expect(releasing.map(({ title }) => title)).toEqual(['Apply the cluster file for orders']);
   expect(consoles.namesAt('locks').flat()).toEqual([]);
 
-  expect(isClusterFilePlanEmpty(await client.clusterFiles.plan(given(second)))).toBe(true);
+  expect(isClusterFilePlanEmpty(await preview(given(second)))).toBe(true);
   expect(parse((await client.clusterFiles.write({ clusterId })).text).hosts).toEqual([
     { ...two, labels: { site: 'a' } },
   ]);

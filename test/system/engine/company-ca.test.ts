@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import tls from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { CONSOLE_USER } from '../../../cluster-node/shared/contract/clients/console-user.ts';
+import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
 import type { TrustChange } from '../../../electron/contract/changes/cas.ts';
 import type { NodeView } from '../../../electron/contract/model/model.ts';
 import { AS_CLIENT, Company } from '../../fixtures/company-ca.ts';
@@ -36,7 +37,8 @@ describe.runIf(process.platform === 'linux')("a cluster under a company's CA", {
     const files = ['root.pem', 'issuing.key', 'issuing.pem'].map((name) => company.text(name));
     await client.cas.add({ name: 'corp', files, passphrase: null });
     const [peerPort = 0, clientPort = 0] = await freePorts(2);
-    const created = await client.clusters.create({
+    const created = await runChange(client, {
+      kind: 'clusterCreate',
       name: 'orders',
       hostIds: hosts.map(({ hostId }) => hostId),
       peerPort,
@@ -74,7 +76,10 @@ describe.runIf(process.platform === 'linux')("a cluster under a company's CA", {
   const etcdctl = (...args: string[]) =>
     new Promise<string>((resolve) => execFile('etcdctl', args, (_, out, error) => resolve(`${out}${error}`.trim())));
   const change = async (wanted: TrustChange) =>
-    succeeded(under.client, (await under.client.cas.change({ clusterId, change: wanted, why: null })).operationId);
+    succeeded(
+      under.client,
+      (await runChange(under.client, { kind: 'trustChange', clusterId, change: wanted })).operationId,
+    );
 
   it('serves the clients of its further authority, and none of a sibling or of the shared intermediate', async () => {
     expect(await etcdctl(...as('ann'), 'put', 'a', '1')).toBe('OK');
@@ -83,7 +88,10 @@ describe.runIf(process.platform === 'linux')("a cluster under a company's CA", {
       company.make('eve', { by, extensions: AS_CLIENT });
       expect(await admitted(filesOf('eve', by))).toEqual(NEITHER);
     }
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
+    expect(await previewChange(under.client, { kind: 'clusterApply', cluster: clusterId })).toMatchObject({
+      changes: 0,
+      refusals: [],
+    });
   });
 
   it("takes nothing that the company's authorities sign for the console or for a peer", async () => {

@@ -2,13 +2,15 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { openEngineSocket } from '../../../electron/serve/socket-server.ts';
 import { isBuilt, startSynod } from '../../fixtures/cli/synod.ts';
 import { hasChromium, launchBrowser } from '../../fixtures/e2e/browser.ts';
 import { ConsoleInBrowser } from '../../fixtures/e2e/consoles-in-browser.ts';
 import { until } from '../../fixtures/until.ts';
 import { DrilledCluster, drillOf } from './drilled-cluster.ts';
-import { ended } from '../../fixtures/engine/engine-under-test.ts';
+import { accepting, INTERRUPTION } from '../../fixtures/engine/changes.ts';
+import { type Client, ended } from '../../fixtures/engine/engine-under-test.ts';
 
 describe('a drill', { timeout: 240_000 }, () => {
   const cluster = new DrilledCluster();
@@ -17,6 +19,9 @@ describe('a drill', { timeout: 240_000 }, () => {
 
   const LONG = drillOf(['isolate: leader, for: 5 min', 'wait: 4 min']);
   const faultHolds = () => until('the fault', async () => (await cluster.heldFaults()).includes('active'), 60_000);
+
+  const healAll = async (by: Client) =>
+    runChange(by, { kind: 'healAll', clusterId: (await cluster.view()).clusterId }, accepting(INTERRUPTION));
 
   /** Asks again while it is refused for another reason, such as an election. */
   async function isRefused(drill: string, reason: string): Promise<void> {
@@ -75,7 +80,7 @@ describe('a drill', { timeout: 240_000 }, () => {
   it('is aborted if an operator heals its fault', async () => {
     const operationId = await cluster.start(LONG);
     await faultHolds();
-    const heal = await cluster.client.actions.run({ kind: 'healAll', clusterId: (await cluster.view()).clusterId });
+    const heal = await healAll(cluster.client);
     await ended(cluster.client, heal.operationId);
     const { outcome } = await ended(cluster.client, operationId);
     expect(outcome).toMatch(/^Aborted: an operator ran "Heal everything" during the drill\./);
@@ -125,7 +130,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     const strict = drillOf(['until: writes'], 'expect: {write gap: 1 ms}');
     const running = command([strict, LONG, strict], '--yes', '--junit', file('out/drills.xml'));
     await faultHolds();
-    const heal = await other.client.actions.run({ kind: 'healAll', clusterId: (await cluster.view()).clusterId });
+    const heal = await healAll(other.client);
     await ended(other.client, heal.operationId);
     const drills = [
       { verdict: 'fail' },
@@ -175,10 +180,9 @@ describe('a drill', { timeout: 240_000 }, () => {
     await isRefused(drill, 'runs commands');
     const { summary } = await cluster.run(drill, { allowCommands: true });
     expect(summary).toMatch(/^Aborted: the undo of "true" on .* may still be in effect.*exit code 1: cat/);
-    const { clusterId, diagnoses } = await cluster.view();
+    const { diagnoses } = await cluster.view();
     expect(JSON.stringify(diagnoses)).toContain('The undo failed');
-    const heal = async (by: typeof client) =>
-      ended(by, (await by.actions.run({ kind: 'healAll', clusterId })).operationId);
+    const heal = async (by: typeof client) => ended(by, (await healAll(by)).operationId);
     expect(await heal(client)).toMatchObject({ state: 'failed', failure: { kind: 'stillHeld' } });
     const { client: other } = await cluster.otherConsole('third');
     await until(

@@ -2,10 +2,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { clusterRecordSchema } from '../../../electron/engine/changes/sharing/record/cluster-record.ts';
 import { AnyClient, base64, enableAuth } from '../../fixtures/etcd/any-call.ts';
 import { expectDrillPassed } from '../../fixtures/measured.ts';
 import { until } from '../../fixtures/until.ts';
+import { accepting, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import { buildResources, ended, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
 import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
 
@@ -34,7 +36,12 @@ describe.skipIf(process.platform !== 'linux')('a cluster with authentication', {
     const resources = withSmallRuntime(await buildResources(consoles.dist), consoles.dist);
     await consoles.up(resources, 2);
     at = await consoles.start(resources, ['d-1', 'd-2']);
-    const created = await at.client.clusters.create({ name: 'orders', hostIds: [hostId(0)], ...ports });
+    const created = await runChange(at.client, {
+      kind: 'clusterCreate',
+      name: 'orders',
+      hostIds: [hostId(0)],
+      ...ports,
+    });
     await succeeded(at.client, created.operationId);
     clusterId = created.clusterId;
   }, 180_000);
@@ -69,7 +76,8 @@ describe.skipIf(process.platform !== 'linux')('a cluster with authentication', {
     const old = { token: await (await connect({ clusterId })).login('alice', 'secret of alice') };
     const path = join(consoles.dist, 'orders.backup');
     await done(at.client.backups.take({ clusterId, path, force: false, why: null }));
-    const restoring = at.client.backups.restore({
+    const restoring = runChange(at.client, {
+      kind: 'clusterRestoreAsNew',
       path,
       name: 'copy',
       hostIds: [hostId(0)],
@@ -91,12 +99,12 @@ describe.skipIf(process.platform !== 'linux')('a cluster with authentication', {
     const root = await connect({ clusterId, user: 'root' });
     await root.must('cluster/member/add', { peerURLs: [`https://${at.hosts[1]?.address}:${ports.peerPort}`] });
     await until('the console to see it', async () => (await view())?.hasUnrecordedMembers, 60_000);
-    await done(at.client.clusters.apply({ name: 'orders', plan: null, why: null }));
+    await done(runChange(at.client, { kind: 'clusterApply', cluster: 'orders' }, accepting(INTERRUPTION)));
     const [added] = record().cluster.unmanaged ?? [];
     expect(added).toMatchObject({ name: 'node-2', ...ports });
     expect((await view())?.unfinished).toEqual([expect.stringContaining('was added by an etcd client')]);
     const change = { kind: 'add', clusterId, hostId: hostId(1), ...ports, dataFolder: null } as const;
-    await done(at.client.clusters.changeMembers({ change, confirmName: null, acceptOutage: false, why: null }));
+    await done(runChange(at.client, { kind: 'membersChange', change }));
     expect(record()).toMatchObject({ cluster: { unmanaged: [] }, members: [{ name: 'node-1' }, added] });
   });
 });

@@ -3,10 +3,12 @@ import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { Fault } from '../../../cluster-node/shared/contract/faults/fault.ts';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { type Action, actionSchema } from '../../../electron/contract/changes/actions.ts';
 import type { ClusterView, NodeView } from '../../../electron/contract/model/model.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { isolateMember } from '../../../electron/shared/partitions.ts';
+import { accepting, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import {
   buildResources,
   cleanUp,
@@ -26,7 +28,8 @@ let written = 0;
 const view = async () => (await under.client.fleet.get()).clusters[0] as ClusterView;
 const node = async () => (await view()).nodes[0] as NodeView;
 const holding = async () => (await view()).faults.filter(({ endedAtUnixMs }) => endedAtUnixMs === null);
-const run = async (action: Action) => succeeded(under.client, (await under.client.actions.run(action)).operationId);
+const begin = (action: Action) => runChange(under.client, action, accepting(INTERRUPTION));
+const run = async (action: Action) => succeeded(under.client, (await begin(action)).operationId);
 const filesNamed = (pattern: string) => globSync(`${labRootFor(stateDir)}/**/.synod/nodes/*/${pattern}`);
 const patiently: typeof until = (what, ask) => until(what, ask, 60_000);
 
@@ -38,7 +41,7 @@ async function inject(fault: Fault, { count = 1, ttlMs = 600_000 } = {}) {
   // On a busy machine a node may miss a sample, and is refused until the next.
   const { operationId } = await patiently(
     'the injection',
-    async () => (await view()).nodes.every(({ sample }) => sample) && under.client.actions.run(action),
+    async () => (await view()).nodes.every(({ sample }) => sample) && begin(action),
   );
   return succeeded(under.client, operationId);
 }

@@ -4,9 +4,11 @@ import { globSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { readFlightRecord } from '../../../cluster-node/monitoring/recorder/read.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { until } from '../../fixtures/until.ts';
+import { accepting, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import {
   buildResources,
   cleanUp,
@@ -129,11 +131,14 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
       'a leader',
       async () => (await under.client.fleet.get()).clusters[0]?.leader,
     );
-    const idle = await under.client.actions.run({ kind: 'failover', clusterId, target });
+    const idle = await runChange(under.client, { kind: 'failover', clusterId, target }, accepting(INTERRUPTION));
     expect((await succeeded(under.client, idle.operationId)).outcome).toContain('nothing to do');
     for (const { nodeId } of [victim, sleeper, witness])
       await eventually('the node is stopped', async () =>
-        succeeded(under.client, (await under.client.actions.run({ kind: 'nodeStop', clusterId, nodeId })).operationId),
+        succeeded(
+          under.client,
+          (await runChange(under.client, { kind: 'nodeStop', clusterId, nodeId }, accepting(INTERRUPTION))).operationId,
+        ),
       );
     const { causes } = await explained({ fromUnixMs, toUnixMs: Date.now() + 5000 });
     const texts = causes.filter(({ cause }) => cause === 'stopped').map(({ text }) => text);
@@ -141,12 +146,12 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
     expect(causes.map(({ cause }) => cause)).not.toContain('failover');
   });
 
-  it('tells a start that fails before the node can record it, and what to do', async () => {
+  it('explains a start that fails before the node can record it, and gives the remedy', async () => {
     const fromUnixMs = Date.now();
     const keys = globSync(join(witness.dataDir, '../tls/*key*'));
     expect(keys).not.toEqual([]);
     for (const key of keys) rmSync(key);
-    await under.client.actions.run({ kind: 'nodeStart', clusterId, nodeId: witness.nodeId });
+    await runChange(under.client, { kind: 'nodeStart', clusterId, nodeId: witness.nodeId });
     const found = await eventually('the failed start is a cause', async () =>
       (await explained({ fromUnixMs, toUnixMs: Date.now() })).causes.find(({ cause }) => cause === 'filesUnusable'),
     );

@@ -175,7 +175,7 @@ describe('an intermediate', () => {
     const keys = new ClusterTlsKeys({ clustersDir: dir, clusterId, clock: Date.now });
     await keys.ensure();
     for (const issuer of [cas.get('ec'), null]) {
-      let rotation = await keys.beginRotation({ authority: 'new', hold: false, issuer });
+      let rotation = await keys.beginRotation({ authority: 'new', issuer });
       await keys.rotation.share(rotation);
       await keys.issuers.share();
       writeFileSync(company.path('handed.pem'), readFileSync(keys.access().ca));

@@ -7,9 +7,11 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
 import { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { freePort, hasSshd, type SshServer, startOpenSsh } from '../../fixtures/ssh/places.ts';
+import { accepting, destroyCluster, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import {
   buildResources,
   type Client,
@@ -57,7 +59,7 @@ describe.skipIf(!hasSshd)(
         const fingerprint = added.reachability.offeredKey?.fingerprint ?? '';
         const { hostId } = await client.hosts.trustKey({ hostId: added.hostId, fingerprint });
         const ports = { peerPort: await freePort(), clientPort: await freePort() };
-        return client.clusters.plan({ name: 'solo', hostIds: [hostId], ...ports });
+        return previewChange(client, { kind: 'clusterCreate', name: 'solo', hostIds: [hostId], ...ports });
       });
       const warnings = [expect.stringContaining('tolerates no failure'), expect.stringContaining('after a reboot')];
       expect(plan).toMatchObject({ refusals: [], warnings });
@@ -74,9 +76,13 @@ describe.skipIf(!hasSshd)(
       });
       for (let kill = 0; kill < kills; kill++) await killAfter(apply, random.integer(0, 1500));
       await inEngine(async (client) => {
-        const { operationId } = await client.clusters.apply({ name: 'solo', plan: null, why: null });
+        const { operationId } = await runChange(
+          client,
+          { kind: 'clusterApply', cluster: 'solo' },
+          accepting(INTERRUPTION),
+        );
         await succeeded(client, operationId);
-        const again = await client.clusters.plan({ clusterId: await clusterId(client) });
+        const again = await previewChange(client, { kind: 'clusterApply', cluster: await clusterId(client) });
         expect(again).toMatchObject({ changes: 0, refusals: [] });
         expect(readdirSync(join(home, '.synod/nodes'))).toEqual(nodeIds);
       });
@@ -88,11 +94,7 @@ describe.skipIf(!hasSshd)(
       await inEngine(async (client) => {
         const [cluster] = (await client.fleet.get()).clusters;
         if (!cluster) return;
-        const { operationId } = await client.actions.run({
-          kind: 'clusterDestroy',
-          clusterId: cluster.clusterId,
-          confirmName: 'solo',
-        });
+        const { operationId } = await destroyCluster(client, { clusterId: cluster.clusterId, name: 'solo' });
         const { outcome } = await succeeded(client, operationId);
         expect(outcome).toContain('alpha matches its state');
       });

@@ -6,6 +6,7 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hostPaths } from '../../../cluster-node/shared/contract/host/host-layout.ts';
+import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
 import type { Action } from '../../../electron/contract/changes/actions.ts';
 import type { JournalBatch } from '../../../electron/contract/monitoring/journal.ts';
 import type { ClusterView, Operation } from '../../../electron/contract/model/model.ts';
@@ -13,6 +14,7 @@ import { type SeriesBatch, seriesKey } from '../../../electron/contract/monitori
 import type { TimelineEvent } from '../../../electron/contract/state/timeline-event.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { isolateMember } from '../../../electron/shared/partitions.ts';
+import { accepting, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import {
   buildResources,
   cleanUp,
@@ -50,7 +52,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
       30_000,
     );
   const run = async (action: Action): Promise<Operation> =>
-    succeeded(under.client, (await under.client.actions.run(action)).operationId);
+    succeeded(under.client, (await runChange(under.client, action, accepting(INTERRUPTION))).operationId);
   const follower = (view: ClusterView) => view.nodes.find((node) => node.nodeId !== view.leader?.nodeId)!;
   const eventAbout = (subject: RegExp, text: RegExp): Promise<TimelineEvent> =>
     until(`event ${subject} ${text}`, async () => {
@@ -169,7 +171,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
   it('loses its leader to kill -9 and has it back', async () => {
     const before = await whole();
     const leader = before.nodes.find((node) => node.nodeId === before.leader?.nodeId)!;
-    const preview = await under.client.actions.preview({ kind: 'nodeKill', clusterId, nodeId: leader.nodeId });
+    const preview = await previewChange(under.client, { kind: 'nodeKill', clusterId, nodeId: leader.nodeId });
     expect(preview).toMatchObject({ refusals: [], after: { working: 2, writable: true } });
     const operation = await run({ kind: 'nodeKill', clusterId, nodeId: leader.nodeId });
     expect(operation.outcome).toMatch(/was killed and restarted; it caught up with the others after [\d.]+ s\./);
@@ -232,7 +234,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     const { leader, nodes } = await whole();
     const { nodeId, name } = nodes.find((node) => node.nodeId === leader?.nodeId)!;
     const action: Action = { kind: 'pause', clusterId, nodeId, ttlMs: TTL_MS };
-    const preview = await under.client.actions.preview(action);
+    const preview = await previewChange(under.client, action);
     expect(preview).toMatchObject({ refusals: [], after: { working: 2, writable: true }, words: { tone: 'fault' } });
     expect(preview.warnings[0]).toMatch(
       /is the leader\. Writes stop for about \d+ ms, until node-\d or node-\d becomes the leader\.$/,
@@ -244,9 +246,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
       return view.nodes.find((node) => node.nodeId === nodeId)?.condition === 'paused' ? view : null;
     });
     expect(without.health.detail).toMatch(new RegExp(`${name} is paused until \\S+ \\d\\d:\\d\\d:\\d\\d UTC\\.`));
-    expect((await under.client.actions.preview(action)).warnings).toEqual([
-      `${name} is already paused; nothing to do.`,
-    ]);
+    expect((await previewChange(under.client, action)).warnings).toEqual([`${name} is already paused; nothing to do.`]);
 
     await under.engine.close();
     under = await startEngine(stateDir, resources);
@@ -282,7 +282,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     // At once, not with its host's next sample.
     expect((await cluster()).nodes.find((one) => one.nodeId === node.nodeId)?.condition).toBe('stopped');
     expect((await run(act('nodeStop'))).outcome).toBe(`${node.name} is already stopped; nothing to do.`);
-    const started = await ended(under.client, (await under.client.actions.run(act('nodeStart'))).operationId);
+    const started = await ended(under.client, (await runChange(under.client, act('nodeStart'))).operationId);
     expect(started).toMatchObject({ state: 'succeeded' });
     expect(started.outcome).toMatch(/is running; it caught up with the others/);
     await whole();

@@ -6,6 +6,7 @@ import { X509Certificate } from 'node:crypto';
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
 import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
@@ -15,6 +16,7 @@ import { slowTimeouts } from '../../fixtures/light.ts';
 import { expectShortGap } from '../../fixtures/measured.ts';
 import {
   buildResources,
+  changeMembers,
   cleanUp,
   type EngineUnderTest,
   ended,
@@ -48,9 +50,15 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     const { hosts } = await client.fleet.get();
     // No other test's lab has these addresses.
     for (const [at, { hostId, name }] of hosts.entries())
-      await client.hosts.change({ hostId, ...(await addresses.answersAt(name, `127.66.1.${at + 1}`)) });
+      await runChange(client, {
+        kind: 'hostChange',
+        hostId,
+        ...(await addresses.answersAt(name, `127.66.1.${at + 1}`)),
+      });
     const request = { name: 'orders', hostIds: hosts.map(({ hostId }) => hostId), peerPort: null, clientPort: null };
-    clusterId = (await succeeded(client, (await client.clusters.create(request)).operationId)).clusterId ?? '';
+    clusterId =
+      (await succeeded(client, (await runChange(client, { kind: 'clusterCreate', ...request })).operationId))
+        .clusterId ?? '';
   });
   afterAll(async () => {
     await under.engine.close();
@@ -72,7 +80,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
   };
   const move = async (name: string, to: { address: string; port: number }) => {
     const { hostId } = await hostNamed(name);
-    const { operationIds, waiting } = await under.client.hosts.change({ hostId, ...to });
+    const { operationIds, waiting } = await runChange(under.client, { kind: 'hostChange', hostId, ...to });
     expect(waiting).toEqual([]);
     return succeeded(under.client, operationIds[0] ?? '');
   };
@@ -101,7 +109,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     const { knownHosts, hostKey } = labLayout(labRootFor(stateDir));
     const key = readFileSync(`${hostKey('host-1')}.pub`, 'utf8');
     if (isKnown) appendFileSync(knownHosts, `[${to.address}]:${to.port} ${key}`);
-    const changing = under.client.hosts.change({ hostId, ...to });
+    const changing = runChange(under.client, { kind: 'hostChange', hostId, ...to });
     await expect(changing).rejects.toMatchObject({
       data: { kind: 'refused', message: expect.stringContaining('A machine other than host-3 responds at 127.66.0.9') },
     });
@@ -139,12 +147,12 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     await addresses.answersAt('host-1', two.address, two);
     await addresses.answersAt('host-2', one.address, one);
     await addresses.answersAt('host-3', three.address, three);
-    const toTwo = { hostId: one.hostId, address: two.address, port: two.port };
-    expect(await under.client.hosts.previewChange(toTwo)).toMatchObject({
+    const toTwo = { kind: 'hostChange', hostId: one.hostId, address: two.address, port: two.port } as const;
+    expect(await previewChange(under.client, toTwo)).toMatchObject({
       refusals: [],
       warnings: expect.arrayContaining([expect.stringContaining(`host-2 is also registered at ${two.address},`)]),
     });
-    const { host: moved, operationIds } = await under.client.hosts.change(toTwo);
+    const { host: moved, operationIds } = await runChange(under.client, toTwo);
     expect(moved.reachability.state).toBe('reachable');
     expect(await ended(under.client, operationIds[0] ?? '')).toMatchObject({
       state: 'failed',
@@ -155,7 +163,10 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     expect(host.reachability.failure).toMatchObject({ kind: 'hostKeyChanged' });
     await move('host-2', { address: one.address, port: one.port });
     expect((await membersByEachNode()).toSorted()).toEqual([one.address, two.address, three.address].toSorted());
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
+    expect(await previewChange(under.client, { kind: 'clusterApply', cluster: clusterId })).toMatchObject({
+      changes: 0,
+      refusals: [],
+    });
   });
 
   it('has its new address at the second console as soon as that reads the record', async () => {
@@ -183,9 +194,9 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     const { peerPort = 0, clientPort = 0 } = nodes.find((node) => node.hostId === hostId) ?? {};
     const to = { peerAddress: '127.66.4.1', listenPeer: '127.66.4.2', clientAddress: '127.66.4.3' };
     await addresses.serveAt('127.66.4.9', peerPort, (socket) => socket.end('another program'));
-    expect((await under.client.hosts.previewChange({ hostId, ...to, peerAddress: '127.66.4.9' })).refusals).toEqual(
-      Array.from({ length: 2 }, () => expect.stringContaining(`cannot reach 127.66.4.9 port ${peerPort}`)),
-    );
+    expect(
+      (await previewChange(under.client, { kind: 'hostChange', hostId, ...to, peerAddress: '127.66.4.9' })).refusals,
+    ).toEqual(Array.from({ length: 2 }, () => expect.stringContaining(`cannot reach 127.66.4.9 port ${peerPort}`)));
     await addresses.translate(to.peerAddress, to.listenPeer, peerPort);
     const settings = { tlsSans: ['lb.example.test'] };
     await under.client.clusters.configure({ clusterId, heartbeatMs, electionTimeoutMs, settings });
@@ -193,10 +204,16 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
       await under.engine.close();
       await killAtStep({ stateDir, resources, work: ['move', 'host-3', JSON.stringify(to)] }, 'Catch up');
       under = await startEngine(stateDir, resources);
-      await succeeded(under.client, (await under.client.clusters.apply({ name, plan: null, why: null })).operationId);
+      await succeeded(
+        under.client,
+        (await runChange(under.client, { kind: 'clusterApply', cluster: name })).operationId,
+      );
     });
     expect((await hostNamed('host-3')).address).toBe(address);
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
+    expect(await previewChange(under.client, { kind: 'clusterApply', cluster: clusterId })).toMatchObject({
+      changes: 0,
+      refusals: [],
+    });
     const { endpoints, tls } = await under.client.clusters.access({ clusterId });
     const urls = { peerURLs: [`https://127.66.4.1:${peerPort}`], clientURLs: [`https://127.66.4.3:${clientPort}`] };
     expect(endpoints).toContain(urls.clientURLs[0]);
@@ -206,10 +223,12 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
 
   it('leaves nothing to apply on the other hosts when its node is removed', async () => {
     const { hostId } = await hostNamed('host-3');
-    const { nodeId = '', name = '' } = (await clusterNow()).nodes.find((node) => node.hostId === hostId) ?? {};
+    const { nodeId = '' } = (await clusterNow()).nodes.find((node) => node.hostId === hostId) ?? {};
     const change = { kind: 'remove', clusterId, nodeId } as const;
-    const asked = { change, confirmName: name, acceptOutage: false, why: null };
-    await succeeded(under.client, (await under.client.clusters.changeMembers(asked)).operationId);
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
+    await succeeded(under.client, (await changeMembers(under.client, change)).operationId);
+    expect(await previewChange(under.client, { kind: 'clusterApply', cluster: clusterId })).toMatchObject({
+      changes: 0,
+      refusals: [],
+    });
   });
 });

@@ -4,9 +4,11 @@
  */
 import { readdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { parseOperationLockOwner } from '../../../electron/engine/changes/sharing/record/lock-file.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { until } from '../../fixtures/until.ts';
+import { destroyCluster } from '../../fixtures/engine/changes.ts';
 import {
   buildResources,
   ended,
@@ -35,7 +37,7 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
     await consoles.up(resources, 3);
     first = await consoles.start(resources, ['a-1', 'a-2', 'a-3'], { lockSeconds });
     const hostIds = first.hosts.map((host) => host.hostId);
-    const created = await first.client.clusters.create({ name: 'orders', hostIds, ...ports });
+    const created = await runChange(first.client, { kind: 'clusterCreate', name: 'orders', hostIds, ...ports });
     await succeeded(first.client, created.operationId);
     clusterId = created.clusterId;
     second = await consoles.start(resources, ['b-1', 'b-2', 'b-3'], { lockSeconds });
@@ -52,7 +54,7 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
     return client.clusters.adopt({ ...request, digest });
   };
   const restart = async ({ client }: Console) =>
-    ended(client, (await client.clusters.restart({ clusterId, why: null })).operationId);
+    ended(client, (await runChange(client, { kind: 'clusterRestart', clusterId })).operationId);
   const locks = () => consoles.filesAt('locks', `${clusterId}.json`);
   const records = () => consoles.filesAt('clusters', `${clusterId}.json`);
   /** Commands that could change a host. */
@@ -102,7 +104,7 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
     const asleep = await pauseAtStep({ stateDir: first.stateDir, resources, work: ['restart', 'orders'] }, 'Catch up');
     const takeOver = async () => {
       const restarted = async () => {
-        const { operationId } = await second.client.clusters.restart({ clusterId, why: null });
+        const { operationId } = await runChange(second.client, { kind: 'clusterRestart', clusterId });
         await succeeded(second.client, operationId);
         return true;
       };
@@ -117,8 +119,7 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
   });
 
   it('leaves nothing when the second console destroys the cluster', async () => {
-    const destroy = { kind: 'clusterDestroy', clusterId, confirmName: 'orders' } as const;
-    await succeeded(second.client, (await second.client.actions.run(destroy)).operationId);
+    await succeeded(second.client, (await destroyCluster(second.client, { clusterId, name: 'orders' })).operationId);
     for (const { home } of consoles.lab.hosts) expect(readdirSync(home)).not.toContain('.synod');
   });
 });

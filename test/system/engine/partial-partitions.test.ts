@@ -6,8 +6,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
 import { sleepMs, DemoWriter } from '../../../electron/cli/demo/writer.ts';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import type { ClusterView, Link } from '../../../electron/contract/model/model.ts';
 import { linksBetweenGroups, majoritiesRingPartition } from '../../../electron/shared/partitions.ts';
+import { accepting, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import {
   buildResources,
   cleanUp,
@@ -64,7 +66,8 @@ describe('a cluster that serves in a partial partition', { timeout: 180_000 }, (
       return view.leader?.believedBy === 5 && view;
     });
     const links = linksAround(leader?.memberSlot ?? 1);
-    const cut = await under.client.actions.run({ kind: 'partition', clusterId, links, ttlMs: 2 * PATIENCE_MS });
+    const partition = { kind: 'partition', clusterId, links, ttlMs: 2 * PATIENCE_MS } as const;
+    const cut = await runChange(under.client, partition, accepting(INTERRUPTION));
     await succeeded(under.client, cut.operationId);
     const cutAtMs = performance.now();
     const said: string[] = [];
@@ -76,7 +79,10 @@ describe('a cluster that serves in a partial partition', { timeout: 180_000 }, (
       if (now - cutAtMs < STEADY_MS || writer.longestGapMs(now - STEADY_MS) > electionTimeoutMs) continue;
       said.push(`${leader === null ? 'nobody leads' : 'led'}, ${health.level}: ${health.headline.split(',')[0]}`);
     }
-    await succeeded(under.client, (await under.client.actions.run({ kind: 'healAll', clusterId })).operationId);
+    await succeeded(
+      under.client,
+      (await runChange(under.client, { kind: 'healAll', clusterId }, accepting(INTERRUPTION))).operationId,
+    );
     expect(said, 'statuses that were read while writes were flowing').toHaveLength(LOOKS);
     expect(new Set(said)).toEqual(new Set(['led, warn: Ready for writes']));
   });

@@ -4,6 +4,7 @@ import { readdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { labUp } from '../../../electron/engine/hosts/lab/lab.ts';
 import type { LabState } from '../../../electron/engine/hosts/lab/lab-state.ts';
 import {
@@ -76,7 +77,7 @@ describe.skipIf(process.platform !== 'linux')('preflight', { timeout: 120_000 },
 
   it('runs no fix but the one that was shown', async () => {
     const request = { hostId: hostIds[0] ?? '', check: 'swap', fixId: 'swappiness', commands: ['touch ~/oops'] };
-    const { operationId } = await under.client.hosts.fix(request);
+    const { operationId } = await runChange(under.client, { kind: 'hostFix', ...request });
     const operation = await ended(under.client, operationId);
     expect(operation).toMatchObject({ state: 'failed', failure: { kind: 'stale', host: 'op-1' } });
     expect(readdirSync(lab.hosts[0]?.home ?? '')).toEqual([]);

@@ -9,6 +9,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
 import type { HostView, NewHost } from '../../../electron/contract/model/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { labUp } from '../../../electron/engine/hosts/lab/lab.ts';
@@ -104,8 +105,9 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
   it('a fingerprint is compared also with a key that is trusted already', async () => {
     const { hostId } = hostOf(0);
     const other = { hostId, fingerprint: labHost(1).hostKeyFingerprint };
-    for (const call of [under.client.hosts.trustKey, under.client.hosts.change])
-      expect(await failureOf(call({ ...other, name: 'renamed' }))).toMatchObject({
+    const rename = () => runChange(under.client, { kind: 'hostChange', ...other, name: 'renamed' });
+    for (const call of [() => under.client.hosts.trustKey(other), rename])
+      expect(await failureOf(call())).toMatchObject({
         kind: expect.stringMatching(/hostKeyMismatch|refused/),
         message: expect.stringContaining(
           `through ${labHost(0).hostKeyFingerprint}, and it does not have the key ${other.fingerprint}`,
@@ -121,7 +123,9 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     const { items } = await under.client.hosts.check({ hostId: dead.hostId });
     expect(items).toMatchObject([{ check: 'reachable', verdict: 'fail', nextStep: expect.any(String) }]);
     const hostIds = [hostOf(0).hostId, hostOf(1).hostId, dead.hostId];
-    const failure = await failureOf(under.client.clusters.create({ name: 'orders', hostIds, ...ports }));
+    const failure = await failureOf(
+      runChange(under.client, { kind: 'clusterCreate', name: 'orders', hostIds, ...ports }),
+    );
     expect(failure?.message).toMatch(/dead cannot be used now: connection refused/);
     expect(readdirSync(labHost(0).home)).toEqual([]);
     await under.client.hosts.remove({ hostId: dead.hostId });
@@ -148,22 +152,24 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     const twin = await under.client.hosts.add(addressOf(0, { name: 'twin', address }));
     expect(twin.reachability.state).toBe('reachable');
     const hostIds = [hostOf(0).hostId, hostOf(1).hostId, twin.hostId];
-    const plan = await under.client.clusters.plan({ name: 'orders', hostIds, ...ports });
+    const plan = await previewChange(under.client, { kind: 'clusterCreate', name: 'orders', hostIds, ...ports });
     expect(plan.refusals).toEqual([expect.stringMatching(/op-1 and twin are the same machine/)]);
     const { items } = await under.client.hosts.check({ hostId: twin.hostId });
     expect(items.find((item) => item.check === 'machine identity')).toMatchObject({ verdict: 'fail' });
     await under.client.hosts.remove({ hostId: twin.hostId });
   });
 
-  it('a port in use is refused, and free again is fine', async () => {
+  it('a port is refused while it is in use, and accepted once it is free', async () => {
     const server = createServer().listen(ports.peerPort, labHost(1).address);
     await once(server, 'listening');
     const hostIds = [0, 1, 2].map((at) => hostOf(at).hostId);
-    const failure = await failureOf(under.client.clusters.create({ name: 'orders', hostIds, ...ports }));
+    const failure = await failureOf(
+      runChange(under.client, { kind: 'clusterCreate', name: 'orders', hostIds, ...ports }),
+    );
     expect(failure?.message).toMatch(/op-2: Another process is listening on port 17380/);
     server.close();
     await once(server, 'close');
-    const plan = await under.client.clusters.plan({ name: 'orders', hostIds, ...ports });
+    const plan = await previewChange(under.client, { kind: 'clusterCreate', name: 'orders', hostIds, ...ports });
     expect(plan.refusals).toEqual([]);
     expect(plan.puts).toHaveLength(12);
   });
@@ -174,7 +180,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     writeFileSync(join(foreign, 'diary.txt'), 'mine');
     const hostIds = [0, 1, 2].map((at) => hostOf(at).hostId);
     const request = { name: 'orders', hostIds, ...ports };
-    expect(await failureOf(under.client.clusters.create(request))).toMatchObject({
+    expect(await failureOf(runChange(under.client, { kind: 'clusterCreate', ...request }))).toMatchObject({
       kind: 'refused',
       message: expect.stringMatching(/^op-3: .*diary\.txt/),
     });
@@ -182,7 +188,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     expect(existsSync(join(labHost(0).home, '.synod'))).toBe(false);
     expect((await under.client.fleet.get()).clusters).toEqual([]);
     rmSync(foreign, { recursive: true });
-    expect((await under.client.clusters.plan(request)).refusals).toEqual([]);
+    expect((await previewChange(under.client, { kind: 'clusterCreate', ...request })).refusals).toEqual([]);
   });
 
   it.skipIf(!isRoot)(
@@ -190,7 +196,8 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     async () => {
       const { home } = labHost(1);
       const hostIds = [0, 1, 2].map((at) => hostOf(at).hostId);
-      const refusal = async () => (await under.client.clusters.plan({ name: 'full', hostIds, ...ports })).refusals;
+      const refusal = async () =>
+        (await previewChange(under.client, { kind: 'clusterCreate', name: 'full', hostIds, ...ports })).refusals;
       execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64m', 'tmpfs', home]);
       try {
         expect(await refusal()).toEqual([expect.stringMatching(/op-2: \S+ has 6\d MiB free/)]);
@@ -209,7 +216,12 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
         };
         expect(await refusal()).toEqual([said('home folder')]);
         execFileSync('mount', ['-o', 'remount,exec', home]);
-        const { warnings } = await under.client.clusters.plan({ name: 'full', hostIds, ...ports });
+        const { warnings } = await previewChange(under.client, {
+          kind: 'clusterCreate',
+          name: 'full',
+          hostIds,
+          ...ports,
+        });
         expect(warnings).toContain(said('file system'));
       } finally {
         execFileSync('umount', [home]);

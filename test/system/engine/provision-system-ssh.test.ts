@@ -2,7 +2,9 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { freePort, hasSsh, hasSshd, type SshServer, startOpenSsh } from '../../fixtures/ssh/places.ts';
+import { destroyCluster } from '../../fixtures/engine/changes.ts';
 import {
   buildResources,
   type EngineUnderTest,
@@ -63,7 +65,7 @@ describe.skipIf(!canRun)("a cluster over the system's ssh", { timeout: 120_000 }
     const { client } = under;
     const hostIds = await Promise.all(places.map(addHost));
     const request = { name: 'trio', hostIds, peerPort: await freePort(), clientPort: await freePort() };
-    const { operationId, clusterId } = await client.clusters.create(request);
+    const { operationId, clusterId } = await runChange(client, { kind: 'clusterCreate', ...request });
     await succeeded(client, operationId);
     const isFine = await snapshotWhere(client, (one) => one.clusters[0]?.health.level === 'ok');
     expect(isFine.clusters[0]?.quorum).toMatchObject({ size: 2, working: 3 });
@@ -79,7 +81,7 @@ describe.skipIf(!canRun)("a cluster over the system's ssh", { timeout: 120_000 }
     const { nodeId } = isFine.clusters[0]?.nodes[0] ?? { nodeId: '' };
     expect((await client.nodes.log({ nodeId, lines: 50 })).lines.length).toBeGreaterThan(0);
 
-    const destroyed = await client.actions.run({ kind: 'clusterDestroy', clusterId, confirmName: 'trio' });
+    const destroyed = await destroyCluster(client, { clusterId, name: 'trio' });
     await succeeded(client, destroyed.operationId);
     expect(homes.map((home) => readdirSync(home))).toEqual([[], [], []]);
   });

@@ -5,10 +5,12 @@ import { mkdirSync, readdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
 import type { MembershipChange } from '../../../electron/contract/changes/members.ts';
+import { accepting, destroyCluster, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import {
   buildResources,
-  confirmNameOf,
+  changeMembers,
   ended,
   succeeded,
   withSmallRuntime,
@@ -34,7 +36,13 @@ describe.skipIf(!isRoot)('a node on a dead disk (needs root: mount)', { timeout:
     console = await consoles.start(resources, ['d-1', 'd-2', 'd-3']);
     const hostIds = console.hosts.map(({ hostId }) => hostId);
     const dataFolders = { [hostIds[2] ?? '']: disk };
-    const created = await console.client.clusters.create({ name: 'orders', hostIds, dataFolders, ...ports });
+    const created = await runChange(console.client, {
+      kind: 'clusterCreate',
+      name: 'orders',
+      hostIds,
+      dataFolders,
+      ...ports,
+    });
     await succeeded(console.client, created.operationId);
     clusterId = created.clusterId;
   }, 120_000);
@@ -43,16 +51,12 @@ describe.skipIf(!isRoot)('a node on a dead disk (needs root: mount)', { timeout:
     await consoles.down();
   });
 
-  it('is replaced there, and its data go when the disk lets go of them', async () => {
+  it('is replaced on its host, and its data is deleted once the disk is writable again', async () => {
     const { client, hosts } = console;
     const hostId = hosts[2]?.hostId ?? '';
     const clusterNow = async () => (await client.fleet.get()).clusters[0];
     const nodeId = (await clusterNow())?.nodes.find((node) => node.hostId === hostId)?.nodeId ?? '';
-    const begin = async (change: MembershipChange) => {
-      const confirmName = await confirmNameOf(client, change);
-      const request = { change, confirmName, acceptOutage: false, why: null };
-      return (await client.clusters.changeMembers(request)).operationId;
-    };
+    const begin = async (change: MembershipChange) => (await changeMembers(client, change)).operationId;
     const done = async (change: MembershipChange) => succeeded(client, await begin(change));
     const replace = { kind: 'replace', clusterId, nodeId, hostId, peerPort: null, clientPort: null } as const;
     const refused = async (dataFolder: string | null) => {
@@ -60,12 +64,18 @@ describe.skipIf(!isRoot)('a node on a dead disk (needs root: mount)', { timeout:
       expect(await clusterNow()).toMatchObject({ leaving: [], unfinished: [], quorum: { voters: 3 } });
       return failure;
     };
-    const kept = await client.clusters.previewMembers({ ...replace, dataFolder: null, keepsDisk: true });
+    const kept = await previewChange(client, {
+      kind: 'membersChange',
+      change: { ...replace, dataFolder: null, keepsDisk: true },
+    });
     expect(kept.warnings).toContain(`The new node will store its data in ${disk}, which node-3 also used.`);
     expect((await refused(`${disk}-mistyped`))?.message).toMatch(
       /data directory .* does not exist.* Nothing was changed/,
     );
-    await ended(client, (await client.actions.run({ kind: 'nodeStop', clusterId, nodeId })).operationId);
+    await ended(
+      client,
+      (await runChange(client, { kind: 'nodeStop', clusterId, nodeId }, accepting(INTERRUPTION))).operationId,
+    );
     expect(mount('-o', 'remount,ro')).toBe(0);
     const stranger = createServer().listen(ports.peerPort, hosts[2]?.address);
     await once(stranger, 'listening');
@@ -92,8 +102,7 @@ describe.skipIf(!isRoot)('a node on a dead disk (needs root: mount)', { timeout:
     await done({ kind: 'remove', clusterId, nodeId });
     expect(readdirSync(disk)).toEqual([]);
     expect(await clusterNow()).toMatchObject({ leaving: [], unfinished: [], quorum: { voters: 3, working: 3 } });
-    const destroy = { kind: 'clusterDestroy', clusterId, confirmName: 'orders' } as const;
-    await succeeded(client, (await client.actions.run(destroy)).operationId);
+    await succeeded(client, (await destroyCluster(client, { clusterId, name: 'orders' })).operationId);
     expect(consoles.namesAt('.').flat()).toEqual([]);
   });
 });

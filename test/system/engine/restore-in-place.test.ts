@@ -6,11 +6,13 @@ import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSyn
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { PutRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
+import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
 import type { RestoreSource } from '../../../electron/contract/changes/restore.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { slowTimeouts } from '../../fixtures/light.ts';
 import { until } from '../../fixtures/until.ts';
+import { accepting, deletionOf, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import {
   buildResources,
   cleanUp,
@@ -49,7 +51,9 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     await succeeded(client, (await client.lab.up({ hosts: 3 })).operationId);
     const { hosts } = await client.fleet.get();
     const request = { name: 'orders', hostIds: hosts.map(({ hostId }) => hostId), peerPort: null, clientPort: null };
-    clusterId = (await succeeded(client, (await client.clusters.create(request)).operationId)).clusterId ?? '';
+    clusterId =
+      (await succeeded(client, (await runChange(client, { kind: 'clusterCreate', ...request })).operationId))
+        .clusterId ?? '';
     const { endpoints, tls: files } = await client.clusters.access({ clusterId });
     const read = (file = '') => readFileSync(file, 'utf8');
     const tls = { ca: read(files?.ca), cert: read(files?.cert), key: read(files?.key) };
@@ -92,7 +96,7 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     expect(await clients[0].renewLease(await clients[0].grantLease(60))).toBe(true);
   };
   const begin = (source: RestoreSource, confirmName = 'orders') =>
-    under.client.restores.run({ clusterId, source, confirmName, why: null });
+    runChange(under.client, { kind: 'clusterRestore', clusterId, source }, accepting(deletionOf(confirmName)));
   const restore = async (source: RestoreSource) => succeeded(under.client, (await begin(source)).operationId);
   const killedAt = async (step: string) => {
     await under.engine.close();
@@ -101,10 +105,10 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
   };
   const MISTAKEN = { 'k/added': 'new', 'k/added too': 'new', 'k/changed': 'new', 'k/same': 'old' };
 
-  it('says what would change, and refuses another name and a way back that is not there', async () => {
+  it('counts the keys that would change, and refuses a wrong name and a rollback without set-aside data', async () => {
     for (const [key, value] of Object.entries(MISTAKEN)) await put(key, value);
     await clients[0].deleteRange({ key: Buffer.from('k/deleted') });
-    expect(await under.client.restores.preview({ clusterId, source: backup })).toMatchObject({
+    expect(await previewChange(under.client, { kind: 'clusterRestore', clusterId, source: backup })).toMatchObject({
       keys: { added: 1, changed: 1, removed: 2, unchanged: 2 },
       refusals: [],
       warnings: [],
@@ -117,7 +121,7 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     const seen = await put('k/same', 'old');
     await killedAt('Verify');
     await put('k/meanwhile', 'new');
-    const refused = under.client.actions.run({ kind: 'abandon', clusterId });
+    const refused = runChange(under.client, { kind: 'abandon', clusterId }, accepting(INTERRUPTION));
     const failure = await refused.then(
       async ({ operationId }) => (await ended(under.client, operationId)).failure,
       (error: { data: unknown }) => error.data,
@@ -128,7 +132,9 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     renameSync(`${path}.away`, path);
     await expectServed({ ...BACKED_UP, 'k/meanwhile': 'new' }, { above: seen });
     await expect(clients[0].range({ key: Buffer.from('k/same'), revision: BigInt(seen) })).rejects.toThrow('compacted');
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0 });
+    expect(await previewChange(under.client, { kind: 'clusterApply', cluster: clusterId })).toMatchObject({
+      changes: 0,
+    });
     expect(readdirSync(join(stateDir, 'clusters', clusterId)).filter((name) => name.startsWith('seed'))).toEqual([]);
     await expectLeaseLeftToExpire();
   });
@@ -153,10 +159,11 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     const paths = generations.flatMap(({ copies }) => copies.map((copy) => copy.path));
     expect(generations.at(-1)).toMatchObject({ generation: 1, copies: { length: 3 } });
     expect(paths.filter(existsSync)).toEqual(paths);
-    const order = { clusterId, confirmName: 'orders', why: null };
-    const unseen = await under.client.restores.deleteSetAside({ ...order, generations: [1] });
+    const request = { kind: 'setAsideDelete', clusterId } as const;
+    const confirmed = accepting(deletionOf('orders'));
+    const unseen = await runChange(under.client, { ...request, generations: [1] }, confirmed);
     expect((await ended(under.client, unseen.operationId)).failure?.kind).toBe('consentOutdated');
-    await succeeded(under.client, (await under.client.restores.deleteSetAside(order)).operationId);
+    await succeeded(under.client, (await runChange(under.client, request, confirmed)).operationId);
     expect(paths.filter(existsSync)).toEqual([]);
     for (const dir of nodeDirs) expect(readdirSync(join(dir, 'data'))).toContain('superblock');
   });

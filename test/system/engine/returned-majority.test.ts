@@ -6,6 +6,7 @@ import { spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
 import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
@@ -14,6 +15,7 @@ import { LAB_HOST_VARIABLE, LAB_ROOT_VARIABLE } from '../../../electron/engine/h
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { slowTimeouts } from '../../fixtures/light.ts';
 import { until } from '../../fixtures/until.ts';
+import { accepting, deletionOf, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import {
   buildResources,
   cleanUp,
@@ -53,11 +55,13 @@ describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeo
     // This process serves SSH for the hosts, so that they can be lost one by one.
     for (const { hostId, name: host, address } of hosts) {
       logins.set(host, await addresses.answersAt(host, address));
-      await client.hosts.change({ hostId, ...logins.get(host) });
+      await runChange(client, { kind: 'hostChange', hostId, ...logins.get(host) });
     }
     const [peerPort = null, clientPort = null] = await freePorts(2);
     const request = { name, hostIds: hosts.map(({ hostId }) => hostId), peerPort, clientPort };
-    clusterId = (await succeeded(client, (await client.clusters.create(request)).operationId)).clusterId ?? '';
+    clusterId =
+      (await succeeded(client, (await runChange(client, { kind: 'clusterCreate', ...request })).operationId))
+        .clusterId ?? '';
     const { endpoints, tls: files } = await client.clusters.access({ clusterId });
     const read = (file = '') => readFileSync(file, 'utf8');
     const tls = { ca: read(files?.ca), cert: read(files?.cert), key: read(files?.key) };
@@ -94,7 +98,10 @@ describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeo
   const put = (client: EtcdClient, key: string) => until(`a put of ${key}`, () => client.put(key, 'acknowledged'));
   const expectAt = (client: EtcdClient, key: string) => until(`${key} to be there`, () => client.get(key));
   const abandon = async () =>
-    ended(under.client, (await under.client.actions.run({ kind: 'abandon', clusterId })).operationId);
+    ended(
+      under.client,
+      (await runChange(under.client, { kind: 'abandon', clusterId }, accepting(INTERRUPTION))).operationId,
+    );
 
   it('goes on serving beside an interrupted recovery, which can only be abandoned then', async () => {
     await loseMajority();
@@ -120,7 +127,7 @@ describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeo
     await expect(first.put('never', 'acknowledged')).rejects.toMatchObject({ kind: 'unavailable' });
     under = await startEngine(stateDir, resources);
     await snapshotWhere(under.client, ({ hosts }) => hosts.every(({ sampledAtUnixMs }) => sampledAtUnixMs !== null));
-    const { refusals, remedies } = await under.client.recoveries.preview({ clusterId });
+    const { refusals, remedies } = await previewChange(under.client, { kind: 'clusterRecover', clusterId });
     expect([refusals, remedies]).toMatchObject([
       [expect.stringContaining('node-2 and node-3 are back')],
       [{ kind: 'abandonChange' }],
@@ -167,7 +174,11 @@ describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeo
     const order = { clusterId, path, generation: 1, force: false, why: null };
     await succeeded(under.client, (await under.client.backups.take(order)).operationId);
     const source = { kind: 'backup', path } as const;
-    const restore = await under.client.restores.run({ clusterId, source, confirmName: name, why: null });
+    const restore = await runChange(
+      under.client,
+      { kind: 'clusterRestore', clusterId, source },
+      accepting(deletionOf(name)),
+    );
     await succeeded(under.client, restore.operationId);
     await expectAt(first, 'after the recovery');
   });

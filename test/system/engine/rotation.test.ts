@@ -9,11 +9,14 @@ import { existsSync, globSync, readdirSync, readFileSync, renameSync, rmSync, wr
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
+import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
+import type { Accepted } from '../../../electron/contract/changes/risks.ts';
 import type { CertificateRotationRequest } from '../../../electron/contract/model/certificates.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { slowTimeouts } from '../../fixtures/light.ts';
 import { expectShortGap } from '../../fixtures/measured.ts';
 import { until } from '../../fixtures/until.ts';
+import { accepting, LOCKOUT } from '../../fixtures/engine/changes.ts';
 import { admitted, copyClientFiles, swapped } from '../../fixtures/engine/client-files.ts';
 import {
   buildResources,
@@ -54,10 +57,10 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     // This process serves SSH for two hosts, so that they can lose their power.
     for (const { hostId, name: host, address } of hosts.slice(1)) {
       sshPorts.set(host, await addresses.answersAt(host, address));
-      await client.hosts.change({ hostId, ...sshPorts.get(host) });
+      await runChange(client, { kind: 'hostChange', hostId, ...sshPorts.get(host) });
     }
     const hostIds = hosts.map(({ hostId }) => hostId);
-    const created = await client.clusters.create({ name, hostIds, peerPort: null, clientPort: null });
+    const created = await runChange(client, { kind: 'clusterCreate', name, hostIds, peerPort: null, clientPort: null });
     clusterId = (await succeeded(client, created.operationId)).clusterId ?? '';
   });
   afterAll(async () => {
@@ -67,9 +70,9 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
   });
 
   const keysDir = () => join(stateDir, 'clusters', clusterId);
-  const rotate = async (order: Partial<CertificateRotationRequest>) => {
-    const whole = { clusterId, authority: false, hold: false, why: 'a test', ...order };
-    return (await under.client.clusters.rotateCertificates(whole)).operationId;
+  const rotate = async (order: Partial<CertificateRotationRequest>, ...risks: Accepted['risks']) => {
+    const request = { kind: 'certificatesRotate', clusterId, authority: false, ...order } as const;
+    return (await runChange(under.client, request, { ...accepting(...risks), why: 'a test' })).operationId;
   };
   const view = async () => {
     const [cluster] = (await under.client.fleet.get()).clusters;
@@ -127,7 +130,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
 
   const filesNow = () => copyClientFiles(under.client, clusterId);
 
-  it("gives every node new ones without a restart, and leaves the clients' files and a pending change alone", async () => {
+  it("gives every node new certificates without a restart, and leaves the clients' files and a pending change alone", async () => {
     const before = { files: await filesNow(), peers: await onHosts('tls/peer.pem'), pids: await pids() };
     const { heartbeatMs, electionTimeoutMs } = await view();
     await under.client.clusters.configure({ clusterId, heartbeatMs: 60, electionTimeoutMs: 400 });
@@ -138,35 +141,41 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     for (const old of before.peers) expect((await onHosts('tls/peer.pem')).map(serialOf)).not.toContain(serialOf(old));
     expect(readdirSync(keysDir()).filter((file) => /^(next|rotation.json)$/.test(file))).toEqual([]);
     await under.client.clusters.configure({ clusterId, heartbeatMs, electionTimeoutMs });
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
+    expect(await previewChange(under.client, { kind: 'clusterApply', cluster: clusterId })).toMatchObject({
+      changes: 0,
+      refusals: [],
+    });
     await succeeded(under.client, await rotate({ clients: true }));
     expect(serialOf((await filesNow()).cert)).not.toBe(serialOf(before.files.cert));
     expect(await admitted(before.files)).toEqual(ALL);
     expect(await under.client.audit.list({ limit: 1 })).toMatchObject([{ kind: 'certificatesRotate', why: 'a test' }]);
   });
 
-  it('replaces the authority in phases, through lost hosts, a pause and a kill, and refuses the old files at the end', async () => {
+  it('replaces the CA despite lost hosts, a renewal in the pause and a kill, and refuses the old files only after the finish', async () => {
     const [old, before] = [await filesNow(), await pids()];
-    const { failure } = await ended(under.client, await rotate({ hold: true }));
-    expect(failure).toMatchObject({ kind: 'refused', message: expect.stringContaining('no stage to pause at') });
-    const few = await withTwoHostsUnwritable(async () =>
-      ended(under.client, await rotate({ authority: true, hold: true })),
-    );
+    const few = await withTwoHostsUnwritable(async () => ended(under.client, await rotate({ authority: true })));
     expect(few.failure?.message).toContain('Only 1 of 3 nodes trust the new CA');
-    expect(printed(few.failure)).toContain('--authority --hold');
+    expect(printed(few.failure)).toContain('rotate-certificates orders --authority');
     expect((await filesNow()).cert).toBe(old.cert);
     await underLoad(async () => {
-      const held = await succeeded(under.client, await rotate({ authority: true, hold: true }));
+      const held = await succeeded(under.client, await rotate({ authority: true }));
       expect(held.outcome).toContain('Distribute the new files to clients now');
-      expect(printed(held)).toContain('synod cluster rotate-certificates');
+      expect(printed(held)).toContain('synod cluster rotate-certificates orders --finish');
     });
     expect([await admitted(old), await admitted(await filesNow())]).toEqual([ALL, ALL]);
-    const plan = await under.client.clusters.plan({ clusterId });
+    const plan = await previewChange(under.client, { kind: 'clusterApply', cluster: clusterId });
     expect(plan).toMatchObject({ changes: 0, warnings: [expect.stringContaining('is not finished')] });
     expect(printed(plan)).toContain('synod cluster rotate-certificates');
 
+    // As from cron: a renewal must not end the pause.
+    await succeeded(under.client, await rotate({}));
+    expect((await view()).keys?.replacement).toBe('paused');
+    expect([await admitted(old), await admitted(await filesNow())]).toEqual([ALL, ALL]);
+    const unasked = await ended(under.client, await rotate({ finish: true }));
+    expect([unasked.failure?.kind, await admitted(old)]).toEqual(['notAgreed', ALL]);
+
     const moved = await filesNow();
-    const lost = await withTwoHostsUnwritable(async () => ended(under.client, await rotate({ finish: true })));
+    const lost = await withTwoHostsUnwritable(async () => ended(under.client, await rotate({ finish: true }, LOCKOUT)));
     expect(lost.failure?.message).toContain('Only 1 of 3 nodes have certificates from the new CA');
     expect((await onHosts('tls/ca.pem')).map((text) => text.match(/BEGIN/g)?.length)).toEqual([2, 2, 2]);
     expect(await admitted(await filesNow())).toEqual(ALL);
@@ -175,10 +184,13 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
       await under.engine.close();
       await killAtStep({ stateDir, resources, work: ['rotate', name] }, 'New certificates: Load');
       under = await startEngine(stateDir, resources);
-      await succeeded(under.client, await rotate({ authority: false }));
+      await succeeded(under.client, await rotate({ finish: true }, LOCKOUT));
     });
     expect(existsSync(join(keysDir(), 'next'))).toBe(false);
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, warnings: [] });
+    expect(await previewChange(under.client, { kind: 'clusterApply', cluster: clusterId })).toMatchObject({
+      changes: 0,
+      warnings: [],
+    });
     const now = await filesNow();
     expect(serialOf(now.cert)).toBe(serialOf(moved.cert));
     expect(now.ca.match(/BEGIN/g)).toHaveLength(1);
@@ -201,7 +213,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     under = await startEngine(stateDir, resources);
   });
 
-  it('renews expired ones with two hosts of three down, and those of each host that returns', async () => {
+  it('renews expired certificates with two hosts of three down, and those of each host that returns', async () => {
     const files = await filesNow();
     await until('a write', () => swapped(files, 'a', 'kept'));
     await expire('nodes');
@@ -218,7 +230,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     expect(await until('a write', () => swapped(files, 'a', 'kept'))).toBe('kept');
     expect((await view()).unfinished).toEqual([expect.stringContaining('skipped node-3.')]);
     await powerOn('host-3');
-    await succeeded(under.client, (await under.client.clusters.apply({ name, plan: null, why: null })).operationId);
+    await succeeded(under.client, (await runChange(under.client, { kind: 'clusterApply', cluster: name })).operationId);
     expect([await filesNow(), await admitted(files), (await view()).unfinished]).toEqual([files, ALL, []]);
   });
 
@@ -228,6 +240,9 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     expect(outcome).toContain('Its CA was no longer valid');
     expect(await until('a write', async () => swapped(await filesNow(), 'a', 'last'))).toBe('kept');
     await whole();
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, warnings: [] });
+    expect(await previewChange(under.client, { kind: 'clusterApply', cluster: clusterId })).toMatchObject({
+      changes: 0,
+      warnings: [],
+    });
   });
 });

@@ -2,6 +2,8 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
+import { accepting, destroyCluster, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import { makeStateDir, startEngine, succeeded } from '../../fixtures/engine/engine-under-test.ts';
 import { buildLightResources } from '../../fixtures/hosts/lab-fleet.ts';
 import { until } from '../../fixtures/until.ts';
@@ -30,7 +32,8 @@ it.skipIf(obstacle !== null)(
     const fingerprint = reachability.offeredKey?.fingerprint ?? '';
     expect(host.fingerprints).toContain(fingerprint);
     await client.hosts.trustKey({ hostId, fingerprint });
-    const creating = client.clusters.create({
+    const creating = runChange(client, {
+      kind: 'clusterCreate',
       name: 'orders',
       hostIds: [hostId],
       peerPort: null,
@@ -40,7 +43,9 @@ it.skipIf(obstacle !== null)(
     await finish(creating);
     const { clusterId } = await creating;
     await host.root('mkdir /mnt/share && mount -t tmpfs share /mnt/share && chown synod /mnt/share');
-    await finish(client.backups.configure({ clusterId, store: { kind: 'folder', path: '/mnt/share' }, why: null }));
+    await finish(
+      runChange(client, { kind: 'backupSettings', clusterId, store: { kind: 'folder', path: '/mnt/share' } }),
+    );
     await finish(client.backups.test({ clusterId }));
     const put = async (key: string) => {
       const { revision } = await client.keys.put({ clusterId, key, value: '', seenRevision: 0, why: null });
@@ -52,12 +57,12 @@ it.skipIf(obstacle !== null)(
 
     const nodeId = (await client.fleet.get()).clusters[0]?.nodes[0]?.nodeId ?? '';
     const second = await put('second');
-    await finish(client.actions.run({ kind: 'nodeStop', clusterId, nodeId }));
+    await finish(runChange(client, { kind: 'nodeStop', clusterId, nodeId }, accepting(INTERRUPTION)));
     expect(await archive()).toContain(second);
 
-    await finish(client.actions.run({ kind: 'nodeStart', clusterId, nodeId }));
+    await finish(runChange(client, { kind: 'nodeStart', clusterId, nodeId }));
     const last = await put('last');
-    await finish(client.actions.run({ kind: 'clusterDestroy', clusterId, confirmName: 'orders' }));
+    await finish(destroyCluster(client, { clusterId, name: 'orders' }));
     expect(await archive()).toContain(last);
   },
 );

@@ -7,8 +7,10 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
 import type { Operation } from '../../../electron/contract/model/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
+import { destroyCluster } from '../../fixtures/engine/changes.ts';
 import {
   type Client,
   type EngineUnderTest,
@@ -128,7 +130,7 @@ describe.skipIf(obstacle !== null)(
     const captures = () => Promise.all(lab.hosts.map(captureOf));
     const request = () => ({ name: 'orders', hostIds, peerPort: null, clientPort: null, place: 'system' as const });
     const apply = async (plan: string | null = null): Promise<Operation> => {
-      const { operationId } = await under.client.clusters.apply({ name: 'orders', plan, why: null });
+      const { operationId } = await runChange(under.client, { kind: 'clusterApply', cluster: 'orders', plan });
       return ended(under.client, operationId);
     };
     /** The operator looks again at once. */
@@ -193,7 +195,10 @@ describe.skipIf(obstacle !== null)(
     /** Plans the cluster as it was asked for, or, once a failed apply has begun it, as it is. */
     async function planned() {
       const [cluster] = (await under.client.fleet.get()).clusters;
-      return under.client.clusters.plan(cluster ? { clusterId: cluster.clusterId } : request());
+      return previewChange(
+        under.client,
+        cluster ? { kind: 'clusterApply', cluster: cluster.clusterId } : { kind: 'clusterCreate', ...request() },
+      );
     }
 
     /** So far has the runtime come on the host. */
@@ -254,10 +259,12 @@ describe.skipIf(obstacle !== null)(
     it('a console that never heard of the cluster comes and goes on one of its hosts, and leaves it alone', async () => {
       await atAnotherConsole(async (other, ids) => {
         const second = { name: 'second', hostIds: ids, peerPort: 3380, clientPort: 3379, place: 'system' as const };
-        const created = await other.clusters.create(second);
+        const created = await runChange(other, { kind: 'clusterCreate', ...second });
         await succeeded(other, created.operationId);
-        const destroy = { kind: 'clusterDestroy' as const, clusterId: created.clusterId, confirmName: 'second' };
-        await succeeded(other, (await other.actions.run(destroy)).operationId);
+        await succeeded(
+          other,
+          (await destroyCluster(other, { clusterId: created.clusterId, name: 'second' })).operationId,
+        );
       });
       expect(await planned()).toMatchObject({ changes: 0, refusals: [] });
       for (const host of lab.hosts) expect(await host.root("systemctl is-active 'synod-*'")).toBe('active\n');
@@ -276,7 +283,7 @@ describe.skipIf(obstacle !== null)(
 
     it('after all of it, the cluster is taken off and every host is what it was', async () => {
       const { client } = under;
-      const { operationId } = await client.actions.run({ kind: 'clusterDestroy', clusterId, confirmName: 'orders' });
+      const { operationId } = await destroyCluster(client, { clusterId, name: 'orders' });
       const { outcome } = await succeeded(client, operationId);
       expect(outcome).not.toMatch(/differs/);
       expect(await captures()).toEqual(before);

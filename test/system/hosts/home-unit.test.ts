@@ -2,6 +2,8 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
+import { destroyCluster } from '../../fixtures/engine/changes.ts';
 import {
   type EngineUnderTest,
   makeStateDir,
@@ -34,7 +36,7 @@ describe.skipIf(obstacle !== null)(`units of a login (skipped: ${obstacle})`, { 
 
   it('cannot be had without rights, so the plan is refused', async () => {
     const hostId = await addLabHost(under.client, lab.host(1), { name: 'plain', user: 'plain' });
-    const { refusals } = await under.client.clusters.plan({ ...solo, hostIds: [hostId] });
+    const { refusals } = await previewChange(under.client, { kind: 'clusterCreate', ...solo, hostIds: [hostId] });
     expect(refusals).toEqual([expect.stringMatching(/KillUserProcesses.*enable-linger plain/)]);
     await under.client.hosts.remove({ hostId });
   });
@@ -43,7 +45,15 @@ describe.skipIf(obstacle !== null)(`units of a login (skipped: ${obstacle})`, { 
     const host = lab.host(1);
     const hostId = await addLabHost(under.client, host, { name: 'root', user: 'root' });
     const refusals = async (dataFolders: Record<string, string>) =>
-      (await under.client.clusters.plan({ ...solo, hostIds: [hostId], place: 'system', dataFolders })).refusals;
+      (
+        await previewChange(under.client, {
+          kind: 'clusterCreate',
+          ...solo,
+          hostIds: [hostId],
+          place: 'system',
+          dataFolders,
+        })
+      ).refusals;
     expect(await refusals({ [hostId]: '/home/ops' })).toEqual([
       expect.stringContaining('its systemd unit hides /home'),
     ]);
@@ -62,12 +72,15 @@ describe.skipIf(obstacle !== null)(`units of a login (skipped: ${obstacle})`, { 
       host.root(`find /home/ops -printf '%p %y %m %u:%g\\n' | sort; find /var/lib/systemd -path '*/linger/*'`);
     const before = await capture();
     const request = { ...solo, hostIds: [hostId] };
-    const plan = await client.clusters.plan(request);
+    const plan = await previewChange(client, { kind: 'clusterCreate', ...request });
     const unit = /^\/home\/ops\/\.config\/systemd\/user\/synod-n-\w{8}\.service$/;
     expect(plan.hosts[0]?.steps.map((step) => step.target)).toContainEqual(expect.stringMatching(unit));
-    const { operationId, clusterId } = await client.clusters.create(request);
+    const { operationId, clusterId } = await runChange(client, { kind: 'clusterCreate', ...request });
     await succeeded(client, operationId);
-    expect(await client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
+    expect(await previewChange(client, { kind: 'clusterApply', cluster: clusterId })).toMatchObject({
+      changes: 0,
+      refusals: [],
+    });
     const asOps = 'runuser -u ops -- env XDG_RUNTIME_DIR=/run/user/$(id -u ops) systemctl --user';
     expect(await host.root(`${asOps} is-active 'synod-*'`)).toBe('active\n');
 
@@ -75,7 +88,10 @@ describe.skipIf(obstacle !== null)(`units of a login (skipped: ${obstacle})`, { 
 
     await host.root('loginctl disable-linger ops');
     await snapshotWhere(client, ({ clusters }) => clusters[0]?.cautions?.[0]?.kind === 'endsAtLogout');
-    expect(await client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
+    expect(await previewChange(client, { kind: 'clusterApply', cluster: clusterId })).toMatchObject({
+      changes: 0,
+      refusals: [],
+    });
     await host.root('loginctl enable-linger ops; sync /var/lib/systemd/linger/ops /var/lib/systemd/linger');
     await snapshotWhere(client, ({ clusters }) => clusters[0]?.cautions === undefined);
 
@@ -84,8 +100,10 @@ describe.skipIf(obstacle !== null)(`units of a login (skipped: ${obstacle})`, { 
     await host.boot();
     await snapshotWhere(client, ({ clusters }) => clusters[0]?.health.level === 'ok');
 
-    const destroy = { kind: 'clusterDestroy', clusterId, confirmName: 'solo' } as const;
-    const { outcome } = await succeeded(client, (await client.actions.run(destroy)).operationId);
+    const { outcome } = await succeeded(
+      client,
+      (await destroyCluster(client, { clusterId, name: 'solo' })).operationId,
+    );
     expect(outcome).toContain('alpha matches its state');
     expect(await capture()).toBe(before);
   });

@@ -1,6 +1,7 @@
 /** What a preflight finds on real hosts with something wrong, each named with its figure, and one of them put right. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import type { HostCheckResult, LinkCheckResult } from '../../../electron/contract/changes/checks.ts';
 import type { HostView, Operation } from '../../../electron/contract/model/model.ts';
 import {
@@ -139,12 +140,15 @@ describe.skipIf(obstacle !== null)(`preflight of real hosts (skipped: ${obstacle
     };
     const asks = `sed -i 's/NOPASSWD: //' /etc/sudoers.d/lab; echo 'ops:${PASSWORD}' | chpasswd`;
     await lab.host(2).root(asks);
-    const { operationId } = await under.client.hosts.fix(asked);
+    const { operationId } = await runChange(under.client, { kind: 'hostFix', ...asked });
     const { failure } = await ended(under.client, operationId);
     expect(failure).toMatchObject({ kind: 'sudoPasswordNeeded', nextStep: expect.stringMatching(/when asked/) });
     let operation: Operation | null = null;
     const questions = await withAnswers(under.client, [PASSWORD], async () => {
-      operation = await succeeded(under.client, (await under.client.hosts.fix(asked)).operationId);
+      operation = await succeeded(
+        under.client,
+        (await runChange(under.client, { kind: 'hostFix', ...asked })).operationId,
+      );
     });
     expect(questions).toHaveLength(1);
     expect(JSON.stringify(operation)).not.toContain(PASSWORD);

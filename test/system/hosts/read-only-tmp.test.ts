@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { makeStateDir, startEngine, succeeded } from '../../fixtures/engine/engine-under-test.ts';
 import { addLabHost, buildLightResources } from '../../fixtures/hosts/lab-fleet.ts';
 import { startLab } from '../../lab/lab.ts';
@@ -37,6 +38,6 @@ it.skipIf(obstacle !== null)(
     await host.root('mount -o remount,rw /tmp');
     expect(await itemOnTmp()).toBeUndefined();
     const request = { name: 'solo', hostIds, peerPort: null, clientPort: null, place: 'system' } as const;
-    await succeeded(client, (await client.clusters.create(request)).operationId);
+    await succeeded(client, (await runChange(client, { kind: 'clusterCreate', ...request })).operationId);
   },
 );

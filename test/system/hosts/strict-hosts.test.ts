@@ -5,6 +5,8 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
+import { destroyCluster } from '../../fixtures/engine/changes.ts';
 import {
   buildResources,
   type EngineUnderTest,
@@ -53,13 +55,18 @@ describe.skipIf(obstacle !== null)(`strict hosts (skipped: ${obstacle})`, { time
       const captures = () => Promise.all(lab.hosts.map((host) => host.root(capture)));
       const before = await captures();
       const request = { name: `vault-${place}`, hostIds, peerPort: null, clientPort: null, place };
-      const started = await under.client.clusters.create(request);
+      const started = await runChange(under.client, { kind: 'clusterCreate', ...request });
       const { outcome } = await succeeded(under.client, started.operationId);
       expect(outcome).toMatch(/ is serving on 3 nodes/);
       const { clusterId } = started;
-      expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
-      const destroy = { kind: 'clusterDestroy', clusterId, confirmName: request.name } as const;
-      const gone = await succeeded(under.client, (await under.client.actions.run(destroy)).operationId);
+      expect(await previewChange(under.client, { kind: 'clusterApply', cluster: clusterId })).toMatchObject({
+        changes: 0,
+        refusals: [],
+      });
+      const gone = await succeeded(
+        under.client,
+        (await destroyCluster(under.client, { clusterId, name: request.name })).operationId,
+      );
       expect(gone.outcome).toMatch(/\S+, \S+ and \S+ match their state before the installation/);
       expect(await captures()).toEqual(before);
     },

@@ -7,13 +7,15 @@ import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Random } from '../../../cluster-node/shared/basics/random.ts';
+import { type ChangeRequestOf, previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
 import type { MembershipChange } from '../../../electron/contract/changes/members.ts';
 import type { NodeView } from '../../../electron/contract/model/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { crashSeed } from '../../fixtures/crash/patience.ts';
+import { acceptAndRun, accepting, deletionOf, INTERRUPTION, LOCKOUT } from '../../fixtures/engine/changes.ts';
 import {
-  confirmNameOf,
+  changeMembers,
   type EngineUnderTest,
   makeStateDir,
   snapshotWhere,
@@ -48,7 +50,12 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
       lab.hosts.map((host) => addLabHost(under.client, host, { name: `db${host.number}`, user: 'root' })),
     );
     first = lab.hosts.slice(0, 3);
-    const started = await under.client.clusters.create({ ...place('orders'), peerPort: 2380, clientPort: 2379 });
+    const started = await runChange(under.client, {
+      kind: 'clusterCreate',
+      ...place('orders'),
+      peerPort: 2380,
+      clientPort: 2379,
+    });
     clusterId = started.clusterId;
     await succeeded(under.client, started.operationId);
   }, 15 * 60_000);
@@ -89,26 +96,29 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     const { nodes, leaving } = await clusterOf(id);
     return [...nodes, ...leaving].find((node) => node.hostId === hostId(number))?.nodeId ?? '';
   };
-  const done = async (change: MembershipChange) => {
-    const confirmName = await confirmNameOf(under.client, change);
-    const request = { change, confirmName, acceptOutage: false, why: null };
-    return succeeded(under.client, (await under.client.clusters.changeMembers(request)).operationId);
-  };
+  const done = async (change: MembershipChange) =>
+    succeeded(under.client, (await changeMembers(under.client, change)).operationId);
   const nothingToDo = async (id: string) =>
-    expect(await under.client.clusters.plan({ clusterId: id })).toMatchObject({ changes: 0, refusals: [] });
+    expect(await previewChange(under.client, { kind: 'clusterApply', cluster: id })).toMatchObject({
+      changes: 0,
+      refusals: [],
+    });
   const valuesOf = (id: string) => Promise.all([0, 1, 2].map(async (at) => (await valueOf(id, at))?.[0]));
 
   it('get a new authority, and their keys stay readable for the node alone', async () => {
     const client = await clientOf(clusterId);
     await client.put('k', 'kept');
-    const order = { clusterId, authority: true, hold: false, why: null };
-    await succeeded(under.client, (await under.client.clusters.rotateCertificates(order)).operationId);
+    const request = { kind: 'certificatesRotate', clusterId, authority: true, finish: true } as const;
+    await succeeded(under.client, (await runChange(under.client, request, accepting(LOCKOUT))).operationId);
     await expect(client.get('k')).rejects.toThrow('cannot connect');
     client.close();
     for (const at of [0, 1, 2]) expect(await valueOf(clusterId, at)).toEqual(['kept', expect.anything()]);
     for (const host of first)
       expect(await host.root('stat -c "%U:%G %a" /etc/synod/nodes/*/tls/peer.key')).toBe('root:synod 640\n');
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, warnings: [] });
+    expect(await previewChange(under.client, { kind: 'clusterApply', cluster: clusterId })).toMatchObject({
+      changes: 0,
+      warnings: [],
+    });
   });
 
   it('move data from their disk to that of the system and back, as the same user', async () => {
@@ -135,7 +145,12 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     renameSync(`${key}.away`, key);
     // The data disks of the lab's hosts have no room for two.
     const elsewhere = { hostIds: [hostId(1)], peerPort: 12_380, clientPort: 12_379, dataFolders: {} };
-    const started = await under.client.backups.restore({ ...place('copy'), ...elsewhere, path });
+    const started = await runChange(under.client, {
+      kind: 'clusterRestoreAsNew',
+      ...place('copy'),
+      ...elsewhere,
+      path,
+    });
     await succeeded(under.client, started.operationId);
     const id = started.clusterId;
     await done({ kind: 'add', clusterId: id, hostId: hostId(2), dataFolder: null, peerPort: null, clientPort: null });
@@ -148,22 +163,23 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
   });
 
   it('are restored in place, and go back to data that an earlier release has set aside as root', async () => {
-    const { fleet, restores } = under.client;
+    const { fleet } = under.client;
     const id = (await fleet.get()).clusters.find(({ name }) => name === 'copy')?.clusterId ?? '';
-    const order = { clusterId: id, confirmName: 'copy', why: null };
+    const confirmed = async (request: ChangeRequestOf<'clusterRestore' | 'setAsideDelete'>) =>
+      succeeded(under.client, (await runChange(under.client, request, accepting(deletionOf('copy')))).operationId);
     const onBoth = async (script: string) =>
       (await Promise.all([1, 2].map((at) => lab.host(at).root(script)))).join('');
     const client = await clientOf(id);
     await client.put('k', 'later');
     client.close();
-    await succeeded(under.client, (await restores.run({ ...order, source: { kind: 'backup', path } })).operationId);
+    await confirmed({ kind: 'clusterRestore', clusterId: id, source: { kind: 'backup', path } });
     for (const at of [0, 1]) expect((await valueOf(id, at))?.[0]).toBe('kept');
     expect(await onBoth('find /var/lib/synod/n-* ! -user synod')).toBe('');
     await onBoth('cd /var/lib/synod/*/data/generation-1 && chown root:root . superseded');
     const source = { kind: 'setAside', generation: null } as const;
-    await succeeded(under.client, (await restores.run({ ...order, source })).operationId);
+    await confirmed({ kind: 'clusterRestore', clusterId: id, source });
     for (const at of [0, 1]) expect((await valueOf(id, at))?.[0]).toBe('later');
-    await succeeded(under.client, (await restores.deleteSetAside(order)).operationId);
+    await confirmed({ kind: 'setAsideDelete', clusterId: id });
     expect(await onBoth('find /var/lib/synod -name "generation-*"')).toBe('');
     await nothingToDo(id);
   });
@@ -186,7 +202,7 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     const store = { kind: 'folder', path: '/mnt/share' } as const;
     const { outcome } = await succeeded(
       client,
-      (await client.backups.configure({ ...copy, store, why: null })).operationId,
+      (await runChange(client, { kind: 'backupSettings', ...copy, store })).operationId,
     );
     expect(outcome).toContain('Warning: /mnt/share cannot be read on');
     // The sender's sandbox must let it give the group to what it creates.
@@ -199,16 +215,17 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
   });
 
   it('have rules in the kernel that refuse the clients of one host at one cluster', async () => {
-    const { actions, fleet } = under.client;
+    const { fleet } = under.client;
     const copy = (await fleet.get()).clusters.find(({ name }) => name === 'copy');
     const aim = { clusterId: copy?.clusterId ?? '', nodeIds: [copy?.nodes[0]?.nodeId ?? ''], clients: ['db2'] };
-    await succeeded(under.client, (await actions.run({ kind: 'resetClients', ...aim, ttlMs: 600_000 })).operationId);
+    const fault = { kind: 'resetClients', ...aim, ttlMs: 600_000 } as const;
+    await succeeded(under.client, (await runChange(under.client, fault, accepting(INTERRUPTION))).operationId);
     const ports = [12_379, 12_380, 2379].map((port) => ({ host: lab.host(1).address, port }));
     const seen = await Promise.all([2, 3].map((from) => handshakes(lab.host(from), ports, 20_000)));
     expect(seen.flat()).toEqual(['ECONNREFUSED', 'ok', 'ok', 'ok', 'ok', 'ok']);
-    const destroy = { kind: 'clusterDestroy', clusterId: aim.clusterId, confirmName: 'copy' } as const;
+    const destroy = { kind: 'clusterDestroy', clusterId: aim.clusterId } as const;
     // The previous test has left the backup destination unreadable, so no last backup is possible.
-    await succeeded(under.client, (await actions.run({ ...destroy, acceptLoss: true })).operationId);
+    await succeeded(under.client, (await acceptAndRun(under.client, destroy)).operationId);
     expect(await tracesOn(lab.host(1))).toBe('');
   });
 

@@ -2,7 +2,9 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { localUserAtHost } from '../../../electron/engine/state/audit/this-console.ts';
+import { acceptAndRun, accepting, deletionOf, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import {
   type Client,
   type EngineUnderTest,
@@ -43,8 +45,8 @@ describe.skipIf(obstacle !== null)(`a second console (skipped: ${obstacle})`, { 
   async function refusedReboot(): Promise<string | undefined> {
     const startOfInit = () => lab.hosts[3]!.root("cut -d' ' -f22 /proc/1/stat");
     const before = await startOfInit();
-    const order = { hostIds: [await hostAt(bob, 'b4')], waitMs: 10_000, allowsDegraded: true, why: null };
-    const { state, failure } = await ended(bob, (await bob.maintenance.reboot(order)).operationId);
+    const order = { hostIds: [await hostAt(bob, 'b4')], waitMs: 10_000, allowsDegraded: true };
+    const { state, failure } = await ended(bob, (await runChange(bob, { kind: 'hostReboot', ...order })).operationId);
     expect([state, await startOfInit()]).toEqual(['failed', before]);
     return failure?.message;
   }
@@ -61,7 +63,9 @@ describe.skipIf(obstacle !== null)(`a second console (skipped: ${obstacle})`, { 
     [ann, bob] = [await open('a'), await open('b')];
     const create = async (name: string, hosts: string[], clientPort: number) => {
       const hostIds = await Promise.all(hosts.map((host) => hostAt(ann, host)));
-      return done(ann.clusters.create({ name, hostIds, place: 'system', clientPort, peerPort: clientPort + 1 }));
+      return done(
+        runChange(ann, { kind: 'clusterCreate', name, hostIds, place: 'system', clientPort, peerPort: clientPort + 1 }),
+      );
     };
     clusterId = (await create('orders', ['a1', 'a2', 'a3'], 2379)).clusterId ?? '';
     await create('shop', ['a2', 'a3', 'a4'], 12_379);
@@ -78,13 +82,21 @@ describe.skipIf(obstacle !== null)(`a second console (skipped: ${obstacle})`, { 
   it('shows a replacement, a silence, a setting and a stop of the first, with their authors', async () => {
     const place = { hostId: await hostAt(ann, 'a4'), dataFolder: null, peerPort: null, clientPort: null };
     const change = { kind: 'replace', ...(await nodeAtAnn('orders', 'a3')), ...place } as const;
-    await done(ann.clusters.changeMembers({ change, confirmName: 'node-3', acceptOutage: false, why: 'old disk' }));
+    await done(
+      runChange(ann, { kind: 'membersChange', change }, { ...accepting(deletionOf('node-3')), why: 'old disk' }),
+    );
     const silence = { kind: 'silence', hostId: null, forMs: 20 * 86_400_000 } as const;
-    await done(ann.alerts.change({ clusterId, changes: [silence], why: 'holidays' }));
+    await done(runChange(ann, { kind: 'alertSettings', clusterId, changes: [silence] }, { why: 'holidays' }));
     const timeouts = { heartbeatMs: 200, electionTimeoutMs: 800 };
     await ann.clusters.configure({ clusterId, ...timeouts, settings: { quotaBytes: QUOTA } });
-    await done(ann.clusters.apply({ name: 'orders', plan: null, why: 'more room' }));
-    await done(ann.actions.run({ kind: 'nodeStop', ...(await nodeAtAnn('orders', 'a1')), why: 'new fan' }));
+    await done(acceptAndRun(ann, { kind: 'clusterApply', cluster: 'orders' }, 'more room'));
+    await done(
+      runChange(
+        ann,
+        { kind: 'nodeStop', ...(await nodeAtAnn('orders', 'a1')) },
+        { ...accepting(INTERRUPTION), why: 'new fan' },
+      ),
+    );
 
     // Nothing tells it to ask the hosts.
     const { clusters } = await snapshotWhere(bob, ({ clusters: [one] }) => one?.nodes[0]?.stoppedBy !== undefined);
@@ -110,8 +122,8 @@ describe.skipIf(obstacle !== null)(`a second console (skipped: ${obstacle})`, { 
   });
 
   it('refuses to reboot it for a cluster that it has not adopted', async () => {
-    await done(ann.actions.run({ kind: 'nodeStart', ...(await nodeAtAnn('orders', 'a1')) }));
-    await done(ann.actions.run({ kind: 'nodeStop', ...(await nodeAtAnn('shop', 'a3')) }));
+    await done(runChange(ann, { kind: 'nodeStart', ...(await nodeAtAnn('orders', 'a1')) }));
+    await done(runChange(ann, { kind: 'nodeStop', ...(await nodeAtAnn('shop', 'a3')) }, accepting(INTERRUPTION)));
     await snapshotWhere(bob, ({ clusters: [one] }) => one?.health.level === 'ok');
     expect(await refusedReboot()).toMatch(/shop.*quorum/);
   });

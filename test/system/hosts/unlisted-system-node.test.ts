@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { ended, makeStateDir, startEngine, succeeded } from '../../fixtures/engine/engine-under-test.ts';
 import { addLabHost, buildLightResources } from '../../fixtures/hosts/lab-fleet.ts';
 import { startLab } from '../../lab/lab.ts';
@@ -24,17 +25,19 @@ it.skipIf(obstacle !== null)(
     }, 120_000);
     const hostIds = [await addLabHost(ann.client, lab.host(1), { name: 'db', user: 'ops' })];
     const request = { name: 'solo', hostIds, peerPort: null, clientPort: null, place: 'system' } as const;
-    await succeeded(ann.client, (await ann.client.clusters.create(request)).operationId);
+    await succeeded(ann.client, (await runChange(ann.client, { kind: 'clusterCreate', ...request })).operationId);
 
     const withSudo = await addLabHost(bob.client, lab.host(1), { name: 'db', user: 'ops' });
-    const { operationId } = await bob.client.maintenance.enter({ hostId: withSudo });
+    const { operationId } = await runChange(bob.client, { kind: 'maintenanceEnter', hostId: withSudo });
     expect((await ended(bob.client, operationId)).failure).toMatchObject({
       kind: 'wouldLoseQuorum',
       message: expect.stringContaining('solo would lose its quorum without node-1'),
     });
 
     const plain = await addLabHost(bob.client, lab.host(1), { name: 'plain', user: 'plain' });
-    await expect(bob.client.maintenance.enter({ hostId: plain })).rejects.toThrow(/system installation mode.*unknown/);
+    await expect(runChange(bob.client, { kind: 'maintenanceEnter', hostId: plain })).rejects.toThrow(
+      /system installation mode.*unknown/,
+    );
     await expect(bob.client.hosts.remove({ hostId: plain })).rejects.toThrow(/system installation mode/);
   },
 );

@@ -1,6 +1,7 @@
 /** Three hosts of the lab with a cluster under systemd, a console that can be closed, and an independent client. */
 import { readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { runChange } from '../../../../electron/contract/change-kinds.ts';
 import type { ClusterSettings } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
 import { EtcdClient } from '../../../../electron/engine/hosts/etcd/client.ts';
@@ -138,7 +139,8 @@ export class Testbed {
     const hosts = this.lab.hosts.slice(0, 3);
     const hostIds = await Promise.all(hosts.map((host) => addLabHost(client, host, { name: host.name, user: 'root' })));
     const dataFolders = Object.fromEntries(hostIds.map((hostId) => [hostId, '/srv/data']));
-    const { clusterId, operationId } = await client.clusters.create({
+    const { clusterId, operationId } = await runChange(client, {
+      kind: 'clusterCreate',
       name: 'bench',
       hostIds,
       place: 'system',
@@ -167,7 +169,10 @@ export class Testbed {
     const client = await this.console();
     const url = await this.pager.listen(`10.77.${this.lab.subnet}.1`);
     const changes = [{ kind: 'add', receiver: { kind: 'webhook', url } } as const];
-    await succeeded(client, (await client.alerts.change({ clusterId: this.clusterId, changes })).operationId);
+    await succeeded(
+      client,
+      (await runChange(client, { kind: 'alertSettings', clusterId: this.clusterId, changes })).operationId,
+    );
   }
 
   /** Waits until all nodes hear each other and are level. Returns the leader. */

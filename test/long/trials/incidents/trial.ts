@@ -1,8 +1,10 @@
 /** Makes one incident, follows Synod's advice, heals it, and collects what Synod and the independent client saw of it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
+import { runChange } from '../../../../electron/contract/change-kinds.ts';
 import type { IncidentExplanation } from '../../../../electron/contract/incidents/causes.ts';
 import type { Period } from '../../../../electron/contract/basics/period.ts';
+import { accepting, INTERRUPTION } from '../../../fixtures/engine/changes.ts';
 import { succeeded } from '../../../fixtures/engine/engine-under-test.ts';
 import { type FollowedAdvice, followAdvice, removeLimits } from './advice.ts';
 import { type Evidence, type Glance, MAX_GREEN_MS, MAX_RED_MS } from './judge.ts';
@@ -141,7 +143,7 @@ function glancing(testbed: Testbed): () => Glance[] {
 async function injectFault(testbed: Testbed, node: TestbedNode | undefined): Promise<void> {
   const client = await testbed.console();
   const pause = { kind: 'pause', clusterId: testbed.clusterId, nodeId: node?.nodeId ?? '', ttlMs: 2000 } as const;
-  await succeeded(client, (await client.actions.run(pause)).operationId);
+  await succeeded(client, (await runChange(client, pause, accepting(INTERRUPTION))).operationId);
   await sleep(pause.ttlMs + 2000);
 }
 

@@ -6,14 +6,16 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../../../electron/cli/demo/endpoints.ts';
+import { previewChange, runChange } from '../../../../electron/contract/change-kinds.ts';
 import type { MembershipChange } from '../../../../electron/contract/changes/members.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
 import { FleetStore } from '../../../../electron/engine/state/store/store.ts';
 import { expectShortGap } from '../../../fixtures/measured.ts';
+import { accepting, deletionOf, destroyCluster, INTERRUPTION } from '../../../fixtures/engine/changes.ts';
 import {
   buildResources,
-  confirmNameOf,
+  changeMembers,
   ended,
   snapshotWhere,
   succeeded,
@@ -40,7 +42,12 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     resources = withSmallRuntime(await buildResources(consoles.dist), consoles.dist);
     await consoles.up(resources, 4);
     at = await consoles.start(resources, ['d-1', 'd-2', 'd-3', 'd-4']);
-    const created = await at.client.clusters.create({ name: 'orders', hostIds: hostIds(1, 2, 3), ...ports });
+    const created = await runChange(at.client, {
+      kind: 'clusterCreate',
+      name: 'orders',
+      hostIds: hostIds(1, 2, 3),
+      ...ports,
+    });
     await succeeded(at.client, created.operationId);
     clusterId = created.clusterId;
   }, 180_000);
@@ -58,17 +65,10 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     return [...nodes, ...leaving].find((node) => node.hostId === hostId(number))?.nodeId ?? '';
   };
   const add = (number: number): MembershipChange => ({ kind: 'add', clusterId, hostId: hostId(number), ...anyPorts });
-  const begin = async (change: MembershipChange) =>
-    (
-      await at.client.clusters.changeMembers({
-        change,
-        confirmName: await confirmNameOf(at.client, change),
-        acceptOutage: false,
-        why: 'a test',
-      })
-    ).operationId;
+  const begin = async (change: MembershipChange) => (await changeMembers(at.client, change, 'a test')).operationId;
+  const previewOf = (change: MembershipChange) => previewChange(at.client, { kind: 'membersChange', change });
   const done = async (change: MembershipChange) => succeeded(at.client, await begin(change));
-  const refusals = async (change: MembershipChange) => (await at.client.clusters.previewMembers(change)).refusals;
+  const refusals = async (change: MembershipChange) => (await previewOf(change)).refusals;
   const standings = async () => {
     const { nodes, quorum } = await cluster();
     return {
@@ -77,7 +77,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     };
   };
   const nothingToDo = async () => {
-    const plan = await at.client.clusters.plan({ clusterId });
+    const plan = await previewChange(at.client, { kind: 'clusterApply', cluster: clusterId });
     expect(plan).toMatchObject({ changes: 0, refusals: [] });
   };
   const namesOn = (number: number) => consoles.namesAt('nodes')[number - 1] ?? [];
@@ -93,8 +93,8 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     return gapMs;
   };
 
-  it('tells what a change means for the quorum, and refuses what makes no sense', async () => {
-    const preview = await at.client.clusters.previewMembers(add(4));
+  it('have a preview with the quorums, and are refused for a needless move, an unknown node or a wrong name', async () => {
+    const preview = await previewOf(add(4));
     expect(preview).toMatchObject({ refusals: [], stopsWrites: false });
     expect(preview.quorums).toEqual([
       { when: 'now', voters: 3, size: 2, working: 3, tolerates: 1 },
@@ -104,12 +104,9 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     const stay: MembershipChange = { kind: 'move', clusterId, nodeId: await nodeOn(1), dataFolder: null };
     expect((await refusals(stay)).join(' ')).toContain('already');
     await expect(begin({ kind: 'remove', clusterId, nodeId: 'n-00000000' })).rejects.toThrow(/has no node/);
-    const unconfirmed = {
-      change: { kind: 'remove', clusterId, nodeId: await nodeOn(1) },
-      confirmName: 'node-2',
-    } as const;
+    const change = { kind: 'remove', clusterId, nodeId: await nodeOn(1) } as const;
     await expect(
-      at.client.clusters.changeMembers({ ...unconfirmed, acceptOutage: false, why: null }),
+      runChange(at.client, { kind: 'membersChange', change }, accepting(deletionOf('node-2'))),
     ).rejects.toMatchObject({ data: { kind: 'notConfirmed', nextStep: 'Type node-1 to confirm.' } });
   });
 
@@ -146,7 +143,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     const nodeId = lost?.nodeId ?? '';
     const number = at.hosts.findIndex((host) => host.hostId === lost?.hostId) + 1;
     const act = async (kind: 'nodeStop' | 'nodeStart') =>
-      ended(at.client, (await at.client.actions.run({ kind, clusterId, nodeId })).operationId);
+      ended(at.client, (await runChange(at.client, { kind, clusterId, nodeId }, accepting(INTERRUPTION))).operationId);
     await act('nodeStop');
     rmSync(consoles.pathAt(number - 1, 'nodes', nodeId, 'data'), { recursive: true });
     const { failure } = await act('nodeStart');
@@ -156,9 +153,9 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     const command = `synod cluster replace-node orders ${lost?.name} ${at.hosts[number - 1]?.name}`;
     expect(printed(failure)).toContain(command);
     const move: MembershipChange = { kind: 'move', clusterId, nodeId, dataFolder: consoles.lab.hosts[0]?.home ?? '' };
-    expect(printed(await at.client.clusters.previewMembers(move))).toContain(command);
+    expect(printed(await previewOf(move))).toContain(command);
     const change = { ...add(number), kind: 'replace', nodeId } as MembershipChange;
-    expect(await at.client.clusters.previewMembers(change)).toMatchObject({
+    expect(await previewOf(change)).toMatchObject({
       refusals: [],
       title: expect.stringContaining('on its own host'),
       quorums: [
@@ -206,7 +203,10 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     await nothingToDo();
 
     // What a console knows that adopted a record from before the copy was complete.
-    await succeeded(at.client, (await at.client.actions.run({ kind: 'nodeStop', clusterId, nodeId })).operationId);
+    await succeeded(
+      at.client,
+      (await runChange(at.client, { kind: 'nodeStop', clusterId, nodeId }, accepting(INTERRUPTION))).operationId,
+    );
     await consoles.close(at.stateDir);
     const store = new FleetStore({ path: join(at.stateDir, 'fleet.db'), clock: Date.now });
     const moving = { from: null, to: dataFolder, isCopied: false };
@@ -217,14 +217,16 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     mkdirSync(outdated);
     writeFileSync(join(outdated, 'superblock'), 'outdated');
     at = await consoles.again(at, resources);
-    await succeeded(at.client, (await at.client.clusters.apply({ name: 'orders', plan: null, why: null })).operationId);
+    await succeeded(at.client, (await runChange(at.client, { kind: 'clusterApply', cluster: 'orders' })).operationId);
     expect([existsSync(join(dataFolder, 'synod', nodeId, 'data/log')), existsSync(outdated)]).toEqual([true, false]);
     await nothingToDo();
   });
 
   it('are all taken down by the cluster, with nothing left on any host', async () => {
-    const destroy = { kind: 'clusterDestroy', clusterId, confirmName: 'orders' } as const;
-    const { state } = await ended(at.client, (await at.client.actions.run(destroy)).operationId);
+    const { state } = await ended(
+      at.client,
+      (await destroyCluster(at.client, { clusterId, name: 'orders' })).operationId,
+    );
     expect(state).toBe('succeeded');
     expect(consoles.namesAt('.').flat()).toEqual([]);
   });

@@ -2,11 +2,13 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { runChange } from '../../../../electron/contract/change-kinds.ts';
 import type { FleetSnapshot } from '../../../../electron/contract/fleet.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
 import { EtcdClient } from '../../../../electron/engine/hosts/etcd/client.ts';
 import { labStatus } from '../../../../electron/engine/hosts/lab/lab.ts';
 import { slowTimeouts } from '../../../fixtures/light.ts';
+import { destroyCluster } from '../../../fixtures/engine/changes.ts';
 import {
   buildResources,
   cleanUp,
@@ -25,7 +27,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
   let under: EngineUnderTest;
   let clusterId = '';
   const applied = async () =>
-    succeeded(under.client, (await under.client.clusters.apply({ name: 'demo', plan: null, why: null })).operationId);
+    succeeded(under.client, (await runChange(under.client, { kind: 'clusterApply', cluster: 'demo' })).operationId);
 
   beforeAll(async () => {
     const dist = join(stateDir, 'dist');
@@ -112,12 +114,12 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
     expect(after.clusters[0]?.nodes[1]?.service?.pid).toBe(fleet.clusters[0]?.nodes[1]?.service?.pid);
   });
 
-  it('says what is left where hosts are down, and goes on with it when they are back', async () => {
+  it('lists what a destroy has left on hosts that are down, and resumes it when they are back', async () => {
     const { serverPid, state } = await labStatus(join(stateDir, 'lab'));
     if (serverPid === null || state === null) throw new Error('the lab runs');
     process.kill(serverPid);
     await snapshotWhere(under.client, (one) => one.hosts.every((host) => host.reachability.state !== 'reachable'));
-    const destroy = () => under.client.actions.run({ kind: 'clusterDestroy', clusterId, confirmName: 'demo' });
+    const destroy = () => destroyCluster(under.client, { clusterId, name: 'demo' });
     const failed = await ended(under.client, (await destroy()).operationId);
     expect(failed.failure).toMatchObject({
       kind: 'incomplete',
@@ -135,9 +137,10 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
   });
 
   it('is destroyed only by its name, and leaves nothing, damaged configurations or not', async () => {
-    await expect(
-      under.client.actions.run({ kind: 'clusterDestroy', clusterId, confirmName: 'dem' }),
-    ).rejects.toMatchObject({ code: 'FAILED', data: { kind: 'refused', message: expect.stringContaining('demo') } });
+    await expect(destroyCluster(under.client, { clusterId, name: 'dem' })).rejects.toMatchObject({
+      code: 'FAILED',
+      data: { kind: 'notConfirmed', nextStep: expect.stringContaining('demo') },
+    });
     const [cluster] = (await under.client.fleet.get()).clusters;
     const homes = (await under.client.lab.status()).hosts.map((host) => host.home);
     const configs = (cluster?.nodes ?? []).map((node, at) =>
@@ -145,7 +148,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
     );
     writeFileSync(configs[0] ?? '', '{"clusterId": "c-');
     writeFileSync(configs[1] ?? '', JSON.stringify({ clusterId, nodeId: cluster?.nodes[1]?.nodeId }));
-    const { operationId } = await under.client.actions.run({ kind: 'clusterDestroy', clusterId, confirmName: 'demo' });
+    const { operationId } = await destroyCluster(under.client, { clusterId, name: 'demo' });
     const destroyed = await succeeded(under.client, operationId);
     expect(destroyed.steps.filter((step) => step.step === 'Stop node').map((step) => step.state)).toEqual(
       Array(3).fill('succeeded'),

@@ -13,6 +13,7 @@ import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-la
 import { DemoCluster, type DemoNode } from '../../../../electron/cli/demo/endpoints.ts';
 import { DEMO_KEY_PREFIX, DemoWriter } from '../../../../electron/cli/demo/writer.ts';
 import { recoveryHints } from '../../../../electron/cli/printing/stopped.ts';
+import { previewChange, runChange } from '../../../../electron/contract/change-kinds.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
 import { labUp } from '../../../../electron/engine/hosts/lab/lab.ts';
@@ -21,6 +22,7 @@ import type { LabState } from '../../../../electron/engine/hosts/lab/lab-state.t
 import { slowTimeouts } from '../../../fixtures/light.ts';
 import { hasReleased, PREVIOUS_RELEASE, releasedBundle } from '../../../fixtures/released-bundle.ts';
 import { until } from '../../../fixtures/until.ts';
+import { accepting, deletionOf, INTERRUPTION } from '../../../fixtures/engine/changes.ts';
 import {
   buildResources,
   cleanUp,
@@ -94,7 +96,13 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
       hostIds.push(
         (await trusted(under.client, { name: host.name, ...login, ...(await answerAgain(host.name)) })).hostId,
       );
-    const created = await under.client.clusters.create({ name, hostIds, peerPort: null, clientPort: null });
+    const created = await runChange(under.client, {
+      kind: 'clusterCreate',
+      name,
+      hostIds,
+      peerPort: null,
+      clientPort: null,
+    });
     await succeeded(under.client, created.operationId);
     clusterId = created.clusterId;
     clients = await DemoCluster.connect(under.client);
@@ -119,10 +127,11 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
 
   it('is not what a console sees that has only lost SSH to two hosts', async () => {
     addresses.close((host) => host !== 'host-1');
-    const { refusals } = await under.client.recoveries.preview({ clusterId });
+    const { refusals } = await previewChange(under.client, { kind: 'clusterRecover', clusterId });
     expect(refusals.join()).toMatch(/has a quorum|is not lost/);
-    const order = { clusterId, survivors: [survivor.nodeId], confirmName: name, why: null };
-    const { failure } = await ended(under.client, (await under.client.recoveries.run(order)).operationId);
+    const request = { kind: 'clusterRecover' as const, clusterId, survivors: [survivor.nodeId] };
+    const { operationId } = await runChange(under.client, request, accepting(deletionOf(name)));
+    const { failure } = await ended(under.client, operationId);
     expect(failure?.message).toMatch(/has a quorum|is not lost/);
   });
 
@@ -131,7 +140,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     const cluster = await clusterWhere(({ hasLostMajority }) => hasLostMajority === true);
     expect(recoveryHints(cluster, []).join()).toContain('cluster recover orders');
     const revision = cluster.nodes[0]?.sample?.revision;
-    const { nodes, account, warnings } = await under.client.recoveries.preview({ clusterId });
+    const { nodes, account, warnings } = await previewChange(under.client, { kind: 'clusterRecover', clusterId });
     expect(nodes.map(({ disk, survives }) => [disk, survives])).toEqual([
       ['read', true],
       ['away', false],
@@ -141,7 +150,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     expect(warnings.join()).toMatch(/can form a quorum/);
 
     rmSync(join(placeOf(1, survivor.nodeId).dataDir, 'log'), { recursive: true });
-    const without = await under.client.recoveries.preview({ clusterId });
+    const without = await previewChange(under.client, { kind: 'clusterRecover', clusterId });
     expect(without.runs[0]).toMatch(/^Save the state of node-1/);
     expect(without.account?.entries[0]?.text).toContain(`revision ${revision},`);
   });
@@ -169,7 +178,8 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     const act = async (kind: 'nodeStop' | 'nodeStart') =>
       succeeded(
         under.client,
-        (await under.client.actions.run({ kind, clusterId, nodeId: survivor.nodeId })).operationId,
+        (await runChange(under.client, { kind, clusterId, nodeId: survivor.nodeId }, accepting(INTERRUPTION)))
+          .operationId,
       );
     await act('nodeStop');
     const [, second, third] = clients.nodes as [DemoNode, DemoNode, DemoNode];
@@ -212,8 +222,12 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     const { nodeId, hostId } = clients.nodes[1] as DemoNode;
     const node = { hostId, dataFolder: null, peerPort: null, clientPort: null };
     const change = { kind: 'replace', clusterId, nodeId, ...node } as const;
-    const order = { change, confirmName: 'node-2', acceptOutage: false, why: null };
-    await succeeded(under.client, (await under.client.clusters.changeMembers(order)).operationId);
+    const { operationId } = await runChange(
+      under.client,
+      { kind: 'membersChange', change },
+      accepting(deletionOf('node-2')),
+    );
+    await succeeded(under.client, operationId);
     const { nodes } = await clusterWhere(({ quorum }) => quorum.working === 2);
     expect(nodes.map((one) => one.name)).toEqual(['node-1', 'node-4']);
     expect(await until('node-4 answers', () => clients.nodes[1]?.client.get('after'))).not.toBeNull();
@@ -232,14 +246,9 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     await under.engine.close();
     await expireCertificates({ stateDir, cluster, homes: [lab.hosts[0]?.home ?? ''] }, 'nodes');
     under = await startEngine(stateDir, resources);
-    const { remedies } = await under.client.recoveries.preview({ clusterId });
+    const { remedies } = await previewChange(under.client, { kind: 'clusterRecover', clusterId });
     expect(remedies).toEqual([{ kind: 'rotateCertificates', cluster: name }]);
-    const renewal = await under.client.clusters.rotateCertificates({
-      clusterId,
-      authority: false,
-      hold: false,
-      why: null,
-    });
+    const renewal = await runChange(under.client, { kind: 'certificatesRotate', clusterId, authority: false });
     await succeeded(under.client, renewal.operationId);
     const { preview, operationId } = await beginRecovery(under.client, { clusterId, name });
     expect(preview.nodes.map(({ name: node, survives }) => [node, survives])).toEqual([

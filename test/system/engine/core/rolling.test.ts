@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { afterAll, aroundEach, beforeAll, describe, expect, it } from 'vitest';
 import { VERSION } from '../../../../cluster-node/shared/basics/version.ts';
 import { DemoCluster } from '../../../../electron/cli/demo/endpoints.ts';
+import { previewChange, runChange } from '../../../../electron/contract/change-kinds.ts';
 import type { Action } from '../../../../electron/contract/changes/actions.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
 import { labRootFor } from '../../../../electron/engine/hosts/lab/lab-place.ts';
@@ -16,6 +17,7 @@ import { readLabState } from '../../../../electron/engine/hosts/lab/lab-state.ts
 import { slowTimeouts } from '../../../fixtures/light.ts';
 import { expectShortGap } from '../../../fixtures/measured.ts';
 import { until } from '../../../fixtures/until.ts';
+import { accepting, INTERRUPTION } from '../../../fixtures/engine/changes.ts';
 import {
   buildResources,
   cleanUp,
@@ -85,9 +87,10 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
       { from: slot, to: isolated },
       { from: isolated, to: slot },
     ]);
-    const run = async (action: Action) => succeeded(under.client, (await under.client.actions.run(action)).operationId);
+    const run = async (action: Action) =>
+      succeeded(under.client, (await runChange(under.client, action, accepting(INTERRUPTION))).operationId);
     const restart = async () => {
-      const { operationId } = await under.client.clusters.restart({ clusterId, why: null });
+      const { operationId } = await runChange(under.client, { kind: 'clusterRestart', clusterId });
       return ended(under.client, operationId);
     };
     await run({ kind: 'partition', clusterId, links, ttlMs: 60_000 });
@@ -99,7 +102,7 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
     const led = await until('a leader is seen', leader);
     const operation = await succeeded(
       under.client,
-      (await under.client.clusters.restart({ clusterId, why: 'a test' })).operationId,
+      (await runChange(under.client, { kind: 'clusterRestart', clusterId }, { why: 'a test' })).operationId,
     );
     const turns = turnsOf(operation.steps);
     expect(turns).toHaveLength(3);
@@ -112,8 +115,12 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
   const asVersion = async (other: EngineResources) => {
     await under.engine.close();
     under = await startEngine(stateDir, other);
-    const plan = await under.client.clusters.plan({ clusterId });
-    const { operationId } = await under.client.clusters.apply({ name: plan.name, plan: plan.hash, why: null });
+    const plan = await previewChange(under.client, { kind: 'clusterApply', cluster: clusterId });
+    const { operationId } = await runChange(under.client, {
+      kind: 'clusterApply',
+      cluster: plan.name,
+      plan: plan.hash,
+    });
     return ended(under.client, operationId);
   };
 

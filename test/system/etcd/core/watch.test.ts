@@ -108,8 +108,8 @@ function eventsOf(received: readonly pb.WatchResponse[], watchId: bigint): Event
   expect(revisions).toEqual(revisions.toSorted((a, b) => Number(a - b)));
   return events.toSorted(
     (a, b) =>
-      Number((a.keys?.modRevision ?? 0n) - (b.keys?.modRevision ?? 0n)) ||
-      Buffer.compare(a.keys?.key ?? Buffer.alloc(0), b.keys?.key ?? Buffer.alloc(0)),
+      Number((a.kv?.modRevision ?? 0n) - (b.kv?.modRevision ?? 0n)) ||
+      Buffer.compare(a.kv?.key ?? Buffer.alloc(0), b.kv?.key ?? Buffer.alloc(0)),
   );
 }
 

@@ -5,8 +5,10 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { previewChange, runChange } from '../../../../electron/contract/change-kinds.ts';
 import { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
+import { destroyCluster } from '../../../fixtures/engine/changes.ts';
 import {
   type Client,
   type EngineUnderTest,
@@ -65,7 +67,7 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
     const [cluster] = (await client.fleet.get()).clusters;
     if (!cluster) return '';
     const { clusterId } = cluster;
-    const { operationId } = await client.actions.run({ kind: 'clusterDestroy', clusterId, confirmName: 'orders' });
+    const { operationId } = await destroyCluster(client, { clusterId, name: 'orders' });
     return (await succeeded(client, operationId)).outcome ?? '';
   };
   const renew = async () => {
@@ -90,7 +92,8 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
   it('is refused to a login without rights, with what to do', async () => {
     const plain = await addHost('plain', 1, 'plain');
     const refusals = async () =>
-      (await under.client.clusters.plan({ ...request(), hostIds: [plain], dataFolders: {} })).refusals;
+      (await previewChange(under.client, { kind: 'clusterCreate', ...request(), hostIds: [plain], dataFolders: {} }))
+        .refusals;
     // sudo tells who is not in sudoers only once it has the right password.
     expect(await refusals()).toEqual([expect.stringMatching(/sudo requires the password of plain/)]);
     await under.client.hosts.provideSecret({ hostId: plain, secret: PASSWORD, purpose: 'sudo' });
@@ -102,7 +105,7 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
 
   it('asks for the password that sudo asks for, and refuses a wrong one', async () => {
     const deploy = hostIds[1] ?? '';
-    const refusals = async () => (await under.client.clusters.plan(request())).refusals;
+    const refusals = async () => (await previewChange(under.client, { kind: 'clusterCreate', ...request() })).refusals;
     expect(await refusals()).toEqual([expect.stringMatching(/^On db2, sudo requires the password of deploy/)]);
     await under.client.hosts.provideSecret({ hostId: deploy, secret: 'wrong', purpose: 'sudo' });
     expect(await refusals()).toEqual([expect.stringMatching(/^On db2, sudo rejected the password/)]);
@@ -117,12 +120,19 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
 
   it('does exactly what was planned, and then has nothing to do', async () => {
     const { client } = under;
-    const plan = await client.clusters.plan(request());
-    expect((await client.clusters.plan(request())).hash).toBe(plan.hash);
-    const { operationId, clusterId } = await client.clusters.apply({ name: 'orders', plan: plan.hash, why: 'a test' });
+    const plan = await previewChange(client, { kind: 'clusterCreate', ...request() });
+    expect((await previewChange(client, { kind: 'clusterCreate', ...request() })).hash).toBe(plan.hash);
+    const { operationId, clusterId } = await runChange(
+      client,
+      { kind: 'clusterApply', cluster: 'orders', plan: plan.hash },
+      { why: 'a test' },
+    );
     const operation = await succeeded(client, operationId);
     expect(operation.steps.filter((step) => step.state !== 'succeeded')).toEqual([]);
-    expect(await client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
+    expect(await previewChange(client, { kind: 'clusterApply', cluster: clusterId })).toMatchObject({
+      changes: 0,
+      refusals: [],
+    });
     for (const host of lab.hosts) {
       const unit = (await host.root('cd /etc/systemd/system && echo synod-*.service')).trim();
       expect(await host.root(`systemctl is-active ${unit}; systemctl is-enabled ${unit}`)).toBe('active\nenabled\n');
@@ -167,17 +177,17 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
     await lab
       .host(1)
       .root("chmod 0777 /etc/synod/nodes/*; sed -i '/electionTimeoutMs/s/300/301/' /etc/synod/nodes/*/config.json");
-    const plan = await client.clusters.plan({ clusterId });
+    const plan = await previewChange(client, { kind: 'clusterApply', cluster: clusterId });
     expect(plan.refusals).toEqual([]);
     expect(plan.hosts.map((host) => host.steps.length)).toEqual([3, 0, 0]);
     await lab.host(1).root("sed -i '/electionTimeoutMs/s/301/302/' /etc/synod/nodes/*/config.json");
-    const stale = await client.clusters.apply({ name: 'orders', plan: plan.hash, why: null });
+    const stale = await runChange(client, { kind: 'clusterApply', cluster: 'orders', plan: plan.hash });
     expect((await ended(client, stale.operationId)).failure).toMatchObject({
       kind: 'stalePlan',
       message: expect.stringMatching(/db1: .*config\.json was/),
     });
-    await succeeded(client, (await client.clusters.apply({ name: 'orders', plan: null, why: null })).operationId);
-    expect(await client.clusters.plan({ clusterId })).toMatchObject({ changes: 0 });
+    await succeeded(client, (await runChange(client, { kind: 'clusterApply', cluster: 'orders' })).operationId);
+    expect(await previewChange(client, { kind: 'clusterApply', cluster: clusterId })).toMatchObject({ changes: 0 });
     const now = await pids();
     expect(now.map((pid, at) => pid === was[at])).toEqual([false, true, true]);
   });
@@ -192,13 +202,19 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
     await until('the drive', async () => (await report())?.smart.drives === 1);
     await showDrive(host, { mediaErrors: 7 });
     await host.root(`cd /etc/systemd/system; systemctl disable --now synod_drives-*.timer; rm ${SMARTCTL}`);
-    const plan = await client.clusters.plan({ clusterId: (await client.fleet.get()).clusters[0]?.clusterId ?? '' });
+    const plan = await previewChange(client, {
+      kind: 'clusterApply',
+      cluster: (await client.fleet.get()).clusters[0]?.clusterId ?? '',
+    });
     const steps = plan.hosts.flatMap((one) => one.steps.map(({ change, kind }) => `${change} ${kind}`));
     expect(steps).toEqual(['create link', 'start timer']);
     await until('its new errors', async () => (await health()).driveLevel === 'bad');
     expect(await client.health.acceptDrives({ hostId })).toMatchObject({ warnings: [] });
     expect((await health()).driveLevel).not.toBe('bad');
-    await succeeded(client, (await client.clusters.apply({ name: 'orders', plan: plan.hash, why: null })).operationId);
+    await succeeded(
+      client,
+      (await runChange(client, { kind: 'clusterApply', cluster: 'orders', plan: plan.hash })).operationId,
+    );
     expect(await host.root("systemctl is-active 'synod_drives-*.timer'")).toBe('active\n');
   });
 

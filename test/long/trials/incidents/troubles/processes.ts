@@ -1,4 +1,5 @@
 /** Troubles of a node's process and its host. */
+import { runChange } from '../../../../../electron/contract/change-kinds.ts';
 import { succeeded } from '../../../../fixtures/engine/engine-under-test.ts';
 import { until } from '../../../../fixtures/until.ts';
 import { CLOCK_FILE } from '../testbed.ts';
@@ -93,7 +94,10 @@ export const processTroubles = {
     lastsMs: 0,
     make: async ({ testbed }) => {
       const client = await testbed.console();
-      await succeeded(client, (await client.clusters.restart({ clusterId: testbed.clusterId, why: null })).operationId);
+      await succeeded(
+        client,
+        (await runChange(client, { kind: 'clusterRestart', clusterId: testbed.clusterId })).operationId,
+      );
       return healsItself;
     },
   },
