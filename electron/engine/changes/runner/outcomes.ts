@@ -11,17 +11,12 @@ import {
 } from '../../state/failures/pure/advice.ts';
 import type { OperationStepResult } from '../../state/operations/operations.ts';
 import type { ChangeOutcome, ChangeStep } from './change.ts';
+
 /** The outcome of a change that was one row of an operation. */
 export function stepResultOf(outcome: ChangeOutcome): OperationStepResult & { detail: string } {
   return typeof outcome === 'string'
     ? { state: 'succeeded', detail: outcome }
     : { state: 'unknown', detail: outcome.outcome };
-}
-
-/** The combined outcome is unknown if any outcome is unknown. */
-export function joinChangeOutcomes(outcomes: readonly ChangeOutcome[]): ChangeOutcome {
-  const outcome = outcomes.map((one) => (typeof one === 'string' ? one : one.outcome)).join(' ');
-  return outcomes.every((one) => typeof one === 'string') ? outcome : { state: 'unknown', outcome };
 }
 
 /** Adds to a failure what was already done and how to go on, if both are known. */
