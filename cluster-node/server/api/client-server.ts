@@ -52,12 +52,12 @@ const LISTEN_BACKLOG = 65_535;
 const STALL_ROUNDS = 4;
 
 export function createClientServer(
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   tlsTexts: ClientTls | null,
   bounds: ClientServerLimits = defaultClientServerLimits,
 ): ClientServer {
-  const { meter } = port;
-  const pipeline = createRequestPipeline(port, bounds, tlsTexts ? 'https' : 'http');
+  const { meter } = backend;
+  const pipeline = createRequestPipeline(backend, bounds, tlsTexts ? 'https' : 'http');
   const onRefused: OnRefusedHandshake = (...refusal) => meter.onHandshakeRefused(...refusal);
   const onOverLimit = (address: string) => onRefused(address, 'overLimit');
   /** null: the connection is closed. */
@@ -70,7 +70,7 @@ export function createClientServer(
     return null;
   };
   const http = new HttpEndpoint<IdentifiedCall>({
-    pages: new StatusPages(port),
+    pages: new StatusPages(backend),
     onRequest: (socket) => newcomers.admit(socket),
     stalledMs: bounds.stalledMs,
   });
@@ -114,7 +114,7 @@ export function createClientServer(
   const handshakes = new HandshakeQueue({
     start: (socket) => server.emit('connection', socket),
     connectedClients: () => pipeline.connectedClients(),
-    onOverload: () => port.onOverload(),
+    onOverload: () => backend.onOverload(),
     nowMs: () => performance.now(),
   });
   const listener = createServer({ ...socketOptions, pauseOnConnect: true }, (socket) => {

@@ -36,36 +36,36 @@ const longCalls = new Set(['Defragment', 'Hash', 'HashKV'].map((name) => `/etcds
 const DELAYED_SHARE = 3 / 16;
 
 export function createRequestPipeline(
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   limits: ClientServerLimits,
   clientScheme: 'http' | 'https',
 ) {
-  const hasLeader = () => port.status().believedLeader !== 0;
-  const tokens = new AuthTokens(port, Date.now);
+  const hasLeader = () => backend.status().believedLeader !== 0;
+  const tokens = new AuthTokens(backend, Date.now);
   const accounts = new ClientResourceAccounts({
     connections: limits.connections,
     bytes: limits.keptBytes,
     lastingBytes: limits.keptBytes * STREAM_BUDGET_SHARE,
   });
   const openConnections = new OpenConnections(accounts, limits.keptBytesOfOne);
-  const openConversations = new OpenBidiCalls();
+  const openBidiCalls = new OpenBidiCalls();
   const isBlocked = (client: Client) => sharing.limits.blocks(client);
   const onLimitsChanged = () => {
-    openConversations.endBlocked(isBlocked);
+    openBidiCalls.endBlocked(isBlocked);
     openConnections.closeSurplus(isBlocked);
   };
-  const sharing: FairSharing = new FairSharing(port, onLimitsChanged, limits.keptBytes * DELAYED_SHARE);
+  const sharing: FairSharing = new FairSharing(backend, onLimitsChanged, limits.keptBytes * DELAYED_SHARE);
 
   const stagesOf = (connection: ClientConnection, socket: Socket): CallStages<IdentifiedCall> => ({
     // 1. identity/: find the user, by token or by certificate.
-    callerOf: createCallerResolver(socket, { port, tokens }),
+    callerOf: createCallerResolver(socket, { backend, tokens }),
     // 2. accounting/: count the call under its client and method.
     beginCall: meterCalls(connection, socket),
     // 3. Without a leader, refuse a client that requires one.
     refusalOf,
     // 4. accounting/, limits/: charge the call's memory to its client, and bound its size and duration.
     connection,
-    openConversations,
+    openBidiCalls,
     maxMessageBytes: limits.maxRequestBytes + MESSAGE_OVERHEAD_BYTES,
     maxTimeoutMs,
     ...methods,
@@ -75,19 +75,19 @@ export function createRequestPipeline(
     // 5. limits/: wait for the client's rate limit, and then for its fair share of the node.
     (next) => sharing.wrap(next),
     // 6. identity/: wait until this node may serve and can verify the token, and check the permissions.
-    (next) => withPermissionChecks(port, next),
+    (next) => withPermissionChecks(backend, next),
   ];
   // 7. services/: decode the request, run it on the backend, and encode the response.
-  const services = serviceMethods(port, { limits, tokens, sharing, clientScheme });
+  const services = serviceMethods(backend, { limits, tokens, sharing, clientScheme });
 
   const methods = interceptors.reduceRight((next, intercept) => intercept(next), services);
-  const meterCalls = createCallMetering(port.meter, methods);
+  const meterCalls = createCallMetering(backend.meter, methods);
   const refusalOf = (headers: RequestHeaders) =>
     hasRequireLeaderHeader(headers) && !hasLeader() ? etcdErrors.noLeader : null;
-  port.meter.queuedRequests = () => sharing.queuedRequests;
-  port.meter.holdings = () => sumResourceUse([...accounts.holdings(), ...sharing.leases.holdings()]);
-  port.meter.everySecond.add(() => {
-    for (const stream of port.watches.blockedStreams)
+  backend.meter.queuedRequests = () => sharing.queuedRequests;
+  backend.meter.holdings = () => sumResourceUse([...accounts.holdings(), ...sharing.leases.holdings()]);
+  backend.meter.everySecond.add(() => {
+    for (const stream of backend.watches.blockedStreams)
       if (stream instanceof BidiCall) (stream as BidiStream).counted.note('watchLagSeconds');
   });
   return {
@@ -100,14 +100,14 @@ export function createRequestPipeline(
     },
     /** Call it every few seconds. It ends the calls and connections that this node should no longer serve. */
     checkOpenCalls: () => {
-      if (isInService(port)) openConversations.poll(hasLeader());
-      else openConversations.endAll();
+      if (isInService(backend)) openBidiCalls.poll(hasLeader());
+      else openBidiCalls.endAll();
       openConnections.closeSurplus(isBlocked);
     },
     /** Sends the clients of waiting and streaming calls to another node. */
     close: () => {
       sharing.gate.close();
-      openConversations.endAll();
+      openBidiCalls.endAll();
     },
   };
 }

@@ -11,7 +11,7 @@ function openStream(isOverLimit: boolean, paceOf?: NonNullable<Parameters<typeof
   let heldBytes = 0;
   const responses: pb.LeaseKeepAliveResponse[] = [];
   const failures: string[] = [];
-  const speaker = {
+  const bidiCall = {
     isOpen: true,
     caller: { require: () => {} },
     counted: { who: { client: { address: '10.0.0.7', certificate: 'registry', user: null } }, answered: () => {} },
@@ -21,7 +21,7 @@ function openStream(isOverLimit: boolean, paceOf?: NonNullable<Parameters<typeof
   } as unknown as BidiStream;
   const port = new SingleMachinePort();
   const [, open] = keepAliveMethods(port, { isOverLimit: () => isOverLimit, ...(paceOf && { paceOf }) })[0]!;
-  const stream = open(speaker);
+  const stream = open(bidiCall);
   return {
     port,
     responses,

@@ -107,37 +107,37 @@ async function converse(port: number, seed: number): Promise<void> {
 class Talk implements BidiHandler {
   static heard = 0;
   static readonly harm: string[] = [];
-  readonly #speaker: BidiStream;
+  readonly #bidiCall: BidiStream;
   #isClosed = false;
 
-  constructor(speaker: BidiStream) {
-    this.#speaker = speaker;
+  constructor(bidiCall: BidiStream) {
+    this.#bidiCall = bidiCall;
   }
 
   onMessage(message: Uint8Array): void {
     this.#expectOpen('a message');
-    if (!this.#speaker.isOpen) Talk.harm.push('a message after its end');
+    if (!this.#bidiCall.isOpen) Talk.harm.push('a message after its end');
     Talk.heard += 1;
-    const speaker = this.#speaker;
+    const bidiCall = this.#bidiCall;
     switch (message.length % 16) {
       case 0:
-        return speaker.fail(new Error('fuzz'));
+        return bidiCall.fail(new Error('fuzz'));
       case 1:
-        return speaker.end();
+        return bidiCall.end();
       case 2:
         throw new Error('fuzz');
       case 3:
-        if (speaker.room.take(1000)) setImmediate(() => speaker.room.give(1000));
+        if (bidiCall.room.take(1000)) setImmediate(() => bidiCall.room.give(1000));
         return;
       case 4:
-        speaker.lastingRoom.take(1000);
+        bidiCall.lastingRoom.take(1000);
     }
-    speaker.send(message);
+    bidiCall.send(message);
   }
 
   onEnd(): void {
     this.#expectOpen('the end');
-    this.#speaker.end();
+    this.#bidiCall.end();
   }
 
   onClose(): void {
@@ -156,8 +156,8 @@ test('damaged conversations do no harm', async () => {
   let answers = 0;
   const service: CallStages<IdentifiedCall> = {
     streams: new Map(),
-    conversations: new Map([['/talk', (speaker) => new Talk(speaker)]]),
-    openConversations: new OpenBidiCalls(),
+    bidiMethods: new Map([['/talk', (bidiCall) => new Talk(bidiCall)]]),
+    openBidiCalls: new OpenBidiCalls(),
     methods: new Map([
       [
         '/fuzz',
@@ -173,11 +173,11 @@ test('damaged conversations do no harm', async () => {
     refusalOf: () => null,
     callerOf: () =>
       new ApiCaller(
-        { port: node, tokens: new AuthTokens(node, Date.now), commonName: () => '', authorOf: () => '' },
+        { backend: node, tokens: new AuthTokens(node, Date.now), commonName: () => '', authorOf: () => '' },
         null,
         true,
       ),
-    beginCall: createCallMetering(node.meter, { methods: new Map(), streams: new Map(), conversations: new Map() })(
+    beginCall: createCallMetering(node.meter, { methods: new Map(), streams: new Map(), bidiMethods: new Map() })(
       new ClientConnection(new Socket(), new ClientResourceAccounts({ connections: 1, bytes: 0, lastingBytes: 0 }), 0),
       new Socket(),
     ),

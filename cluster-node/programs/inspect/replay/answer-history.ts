@@ -25,24 +25,30 @@ import type {
 } from '../../../shared/contract/services/archived-history.ts';
 
 const { List, Find, Sizes, Versions, RevisionAt, Changes, Activity, Undo } = inspectionCalls;
-const inspectors = new Map<string, (port: KvMachineAccess, request: unknown) => object>([
-  [inspectionMethodPath('List'), (port, request) => runToCompletion(listKeyFolder(port, List.request.parse(request)))],
-  [inspectionMethodPath('Find'), (port, request) => runToCompletion(findKeys(port, Find.request.parse(request)))],
-  [inspectionMethodPath('Sizes'), (port, request) => runToCompletion(keySizesOf(port, Sizes.request.parse(request)))],
-  [inspectionMethodPath('Versions'), (port, request) => keyVersionsOf(port, Versions.request.parse(request))],
+const inspectors = new Map<string, (backend: KvMachineAccess, request: unknown) => object>([
+  [
+    inspectionMethodPath('List'),
+    (backend, request) => runToCompletion(listKeyFolder(backend, List.request.parse(request))),
+  ],
+  [inspectionMethodPath('Find'), (backend, request) => runToCompletion(findKeys(backend, Find.request.parse(request)))],
+  [
+    inspectionMethodPath('Sizes'),
+    (backend, request) => runToCompletion(keySizesOf(backend, Sizes.request.parse(request))),
+  ],
+  [inspectionMethodPath('Versions'), (backend, request) => keyVersionsOf(backend, Versions.request.parse(request))],
   [
     inspectionMethodPath('RevisionAt'),
-    (port, request) => port.machine.revisionAt(RevisionAt.request.parse(request).unixMs),
+    (backend, request) => backend.machine.revisionAt(RevisionAt.request.parse(request).unixMs),
   ],
   [
     inspectionMethodPath('Changes'),
-    (port, request) => runToCompletion(listKeyChanges(port, Changes.request.parse(request))),
+    (backend, request) => runToCompletion(listKeyChanges(backend, Changes.request.parse(request))),
   ],
   [
     inspectionMethodPath('Activity'),
-    (port, request) => runToCompletion(changeActivityOf(port, Activity.request.parse(request))),
+    (backend, request) => runToCompletion(changeActivityOf(backend, Activity.request.parse(request))),
   ],
-  [inspectionMethodPath('Undo'), (port, request) => runToCompletion(planUndo(port, Undo.request.parse(request)))],
+  [inspectionMethodPath('Undo'), (backend, request) => runToCompletion(planUndo(backend, Undo.request.parse(request)))],
 ]);
 
 export function answerHistoryRequest(machine: KeyValueMachine, request: ArchivedHistoryRequest): ArchivedHistoryAnswer {

@@ -24,7 +24,7 @@ export const HEALTH_WATCH_PATH = '/grpc.health.v1.Health/Watch';
 /** The only method that the probe header can exclude from the counts. */
 const PROBED_METHOD = 'Cluster/MemberList';
 /** The streaming calls with many messages. All other streaming calls have one request and one, possibly slow, response. */
-const conversationTypes: Readonly<Record<string, GrpcMethodType>> = {
+const bidiMethodTypes: Readonly<Record<string, GrpcMethodType>> = {
   '/etcdserverpb.Watch/Watch': 'bidi_stream',
   '/etcdserverpb.Lease/LeaseKeepAlive': 'bidi_stream',
   '/v3electionpb.Election/Observe': 'server_stream',
@@ -34,7 +34,7 @@ const conversationTypes: Readonly<Record<string, GrpcMethodType>> = {
 /** Returns a function to call for each new connection. Its result starts the counting of each call. */
 export function createCallMetering(
   meter: ClientMeter,
-  { methods, streams, conversations }: GrpcMethods,
+  { methods, streams, bidiMethods }: GrpcMethods,
 ): (connection: ClientConnection, socket: Socket) => CallStages<IdentifiedCall>['beginCall'] {
   const add = (path: string, type: GrpcMethodType, isTimed: boolean) => {
     const method = meter.methods.get(path) ?? new GrpcMethodMeter(path, { type, isTimed });
@@ -43,7 +43,7 @@ export function createCallMetering(
   };
   for (const path of methods.keys()) add(path, 'unary', true);
   for (const path of streams.keys()) add(path, 'server_stream', false);
-  for (const path of conversations.keys()) add(path, conversationTypes[path] ?? 'unary', false);
+  for (const path of bidiMethods.keys()) add(path, bidiMethodTypes[path] ?? 'unary', false);
   const unknown = add(UNKNOWN_GRPC_METHOD, 'unary', false);
   return (connection, socket) => {
     let isUsed = false;

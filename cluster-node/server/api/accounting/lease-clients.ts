@@ -22,11 +22,11 @@ export function leaseClientOf({ machine }: ClientApiBackend, id: bigint): Client
 }
 
 export function leaseClients(
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   request: InspectionRequest<'LeaseClients'>,
 ): InspectionAnswer<'LeaseClients'> {
   const known = request.leases.flatMap((id) => {
-    const client = leaseClientOf(port, parseLeaseId(id));
+    const client = leaseClientOf(backend, parseLeaseId(id));
     return client ? [{ lease: id, client }] : [];
   });
   return { known };

@@ -38,11 +38,11 @@ export function leasedKeySummary({ machine }: Pick<ClientApiBackend, 'machine'>,
  * Call this before proposing a lease's expiry, and call the returned function afterwards. It records the expiry unless
  * a renewal has saved the lease.
  */
-export function prepareLeaseExpiryEvent(port: Pick<ClientApiBackend, 'machine' | 'meter'>, id: bigint): () => void {
-  const { prefix } = leasedKeySummary(port, id);
-  const client = prefix === null ? null : leaseOwner(port, id);
+export function prepareLeaseExpiryEvent(backend: Pick<ClientApiBackend, 'machine' | 'meter'>, id: bigint): () => void {
+  const { prefix } = leasedKeySummary(backend, id);
+  const client = prefix === null ? null : leaseOwner(backend, id);
   return () => {
-    if (client !== null && port.machine.leases.get(id) === undefined)
-      port.meter.onEvent('expiredLeases', { who: { client, key: clientKey(client) }, prefix });
+    if (client !== null && backend.machine.leases.get(id) === undefined)
+      backend.meter.onEvent('expiredLeases', { who: { client, key: clientKey(client) }, prefix });
   };
 }

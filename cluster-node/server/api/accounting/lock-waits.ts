@@ -28,16 +28,16 @@ interface Wait {
 }
 
 export class LockWaitTracker {
-  readonly #port: ClientApiBackend;
+  readonly #backend: ClientApiBackend;
   readonly #waits = new Set<Wait>();
   #keysLeft = MAX_KEYS_PER_SECOND;
 
-  constructor(port: ClientApiBackend) {
-    this.#port = port;
+  constructor(backend: ClientApiBackend) {
+    this.#backend = backend;
   }
 
   begin(who: KeyedClient, name: Uint8Array, { isQueued } = { isQueued: true }): EndWait {
-    const { meter } = this.#port;
+    const { meter } = this.#backend;
     const folder = `${keyText(name)}/`;
     const wait = { who, folder, prefix: prefixOfKey(Buffer.from(folder, 'latin1')), isQueued };
     this.#waits.add(wait);
@@ -52,13 +52,13 @@ export class LockWaitTracker {
   /** Returns what to call when the watch ends. null: the watch is not a wait for a lock. */
   onWatch(who: KeyedClient, { key, rangeEnd }: KeyRange): (() => void) | null {
     if (rangeEnd.length > 0) return null;
-    const { keys } = this.#port.machine;
+    const { keys } = this.#backend.machine;
     const ref = keys.latest(key);
-    if (!isLockKey(this.#port, ref)) return null;
+    if (!isLockKey(this.#backend, ref)) return null;
     const createRevision = keys.versions.createRevision(ref);
     const end = this.begin(who, key.subarray(0, keyText(key).lastIndexOf('/')), { isQueued: false });
     return () => {
-      const now = this.#port.machine.keys;
+      const now = this.#backend.machine.keys;
       const ahead = now.latest(key);
       end(ahead !== NO_VERSION && now.versions.createRevision(ahead) === createRevision);
     };
@@ -70,13 +70,13 @@ export class LockWaitTracker {
       if (same[0] && this.#noteHolder(same[0], 2))
         for (const wait of same) {
           wait.isQueued = true;
-          this.#port.meter.onEvent('lockWaitSeconds', wait);
+          this.#backend.meter.onEvent('lockWaitSeconds', wait);
         }
   };
 
   /** False if the queue is shorter than `minKeys`, as when a holder watches its own key. */
   #noteHolder({ folder, prefix }: Wait, minKeys = 1): boolean {
-    const { keys } = this.#port.machine;
+    const { keys } = this.#backend.machine;
     const queue: VersionRef[] = [];
     keys.forEachFrom(folder, (ref, key) => {
       if (--this.#keysLeft < 0 || !key.startsWith(folder)) return false;
@@ -86,7 +86,7 @@ export class LockWaitTracker {
     if (this.#keysLeft < 0) return true;
     const [holder] = queue.sort((a, b) => keys.versions.createRevision(a) - keys.versions.createRevision(b));
     if (holder === undefined || queue.length < minKeys) return false;
-    noteHolder(this.#port, holder, prefix);
+    noteHolder(this.#backend, holder, prefix);
     return true;
   }
 }
@@ -100,23 +100,23 @@ function isLockKey({ machine }: ClientApiBackend, ref: VersionRef): boolean {
   return lockKeySuffixes(versions.lease(ref)).some((end) => keyText(versions.key(ref)).endsWith(end));
 }
 
-function noteHolder(port: ClientApiBackend, ref: VersionRef, prefix: string | null): void {
-  const { versions } = port.machine.keys;
-  const owner = leaseOwner(port, versions.lease(ref));
+function noteHolder(backend: ClientApiBackend, ref: VersionRef, prefix: string | null): void {
+  const { versions } = backend.machine.keys;
+  const owner = leaseOwner(backend, versions.lease(ref));
   if (owner !== null)
-    port.meter.onConflict({ ...owner, kind: 'heldLock', revision: versions.createRevision(ref), prefix });
+    backend.meter.onConflict({ ...owner, kind: 'heldLock', revision: versions.createRevision(ref), prefix });
 }
 
 /** Counts a transaction that failed to take a lock, or whose comparison prevented its write. */
 export function recordTxnConflict(
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   call: MeteredCall,
   { request, response }: { request: pb.TxnRequest; response: pb.TxnResponse },
 ): void {
-  const holder = blockingKeyOf(port, request, response);
+  const holder = blockingKeyOf(backend, request, response);
   if (holder !== NO_VERSION) {
     call.note('busyLocks');
-    noteHolder(port, holder, call.prefix);
+    noteHolder(backend, holder, call.prefix);
   } else if (!response.succeeded && request.failure.every((one) => one.request?.$case === 'requestRange'))
     call.note('failedComparisons');
 }
@@ -126,16 +126,16 @@ export function recordTxnConflict(
  * that key is the lock itself, or it joins a queue whose first key the transaction reads.
  */
 function blockingKeyOf(
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   { compare, success }: pb.TxnRequest,
   response: pb.TxnResponse,
 ): VersionRef {
   const put = success[0]?.request;
   if (put?.$case !== 'requestPut' || put.value.lease === 0n || compare[0]?.targetUnion?.value !== 0n) return NO_VERSION;
-  const { keys } = port.machine;
+  const { keys } = backend.machine;
   const read = response.responses[1]?.response;
   const first = read?.$case === 'responseRange' ? read.value.kvs[0] : undefined;
   const ref = keys.latest(first?.key ?? put.value.key);
-  if (ref === NO_VERSION || (response.succeeded && !isLockKey(port, ref))) return NO_VERSION;
+  if (ref === NO_VERSION || (response.succeeded && !isLockKey(backend, ref))) return NO_VERSION;
   return [0n, put.value.lease].includes(keys.versions.lease(ref)) ? NO_VERSION : ref;
 }

@@ -7,7 +7,7 @@ import type { ClientApiBackend } from './backend.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-function renewalsOnHeldLog(port: object = {}) {
+function renewalsOnHeldLog(backend: object = {}) {
   const proposed: unknown[] = [];
   const decide: (() => void)[] = [];
   const propose = ({ request }: KvOperation) =>
@@ -18,7 +18,7 @@ function renewalsOnHeldLog(port: object = {}) {
   return {
     proposed,
     decide,
-    renewals: new LeaseRenewalBatcher({ propose, ...port } as unknown as ClientApiBackend),
+    renewals: new LeaseRenewalBatcher({ propose, ...backend } as unknown as ClientApiBackend),
   };
 }
 

@@ -28,25 +28,25 @@ interface Batch {
 }
 
 export class LeaseRenewalBatcher {
-  readonly #port: ClientApiBackend;
+  readonly #backend: ClientApiBackend;
   readonly #by: Requester;
   /** The renewals that have not been proposed yet. */
   #next: Batch | null = null;
   /** The proposal that `#next` waits for. */
   #awaited: Batch | null = null;
 
-  constructor(port: ClientApiBackend, by: Requester = { isPatient: true }) {
+  constructor(backend: ClientApiBackend, by: Requester = { isPatient: true }) {
     this.#by = by;
-    this.#port = port;
+    this.#backend = backend;
   }
 
   /** Rejects with NodeUnavailableError. */
   async renew(id: bigint): Promise<LeaseRenewal> {
-    const port = this.#port;
-    if (port.takenBackTo > 0 && this.#originOf(id) !== 'since') {
+    const backend = this.#backend;
+    if (backend.takenBackTo > 0 && this.#originOf(id) !== 'since') {
       // This node may lag: it may lack the restored state, or a new lease with the same id.
-      await port.readBarrier(MAX_CALL_TIMEOUT_MS, this.#by);
-      if (this.#originOf(id) === 'restored') return { seconds: null, revision: BigInt(port.machine.revision) };
+      await backend.readBarrier(MAX_CALL_TIMEOUT_MS, this.#by);
+      if (this.#originOf(id) === 'restored') return { seconds: null, revision: BigInt(backend.machine.revision) };
     }
     if ((this.#next?.ids.size ?? 0) >= LEASES_AT_ONCE) this.#propose();
     const batch = (this.#next ??= this.#newBatch());
@@ -58,16 +58,16 @@ export class LeaseRenewalBatcher {
   }
 
   #originOf(id: bigint): 'restored' | 'since' | 'unknown' {
-    const lease = this.#port.machine.leases.get(id);
+    const lease = this.#backend.machine.leases.get(id);
     if (lease === undefined) return 'unknown';
-    return lease.renewedAt <= this.#port.takenBackTo ? 'restored' : 'since';
+    return lease.renewedAt <= this.#backend.takenBackTo ? 'restored' : 'since';
   }
 
   #newBatch(): Batch {
     const ids = new Map<bigint, number>();
     const { promise: isDue, resolve: begin } = Promise.withResolvers<void>();
     const outcome = isDue.then(async () => {
-      const result = await this.#port.propose(
+      const result = await this.#backend.propose(
         { kind: 'leaseRenew', request: [...ids.keys()] },
         MAX_CALL_TIMEOUT_MS,
         this.#by,

@@ -27,7 +27,7 @@ import { isUnixSocket } from '../transport/local-socket.ts';
 import { type AuthTokenClaims, authTokenSlotOf, type AuthTokens } from './tokens.ts';
 
 interface Connection {
-  readonly port: Pick<ClientApiBackend, 'machine'>;
+  readonly backend: Pick<ClientApiBackend, 'machine'>;
   readonly tokens: AuthTokens;
   readonly commonName: () => string;
   readonly authorOf: (user: string | null) => EncodedAuthor;
@@ -39,7 +39,7 @@ export const MAX_CALLER_NAME_LENGTH = 64;
 /** For the requests of one connection. */
 export function createCallerResolver(
   socket: Socket,
-  node: Pick<Connection, 'port' | 'tokens'>,
+  node: Pick<Connection, 'backend' | 'tokens'>,
 ): (headers: RequestHeaders) => ApiCaller {
   const name = commonNameOf(socket);
   // A socket that has closed no longer reports its address.
@@ -105,7 +105,7 @@ export class ApiCaller {
 
   /** The token comes from a node that had applied more of the log than this one has. */
   get isAhead(): boolean {
-    return this.#token !== null && authTokenSlotOf(this.#token) > this.#connection.port.machine.appliedUpTo;
+    return this.#token !== null && authTokenSlotOf(this.#token) > this.#connection.backend.machine.appliedUpTo;
   }
 
   /**
@@ -113,7 +113,7 @@ export class ApiCaller {
    * because authentication may be enabled before a change is decided. Throws GrpcError for an invalid token.
    */
   user(): string | undefined {
-    if (!this.#connection.port.machine.admin.isUsed) return undefined;
+    if (!this.#connection.backend.machine.admin.isUsed) return undefined;
     return this.#name() ?? throwEtcdError(authErrors.invalidToken);
   }
 
@@ -124,12 +124,12 @@ export class ApiCaller {
 
   /** null: authentication is off, or the caller is no user. */
   loggedInUser(): string | null {
-    return this.#connection.port.machine.admin.auth.isEnabled ? this.#name() || null : null;
+    return this.#connection.backend.machine.admin.auth.isEnabled ? this.#name() || null : null;
   }
 
   /** Decides by this node's applied state; null: permitted. */
   denial(need: PermissionCheck): EtcdError | null {
-    const { admin } = this.#connection.port.machine;
+    const { admin } = this.#connection.backend.machine;
     if (!admin.auth.isEnabled) return null;
     const name = this.#name();
     return name === null ? authErrors.invalidToken : admin.denial(name, need);
@@ -143,8 +143,8 @@ export class ApiCaller {
 
   /** null: the token is invalid. */
   #name(): string | null {
-    const { port, tokens, commonName } = this.#connection;
-    const { auth } = port.machine.admin;
+    const { backend, tokens, commonName } = this.#connection;
+    const { auth } = backend.machine.admin;
     if (this.#token !== null && auth.isEnabled) {
       this.#login ??= tokens.read(this.#token);
       return this.#login !== null && tokens.isStillValid(this.#login) ? this.#login.user : null;

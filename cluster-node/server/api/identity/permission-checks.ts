@@ -41,14 +41,14 @@ const FOR_OPERATORS = [
 const MESSAGE_BYTES = 256;
 
 export function withPermissionChecks(
-  port: ClientApiBackend,
-  { methods, streams, conversations }: GrpcMethods,
+  backend: ClientApiBackend,
+  { methods, streams, bidiMethods }: GrpcMethods,
 ): GrpcMethods {
   const catchUp = (caller: ApiCaller, timeoutMs: number) =>
-    port.readBarrier(Math.min(timeoutMs, MAX_CALL_TIMEOUT_MS), caller).catch(rethrowAsGrpcError);
+    backend.readBarrier(Math.min(timeoutMs, MAX_CALL_TIMEOUT_MS), caller).catch(rethrowAsGrpcError);
   /** What a call must wait for; null: nothing. */
   const waitFor = (caller: ApiCaller, timeoutMs: number, isServing: boolean): Promise<void> | null => {
-    const admission = isServing ? port.admission() : null;
+    const admission = isServing ? backend.admission() : null;
     if (admission !== null)
       return admission.then(() => (caller.isAhead ? catchUp(caller, timeoutMs) : undefined), rethrowAsGrpcError);
     return caller.isAhead ? catchUp(caller, timeoutMs) : null;
@@ -72,12 +72,12 @@ export function withPermissionChecks(
           return method(request, caller, counted);
         },
     ),
-    conversations: wrap(conversations, (method, { needsRoot, isServing }): BidiMethod => {
-      if (needsRoot) throw new Error('a conversation must check permissions itself');
-      return (speaker) => {
-        const conversation = method(speaker);
-        const ready = waitFor(speaker.caller, MAX_CALL_TIMEOUT_MS, isServing);
-        return ready === null ? conversation : bufferUntilReady(ready, speaker, conversation);
+    bidiMethods: wrap(bidiMethods, (method, { needsRoot, isServing }): BidiMethod => {
+      if (needsRoot) throw new Error('a bidirectional call must check permissions itself');
+      return (bidiCall) => {
+        const handler = method(bidiCall);
+        const ready = waitFor(bidiCall.caller, MAX_CALL_TIMEOUT_MS, isServing);
+        return ready === null ? handler : bufferUntilReady(ready, bidiCall, handler);
       };
     }),
   };
@@ -95,26 +95,26 @@ function wrap<Method>(
 }
 
 /** Holds back the client's messages, in order, until `ready` resolves. */
-export function bufferUntilReady(ready: Promise<void>, speaker: BidiStream, conversation: BidiHandler): BidiHandler {
+export function bufferUntilReady(ready: Promise<void>, bidiCall: BidiStream, handler: BidiHandler): BidiHandler {
   let waiting: (() => void)[] | null = [];
   ready
     .then(() => {
-      for (const deliver of waiting ?? []) if (speaker.isOpen) deliver();
+      for (const deliver of waiting ?? []) if (bidiCall.isOpen) deliver();
       waiting = null;
     })
-    .catch((error: unknown) => speaker.fail(error));
+    .catch((error: unknown) => bidiCall.fail(error));
   return {
     onMessage: (message) => {
-      if (waiting === null) return conversation.onMessage(message);
+      if (waiting === null) return handler.onMessage(message);
       const copy = Buffer.from(message);
-      if (!speaker.room.take(copy.length + MESSAGE_BYTES)) throw budgetExhaustedError();
+      if (!bidiCall.room.take(copy.length + MESSAGE_BYTES)) throw budgetExhaustedError();
       waiting.push(() => {
-        speaker.room.give(copy.length + MESSAGE_BYTES);
-        conversation.onMessage(copy);
+        bidiCall.room.give(copy.length + MESSAGE_BYTES);
+        handler.onMessage(copy);
       });
     },
-    onEnd: () => (waiting === null ? conversation.onEnd() : void waiting.push(() => conversation.onEnd())),
-    onDrained: () => conversation.onDrained?.(),
-    onClose: () => conversation.onClose(),
+    onEnd: () => (waiting === null ? handler.onEnd() : void waiting.push(() => handler.onEnd())),
+    onDrained: () => handler.onDrained?.(),
+    onClose: () => handler.onClose(),
   };
 }

@@ -28,10 +28,10 @@ function change(...changes: AdminChange[]): void {
 
 /** All nodes have the same machine. */
 function startNode(clusterId = 'c-00000001') {
-  const port = { clusterId, machine, propose: (operation: KvOperation) => Promise.resolve(apply(operation)) };
-  const tokens = new AuthTokens(port, () => nowUnixMs);
+  const backend = { clusterId, machine, propose: (operation: KvOperation) => Promise.resolve(apply(operation)) };
+  const tokens = new AuthTokens(backend, () => nowUnixMs);
   const callerWith = (token: string) =>
-    createCallerResolver(new Socket(), { port, tokens })(new Map([['token', token]]));
+    createCallerResolver(new Socket(), { backend, tokens })(new Map([['token', token]]));
   const accepts = (token: string) => callerWith(token).denial(() => true) === null;
   return { tokens, callerWith, accepts };
 }

@@ -30,7 +30,7 @@ interface SigningKey {
   readonly privateKey: KeyObject;
 }
 
-type TokenPort = Pick<ClientApiBackend, 'clusterId' | 'machine' | 'propose'>;
+type TokenBackend = Pick<ClientApiBackend, 'clusterId' | 'machine' | 'propose'>;
 
 /** The slot that a node must have applied to verify the token; 0 for a malformed token. */
 export function authTokenSlotOf(token: string): Slot {
@@ -38,15 +38,15 @@ export function authTokenSlotOf(token: string): Slot {
 }
 
 export class AuthTokens {
-  readonly #port: TokenPort;
+  readonly #backend: TokenBackend;
   readonly #clock: () => number;
   /** Verifying a signature takes longer than answering a request. */
   readonly #verified = new Map<string, AuthTokenClaims>();
   #key: SigningKey | null = null;
   #publishing: Promise<SigningKey> | null = null;
 
-  constructor(port: TokenPort, clock: () => number) {
-    this.#port = port;
+  constructor(backend: TokenBackend, clock: () => number) {
+    this.#backend = backend;
     this.#clock = clock;
   }
 
@@ -54,7 +54,7 @@ export class AuthTokens {
   async issue(user: string, passwordHash: string): Promise<string> {
     const { signer, privateKey } = await this.#signingKey();
     const claims = [
-      this.#port.machine.appliedUpTo,
+      this.#backend.machine.appliedUpTo,
       this.#clock(),
       Buffer.from(user).toString('base64url'),
       signer,
@@ -73,13 +73,13 @@ export class AuthTokens {
 
   /** False once the user is deleted, the password is changed, or authentication was disabled. */
   isStillValid({ user, passwordHash, signer }: AuthTokenClaims): boolean {
-    const { auth } = this.#port.machine.admin;
+    const { auth } = this.#backend.machine.admin;
     return auth.users.get(user)?.passwordHash === passwordHash && auth.hasSigner(signer);
   }
 
   #verify(token: string): AuthTokenClaims | null {
     const [, claims = '', issued = '', name = '', signer = '', signature = ''] = TOKEN.exec(token) ?? [];
-    const { auth } = this.#port.machine.admin;
+    const { auth } = this.#backend.machine.admin;
     const user = Buffer.from(name, 'base64url').toString();
     const passwordHash = auth.users.get(user)?.passwordHash;
     if (!passwordHash || !auth.hasSigner(signer)) return null;
@@ -92,11 +92,11 @@ export class AuthTokens {
   }
 
   #signed(claims: string, passwordHash: string): Buffer {
-    return Buffer.from(`${this.#port.clusterId} ${claims} ${passwordHash}`);
+    return Buffer.from(`${this.#backend.clusterId} ${claims} ${passwordHash}`);
   }
 
   #signingKey(): Promise<SigningKey> {
-    if (this.#key !== null && this.#port.machine.admin.auth.hasSigner(this.#key.signer))
+    if (this.#key !== null && this.#backend.machine.admin.auth.hasSigner(this.#key.signer))
       return Promise.resolve(this.#key);
     this.#publishing ??= this.#publishKey().finally(() => (this.#publishing = null));
     return this.#publishing;
@@ -106,7 +106,7 @@ export class AuthTokens {
   async #publishKey(): Promise<SigningKey> {
     const { publicKey, privateKey } = generateKeyPairSync('ed25519');
     const signer = publicKey.export({ format: 'der', type: 'spki' }).subarray(-32).toString('base64url');
-    await this.#port.propose({ kind: 'admin', request: { verb: 'signer add', signer } }, MAX_CALL_TIMEOUT_MS);
+    await this.#backend.propose({ kind: 'admin', request: { verb: 'signer add', signer } }, MAX_CALL_TIMEOUT_MS);
     this.#key = { signer, privateKey };
     return this.#key;
   }

@@ -25,13 +25,13 @@ function node() {
     });
   const propose = () => write(Infinity).then(() => ({ kind: 'leaseRenew', response: { header: {}, seconds: [] } }));
   const status = { believedLeader: 1 };
-  const port = { status: () => status, propose, isDiskBacklogged: false, onWriteFailed: vi.fn() };
-  const sharing = new FairSharing(port as unknown as ClientApiBackend, () => {}, 0);
+  const backend = { status: () => status, propose, isDiskBacklogged: false, onWriteFailed: vi.fn() };
+  const sharing = new FairSharing(backend as unknown as ClientApiBackend, () => {}, 0);
   const method: UnaryMethod = (request, { timeoutMs, caller }) =>
     request === REJECTED || (status.believedLeader === 0 && !caller.isPatient)
       ? rethrowAsGrpcError(new NodeUnavailableError('noLeader', false))
       : write(timeoutMs).catch(rethrowAsGrpcError);
-  const { methods } = sharing.wrap({ methods: new Map([[PUT, method]]), streams: new Map(), conversations: new Map() });
+  const { methods } = sharing.wrap({ methods: new Map([[PUT, method]]), streams: new Map(), bidiMethods: new Map() });
   const send = async (name: string, request: Uint8Array, timeoutMs: number, isPatient = true) =>
     methods.get(PUT)?.(request, { timeoutMs, caller: { isPatient }, counted: countedOf(name) } as GrpcCall);
   const put = (name: string, count: number) => {
@@ -54,7 +54,7 @@ function node() {
       await vi.advanceTimersByTimeAsync(5);
     }
   };
-  return { sharing, port, status, running, outcomes, send, put, putLarge, reportAfter, drain };
+  return { sharing, backend, status, running, outcomes, send, put, putLarge, reportAfter, drain };
 }
 
 function countedOf(certificate: string) {
@@ -247,21 +247,21 @@ test.for([
 });
 
 test('a backlogged disk sends queued and new requests to another node, but not those that have started', async () => {
-  const { port, running, outcomes, putLarge, reportAfter } = node();
+  const { backend, running, outcomes, putLarge, reportAfter } = node();
   for (const name of ['shop', 'shop', 'quiet']) putLarge(name);
   await reportAfter(500);
   expect(outcomes).toEqual([]);
-  port.isDiskBacklogged = true;
+  backend.isDiskBacklogged = true;
   await reportAfter(500);
   putLarge('quiet');
   await vi.advanceTimersByTimeAsync(0);
   expect(outcomes).toEqual(Array(3).fill('there is no connection available'));
-  expect(port.onWriteFailed.mock.calls.flat()).toEqual(Array(3).fill('slowDisk'));
+  expect(backend.onWriteFailed.mock.calls.flat()).toEqual(Array(3).fill('slowDisk'));
   expect(running).toHaveLength(1);
 });
 
 test('a backlogged disk also sends a queued lock request to another node', async () => {
-  const { port, sharing, putLarge, reportAfter } = node();
+  const { backend, sharing, putLarge, reportAfter } = node();
   for (const name of ['shop', 'shop', 'quiet']) putLarge(name);
   const onFailure = vi.fn();
   sharing
@@ -269,20 +269,20 @@ test('a backlogged disk also sends a queued lock request to another node', async
     .catch(onFailure);
   await reportAfter(500);
   expect(onFailure).not.toHaveBeenCalled();
-  port.isDiskBacklogged = true;
+  backend.isDiskBacklogged = true;
   await reportAfter(500);
   expect(onFailure.mock.calls).toMatchObject([[{ message: 'there is no connection available' }]]);
-  expect(port.onWriteFailed).toHaveBeenCalledTimes(3);
+  expect(backend.onWriteFailed).toHaveBeenCalledTimes(3);
 });
 
 test.each([
   [1, 'timeout'],
   [0, 'noLeader'],
 ])('a write that expires in the queue counts as failed (leader: %i)', async (believedLeader, reason) => {
-  const { port, status, putLarge, reportAfter } = node();
+  const { backend, status, putLarge, reportAfter } = node();
   putLarge('shop');
   putLarge('shop', 1000);
   status.believedLeader = believedLeader;
   await reportAfter(1000);
-  expect(port.onWriteFailed.mock.calls).toEqual([[reason]]);
+  expect(backend.onWriteFailed.mock.calls).toEqual([[reason]]);
 });

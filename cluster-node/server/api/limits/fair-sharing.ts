@@ -49,7 +49,7 @@ export class FairSharing {
   readonly leases: ClientLeaseQuotas;
   /** How long a write takes without load, as disk and network allow. */
   idleLatencyMs = 0;
-  readonly #port: ClientApiBackend;
+  readonly #backend: ClientApiBackend;
   readonly #lanes: Record<'reads' | 'writes', ConcurrencyLimiter>;
   readonly #window = new InFlightWriteWindow(() => Math.max(MIN_BACKLOG_MS, this.idleLatencyMs + BACKLOG_MS));
   readonly #renewalPace = new LeaseRenewalPacer();
@@ -64,17 +64,17 @@ export class FairSharing {
   #otherAtMs = -Infinity;
   #hasLeader = true;
 
-  constructor(port: ClientApiBackend, onLimitsChanged: () => void, maxDelayedBytes: number) {
-    this.#port = port;
+  constructor(backend: ClientApiBackend, onLimitsChanged: () => void, maxDelayedBytes: number) {
+    this.#backend = backend;
     this.limits = new ClientLimits(nowMs, onLimitsChanged);
     this.gate = new RateLimitGate({
-      port,
+      backend,
       limits: this.limits,
       maxDelayedBytes,
       idleLatencyMs: () => this.idleLatencyMs,
     });
-    this.leases = new ClientLeaseQuotas(port);
-    this.#barriers = new LeaseRenewalBatcher(port, { isPatient: false });
+    this.leases = new ClientLeaseQuotas(backend);
+    this.#barriers = new LeaseRenewalBatcher(backend, { isPatient: false });
     const common = {
       nowMs,
       afterSlice: (run: () => void) => void setImmediate(run),
@@ -93,7 +93,7 @@ export class FairSharing {
 
   /** Call it about twice a second, and send the result to the peers. */
   report(): Omit<FairSharingReport, 'orders'> {
-    this.#hasLeader = this.#port.status().believedLeader !== 0;
+    this.#hasLeader = this.#backend.status().believedLeader !== 0;
     this.#divideWriteSeats();
     for (const lane of Object.values(this.#lanes)) lane.resume();
     const active = [...this.#active];
@@ -133,8 +133,8 @@ export class FairSharing {
       ? () => lane.leave(bytes)
       : await new Promise<ReleaseSeats>((start, reject) => {
           const expires = () => {
-            if (!this.#port.isDiskBacklogged) return false;
-            if (lane === this.#lanes.writes) this.#port.onWriteFailed('slowDisk');
+            if (!this.#backend.isDiskBacklogged) return false;
+            if (lane === this.#lanes.writes) this.#backend.onWriteFailed('slowDisk');
             reject(tryAnotherNodeError());
             return true;
           };
@@ -146,11 +146,11 @@ export class FairSharing {
     };
   }
 
-  wrap({ methods, streams, conversations }: GrpcMethods): GrpcMethods {
+  wrap({ methods, streams, bidiMethods }: GrpcMethods): GrpcMethods {
     return {
       methods: new Map([...methods].map(([path, method]) => [path, this.#unary(path, method)])),
       streams: new Map([...streams].map(([path, method]) => [path, this.gate.stream(method)])),
-      conversations: new Map([...conversations].map(([path, method]) => [path, this.#conversation(method)])),
+      bidiMethods: new Map([...bidiMethods].map(([path, method]) => [path, this.#wrapBidi(method)])),
     };
   }
 
@@ -161,7 +161,7 @@ export class FairSharing {
 
   /** A leader may have been elected since the last report. */
   #isStillLeaderless(): boolean {
-    this.#hasLeader ||= this.#port.status().believedLeader !== 0;
+    this.#hasLeader ||= this.#backend.status().believedLeader !== 0;
     return !this.#hasLeader;
   }
 
@@ -224,7 +224,7 @@ export class FairSharing {
       this.#noteLocalRequest(who.key, startedAtMs);
       const bytes = request.length;
       if (lane.enter(bytes, startedAtMs)) return run(request, call, (isWritten) => lane.leave(bytes, isWritten));
-      return enqueue(lane, { call, bytes, isWrite, lacksLeader, port: this.#port }, (rest, release) =>
+      return enqueue(lane, { call, bytes, isWrite, lacksLeader, backend: this.#backend }, (rest, release) =>
         run(request, rest, release),
       );
     };
@@ -236,19 +236,19 @@ export class FairSharing {
     };
   }
 
-  #conversation(method: BidiMethod): BidiMethod {
-    return (speaker) => {
-      const { counted } = speaker;
-      if (isExempt(counted)) return method(speaker);
-      const conversation = this.gate.conversation(method, speaker);
+  #wrapBidi(method: BidiMethod): BidiMethod {
+    return (bidiCall) => {
+      const { counted } = bidiCall;
+      if (isExempt(counted)) return method(bidiCall);
+      const handler = this.gate.openBidiCall(method, bidiCall);
       return {
         onMessage: (message) => {
           this.#noteLocalRequest(counted.who.key, nowMs());
-          conversation.onMessage(message);
+          handler.onMessage(message);
         },
-        onDrained: () => conversation.onDrained?.(),
-        onEnd: () => conversation.onEnd(),
-        onClose: () => conversation.onClose(),
+        onDrained: () => handler.onDrained?.(),
+        onEnd: () => handler.onEnd(),
+        onClose: () => handler.onClose(),
       };
     };
   }
@@ -271,7 +271,7 @@ interface QueuedCall {
   readonly bytes: number;
   readonly isWrite: boolean;
   readonly lacksLeader: () => boolean;
-  readonly port: Pick<ClientApiBackend, 'isDiskBacklogged' | 'onWriteFailed'>;
+  readonly backend: Pick<ClientApiBackend, 'isDiskBacklogged' | 'onWriteFailed'>;
 }
 
 /**
@@ -281,15 +281,15 @@ interface QueuedCall {
  */
 function enqueue(
   lane: ConcurrencyLimiter,
-  { call, bytes, isWrite, lacksLeader, port }: QueuedCall,
+  { call, bytes, isWrite, lacksLeader, backend }: QueuedCall,
   run: (call: GrpcCall, release: ReleaseSeats) => GrpcResponse | Promise<GrpcResponse>,
 ): Promise<GrpcResponse> {
   const queuedAtMs = nowMs();
   return new Promise((resolve, reject) => {
     const leftMs = () => call.timeoutMs - (nowMs() - queuedAtMs);
     const skipsQueue = () => {
-      if (port.isDiskBacklogged) {
-        if (isWrite) port.onWriteFailed('slowDisk');
+      if (backend.isDiskBacklogged) {
+        if (isWrite) backend.onWriteFailed('slowDisk');
         reject(tryAnotherNodeError());
         return true;
       }
@@ -303,7 +303,7 @@ function enqueue(
       if (call.counted.counts && !isLate) return skipsQueue();
       const reason = lacksLeader() ? 'noLeader' : 'timeout';
       // A write that its client has cancelled in time has not failed.
-      if (isWrite && isLate) port.onWriteFailed(reason);
+      if (isWrite && isLate) backend.onWriteFailed(reason);
       reject(grpcErrorOf(etcdErrors[reason]));
       return true;
     };

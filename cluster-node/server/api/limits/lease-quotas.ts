@@ -10,20 +10,20 @@ const EXCESSIVE_RATIO = 0.25;
 const NEARLY_FULL_RATIO = 0.85;
 const RECOUNT_MS = 250;
 
-type Port = Pick<ClientApiBackend, 'machine' | 'quotaBytes'>;
+type Backend = Pick<ClientApiBackend, 'machine' | 'quotaBytes'>;
 
 export class ClientLeaseQuotas {
-  readonly #port: Port;
+  readonly #backend: Backend;
   /** Keyed by the machine's entry for a grantor. null: the grantor is not a client. */
   readonly #clients = new WeakMap<object, Client | null>();
   #excessive = { keys: new Set<string>(), atMs: -Infinity };
 
-  constructor(port: Port) {
-    this.#port = port;
+  constructor(backend: Backend) {
+    this.#backend = backend;
   }
 
   mayGrant(key: string, nowMs: number): boolean {
-    const { machine, quotaBytes } = this.#port;
+    const { machine, quotaBytes } = this.#backend;
     if (quotaBytes === null || machine.leases.heldBytes <= EXCESSIVE_RATIO * quotaBytes) return true;
     if (machine.held.totalBytes < NEARLY_FULL_RATIO * quotaBytes) return true;
     if (nowMs - this.#excessive.atMs >= RECOUNT_MS) {
@@ -35,7 +35,7 @@ export class ClientLeaseQuotas {
 
   /** What each client holds, counting only leases. */
   holdings(): ClientResourceUse[] {
-    const { machine, quotaBytes } = this.#port;
+    const { machine, quotaBytes } = this.#backend;
     const grantors = [...machine.leases.grantors.values()].flatMap((grantor) => {
       const client = this.#clientOf(grantor);
       return client === null ? [] : { client, leases: grantor.count, bytes: grantor.bytes };

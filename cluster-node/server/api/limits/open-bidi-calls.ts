@@ -5,7 +5,7 @@ import type { Client } from '../../../shared/contract/clients/client-calls.ts';
 import { isEssentialMethod } from '../accounting/call-counting.ts';
 import { hasRequireLeaderHeader } from '../identity/caller.ts';
 import type { BidiStream, IdentifiedCall } from '../identity/identified-call.ts';
-import type { OpenConversations } from '../transport/grpc/call-stages.ts';
+import type { BidiCallRegistry } from '../transport/grpc/call-stages.ts';
 import { tooManyRequestsError, grpcErrorOf } from '../transport/grpc/errors.ts';
 import type { CallMemory } from '../transport/grpc/methods.ts';
 import type { RequestHeaders } from '../transport/http2/header-decoder.ts';
@@ -13,7 +13,7 @@ import type { RequestHeaders } from '../transport/http2/header-decoder.ts';
 /** Streaming calls end only after this many polls without a leader, so that they survive a brief election. */
 const POLLS_WITHOUT_LEADER = 2;
 
-export class OpenBidiCalls implements OpenConversations<IdentifiedCall> {
+export class OpenBidiCalls implements BidiCallRegistry<IdentifiedCall> {
   /** For each streaming call, whether its client requires a leader. */
   readonly #needsLeader = new Map<BidiStream, boolean>();
   #pollsWithoutLeader = 0;
@@ -27,34 +27,34 @@ export class OpenBidiCalls implements OpenConversations<IdentifiedCall> {
     return isLimited;
   }
 
-  add(speaker: BidiStream, headers: RequestHeaders): void {
-    this.#needsLeader.set(speaker, hasRequireLeaderHeader(headers));
+  add(bidiCall: BidiStream, headers: RequestHeaders): void {
+    this.#needsLeader.set(bidiCall, hasRequireLeaderHeader(headers));
   }
 
-  delete(speaker: BidiStream): void {
-    this.#needsLeader.delete(speaker);
+  delete(bidiCall: BidiStream): void {
+    this.#needsLeader.delete(bidiCall);
   }
 
   /** Call this every few seconds. */
   poll(hasLeader: boolean): void {
     this.#pollsWithoutLeader = hasLeader ? 0 : this.#pollsWithoutLeader + 1;
     if (this.#pollsWithoutLeader < POLLS_WITHOUT_LEADER) return;
-    for (const [speaker, needsLeader] of this.#needsLeader)
-      if (needsLeader) speaker.fail(grpcErrorOf(etcdErrors.noLeader));
+    for (const [bidiCall, needsLeader] of this.#needsLeader)
+      if (needsLeader) bidiCall.fail(grpcErrorOf(etcdErrors.noLeader));
   }
 
   /** Ends watches and waits for locks. Probes, renewals and releases go on. */
   endBlocked(isBlocked: (client: Client) => boolean): void {
-    for (const speaker of this.#needsLeader.keys()) {
-      const { counted } = speaker;
+    for (const bidiCall of this.#needsLeader.keys()) {
+      const { counted } = bidiCall;
       if (!counted.counts || isEssentialMethod(counted.method) || !isBlocked(counted.who.client)) continue;
       counted.isLimited = true;
-      speaker.abort(tooManyRequestsError());
+      bidiCall.abort(tooManyRequestsError());
     }
   }
 
   /** The node is stopping or is no longer a member. */
   endAll(): void {
-    for (const speaker of this.#needsLeader.keys()) speaker.fail(grpcErrorOf(etcdErrors.stopped));
+    for (const bidiCall of this.#needsLeader.keys()) bidiCall.fail(grpcErrorOf(etcdErrors.stopped));
   }
 }

@@ -15,13 +15,13 @@ afterEach(() => void vi.useRealTimers());
 const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms);
 
 /** The limit on "shop" begins with the tokens of one second. About 150 small requests can wait. */
-function limitedTo(rate: number, port: object = {}) {
+function limitedTo(rate: number, backend: object = {}) {
   const meter = new ClientMeter();
   const limits = new ClientLimits(meter.nowMs, () => {});
   const order = { client: 'shop', rate, ttlMs: 600_000, version: 1 };
   limits.set(order);
   const gate = new RateLimitGate({
-    port: port as ClientApiBackend,
+    backend: backend as ClientApiBackend,
     limits,
     maxDelayedBytes: 160 * 16_384,
     idleLatencyMs: () => 0,

@@ -35,7 +35,7 @@ const RETRIES_PER_CLIENT = { max: 1, perMs: 1000 };
 const BARRIER_INTERVAL_MS = 50;
 
 interface GateDeps {
-  readonly port: ClientApiBackend;
+  readonly backend: ClientApiBackend;
   readonly limits: ClientLimits;
   /** The memory for the delayed requests of all clients. */
   readonly maxDelayedBytes: number;
@@ -90,31 +90,31 @@ export class RateLimitGate {
   }
 
   /** Streams of watches and renewals are charged for each message by their services. */
-  conversation(method: BidiMethod, speaker: BidiStream): BidiHandler {
+  openBidiCall(method: BidiMethod, bidiCall: BidiStream): BidiHandler {
     const { limits } = this.#deps;
-    const { counted } = speaker;
-    if (!limits.appliesTo(counted.who.client)) return method(speaker);
+    const { counted } = bidiCall;
+    if (!limits.appliesTo(counted.who.client)) return method(bidiCall);
     if (limits.blocks(counted.who.client) && !isEssentialMethod(counted.method)) {
       counted.isLimited = true;
       limits.noteFailure(counted.who.client);
-      refuseLater(counted.deadlineMs).catch((error: unknown) => speaker.fail(error));
+      refuseLater(counted.deadlineMs).catch((error: unknown) => bidiCall.fail(error));
       return { onMessage: () => {}, onEnd: () => {}, onClose: () => {} };
     }
-    const conversation = method(speaker);
-    if (counted.method.type === 'bidi_stream') return conversation;
+    const handler = method(bidiCall);
+    if (counted.method.type === 'bidi_stream') return handler;
     let delayed: BidiHandler | undefined;
     return {
       onMessage: (request) => {
         delayed ??= bufferUntilReady(
-          this.#admitOrRefuse(request, speaker, speaker.room.takenBytes),
-          speaker,
-          conversation,
+          this.#admitOrRefuse(request, bidiCall, bidiCall.room.takenBytes),
+          bidiCall,
+          handler,
         );
         delayed.onMessage(request);
       },
-      onDrained: () => conversation.onDrained?.(),
-      onEnd: () => (delayed ?? conversation).onEnd(),
-      onClose: () => conversation.onClose(),
+      onDrained: () => handler.onDrained?.(),
+      onEnd: () => (delayed ?? handler).onEnd(),
+      onClose: () => handler.onClose(),
     };
   }
 
@@ -162,8 +162,8 @@ export class RateLimitGate {
     removes: readonly RemovedLeaseOrKey[],
     { caller, counted, deadlineMs }: LimitedCall,
   ): Promise<boolean> {
-    const { port } = this.#deps;
-    const find = () => removes.flatMap((removed) => lookUpOwnership(port, counted.who.client, removed) ?? []);
+    const { backend } = this.#deps;
+    const find = () => removes.flatMap((removed) => lookUpOwnership(backend, counted.who.client, removed) ?? []);
     const areHeld = (all: ReturnType<typeof find>) => all.length > 0 && all.every(({ isHeld }) => isHeld);
     let found = find();
     if (found.length < removes.length || !areHeld(found)) {
@@ -183,7 +183,7 @@ export class RateLimitGate {
         setTimeout(resolve, BARRIER_INTERVAL_MS).unref();
       }).then(() => {
         this.#nextBarriers.delete(isPatient);
-        return this.#deps.port.readBarrier(MAX_CALL_TIMEOUT_MS, { isPatient });
+        return this.#deps.backend.readBarrier(MAX_CALL_TIMEOUT_MS, { isPatient });
       });
     this.#nextBarriers.set(isPatient, barrier);
     return barrier;

@@ -72,22 +72,27 @@ function subjectOfTransaction(txn: pb.TxnRequest): Subject {
  * lease exists here.
  */
 export function lookUpOwnership(
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   client: Client,
   removed: RemovedLeaseOrKey,
 ): { id: string; isHeld: boolean } | null {
   if (typeof removed === 'bigint')
-    return port.machine.leases.get(removed) ? { id: `${removed}`, isHeld: holdsLease(port, client, removed) } : null;
-  const result = port.machine.range(pb.RangeRequest.fromPartial({ key: removed, keysOnly: true }));
+    return backend.machine.leases.get(removed)
+      ? { id: `${removed}`, isHeld: holdsLease(backend, client, removed) }
+      : null;
+  const result = backend.machine.range(pb.RangeRequest.fromPartial({ key: removed, keysOnly: true }));
   const kv = result.kind === 'error' ? undefined : result.response.kvs[0];
   if (kv === undefined) return null;
-  return { id: `${kv.modRevision} ${crc32(removed)}`, isHeld: kv.lease !== 0n && holdsLease(port, client, kv.lease) };
+  return {
+    id: `${kv.modRevision} ${crc32(removed)}`,
+    isHeld: kv.lease !== 0n && holdsLease(backend, client, kv.lease),
+  };
 }
 
-function holdsLease(port: ClientApiBackend, client: Client, id: bigint): boolean {
-  const owner = leaseOwner(port, id);
+function holdsLease(backend: ClientApiBackend, client: Client, id: bigint): boolean {
+  const owner = leaseOwner(backend, id);
   return (
     owner === null ||
-    [owner, leaseClientOf(port, id)].some((one) => one && clientIdentityOf(one) === clientIdentityOf(client))
+    [owner, leaseClientOf(backend, id)].some((one) => one && clientIdentityOf(one) === clientIdentityOf(client))
   );
 }

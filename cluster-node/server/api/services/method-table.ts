@@ -32,33 +32,33 @@ interface ServiceDeps {
 }
 
 export function serviceMethods(
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   { limits, tokens, sharing, clientScheme }: ServiceDeps,
 ): GrpcMethods {
   return {
     methods: new Map([
-      ...kvMethods(port, limits),
-      ...leaseMethods(port),
-      ...maintenanceMethods(port),
-      ...statusMethods(port),
-      healthCheckMethod(port),
-      ...memberMethods(port, clientScheme),
-      ...alarmMethods(port),
-      ...authMethods(port, tokens),
-      ...inspectionMethods(port),
-      writeIfUnchangedMethod(port, limits),
-      revokeClientLeasesMethod(port),
-      revokeIfUnchangedMethod(port),
+      ...kvMethods(backend, limits),
+      ...leaseMethods(backend),
+      ...maintenanceMethods(backend),
+      ...statusMethods(backend),
+      healthCheckMethod(backend),
+      ...memberMethods(backend, clientScheme),
+      ...alarmMethods(backend),
+      ...authMethods(backend, tokens),
+      ...inspectionMethods(backend),
+      writeIfUnchangedMethod(backend, limits),
+      revokeClientLeasesMethod(backend),
+      revokeIfUnchangedMethod(backend),
     ]),
-    streams: new Map(snapshotMethods(port)),
-    conversations: new Map([
-      ...watchMethods(port, limits.progressMs, (counted, create) => sharing.gate.delaysWatch(counted, create)),
-      ...keepAliveMethods(port, {
+    streams: new Map(snapshotMethods(backend)),
+    bidiMethods: new Map([
+      ...watchMethods(backend, limits.progressMs, (counted, create) => sharing.gate.delaysWatch(counted, create)),
+      ...keepAliveMethods(backend, {
         isOverLimit: (client) => !sharing.limits.admits(client),
         paceOf: sharing.paceRenewal.bind(sharing),
       }),
-      ...lockMethods(port, limits.maxRequestBytes, sharing),
-      healthWatchMethod(port),
+      ...lockMethods(backend, limits.maxRequestBytes, sharing),
+      healthWatchMethod(backend),
     ]),
   };
 }

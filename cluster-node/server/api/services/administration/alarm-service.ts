@@ -16,28 +16,28 @@ const { NONE, NOSPACE, CORRUPT } = pb.AlarmType;
 /** Alarms matter most when there is no quorum, so a list waits only briefly for the newest state. */
 const CATCH_UP_MS = 1000;
 
-export function alarmMethods(port: ClientApiBackend): [string, UnaryMethod][] {
-  const headers = new EtcdResponseHeaders(port);
+export function alarmMethods(backend: ClientApiBackend): [string, UnaryMethod][] {
+  const headers = new EtcdResponseHeaders(backend);
   const method = unaryMethod({ request: pb.AlarmRequest, response: pb.AlarmResponse }, async (request, call) => {
-    const alarms = await (request.action === GET ? list(port, request, call) : change(port, request, call));
+    const alarms = await (request.action === GET ? list(backend, request, call) : change(backend, request, call));
     return { header: headers.now(), alarms };
   });
   return [['/etcdserverpb.Maintenance/Alarm', method]];
 }
 
 async function list(
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   { memberID, alarm }: pb.AlarmRequest,
   call: GrpcCall,
 ): Promise<pb.AlarmMember[]> {
-  await port.readBarrier(Math.min(CATCH_UP_MS, call.timeoutMs / 2)).catch(() => undefined);
-  return etcdAlarmsOf(port).filter(
+  await backend.readBarrier(Math.min(CATCH_UP_MS, call.timeoutMs / 2)).catch(() => undefined);
+  return etcdAlarmsOf(backend).filter(
     (one) => (memberID === 0n || memberID === one.memberID) && (alarm === NONE || alarm === one.alarm),
   );
 }
 
 async function change(
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   { action, memberID, alarm }: pb.AlarmRequest,
   call: GrpcCall,
 ): Promise<pb.AlarmMember[]> {
@@ -45,19 +45,23 @@ async function change(
   if ((action !== ACTIVATE && action !== DEACTIVATE) || (alarm !== NOSPACE && alarm !== CORRUPT))
     throwEtcdError({ code: grpcCode.invalidArgument, message: 'unknown alarm or action' });
   const verb = action === ACTIVATE ? 'alarm activate' : 'alarm disarm';
-  const hasChanged = await proposeAdminChange(port, { verb, alarm: { memberId: String(memberID), type: alarm } }, call);
+  const hasChanged = await proposeAdminChange(
+    backend,
+    { verb, alarm: { memberId: String(memberID), type: alarm } },
+    call,
+  );
   return hasChanged || action === ACTIVATE ? [{ memberID, alarm }] : [];
 }
 
 /** The nodes' own alarms and the activated ones, each once. */
-export function etcdAlarmsOf(port: ClientApiBackend): pb.AlarmMember[] {
-  const own = port.troubles().flatMap(({ nodeId, noSpace, corrupt }) =>
+export function etcdAlarmsOf(backend: ClientApiBackend): pb.AlarmMember[] {
+  const own = backend.troubles().flatMap(({ nodeId, noSpace, corrupt }) =>
     [...(noSpace ? [NOSPACE] : []), ...(corrupt ? [CORRUPT] : [])].map((alarm) => ({
       memberID: etcdMemberIdOf(nodeId),
       alarm,
     })),
   );
-  const activated = port.machine.admin.alarms.map(({ memberId, type }) => ({
+  const activated = backend.machine.admin.alarms.map(({ memberId, type }) => ({
     memberID: BigInt(memberId),
     alarm: type,
   }));

@@ -23,47 +23,51 @@ const MAX_PASSWORD_BYTES = 72;
 /** Up to cost 15. Each step doubles the time for which one login holds up the others. */
 const BCRYPT_HASH = /^\$2[aby]\$(0[4-9]|1[0-5])\$[./A-Za-z0-9]{53}$/;
 
-export function authMethods(port: ClientApiBackend, tokens: AuthTokens): [string, UnaryMethod][] {
-  return methodsOf('etcdserverpb.Auth', { Authenticate: login(port, tokens), ...changes(port), ...queries(port) });
+export function authMethods(backend: ClientApiBackend, tokens: AuthTokens): [string, UnaryMethod][] {
+  return methodsOf('etcdserverpb.Auth', {
+    Authenticate: login(backend, tokens),
+    ...changes(backend),
+    ...queries(backend),
+  });
 }
 
-function login(port: ClientApiBackend, tokens: AuthTokens): UnaryMethod {
-  const headers = new EtcdResponseHeaders(port);
+function login(backend: ClientApiBackend, tokens: AuthTokens): UnaryMethod {
+  const headers = new EtcdResponseHeaders(backend);
   const codecs = { request: pb.AuthenticateRequest, response: pb.AuthenticateResponse };
   return unaryMethod(codecs, async ({ name, password }, { timeoutMs, caller, counted }) => {
-    await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
-    const { auth } = port.machine.admin;
+    await backend.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
+    const { auth } = backend.machine.admin;
     if (!auth.isEnabled) throwEtcdError(etcdErrors.authNotEnabled);
     const hash = name === CONSOLE_USER ? undefined : auth.users.get(name)?.passwordHash;
     if (hash === null) throwEtcdError(authErrors.noPasswordUser);
     const owner = { key: counted.who.key, client: { ...counted.who.client, user: name } };
-    if (hash === undefined || !(await port.passwords.matches(password, hash, owner).catch(rethrowAsGrpcError)))
+    if (hash === undefined || !(await backend.passwords.matches(password, hash, owner).catch(rethrowAsGrpcError)))
       throwEtcdError(authErrors.failed);
     const token = await tokens.issue(name, hash).catch(rethrowAsGrpcError);
     return { header: headers.now(), token };
   });
 }
 
-function changes(port: ClientApiBackend): Record<string, UnaryMethod> {
-  const headers = new EtcdResponseHeaders(port);
+function changes(backend: ClientApiBackend): Record<string, UnaryMethod> {
+  const headers = new EtcdResponseHeaders(backend);
   // Every change's response contains only a header, so one codec serves them all.
   const change = <Request>(
     request: Decoder<Request>,
     changeOf: (request: Request, call: GrpcCall) => AuthChange | Promise<AuthChange>,
   ) =>
     unaryMethod({ request, response: pb.AuthEnableResponse }, async (asked, call) => {
-      await proposeAdminChange(port, await changeOf(asked, call), call);
+      await proposeAdminChange(backend, await changeOf(asked, call), call);
       return { header: headers.now() };
     });
   return {
     AuthEnable: change(pb.AuthEnableRequest, () => ({ verb: 'auth enable' })),
     AuthDisable: change(pb.AuthDisableRequest, () => ({ verb: 'auth disable' })),
     UserAdd: change(pb.AuthUserAddRequest, async (request, call) => {
-      const passwordHash = request.options?.noPassword ? null : await hashOf(port, request, call);
+      const passwordHash = request.options?.noPassword ? null : await hashOf(backend, request, call);
       return { verb: 'user add', user: request.name, passwordHash };
     }),
     UserChangePassword: change(pb.AuthUserChangePasswordRequest, async (request, call) => {
-      const passwordHash = request.password || request.hashedPassword ? await hashOf(port, request, call) : '';
+      const passwordHash = request.password || request.hashedPassword ? await hashOf(backend, request, call) : '';
       return { verb: 'user passwd', user: request.name, passwordHash };
     }),
     UserDelete: change(pb.AuthUserDeleteRequest, ({ name }) => ({ verb: 'user delete', user: name })),
@@ -88,26 +92,26 @@ function changes(port: ClientApiBackend): Record<string, UnaryMethod> {
 }
 
 async function hashOf(
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   { password, hashedPassword }: pb.AuthUserChangePasswordRequest,
   call: GrpcCall,
 ): Promise<string> {
   // Hashing is expensive, so a caller who would be refused is refused first.
-  await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
+  await backend.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
   call.caller.require(rootOnly);
   if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES) throwEtcdError(authErrors.passwordTooLong);
-  if (password !== '' || hashedPassword === '') return port.passwords.hash(password).catch(rethrowAsGrpcError);
+  if (password !== '' || hashedPassword === '') return backend.passwords.hash(password).catch(rethrowAsGrpcError);
   const hash = Buffer.from(hashedPassword, 'base64').toString();
   return BCRYPT_HASH.test(hash) ? hash : throwEtcdError(authErrors.notAHash);
 }
 
-function queries(port: ClientApiBackend): Record<string, UnaryMethod> {
-  const headers = new EtcdResponseHeaders(port);
+function queries(backend: ClientApiBackend): Record<string, UnaryMethod> {
+  const headers = new EtcdResponseHeaders(backend);
   const query =
     <Request, Fields>(answer: (auth: AuthStore, caller: ApiCaller, request: Request) => Fields) =>
     async (request: Request, { caller, timeoutMs }: GrpcCall) => {
-      await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
-      return { header: headers.now(), ...answer(port.machine.admin.auth, caller, request) };
+      await backend.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
+      return { header: headers.now(), ...answer(backend.machine.admin.auth, caller, request) };
     };
   return {
     AuthStatus: unaryMethod({ request: pb.AuthStatusRequest, response: pb.AuthStatusResponse }, query(status)),

@@ -11,18 +11,18 @@ import { unaryMethod, methodsOf } from '../basics/unary-method.ts';
 
 const SWEPT_AT_ONCE = 10_000;
 
-export function maintenanceMethods(port: ClientApiBackend): [string, UnaryMethod][] {
-  const headers = new EtcdResponseHeaders(port);
+export function maintenanceMethods(backend: ClientApiBackend): [string, UnaryMethod][] {
+  const headers = new EtcdResponseHeaders(backend);
   let isBusy = false;
 
   const moveLeader = async (
     { targetID }: pb.MoveLeaderRequest,
     { timeoutMs }: GrpcCall,
   ): Promise<pb.MoveLeaderResponse> => {
-    const target = port.members.find(({ nodeId }) => etcdMemberIdOf(nodeId) === targetID);
-    if (port.status().believedLeader !== port.self.memberSlot) throwEtcdError(etcdErrors.notLeader);
+    const target = backend.members.find(({ nodeId }) => etcdMemberIdOf(nodeId) === targetID);
+    if (backend.status().believedLeader !== backend.self.memberSlot) throwEtcdError(etcdErrors.notLeader);
     if (target?.role !== 'voter') throwEtcdError(etcdErrors.badTransferee);
-    const outcome = await port.handOver(target.memberSlot, timeoutMs);
+    const outcome = await backend.handOver(target.memberSlot, timeoutMs);
     if (outcome === 'notLeader') throwEtcdError(etcdErrors.notLeader);
     if (outcome !== 'transferred') throwEtcdError(etcdErrors.transferTimeout);
     return { header: headers.now() };
@@ -48,12 +48,12 @@ export function maintenanceMethods(port: ClientApiBackend): [string, UnaryMethod
 
   /** There are no files to shrink; this frees at once the memory that compactions left behind. */
   const defragment = async (_: pb.DefragmentRequest, call: GrpcCall): Promise<pb.DefragmentResponse> => {
-    await runInSteps(call, sweepSteps(port));
+    await runInSteps(call, sweepSteps(backend));
     return { header: headers.now() };
   };
 
   const hashKeys = async ({ revision }: pb.HashKVRequest, call: GrpcCall): Promise<pb.HashKVResponse> => {
-    const { machine } = port;
+    const { machine } = backend;
     const header = headers.now();
     const compactRevision = BigInt(machine.history.compactedUpTo);
     const hashing = machine.hashAt(revision);
@@ -64,7 +64,7 @@ export function maintenanceMethods(port: ClientApiBackend): [string, UnaryMethod
 
   /** Covers users, roles and alarms besides the keys. */
   const hashAll = async (_: pb.HashRequest, call: GrpcCall): Promise<pb.HashResponse> => {
-    const admin = JSON.stringify(port.machine.admin.content());
+    const admin = JSON.stringify(backend.machine.admin.content());
     const { header, hash } = await hashKeys({ revision: 0n }, call);
     return { header, hash: crc32(admin, hash) };
   };

@@ -18,23 +18,23 @@ const PEER_URL = /^https?:\/\/(?:\[(.+)\]|([^:]+)):(\d+)$/;
 const endpointSchema = memberAddressSchema.pick({ address: true, peerPort: true });
 const CATCH_UP_MS = 1000;
 
-export function memberMethods(port: ClientApiBackend, clientScheme: 'http' | 'https'): [string, UnaryMethod][] {
-  const headers = new EtcdResponseHeaders(port);
+export function memberMethods(backend: ClientApiBackend, clientScheme: 'http' | 'https'): [string, UnaryMethod][] {
+  const headers = new EtcdResponseHeaders(backend);
   const listOf = (members: readonly Member[]) => ({
     header: headers.now(),
     members: members.map((member) => etcdMember(member, clientScheme)),
   });
   const list = async ({ linearizable }: pb.MemberListRequest, { timeoutMs, caller }: GrpcCall) => {
-    if (linearizable) await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
-    return listOf(port.members);
+    if (linearizable) await backend.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
+    return listOf(backend.members);
   };
   /** Checks a request against the newest members and permissions. */
   const changing =
-    <Request>(act: (port: ClientApiBackend, request: Request, call: GrpcCall) => Promise<readonly Member[]>) =>
+    <Request>(act: (backend: ClientApiBackend, request: Request, call: GrpcCall) => Promise<readonly Member[]>) =>
     async (request: Request, call: GrpcCall) => {
-      await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
+      await backend.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
       call.caller.require(rootOnly);
-      return listOf(await act(port, request, call));
+      return listOf(await act(backend, request, call));
     };
   return methodsOf('etcdserverpb.Cluster', {
     MemberList: unaryMethod({ request: pb.MemberListRequest, response: pb.MemberListResponse }, list),
@@ -55,41 +55,45 @@ export function memberMethods(port: ClientApiBackend, clientScheme: 'http' | 'ht
  * The request has only a peer URL. The node ID, name and client port follow documented rules, so that the new node can
  * be configured to match (docs/reference/files.md).
  */
-function add(port: ClientApiBackend, { peerURLs }: pb.MemberAddRequest, call: GrpcCall) {
+function add(backend: ClientApiBackend, { peerURLs }: pb.MemberAddRequest, call: GrpcCall) {
   const place = peerEndpointIn(peerURLs);
-  if (port.members.some((member) => isAt(member, place))) throwEtcdError(memberErrors.urlExists);
-  const slot = port.nextMemberSlot;
-  const nodeId = `n-${port.clusterId.slice(2, 6)}${String(slot).padStart(4, '0')}`;
+  if (backend.members.some((member) => isAt(member, place))) throwEtcdError(memberErrors.urlExists);
+  const slot = backend.nextMemberSlot;
+  const nodeId = `n-${backend.clusterId.slice(2, 6)}${String(slot).padStart(4, '0')}`;
   return change(
-    port,
+    backend,
     { kind: 'addLearner', member: { ...place, nodeId, name: `node-${slot}`, clientPort: place.peerPort - 1 } },
     call,
   );
 }
 
-function promote(port: ClientApiBackend, { ID }: pb.MemberPromoteRequest, call: GrpcCall) {
-  const { role, memberSlot } = memberWith(port, ID);
+function promote(backend: ClientApiBackend, { ID }: pb.MemberPromoteRequest, call: GrpcCall) {
+  const { role, memberSlot } = memberWith(backend, ID);
   if (role !== 'learner') throwEtcdError(memberErrors.notLearner);
-  return change(port, { kind: 'promote', memberSlot }, call);
+  return change(backend, { kind: 'promote', memberSlot }, call);
 }
 
-function remove(port: ClientApiBackend, { ID }: pb.MemberRemoveRequest, call: GrpcCall) {
-  return change(port, { kind: 'remove', memberSlot: memberWith(port, ID).memberSlot }, call);
+function remove(backend: ClientApiBackend, { ID }: pb.MemberRemoveRequest, call: GrpcCall) {
+  return change(backend, { kind: 'remove', memberSlot: memberWith(backend, ID).memberSlot }, call);
 }
 
-async function update(port: ClientApiBackend, { ID, peerURLs }: pb.MemberUpdateRequest, call: GrpcCall) {
+async function update(backend: ClientApiBackend, { ID, peerURLs }: pb.MemberUpdateRequest, call: GrpcCall) {
   const place = peerEndpointIn(peerURLs);
-  const member = memberWith(port, ID);
-  if (isAt(member, place)) return port.members;
-  if (port.members.some((other) => isAt(other, place))) throwEtcdError(memberErrors.urlExists);
-  if (port.isConnected(member.memberSlot))
+  const member = memberWith(backend, ID);
+  if (isAt(member, place)) return backend.members;
+  if (backend.members.some((other) => isAt(other, place))) throwEtcdError(memberErrors.urlExists);
+  if (backend.isConnected(member.memberSlot))
     refuse(`${member.name} is running at its current address and would be cut off: stop it first`);
-  await proposeAdminChange(port, { verb: 'member update', place: { nodeId: member.nodeId, ...place } }, call);
-  return port.members;
+  await proposeAdminChange(backend, { verb: 'member update', place: { nodeId: member.nodeId, ...place } }, call);
+  return backend.members;
 }
 
-async function change(port: ClientApiBackend, wanted: ConfigurationChange, call: GrpcCall): Promise<readonly Member[]> {
-  const outcome = await port.changeMembers(wanted, call.timeoutMs, call.counted);
+async function change(
+  backend: ClientApiBackend,
+  wanted: ConfigurationChange,
+  call: GrpcCall,
+): Promise<readonly Member[]> {
+  const outcome = await backend.changeMembers(wanted, call.timeoutMs, call.counted);
   if (outcome.kind === 'notLeader') throwEtcdError(etcdErrors.noLeader);
   if (outcome.kind === 'unknown') throwEtcdError(etcdErrors.timeout);
   if (outcome.kind === 'refused') {
@@ -98,10 +102,10 @@ async function change(port: ClientApiBackend, wanted: ConfigurationChange, call:
     refuse(outcome.reason);
   }
   // The client's next list should show the change. A node that has removed itself cannot wait for that.
-  await port.readBarrier(CATCH_UP_MS).catch(() => undefined);
+  await backend.readBarrier(CATCH_UP_MS).catch(() => undefined);
   return outcome.members.map((member) => ({
     ...member,
-    ...port.members.find(({ nodeId }) => nodeId === member.nodeId),
+    ...backend.members.find(({ nodeId }) => nodeId === member.nodeId),
     role: member.role,
   }));
 }
@@ -110,8 +114,8 @@ function refuse(reason: string): never {
   throwEtcdError({ code: grpcCode.failedPrecondition, message: `the members were not changed: ${reason}` });
 }
 
-function memberWith(port: ClientApiBackend, id: bigint): Member {
-  return port.members.find(({ nodeId }) => etcdMemberIdOf(nodeId) === id) ?? throwEtcdError(memberErrors.notFound);
+function memberWith(backend: ClientApiBackend, id: bigint): Member {
+  return backend.members.find(({ nodeId }) => etcdMemberIdOf(nodeId) === id) ?? throwEtcdError(memberErrors.notFound);
 }
 
 function peerEndpointIn(urls: readonly string[]): Endpoint {

@@ -9,17 +9,17 @@ import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.
 
 /** Resolves with false if nothing had to change. Rejects with GrpcError. */
 export async function proposeAdminChange(
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   change: AdminChange,
   { caller, timeoutMs, counted }: GrpcCall,
 ): Promise<boolean> {
   // An entry that cannot be decoded would stop every node, and protobuf lets any number pass for an enum.
   if (!adminChangeSchema.safeParse(change).success) throwEtcdError(authErrors.invalidManagement);
   if (Buffer.byteLength(JSON.stringify(change)) > DEFAULT_MAX_REQUEST_BYTES) throwEtcdError(etcdErrors.requestTooLarge);
-  await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
+  await backend.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
   caller.require(rootOnly);
   const by = { user: caller.user(), isPatient: caller.isPatient, call: counted };
-  const result = await port.propose({ kind: 'admin', request: change }, timeoutMs, by).catch(rethrowAsGrpcError);
+  const result = await backend.propose({ kind: 'admin', request: change }, timeoutMs, by).catch(rethrowAsGrpcError);
   if (result.kind === 'error') throwEtcdError(result.error);
   if (result.kind !== 'admin') throw new Error(`${change.verb} was answered with the result of a ${result.kind}`);
   return result.response.hasChanged;

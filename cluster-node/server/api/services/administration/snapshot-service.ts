@@ -33,8 +33,8 @@ const BLOB_FIELD = 3;
 const HEAD_ROOM = 128;
 const NOTHING = new Uint8Array(0);
 
-export function snapshotMethods(port: ClientApiBackend): [string, StreamingMethod][] {
-  const headers = new EtcdResponseHeaders(port);
+export function snapshotMethods(backend: ClientApiBackend): [string, StreamingMethod][] {
+  const headers = new EtcdResponseHeaders(backend);
   let open = 0;
   const send = async (
     barrier: () => Promise<void>,
@@ -45,13 +45,13 @@ export function snapshotMethods(port: ClientApiBackend): [string, StreamingMetho
     open++;
     try {
       await barrier();
-      await waitUntilApplied(port, MAX_CALL_TIMEOUT_MS);
+      await waitUntilApplied(backend, MAX_CALL_TIMEOUT_MS);
       const source = sourceOf();
       const header = headers.at(BigInt(source.revision));
       const answers = answersOf(source.bytes, header);
       return {
         next: () => answers.next().value ?? null,
-        otherWork: () => port.machine.appliedUpTo,
+        otherWork: () => backend.machine.appliedUpTo,
         close: () => {
           source.close();
           open--;
@@ -63,10 +63,10 @@ export function snapshotMethods(port: ClientApiBackend): [string, StreamingMetho
     }
   };
   const acknowledged = (caller: ApiCaller) => () =>
-    port.readBarrier(MAX_CALL_TIMEOUT_MS, caller).catch(rethrowAsGrpcError);
-  const own = () => port.snapshot();
+    backend.readBarrier(MAX_CALL_TIMEOUT_MS, caller).catch(rethrowAsGrpcError);
+  const own = () => backend.snapshot();
   return [
-    [ETCD_SNAPSHOT_METHOD, (_, caller) => send(acknowledged(caller), () => databaseOf(port), databaseAnswers)],
+    [ETCD_SNAPSHOT_METHOD, (_, caller) => send(acknowledged(caller), () => databaseOf(backend), databaseAnswers)],
     [SYNOD_SNAPSHOT_METHOD, (_, caller) => send(acknowledged(caller), own)],
     // Skips the read barrier, so that it works in a cluster that has lost its majority permanently.
     [LOCAL_SNAPSHOT_METHOD, () => send(() => Promise.resolve(), own)],

@@ -19,25 +19,26 @@ interface ProposingCall {
 
 /** Like `ClientApiBackend.propose`. Throws GrpcError for an invalid token. */
 export function authorizeAndPropose(
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   operation: KvOperation,
   { caller, timeoutMs, counted }: ProposingCall,
 ): Promise<KvOperationResult> {
   const propose = (user: string | undefined): Promise<KvOperationResult> => {
     const by = { user, author: caller.author(), isPatient: caller.isPatient, call: counted };
-    if (operation.kind !== 'txn' || isConditionalPut(operation.request)) return port.propose(operation, timeoutMs, by);
+    if (operation.kind !== 'txn' || isConditionalPut(operation.request))
+      return backend.propose(operation, timeoutMs, by);
     const afterCheck = (refusal: EtcdError | null): Promise<KvOperationResult> =>
-      refusal ? Promise.resolve({ kind: 'error', error: refusal }) : port.propose(operation, timeoutMs, by);
-    const checked = runStepsDeferred(port.machine.checkWork(operation.request));
+      refusal ? Promise.resolve({ kind: 'error', error: refusal }) : backend.propose(operation, timeoutMs, by);
+    const checked = runStepsDeferred(backend.machine.checkWork(operation.request));
     return checked instanceof Promise ? checked.then(afterCheck) : afterCheck(checked);
   };
   const user = caller.user();
   // A compaction without a user is treated as the leader's own, so first use a read barrier to confirm that no users exist.
-  const isDoubtful = user === undefined ? operation.kind === 'compact' : denialOf(port, operation, user) !== null;
+  const isDoubtful = user === undefined ? operation.kind === 'compact' : denialOf(backend, operation, user) !== null;
   if (!isDoubtful) return propose(user);
-  return port.readBarrier(timeoutMs, caller).then(() => {
+  return backend.readBarrier(timeoutMs, caller).then(() => {
     const known = caller.user();
-    const error = denialOf(port, operation, known ?? '');
+    const error = denialOf(backend, operation, known ?? '');
     return error ? { kind: 'error', error } : propose(known);
   });
 }

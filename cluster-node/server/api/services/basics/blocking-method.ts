@@ -22,26 +22,26 @@ export function blockingMethodsWith(sharing: Pick<FairSharing, 'takeSeats'>) {
     codecs: Codecs<Request, Response>,
     answer: (request: Request, call: BlockingCall) => Promise<Response>,
   ): BidiMethod =>
-    (speaker) => {
+    (bidiCall) => {
       const gone = new AbortController();
       const answerWhenAdmitted = async (request: Request, requestBytes: number) => {
-        const release = await sharing.takeSeats(speaker.counted, requestBytes);
+        const release = await sharing.takeSeats(bidiCall.counted, requestBytes);
         try {
           gone.signal.throwIfAborted();
-          const { caller, counted } = speaker;
+          const { caller, counted } = bidiCall;
           return await answer(request, { caller, counted, signal: gone.signal, onWait: release });
         } finally {
           release();
         }
       };
       return {
-        ...singleRequestHandler(speaker, (bytes) => {
+        ...singleRequestHandler(bidiCall, (bytes) => {
           answerWhenAdmitted(codecs.request.decode(bytes), bytes.length).then(
             (response) => {
-              speaker.send(encodeProtobufMessage(codecs.response, response));
-              speaker.end();
+              bidiCall.send(encodeProtobufMessage(codecs.response, response));
+              bidiCall.end();
             },
-            (error: unknown) => speaker.fail(error),
+            (error: unknown) => bidiCall.fail(error),
           );
         }),
         onClose: () => gone.abort(),
@@ -51,7 +51,7 @@ export function blockingMethodsWith(sharing: Pick<FairSharing, 'takeSeats'>) {
 
 /** For a streaming call with a single request. The request is charged to the budget until the call ends. */
 export function singleRequestHandler(
-  speaker: BidiStream,
+  bidiCall: BidiStream,
   onRequest: (request: Uint8Array) => void,
 ): Pick<BidiHandler, 'onMessage' | 'onEnd'> {
   let hasRequest = false;
@@ -59,7 +59,7 @@ export function singleRequestHandler(
     onMessage: (bytes) => {
       if (hasRequest) throw new MalformedRequestError('this call carries one message');
       hasRequest = true;
-      if (!speaker.room.take(COPIES * bytes.length)) throw budgetExhaustedError();
+      if (!bidiCall.room.take(COPIES * bytes.length)) throw budgetExhaustedError();
       // Copy the bytes, because they may be a slice of a larger buffer.
       onRequest(new Uint8Array(bytes));
     },

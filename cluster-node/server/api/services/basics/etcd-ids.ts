@@ -29,16 +29,16 @@ export function etcdRaftTermOf({ leaderBallot, generation }: { leaderBallot: num
 
 /** Fills in the fields of a response's header that the state machine does not know. */
 export class EtcdResponseHeaders {
-  readonly #port: ClientApiBackend;
+  readonly #backend: ClientApiBackend;
   readonly #clusterId: bigint;
   readonly #memberId: bigint;
   /** Computing with bigints allocates, so the term is kept until the ballot changes. */
   #term = { leaderBallot: 0, raftTerm: 0n };
 
-  constructor(port: ClientApiBackend) {
-    this.#port = port;
-    this.#clusterId = etcdClusterIdOf(port.clusterId);
-    this.#memberId = etcdMemberIdOf(port.self.nodeId);
+  constructor(backend: ClientApiBackend) {
+    this.#backend = backend;
+    this.#clusterId = etcdClusterIdOf(backend.clusterId);
+    this.#memberId = etcdMemberIdOf(backend.self.nodeId);
   }
 
   get memberId(): bigint {
@@ -46,7 +46,7 @@ export class EtcdResponseHeaders {
   }
 
   at(revision: bigint): ResponseHeader {
-    const { leaderBallot, generation } = this.#port;
+    const { leaderBallot, generation } = this.#backend;
     if (leaderBallot !== this.#term.leaderBallot)
       this.#term = { leaderBallot, raftTerm: etcdRaftTermOf({ leaderBallot, generation }) };
     const { raftTerm } = this.#term;
@@ -54,7 +54,7 @@ export class EtcdResponseHeaders {
   }
 
   now(): ResponseHeader {
-    return this.at(BigInt(this.#port.machine.revision));
+    return this.at(BigInt(this.#backend.machine.revision));
   }
 
   complete<T extends { header: ResponseHeader | undefined }>(response: T): T {

@@ -23,12 +23,12 @@ export const peerReleaseNeededFor: Record<KvOperation['kind'], PeerRelease> = {
 
 /** null: all members are known to run `needed` or a later release. */
 export function upgradeRefusalOf(
-  port: Pick<ClientApiBackend, 'members' | 'releaseOf'>,
+  backend: Pick<ClientApiBackend, 'members' | 'releaseOf'>,
   needed: PeerRelease,
 ): GrpcError | null {
   if (needed <= MIN_PEER_RELEASE) return null;
-  const reasons = port.members.flatMap(({ memberSlot, name, role }) => {
-    const release = port.releaseOf(memberSlot);
+  const reasons = backend.members.flatMap(({ memberSlot, name, role }) => {
+    const release = backend.releaseOf(memberSlot);
     if (release !== null) return release < needed ? `${name} runs an older release of Synod` : [];
     // A learner may not have been started yet. If it has an older release it cannot go on, which affects no quorum.
     return role === 'learner' ? [] : `the release of ${name} is unknown, because it has not responded`;

@@ -22,41 +22,41 @@ export function isInService({ members, self, isShut }: ClientApiBackend): boolea
   return !isShut && members.some(({ memberSlot }) => memberSlot === self.memberSlot);
 }
 
-function statusOf(port: ClientApiBackend): Status {
-  return isInService(port) && port.status().believedLeader !== 0 ? Status.SERVING : Status.NOT_SERVING;
+function statusOf(backend: ClientApiBackend): Status {
+  return isInService(backend) && backend.status().believedLeader !== 0 ? Status.SERVING : Status.NOT_SERVING;
 }
 
-export function healthCheckMethod(port: ClientApiBackend): [string, UnaryMethod] {
+export function healthCheckMethod(backend: ClientApiBackend): [string, UnaryMethod] {
   const method = unaryMethod({ request: HealthCheckRequest, response: HealthCheckResponse }, ({ service }) =>
     SERVICES.has(service)
-      ? { status: statusOf(port) }
+      ? { status: statusOf(backend) }
       : throwEtcdError({ code: grpcCode.notFound, message: 'unknown service' }),
   );
   return ['/grpc.health.v1.Health/Check', method];
 }
 
 /** Sends the current status and then each change. As in etcd, the stream of an unknown service stays open. */
-export function healthWatchMethod(port: ClientApiBackend): [string, BidiMethod] {
+export function healthWatchMethod(backend: ClientApiBackend): [string, BidiMethod] {
   const watchers = new Set<(status: Status) => void>();
   let timer: NodeJS.Timeout | undefined;
   const poll = () => {
-    const status = statusOf(port);
+    const status = statusOf(backend);
     for (const tell of watchers) tell(status);
     timer = watchers.size > 0 ? timer?.refresh() : undefined;
   };
-  const method: BidiMethod = (speaker) => {
+  const method: BidiMethod = (bidiCall) => {
     let reported: Status | null = null;
     const tell = (status: Status) => {
-      if (status !== reported) speaker.send(encodeProtobufMessage(HealthCheckResponse, { status }));
+      if (status !== reported) bidiCall.send(encodeProtobufMessage(HealthCheckResponse, { status }));
       reported = status;
     };
     const begin = (bytes: Uint8Array) => {
       if (!SERVICES.has(decodeRequest(HealthCheckRequest, bytes).service)) return tell(Status.SERVICE_UNKNOWN);
       watchers.add(tell);
       timer ??= setTimeout(poll, POLL_MS).unref();
-      tell(statusOf(port));
+      tell(statusOf(backend));
     };
-    return { ...singleRequestHandler(speaker, begin), onClose: () => void watchers.delete(tell) };
+    return { ...singleRequestHandler(bidiCall, begin), onClose: () => void watchers.delete(tell) };
   };
   return [HEALTH_WATCH_PATH, method];
 }

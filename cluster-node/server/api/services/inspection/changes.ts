@@ -38,21 +38,21 @@ interface Summary {
 }
 
 export function* listKeyChanges(
-  port: KvMachineAccess,
+  backend: KvMachineAccess,
   request: InspectionRequest<'Changes'>,
 ): WorkSteps<InspectionAnswer<'Changes'>> {
   const changes: ListedKeyChange[] = [];
   let bytes = 0;
-  const walked = yield* walk(port, { ...request, withKeys: true }, ({ revision, puts, deletes, common }) => {
+  const walked = yield* walk(backend, { ...request, withKeys: true }, ({ revision, puts, deletes, common }) => {
     if (changes.length === request.limit || bytes > ANSWER_BYTES) return false;
     const isOneKey = puts + deletes === 1 && common !== null && common.length <= MAX_LISTED_KEY_VALUE_BYTES;
     const prefix = (common ?? '').slice(0, MAX_LISTED_KEY_VALUE_BYTES);
-    changes.push({ revision, stamp: revisionStampOf(port, revision), puts, deletes, prefix, isOneKey });
+    changes.push({ revision, stamp: revisionStampOf(backend, revision), puts, deletes, prefix, isOneKey });
     bytes += INSPECTION_ROW_OVERHEAD_BYTES + prefix.length;
     return true;
   });
-  const { machine } = port;
-  const revision = oldestOf(port);
+  const { machine } = backend;
+  const revision = oldestOf(backend);
   const atUnixMs = revision > machine.revision ? null : (machine.stamps.of(revision)?.atUnixMs ?? null);
   const oldest = { revision, atUnixMs, isCompacted: machine.keys.compactedUpTo > 1 };
   const first = machine.revisionAt(0);
@@ -61,14 +61,14 @@ export function* listKeyChanges(
 }
 
 export function* changeActivityOf(
-  port: KvMachineAccess,
+  backend: KvMachineAccess,
   request: InspectionRequest<'Activity'>,
 ): WorkSteps<InspectionAnswer<'Activity'>> {
   const { bucketMs } = request;
   const buckets: WriteActivityBucket[] = [];
   let largest: InspectionAnswer<'Activity'>['largest'] = null;
-  const walked = yield* walk(port, { ...request, withKeys: false }, ({ revision, puts, deletes }) => {
-    const stamp = port.machine.stamps.of(revision);
+  const walked = yield* walk(backend, { ...request, withKeys: false }, ({ revision, puts, deletes }) => {
+    const stamp = backend.machine.stamps.of(revision);
     if (stamp !== null) {
       const atUnixMs = stamp.atUnixMs - (stamp.atUnixMs % bucketMs);
       let bucket = buckets.at(-1);
@@ -89,29 +89,33 @@ export function* changeActivityOf(
 const oldestOf = ({ machine }: KvMachineAccess): number => Math.max(machine.keys.compactedUpTo, 1) + 1;
 
 /** Calls `take` for each matching revision until it returns false. That revision is left to the next response. */
-function* walk(port: KvMachineAccess, request: Request & { withKeys: boolean }, take: (summary: Summary) => boolean) {
-  const { revision } = port.machine;
-  const stamps = new StampFilter(port, request);
+function* walk(
+  backend: KvMachineAccess,
+  request: Request & { withKeys: boolean },
+  take: (summary: Summary) => boolean,
+) {
+  const { revision } = backend.machine;
+  const stamps = new StampFilter(backend, request);
   const isSelected = changeSelector(request);
   const answer = (next: number | null) => ({ revision, next, hasUnrecorded: stamps.hasUnrecorded });
   let upTo = Math.min(request.upTo ?? revision, revision);
-  for (let step = 0; upTo >= oldestOf(port) && !stamps.isPast; step++) {
+  for (let step = 0; upTo >= oldestOf(backend) && !stamps.isPast; step++) {
     if (step >= STEPS_PER_ANSWER) return answer(upTo);
-    const { machine } = port;
-    let from = Math.max(oldestOf(port), upTo - KEYS_PER_WORK_STEP + 1);
+    const { machine } = backend;
+    let from = Math.max(oldestOf(backend), upTo - KEYS_PER_WORK_STEP + 1);
     while (from < upTo && machine.history.byRevision.count(from, upTo, KEYS_PER_WORK_STEP) > KEYS_PER_WORK_STEP)
       from = Math.ceil((from + upTo) / 2);
     const byStamp = stamps.within(from, upTo);
-    const isWanted = request.onlyDeletions && byStamp && !mayHaveDeletion(port, from, upTo) ? null : byStamp;
+    const isWanted = request.onlyDeletions && byStamp && !mayHaveDeletion(backend, from, upTo) ? null : byStamp;
     const summaries: Summary[] = [];
     // This loop repeats only if a single revision has more changes than fit into one step.
     for (let skip = 0; ; skip += KEYS_PER_WORK_STEP) {
-      if (isWanted === null || !summarize(port, { ...request, from, upTo, skip, isWanted, isSelected }, summaries))
+      if (isWanted === null || !summarize(backend, { ...request, from, upTo, skip, isWanted, isSelected }, summaries))
         break;
       step++;
       yield;
       // Stop if the machine was replaced, because the new one may order a revision's changes differently.
-      if (port.machine !== machine || from < oldestOf(port)) return answer(upTo);
+      if (backend.machine !== machine || from < oldestOf(backend)) return answer(upTo);
     }
     for (const summary of summaries.reverse())
       if ((summary.deletes > 0 || !request.onlyDeletions) && !take(summary)) return answer(summary.revision);
@@ -174,12 +178,12 @@ class StampFilter {
   isPast = false;
   /** A revision without a stamp was skipped, although it might match the filter. */
   hasUnrecorded = false;
-  readonly #port: KvMachineAccess;
+  readonly #backend: KvMachineAccess;
   readonly #filter: KeyChangeFilter;
   readonly #matches = new Map<EncodedAuthor, boolean>();
 
-  constructor(port: KvMachineAccess, filter: KeyChangeFilter) {
-    this.#port = port;
+  constructor(backend: KvMachineAccess, filter: KeyChangeFilter) {
+    this.#backend = backend;
     this.#filter = filter;
   }
 
@@ -187,7 +191,7 @@ class StampFilter {
   within(from: number, upTo: number): ((revision: number) => boolean) | null {
     const { fromUnixMs, toUnixMs, by } = this.#filter;
     if (fromUnixMs === null && toUnixMs === null && by === '') return () => true;
-    const { stamps } = this.#port.machine;
+    const { stamps } = this.#backend.machine;
     const wanted = new Uint8Array(upTo - from + 1);
     const isLater = (stamp: { atUnixMs: number } | null) => stamp !== null && stamp.atUnixMs > (toUnixMs ?? Infinity);
     for (let revision = isLater(stamps.of(from)) ? from : upTo; revision >= from && !this.isPast; revision--) {
@@ -202,7 +206,7 @@ class StampFilter {
 
   #isBy(text: EncodedAuthor, revision: number): boolean {
     // Do not cache the result for an expiry: its author name includes the lease, which differs by revision.
-    if (text === LEASE_EXPIRY_AUTHOR) return this.#isNamed(revisionStampOf(this.#port, revision)?.author ?? null);
+    if (text === LEASE_EXPIRY_AUTHOR) return this.#isNamed(revisionStampOf(this.#backend, revision)?.author ?? null);
     let isMatch = this.#matches.get(text);
     if (isMatch === undefined) this.#matches.set(text, (isMatch = this.#isNamed(parseAuthor(text))));
     return isMatch;

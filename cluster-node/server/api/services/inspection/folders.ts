@@ -15,13 +15,13 @@ const ABOVE_BYTES = '\u0100';
 const MAX_ANSWER_BYTES = 8 << 20;
 
 export function* listKeyFolder(
-  port: KvMachineAccess,
+  backend: KvMachineAccess,
   request: InspectionRequest<'List'>,
 ): WorkSteps<InspectionAnswer<'List'>> {
   const { prefix, delimiter, limit } = request;
-  const revision = request.revision ?? port.machine.revision;
+  const revision = request.revision ?? backend.machine.revision;
   const first = request.from !== null && request.from > prefix ? request.from : prefix;
-  const keys = yield* countKeys(port, { prefix, first, revision });
+  const keys = yield* countKeys(backend, { prefix, first, revision });
   const entries: InspectionAnswer<'List'>['entries'] = [];
   let [from, listedKeys, bytes, work] = [first, 0, 0, 0];
   while (listedKeys < keys) {
@@ -29,7 +29,7 @@ export function* listKeyFolder(
       work = 0;
       yield;
     }
-    const { key, pair } = keyFrom(port, from, revision);
+    const { key, pair } = keyFrom(backend, from, revision);
     from = `${key}\0`;
     if (pair === null) continue;
     if (entries.length >= limit || bytes > MAX_ANSWER_BYTES) return { revision, keys, entries, next: key };
@@ -41,7 +41,7 @@ export function* listKeyFolder(
       continue;
     }
     const folder = key.slice(0, at + delimiter.length);
-    const within = yield* countKeys(port, { prefix: folder, first: key, revision });
+    const within = yield* countKeys(backend, { prefix: folder, first: key, revision });
     entries.push({ prefix: folder, keys: within });
     listedKeys += within;
     work += within;
@@ -51,8 +51,8 @@ export function* listKeyFolder(
 }
 
 /** The first key that is not below `from`. `pair` is null if it does not exist at the revision. */
-function keyFrom(port: KvMachineAccess, from: KeyText, revision: number) {
-  const keys = storeAtRevision(port, revision);
+function keyFrom(backend: KvMachineAccess, from: KeyText, revision: number) {
+  const keys = storeAtRevision(backend, revision);
   const { versions } = keys;
   let [key, ref] = ['', NO_VERSION];
   keys.forEachFrom(from, (newest, first) => {
@@ -65,11 +65,11 @@ function keyFrom(port: KvMachineAccess, from: KeyText, revision: number) {
 }
 
 function* countKeys(
-  port: KvMachineAccess,
+  backend: KvMachineAccess,
   { prefix, first, revision }: { prefix: KeyText; first: KeyText; revision: number },
 ): WorkSteps<number> {
   for (let [from, count] = [first, 0]; ; yield) {
-    const some = storeAtRevision(port, revision).countExisting(from, prefix + ABOVE_BYTES, {
+    const some = storeAtRevision(backend, revision).countExisting(from, prefix + ABOVE_BYTES, {
       revision,
       atMost: KEYS_PER_INSPECTION_STEP,
     });

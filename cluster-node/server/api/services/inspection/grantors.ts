@@ -31,16 +31,16 @@ export const leaseCountOf = ({ machine }: KvMachineAccess, author: EncodedAuthor
   machine.leases.grantors.get(author)?.count ?? 0;
 
 export function* grantedLeases(
-  port: KvMachineAccess & Pick<ClientApiBackend, 'generation'>,
+  backend: KvMachineAccess & Pick<ClientApiBackend, 'generation'>,
   { by }: InspectionRequest<'GrantedLeases'>,
 ): WorkSteps<InspectionAnswer<'GrantedLeases'>> {
-  const { appliedUpTo: grantedUpTo, revision: attachedUpTo } = port.machine;
-  const { generation } = port;
-  const names = grantorsNamed(port, by);
+  const { appliedUpTo: grantedUpTo, revision: attachedUpTo } = backend.machine;
+  const { generation } = backend;
+  const names = grantorsNamed(backend, by);
   const counts = new Map<string, number>();
   const sum = { keyCount: 0, keys: [] as string[], lockKeys: 0, renewed: 0 };
   let work = 0;
-  for (const lease of names.size === 0 ? [] : port.machine.leases.all()) {
+  for (const lease of names.size === 0 ? [] : backend.machine.leases.all()) {
     if (++work % LEASES_PER_INSPECTION_STEP === 0) yield;
     const name = names.get(lease.grantor.author);
     if (name === undefined || lease.grantedAt > grantedUpTo) continue;
@@ -53,5 +53,5 @@ export function* grantedLeases(
     }
   }
   const grantors = Array.from(counts, ([name, leases]) => ({ name, leases })).sort((a, b) => b.leases - a.leases);
-  return { generation, grantedUpTo, attachedUpTo, grantors, ...sum, unattributed: leaseCountOf(port, null) };
+  return { generation, grantedUpTo, attachedUpTo, grantors, ...sum, unattributed: leaseCountOf(backend, null) };
 }

@@ -39,18 +39,21 @@ const ANSWER_BYTES = 256 * 1024;
 /** A machine that was loaded from a snapshot may have the changes of a revision in another order. */
 const orderIds = new WeakMap<KvMachineAccess['machine'], string>();
 
-export function inspectionMethods(port: ClientApiBackend): [string, UnaryMethod][] {
+export function inspectionMethods(backend: ClientApiBackend): [string, UnaryMethod][] {
   function method<Name extends InspectionCallName, Request extends { serializable: boolean }>(
     name: Name,
     schema: z.ZodType<Request>,
-    answerTo: (port: ClientApiBackend, request: Request) => WorkSteps<InspectionAnswer<Name>> | InspectionAnswer<Name>,
+    answerTo: (
+      backend: ClientApiBackend,
+      request: Request,
+    ) => WorkSteps<InspectionAnswer<Name>> | InspectionAnswer<Name>,
   ): [string, UnaryMethod] {
     const answer: UnaryMethod = async (bytes, call) => {
       const request = decodeJsonRequest(schema, bytes);
-      if (!request.serializable) await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
-      const work = answerTo(port, request);
+      if (!request.serializable) await backend.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
+      const work = answerTo(backend, request);
       const encoded = Buffer.from(
-        JSON.stringify(Symbol.iterator in work ? await runTimeSliced(work, port, call.timeoutMs) : work),
+        JSON.stringify(Symbol.iterator in work ? await runTimeSliced(work, backend, call.timeoutMs) : work),
       );
       if (!call.keepAnswer(encoded.length)) throw tooManyRequestsError();
       return encoded;
@@ -79,12 +82,12 @@ export function inspectionMethods(port: ClientApiBackend): [string, UnaryMethod]
 /** The number of steps per response is bounded, so they have no overall deadline, even on a busy node. */
 export async function runTimeSliced<Result>(
   steps: WorkSteps<Result>,
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   timeoutMs: number,
 ): Promise<Result> {
   for (;;) {
     // Leases are not versioned, so a partly executed entry would be visible.
-    await waitUntilApplied(port, timeoutMs);
+    await waitUntilApplied(backend, timeoutMs);
     const step = steps.next();
     if (step.done) return step.value;
     await nextIteration();
@@ -98,9 +101,9 @@ function accessOf({ machine }: ClientApiBackend): InspectionAnswer<'Access'> {
 }
 
 /** The latest changes with their values. A console appends them to the archived history, which ends a little earlier. */
-function tailChanges(port: KvMachineAccess, request: InspectionRequest<'Tail'>): InspectionAnswer<'Tail'> {
-  const { machine } = port;
-  const { versions } = storeAtRevision(port, request.after);
+function tailChanges(backend: KvMachineAccess, request: InspectionRequest<'Tail'>): InspectionAnswer<'Tail'> {
+  const { machine } = backend;
+  const { versions } = storeAtRevision(backend, request.after);
   const upTo = Math.min(request.upTo ?? Infinity, machine.revision);
   const changes: TailedKeyChange[] = [];
   let [bytes, completeUpTo] = [0, upTo];

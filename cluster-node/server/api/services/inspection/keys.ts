@@ -38,7 +38,7 @@ export function storeAtRevision({ machine: { keys } }: KvMachineAccess, revision
 
 /** Visits each key's version at the revision. The store may change between steps, so no refs are kept across them. */
 export function* scanKeys(
-  port: KvMachineAccess,
+  backend: KvMachineAccess,
   { prefix, from, revision }: Scanning,
   visit: Visit,
 ): WorkSteps<Scanned> {
@@ -47,7 +47,7 @@ export function* scanKeys(
   const answer = { isFull: false };
   for (let step = 0; next !== null && !answer.isFull && step < STEPS_PER_ANSWER; step++) {
     if (step > 0) yield;
-    const keys = storeAtRevision(port, revision);
+    const keys = storeAtRevision(backend, revision);
     let work = 0;
     const first: KeyText = next;
     next = null;
@@ -67,22 +67,22 @@ export function* scanKeys(
       return false;
     });
   }
-  return { revision: revision ?? port.machine.revision, next, looked };
+  return { revision: revision ?? backend.machine.revision, next, looked };
 }
 
 export function* findKeys(
-  port: KvMachineAccess,
+  backend: KvMachineAccess,
   request: InspectionRequest<'Find'>,
 ): WorkSteps<InspectionAnswer<'Find'>> {
   const { pageBytes = ANSWER_BYTES } = request;
   const matches = substringMatcher(request.text);
   const found: InspectionAnswer<'Find'>['found'] = [];
   let answerBytes = 0;
-  const scanned = yield* scanKeys(port, request, (key, ref, versions) => {
+  const scanned = yield* scanKeys(backend, request, (key, ref, versions) => {
     if (versions.isDeletion(ref) !== request.deleted) return 0;
     const modRevision = versions.revision(ref);
     const pair = request.deleted ? versions.at(ref, modRevision - 1) : ref;
-    const isGone = request.deleted && modRevision <= port.machine.keys.compactedUpTo;
+    const isGone = request.deleted && modRevision <= backend.machine.keys.compactedUpTo;
     if (isGone || pair === NO_VERSION || versions.isDeletion(pair)) return 0;
     const searched = request.inValues ? versions.valueBytes(pair) : 0;
     if (!matches(key) && !(request.inValues && matches(keyText(versions.value(pair))))) return searched;
@@ -97,13 +97,13 @@ export function* findKeys(
 }
 
 export function* keySizesOf(
-  port: KvMachineAccess,
+  backend: KvMachineAccess,
   request: InspectionRequest<'Sizes'>,
 ): WorkSteps<InspectionAnswer<'Sizes'>> {
   const { prefix, delimiter } = request;
   const rows = new Map<KeyText, InspectionAnswer<'Sizes'>['rows'][number]>();
   let answerBytes = 0;
-  const scanned = yield* scanKeys(port, request, (key, ref, versions) => {
+  const scanned = yield* scanKeys(backend, request, (key, ref, versions) => {
     if (versions.isDeletion(ref)) return 0;
     const at = key.indexOf(delimiter, prefix.length);
     const folder = at < 0 ? prefix : key.slice(0, at + delimiter.length);
@@ -121,10 +121,10 @@ export function* keySizesOf(
 }
 
 export function keyVersionsOf(
-  port: KvMachineAccess,
+  backend: KvMachineAccess,
   { key, upTo, limit }: InspectionRequest<'Versions'>,
 ): InspectionAnswer<'Versions'> {
-  const { keys } = port.machine;
+  const { keys } = backend.machine;
   const { versions, compactedUpTo } = keys;
   let ref = NO_VERSION;
   keys.forEachFrom(key, (newest, first) => {
@@ -141,7 +141,7 @@ export function keyVersionsOf(
       version: versions.version(ref),
       valueBytes: versions.valueBytes(ref),
       lease: versionLeaseOf(versions, ref),
-      stamp: revisionStampOf(port, revision),
+      stamp: revisionStampOf(backend, revision),
     });
     ref = versions.isLastKept(ref, compactedUpTo) ? NO_VERSION : versions.at(ref, revision - 1);
   }

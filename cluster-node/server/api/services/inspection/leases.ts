@@ -20,7 +20,7 @@ import { lockKeySuffixes } from '../../accounting/lock-waits.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
 import { substringMatcher } from './matcher.ts';
 
-type Port = Pick<ClientApiBackend, 'machine' | 'leaseSecondsLeft'>;
+type Backend = Pick<ClientApiBackend, 'machine' | 'leaseSecondsLeft'>;
 type Contender = ListedLock['holder'];
 
 interface Waiter {
@@ -34,11 +34,11 @@ const PER_STEP = 1000;
 const QUEUE_BYTES = 512 * 1024;
 
 export function* listLeases(
-  port: Port & Pick<ClientApiBackend, 'generation'>,
+  backend: Backend & Pick<ClientApiBackend, 'generation'>,
   request: InspectionRequest<'Leases'>,
 ): WorkSteps<InspectionAnswer<'Leases'>> {
   const { text, offset, limit } = request;
-  const { leases: all } = port.machine;
+  const { leases: all } = backend.machine;
   const matches = substringMatcher(text);
   const leases: ListedLease[] = [];
   let total = 0;
@@ -57,22 +57,25 @@ export function* listLeases(
         keys.push(shown(key));
       }
       const grantedBy = lease.grantor.author === null ? null : parseAuthor(lease.grantor.author);
-      leases.push({ ...timesOf(port, lease), keyCount: lease.keys.size, keys: keys.sort(), grantedBy });
+      leases.push({ ...timesOf(backend, lease), keyCount: lease.keys.size, keys: keys.sort(), grantedBy });
     }
     if (++work % PER_STEP === 0) yield;
   }
-  return { revision: port.machine.revision, generation: port.generation, total, leases };
+  return { revision: backend.machine.revision, generation: backend.generation, total, leases };
 }
 
-export function* listLocks(port: Port, request: InspectionRequest<'Locks'>): WorkSteps<InspectionAnswer<'Locks'>> {
-  const queues = yield* queuesOf(port, request);
+export function* listLocks(
+  backend: Backend,
+  request: InspectionRequest<'Locks'>,
+): WorkSteps<InspectionAnswer<'Locks'>> {
+  const queues = yield* queuesOf(backend, request);
   const names = yield* sortedInSteps([...queues.keys()], (a, b) => (a < b ? -1 : 1));
   const locks: ListedLock[] = [];
   let queueBytes = 0;
   for (const name of names.slice(request.offset, request.offset + request.limit)) {
     const contenders: Contender[] = [];
     for (const waiter of queues.get(name) ?? []) {
-      contenders.push(...contenderOf(port, waiter));
+      contenders.push(...contenderOf(backend, waiter));
       if (contenders.length % PER_STEP === 0) yield;
     }
     const [holder, ...queue] = yield* sortedInSteps(contenders, (a, b) => a.createRevision - b.createRevision);
@@ -82,17 +85,17 @@ export function* listLocks(port: Port, request: InspectionRequest<'Locks'>): Wor
     for (const { key, value } of first) queueBytes += key.length + value.length;
     locks.push({ name: shown(name), kind, holder, waiting: queue.length, queue: first });
   }
-  return { revision: port.machine.revision, total: names.length, locks };
+  return { revision: backend.machine.revision, total: names.length, locks };
 }
 
 /** Keyed by name. A queue is not sorted yet. */
-function* queuesOf(port: Port, request: InspectionRequest<'Locks'>): WorkSteps<Map<KeyText, Waiter[]>> {
+function* queuesOf(backend: Backend, request: InspectionRequest<'Locks'>): WorkSteps<Map<KeyText, Waiter[]>> {
   const matches = substringMatcher(request.text);
   const only = request.lease === null ? null : parseLeaseId(request.lease);
   const queues = new Map<KeyText, Waiter[]>();
   const wanted = new Map<KeyText, Waiter[]>();
   let work = 0;
-  for (const lease of port.machine.leases.all()) {
+  for (const lease of backend.machine.leases.all()) {
     const ends = lockKeySuffixes(lease.id);
     for (const key of lease.keys) {
       const end = ends.find((one) => key.endsWith(one));
@@ -111,17 +114,17 @@ function* queuesOf(port: Port, request: InspectionRequest<'Locks'>): WorkSteps<M
 }
 
 /** Empty: the key was deleted between two steps. */
-function contenderOf(port: Port, { key, lease }: Waiter): Contender[] {
-  const { keys } = port.machine;
+function contenderOf(backend: Backend, { key, lease }: Waiter): Contender[] {
+  const { keys } = backend.machine;
   const ref = keys.latest(Buffer.from(key, 'latin1'));
   if (ref === NO_VERSION) return [];
   const value = keyText(keys.versions.value(ref).subarray(0, MAX_LISTED_KEY_VALUE_BYTES));
-  return [{ ...timesOf(port, lease), key: shown(key), value, createRevision: keys.versions.createRevision(ref) }];
+  return [{ ...timesOf(backend, lease), key: shown(key), value, createRevision: keys.versions.createRevision(ref) }];
 }
 
-function timesOf(port: Port, { id, ttl }: Readonly<LeaseTableEntry>) {
+function timesOf(backend: Backend, { id, ttl }: Readonly<LeaseTableEntry>) {
   // A new lease reports its full TTL, because its countdown begins only when the node first checks it.
-  return { lease: formatLeaseId(id), grantedSeconds: ttl, secondsLeft: port.leaseSecondsLeft(id) ?? ttl };
+  return { lease: formatLeaseId(id), grantedSeconds: ttl, secondsLeft: backend.leaseSecondsLeft(id) ?? ttl };
 }
 
 function shown(key: KeyText): KeyText {

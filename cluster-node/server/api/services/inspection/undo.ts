@@ -44,21 +44,21 @@ interface Chain {
   readonly wanted: VersionRef;
 }
 
-export function* planUndo(port: KvMachineAccess, request: Request): WorkSteps<Answer> {
+export function* planUndo(backend: KvMachineAccess, request: Request): WorkSteps<Answer> {
   const { prefix, from, spans, seen, writing } = request;
   const before = (spans[0]?.[0] ?? 1) - 1;
   const tallies = emptyUndoCounts();
   const writes: Answer['writes'] = [];
   const undoneAt = new Map<number, number>();
   const sum = { common: null as KeyText | null, bytes: 0 };
-  storeAtRevision(port, Math.max(seen, spans.at(-1)?.[1] ?? 0));
-  const { revision } = storeAtRevision(port, before);
+  storeAtRevision(backend, Math.max(seen, spans.at(-1)?.[1] ?? 0));
+  const { revision } = storeAtRevision(backend, before);
   const isSelected = keySelector(request);
-  const scanned = yield* scanKeys(port, { prefix, from, revision: null }, (key, newest, versions) => {
+  const scanned = yield* scanKeys(backend, { prefix, from, revision: null }, (key, newest, versions) => {
     if (!isSelected(key)) return 0;
     const { chain, steps } = chainOf(versions, newest, request);
     if (chain === null) return steps * BYTES_AS_A_VERSION;
-    const { fate, to, doneAt } = decideUndo(port, key, chain, request);
+    const { fate, to, doneAt } = decideUndo(backend, key, chain, request);
     const bytes = to === undefined ? 0 : writeBytes(versions, key, to);
     if (writing !== null && to !== undefined) {
       const room = Math.min(writing.pageBytes, request.requestBytes) - TRANSACTION_BYTES;
@@ -74,9 +74,9 @@ export function* planUndo(port: KvMachineAccess, request: Request): WorkSteps<An
     return steps * BYTES_AS_A_VERSION + (exists(versions, chain.wanted) ? versions.valueBytes(chain.wanted) : 0);
   });
   // A compaction between two steps may have dropped the version to restore.
-  storeAtRevision(port, before);
+  storeAtRevision(backend, before);
   const next = writes[0]?.key ?? scanned.next;
-  return { revision, next, tallies, ...sum, writes, undoneAt: undoneByConsoles(port, undoneAt) };
+  return { revision, next, tallies, ...sum, writes, undoneAt: undoneByConsoles(backend, undoneAt) };
 }
 
 /** `chain` null: the revisions did not touch the key. */

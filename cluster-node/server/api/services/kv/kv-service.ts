@@ -27,13 +27,13 @@ type ChangeCall = GrpcCall & { readonly requestBytes: number };
 type ResponseOf<K> = Extract<KvOperationResult, { kind: K; response: unknown }>['response'];
 
 export function kvMethods(
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   { maxTxnOps, maxRequestBytes }: RequestLimits,
 ): [string, UnaryMethod][] {
-  const headers = new EtcdResponseHeaders(port);
+  const headers = new EtcdResponseHeaders(backend);
 
   function observe(kind: 'write' | 'read', { counted }: GrpcCall): void {
-    if (counted.counts) port.observe(kind, performance.now() - counted.startedAtMs);
+    if (counted.counts) backend.observe(kind, performance.now() - counted.startedAtMs);
   }
 
   function change<T extends KvResponse>(
@@ -47,7 +47,7 @@ export function kvMethods(
     const logged: KvOperation = isLargeOperation(operation, call.requestBytes)
       ? { ...operation, isLarge: true }
       : operation;
-    return authorizeAndPropose(port, logged, call).then((result) => {
+    return authorizeAndPropose(backend, logged, call).then((result) => {
       const response = responseIn(result);
       // The change has happened, so the error must not look like a refusal.
       if (!call.keepAnswer(kvResponseBytes(response))) throwEtcdError(etcdErrors.timeout);
@@ -69,10 +69,10 @@ export function kvMethods(
       const answer = makeAnswer();
       return answer instanceof Promise ? answer.then(observed) : observed(answer);
     };
-    if (serializable) port.onLocalRead();
+    if (serializable) backend.onLocalRead();
     return serializable
       ? answerNow()
-      : port.readBarrier(call.timeoutMs, call.caller).then(answerNow, rethrowAsGrpcError);
+      : backend.readBarrier(call.timeoutMs, call.caller).then(answerNow, rethrowAsGrpcError);
   }
 
   const range: UnaryMethod = (bytes, call) => {
@@ -82,7 +82,7 @@ export function kvMethods(
     if (error) throwEtcdError(error);
     return read(call, request.serializable, () => {
       call.caller.require((rights) => rights.mayRead(request));
-      return answerRange({ machine: port.machine, headers, call }, request);
+      return answerRange({ machine: backend.machine, headers, call }, request);
     });
   };
 
@@ -93,7 +93,7 @@ export function kvMethods(
     if (call.counted.isWrite) {
       const changed = change({ kind: 'txn', request }, withRequestBytes(call, bytes.length), responseOf('txn'));
       return changed.then((response) => {
-        recordTxnConflict(port, call.counted, { request, response });
+        recordTxnConflict(backend, call.counted, { request, response });
         return encodeProtobufMessage(pb.TxnResponse, response);
       });
     }
@@ -102,7 +102,7 @@ export function kvMethods(
     return read(call, isSerializableTxn(request), () => {
       const error = call.caller.denial((rights) => rights.mayTransact(request));
       if (error) throwEtcdError(error);
-      return answerTransaction({ machine: port.machine, headers, call }, request);
+      return answerTransaction({ machine: backend.machine, headers, call }, request);
     });
   };
 

@@ -25,7 +25,7 @@ interface Write {
 }
 
 export function writeIfUnchangedMethod(
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   { maxRequestBytes }: RequestLimits,
 ): [string, UnaryMethod] {
   const method: UnaryMethod = async (bytes, { caller, timeoutMs, counted }) => {
@@ -36,12 +36,12 @@ export function writeIfUnchangedMethod(
     const flaw = writes.length > UNDO_GROUP_SIZE ** 2 ? etcdErrors.tooManyOps : checkKvOperation(all);
     if (flaw) throwEtcdError(flaw);
     const size = isLargeOperation(all, bytes.length) ? ({ isLarge: true } as const) : null;
-    await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
-    if (port.status().believedLeader !== port.self.memberSlot) throwEtcdError(etcdErrors.notLeader);
+    await backend.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
+    if (backend.status().believedLeader !== backend.self.memberSlot) throwEtcdError(etcdErrors.notLeader);
 
     const checked = { error: null as EtcdError | null, written: 0 };
     const narrow = (): KvOperation => {
-      const { keys } = port.machine;
+      const { keys } = backend.machine;
       // Compaction drops deletions, so for a compacted revision, a deleted key would appear unchanged.
       checked.error = revisionError(keys, since);
       const unchanged = checked.error ? [] : writes.filter(({ key }) => keys.changedAt(key) <= since);
@@ -49,7 +49,7 @@ export function writeIfUnchangedMethod(
       return { ...transactionOf(unchanged), ...size };
     };
     const by = { user: caller.user(), author: caller.author(), isPatient: caller.isPatient, call: counted };
-    const result = await port.propose(all, timeoutMs, { ...by, narrow }).catch(rethrowAsGrpcError);
+    const result = await backend.propose(all, timeoutMs, { ...by, narrow }).catch(rethrowAsGrpcError);
     if (result.kind === 'error') throwEtcdError(result.error);
     if (checked.error) throwEtcdError(checked.error);
     const answer: WriteIfUnchangedResult = {

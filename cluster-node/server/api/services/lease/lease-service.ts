@@ -34,31 +34,31 @@ const KEY_OVERHEAD_BYTES = 128;
 /** etcd's answer for a lease that does not exist. */
 const NO_LEASE_SECONDS = -1n;
 
-export function leaseMethods(port: ClientApiBackend): [string, UnaryMethod][] {
-  const headers = new EtcdResponseHeaders(port);
+export function leaseMethods(backend: ClientApiBackend): [string, UnaryMethod][] {
+  const headers = new EtcdResponseHeaders(backend);
 
   async function change(operation: KvOperation, call: GrpcCall): Promise<KvOperationResult> {
     const error = checkKvOperation(operation);
     if (error) throwEtcdError(error);
-    const result = await authorizeAndPropose(port, operation, call).catch(rethrowAsGrpcError);
+    const result = await authorizeAndPropose(backend, operation, call).catch(rethrowAsGrpcError);
     return result.kind === 'error' ? throwEtcdError(result.error) : result;
   }
 
   const grant = async ({ ID, TTL }: pb.LeaseGrantRequest, call: GrpcCall): Promise<pb.LeaseGrantResponse> => {
-    const shortest = BigInt(port.minLeaseSeconds);
+    const shortest = BigInt(backend.minLeaseSeconds);
     const request = { ID: ID === 0n ? randomId() : ID, TTL: TTL < shortest ? shortest : TTL };
     const result = await change({ kind: 'leaseGrant', request, grantor: call.caller.author() }, call);
     if (result.kind !== 'leaseGrant') throw new Error(`a grant was answered with the result of a ${result.kind}`);
-    noteLeaseClient(port, request.ID, call.counted.who.client);
+    noteLeaseClient(backend, request.ID, call.counted.who.client);
     return headers.complete(result.response);
   };
 
   const revoke = async (request: pb.LeaseRevokeRequest, call: GrpcCall): Promise<pb.LeaseRevokeResponse> => {
-    const owner = leaseOwner(port, request.ID);
-    const { count, prefix } = leasedKeySummary(port, request.ID);
+    const owner = leaseOwner(backend, request.ID);
+    const { count, prefix } = leasedKeySummary(backend, request.ID);
     const result = await change({ kind: 'leaseRevoke', request }, call);
-    recordLeaseRevocation(port, call.counted.who.client, owner);
-    port.meter.onEvent('deletedKeys', { who: call.counted.who, prefix }, count);
+    recordLeaseRevocation(backend, call.counted.who.client, owner);
+    backend.meter.onEvent('deletedKeys', { who: call.counted.who, prefix }, count);
     if (result.kind !== 'leaseRevoke') throw new Error(`a revocation was answered with the result of a ${result.kind}`);
     return headers.complete(result.response);
   };
@@ -67,23 +67,23 @@ export function leaseMethods(port: ClientApiBackend): [string, UnaryMethod][] {
     { ID, keys }: pb.LeaseTimeToLiveRequest,
     call: GrpcCall,
   ): Promise<pb.LeaseTimeToLiveResponse> => {
-    await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
-    await waitUntilApplied(port, call.timeoutMs);
-    const { leases } = port.machine;
+    await backend.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
+    await waitUntilApplied(backend, call.timeoutMs);
+    const { leases } = backend.machine;
     call.caller.require((rights) => !keys || rights.mayReadLease(ID));
     const lease = leases.get(ID);
     const header = headers.now();
     if (lease === undefined) return { header, ID, TTL: NO_LEASE_SECONDS, grantedTTL: 0n, keys: [] };
     if (keys && !call.keepAnswer(lease.keyBytes + lease.keys.size * KEY_OVERHEAD_BYTES)) throw tooManyRequestsError();
     const attached = keys ? leases.keysOf(ID).map((key) => Buffer.from(key, 'latin1')) : [];
-    const TTL = BigInt(port.leaseSecondsLeft(ID) ?? lease.ttl);
+    const TTL = BigInt(backend.leaseSecondsLeft(ID) ?? lease.ttl);
     return { header, ID, TTL, grantedTTL: BigInt(lease.ttl), keys: attached };
   };
 
   const list = async (_: pb.LeaseLeasesRequest, call: GrpcCall): Promise<pb.LeaseLeasesResponse> => {
-    await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
-    await waitUntilApplied(port, call.timeoutMs);
-    const { leases } = port.machine;
+    await backend.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
+    await waitUntilApplied(backend, call.timeoutMs);
+    const { leases } = backend.machine;
     call.caller.require((rights) => [...leases.all()].every(({ id }) => rights.mayReadLease(id)));
     if (!call.keepAnswer(leases.size * 16)) throw tooManyRequestsError();
     return { header: headers.now(), leases: Array.from(leases.all(), ({ id }) => ({ ID: id })) };
@@ -108,27 +108,27 @@ function randomId(): bigint {
 type Pacing = Pick<KeepAliveDeps, 'isOverLimit' | 'paceOf'>;
 
 export function keepAliveMethods(
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   { isOverLimit = () => false, paceOf = () => 'immediate' }: Partial<Pacing> = {},
 ): [string, BidiMethod][] {
-  const headers = new EtcdResponseHeaders(port);
-  const patient = new LeaseRenewalBatcher(port, { isPatient: true });
-  const impatient = new LeaseRenewalBatcher(port, { isPatient: false });
-  const keepAlive: BidiMethod = (speaker) =>
+  const headers = new EtcdResponseHeaders(backend);
+  const patient = new LeaseRenewalBatcher(backend, { isPatient: true });
+  const impatient = new LeaseRenewalBatcher(backend, { isPatient: false });
+  const keepAlive: BidiMethod = (bidiCall) =>
     new KeepAliveStream({
-      port,
-      speaker,
+      backend,
+      bidiCall,
       headers,
       isOverLimit,
       paceOf,
-      renewals: speaker.caller.isPatient ? patient : impatient,
+      renewals: bidiCall.caller.isPatient ? patient : impatient,
     });
   return [['/etcdserverpb.Lease/LeaseKeepAlive', keepAlive]];
 }
 
 interface KeepAliveDeps {
-  readonly port: ClientApiBackend;
-  readonly speaker: BidiStream;
+  readonly backend: ClientApiBackend;
+  readonly bidiCall: BidiStream;
   readonly headers: EtcdResponseHeaders;
   readonly renewals: LeaseRenewalBatcher;
   /** Counts a renewal against the operator's limits. */
@@ -165,11 +165,11 @@ class KeepAliveStream implements BidiHandler {
   }
 
   onMessage(bytes: Uint8Array): void {
-    const { port, speaker } = this.#deps;
-    const { counted } = speaker;
+    const { backend, bidiCall } = this.#deps;
+    const { counted } = bidiCall;
     const { ID } = decodeRequest(pb.LeaseKeepAliveRequest, bytes);
-    if (port.isDiskBacklogged) this.#redirect ??= setTimeout(() => this.#redirectIfBacklogged(), REDIRECT_DELAY_MS);
-    const pacedId = port.machine.leases.get(ID) === undefined ? NO_LEASE_ID : ID;
+    if (backend.isDiskBacklogged) this.#redirect ??= setTimeout(() => this.#redirectIfBacklogged(), REDIRECT_DELAY_MS);
+    const pacedId = backend.machine.leases.get(ID) === undefined ? NO_LEASE_ID : ID;
     const pace = this.#deps.paceOf(counted, pacedId, performance.now());
     const isOverLimit = this.#deps.isOverLimit(counted.who.client);
     if (!isOverLimit && pace === 'immediate') return this.#renew(ID);
@@ -178,7 +178,7 @@ class KeepAliveStream implements BidiHandler {
     // Delaying a renewal slows a client that renews in a loop, without letting its lease expire.
     if (!isDropped) return this.#renew(ID, pacedId);
     if (pacedId === NO_LEASE_ID) {
-      if (!speaker.room.take(ID_BYTES)) throw budgetExhaustedError();
+      if (!bidiCall.room.take(ID_BYTES)) throw budgetExhaustedError();
       this.#unverified.push(ID);
     }
     counted.isLimited = isOverLimit;
@@ -187,7 +187,7 @@ class KeepAliveStream implements BidiHandler {
 
   onEnd(): void {
     this.#hasEnded = true;
-    if (this.#inFlight === 0) this.#deps.speaker.end();
+    if (this.#inFlight === 0) this.#deps.bidiCall.end();
   }
 
   onClose(): void {
@@ -196,61 +196,61 @@ class KeepAliveStream implements BidiHandler {
 
   /** A follower with a backlogged disk forwards renewals, but does not learn their results. */
   #redirectIfBacklogged(): void {
-    const { port, speaker } = this.#deps;
+    const { backend, bidiCall } = this.#deps;
     this.#redirect = undefined;
-    if (port.isDiskBacklogged && port.status().believedLeader !== port.self.memberSlot)
-      speaker.fail(tryAnotherNodeError());
+    if (backend.isDiskBacklogged && backend.status().believedLeader !== backend.self.memberSlot)
+      bidiCall.fail(tryAnotherNodeError());
   }
 
   /** With `pacedId`, the renewal is delayed. */
   #renew(ID: bigint, pacedId?: bigint): void {
-    const { port, speaker, renewals } = this.#deps;
+    const { backend, bidiCall, renewals } = this.#deps;
     const askedAtMs = performance.now();
-    speaker.caller.require((rights) => rights.mayWriteLease(ID));
-    if (!speaker.room.take(RENEWAL_BYTES)) throw budgetExhaustedError();
-    noteLeaseClient(port, ID, speaker.counted.who.client);
+    bidiCall.caller.require((rights) => rights.mayWriteLease(ID));
+    if (!bidiCall.room.take(RENEWAL_BYTES)) throw budgetExhaustedError();
+    noteLeaseClient(backend, ID, bidiCall.counted.who.client);
     this.#inFlight += 1;
     const renewed = pacedId === undefined ? renewals.renew(ID) : this.#renewLater(ID, pacedId);
     void renewed.catch(rethrowAsGrpcError).then(
       ({ seconds, revision }) => this.#answer(ID, { seconds: secondsLeftOf(seconds, askedAtMs), revision }),
-      (error: unknown) => speaker.fail(error),
+      (error: unknown) => bidiCall.fail(error),
     );
   }
 
   async #renewLater(ID: bigint, pacedId: bigint): Promise<LeaseRenewal> {
-    const { port, speaker, renewals } = this.#deps;
+    const { backend, bidiCall, renewals } = this.#deps;
     this.#delayed.set(pacedId, (this.#delayed.get(pacedId) ?? 0) + 1);
-    await sleep(Math.min(MAX_RENEWAL_DELAY_MS, 100 * (port.machine.leases.get(ID)?.ttl ?? 1)));
+    await sleep(Math.min(MAX_RENEWAL_DELAY_MS, 100 * (backend.machine.leases.get(ID)?.ttl ?? 1)));
     const left = (this.#delayed.get(pacedId) ?? 1) - 1;
     if (left === 0) this.#delayed.delete(pacedId);
     else this.#delayed.set(pacedId, left);
     const dropped = this.#unverified.splice(0);
     const renewal = await renewals.renew(ID);
-    if (dropped.length === 0 || !speaker.isOpen) return renewal;
+    if (dropped.length === 0 || !bidiCall.isOpen) return renewal;
     // This node has now applied every grant that preceded the dropped renewals.
-    speaker.room.give(dropped.length * ID_BYTES);
+    bidiCall.room.give(dropped.length * ID_BYTES);
     let reported = 0;
     for (const id of new Set(dropped)) {
-      if (port.machine.leases.get(id) !== undefined) this.#renew(id);
+      if (backend.machine.leases.get(id) !== undefined) this.#renew(id);
       else if (reported++ < MAX_REPORTED_AS_LOST) this.#respond(id, { seconds: 0, revision: renewal.revision });
     }
     return renewal;
   }
 
   #answer(ID: bigint, result: { seconds: number; revision: bigint }): void {
-    const { speaker } = this.#deps;
-    if (!speaker.isOpen) return;
-    speaker.room.give(RENEWAL_BYTES);
+    const { bidiCall } = this.#deps;
+    if (!bidiCall.isOpen) return;
+    bidiCall.room.give(RENEWAL_BYTES);
     this.#inFlight -= 1;
-    speaker.counted.answered(null);
+    bidiCall.counted.answered(null);
     this.#respond(ID, result);
-    if (this.#hasEnded && this.#inFlight === 0) speaker.end();
+    if (this.#hasEnded && this.#inFlight === 0) bidiCall.end();
   }
 
   #respond(ID: bigint, { seconds, revision }: { seconds: number; revision: bigint }): void {
-    const { port, speaker, headers } = this.#deps;
-    if (seconds === 0) port.meter.onConflict({ ...speaker.counted.who.client, kind: 'lostLease' });
-    speaker.send(
+    const { backend, bidiCall, headers } = this.#deps;
+    if (seconds === 0) backend.meter.onConflict({ ...bidiCall.counted.who.client, kind: 'lostLease' });
+    bidiCall.send(
       encodeProtobufMessage(pb.LeaseKeepAliveResponse, { header: headers.at(revision), ID, TTL: BigInt(seconds) }),
     );
   }

@@ -12,24 +12,26 @@ import { hasNewlyAttachedKeys } from './revoke-client-leases.ts';
 /** A reserved slot must be filled. */
 const NO_CHANGE: KvOperation = { kind: 'leaseEnd', request: [] };
 
-export function revokeIfUnchangedMethod(port: ClientApiBackend): [string, UnaryMethod] {
+export function revokeIfUnchangedMethod(backend: ClientApiBackend): [string, UnaryMethod] {
   const answer = (revision: number | null) => Buffer.from(JSON.stringify({ revision }));
   const method: UnaryMethod = async (bytes, { caller, counted, timeoutMs }) => {
     counted.isWrite = true;
     const request = decodeJsonRequest(revokeIfUnchangedCall.request, bytes);
     const id = parseLeaseId(request.lease);
     const mustStay = () => {
-      const lease = port.machine.leases.get(id);
-      return request.generation !== port.generation || (lease !== undefined && hasNewlyAttachedKeys(lease, request));
+      const lease = backend.machine.leases.get(id);
+      return request.generation !== backend.generation || (lease !== undefined && hasNewlyAttachedKeys(lease, request));
     };
-    await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
+    await backend.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
     if (mustStay()) return answer(null);
-    const leads = port.status().believedLeader === port.self.memberSlot;
+    const leads = backend.status().believedLeader === backend.self.memberSlot;
     if (!leads && !request.mayForward) throwEtcdError(etcdErrors.notLeader);
     const revocation: KvOperation = { kind: 'leaseRevoke', request: { ID: id } };
     const narrow = () => (mustStay() ? NO_CHANGE : revocation);
     const by = { user: caller.user(), author: caller.author(), isPatient: caller.isPatient, call: counted };
-    const result = await port.propose(revocation, timeoutMs, leads ? { ...by, narrow } : by).catch(rethrowAsGrpcError);
+    const result = await backend
+      .propose(revocation, timeoutMs, leads ? { ...by, narrow } : by)
+      .catch(rethrowAsGrpcError);
     if (result.kind === 'error') return throwEtcdError(result.error);
     return answer(result.kind === 'leaseRevoke' ? Number(result.response.header?.revision) : null);
   };

@@ -29,7 +29,7 @@ export interface LockWaiter {
 
 /** Acts for one call, with its caller's permissions. */
 export class LockQueue {
-  readonly #port: ClientApiBackend;
+  readonly #backend: ClientApiBackend;
   readonly #isPatient: boolean;
   readonly #user: string | undefined;
   readonly #author: EncodedAuthor;
@@ -38,11 +38,11 @@ export class LockQueue {
 
   /** Throws GrpcError for an invalid token. */
   constructor(
-    port: ClientApiBackend,
+    backend: ClientApiBackend,
     caller: Pick<ApiCaller, 'user' | 'author' | 'isPatient'>,
     { maxRequestBytes = DEFAULT_MAX_REQUEST_BYTES, call }: { maxRequestBytes?: number; call?: ClientCall } = {},
   ) {
-    this.#port = port;
+    this.#backend = backend;
     this.#call = call;
     this.#user = caller.user();
     this.#author = caller.author();
@@ -111,7 +111,7 @@ export class LockQueue {
 
   /** Resolves once this node has applied all that was acknowledged before. Throws GrpcError. */
   catchUp(): Promise<void> {
-    return this.#port.readBarrier(MAX_CALL_TIMEOUT_MS, { isPatient: this.#isPatient }).catch(rethrowAsGrpcError);
+    return this.#backend.readBarrier(MAX_CALL_TIMEOUT_MS, { isPatient: this.#isPatient }).catch(rethrowAsGrpcError);
   }
 
   /** The holder's key, according to this node's state; null: there is none. */
@@ -166,7 +166,7 @@ export class LockQueue {
 
   #propose(operation: KvOperation, call: ClientCall | undefined) {
     const caller = { user: () => this.#user, author: () => this.#author, isPatient: this.#isPatient };
-    return authorizeAndPropose(this.#port, operation, { caller, timeoutMs: MAX_CALL_TIMEOUT_MS, counted: call });
+    return authorizeAndPropose(this.#backend, operation, { caller, timeoutMs: MAX_CALL_TIMEOUT_MS, counted: call });
   }
 
   async #grant(): Promise<bigint> {
@@ -200,7 +200,7 @@ export class LockQueue {
   }
 
   #range(request: Partial<pb.RangeRequest>): readonly KeyValue[] {
-    const { machine } = this.#port;
+    const { machine } = this.#backend;
     const whole = pb.RangeRequest.fromPartial(request);
     const denial = machine.admin.denial(this.#user ?? '', (rights) => rights.mayRead(whole));
     if (denial) throwEtcdError(denial);
@@ -224,10 +224,10 @@ export class LockQueue {
   }
 
   #watch(range: KeyRange, onChange: () => void): () => void {
-    const { watches } = this.#port;
+    const { watches } = this.#backend;
     let isStopped = false;
     // Look up the machine on each call, because it may have been replaced.
-    const begin = () => watches.add(watcher, this.#port.machine.revision + 1);
+    const begin = () => watches.add(watcher, this.#backend.machine.revision + 1);
     const watcher: Watcher = {
       range,
       hasRoom: true,

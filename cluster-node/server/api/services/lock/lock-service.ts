@@ -24,14 +24,14 @@ const LEADER_MISSING = { code: grpcCode.unknown, message: '"leader" field must b
 type QueueOf = (call: IdentifiedCall) => LockQueue;
 
 export function lockMethods(
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   maxRequestBytes: number,
   sharing: FairSharing,
 ): [string, BidiMethod][] {
-  const headers = new EtcdResponseHeaders(port);
-  const waits = new LockWaitTracker(port);
+  const headers = new EtcdResponseHeaders(backend);
+  const waits = new LockWaitTracker(backend);
   const blocking = blockingMethodsWith(sharing);
-  const queueOf: QueueOf = ({ caller, counted }) => new LockQueue(port, caller, { maxRequestBytes, call: counted });
+  const queueOf: QueueOf = ({ caller, counted }) => new LockQueue(backend, caller, { maxRequestBytes, call: counted });
   return [
     ...methodsOf('v3lockpb.Lock', {
       Lock: blocking({ request: lock.LockRequest, response: lock.LockResponse }, async ({ name, lease }, call) => {
@@ -91,31 +91,31 @@ function electionMethods(headers: EtcdResponseHeaders, queueOf: QueueOf, sharing
         return { header: headers.now() };
       },
     ),
-    Observe: (speaker) => observation(speaker, headers, queueOf),
+    Observe: (bidiCall) => observation(bidiCall, headers, queueOf),
   });
 }
 
 /** Reports the election's leader, now and whenever the leader or its proclaimed value changes. */
-function observation(speaker: BidiStream, headers: EtcdResponseHeaders, queueOf: QueueOf): BidiHandler {
+function observation(bidiCall: BidiStream, headers: EtcdResponseHeaders, queueOf: QueueOf): BidiHandler {
   let stop = (): void => {};
   let reportedRevision = 0n;
   const tell = (kv: KeyValue | null) => {
-    if (kv === null || !speaker.isOpen || kv.modRevision === reportedRevision) return;
+    if (kv === null || !bidiCall.isOpen || kv.modRevision === reportedRevision) return;
     reportedRevision = kv.modRevision;
-    speaker.send(encodeProtobufMessage(election.LeaderResponse, { header: headers.now(), kv }));
+    bidiCall.send(encodeProtobufMessage(election.LeaderResponse, { header: headers.now(), kv }));
   };
   const begin = (bytes: Uint8Array) => {
     const { name } = election.LeaderRequest.decode(bytes);
-    const queue = queueOf(speaker);
+    const queue = queueOf(bidiCall);
     const poll = () => {
       try {
         tell(queue.first(name));
       } catch (error) {
-        speaker.fail(error);
+        bidiCall.fail(error);
       }
     };
     stop = queue.watch(name, poll);
     poll();
   };
-  return { ...singleRequestHandler(speaker, begin), onClose: () => stop() };
+  return { ...singleRequestHandler(bidiCall, begin), onClose: () => stop() };
 }

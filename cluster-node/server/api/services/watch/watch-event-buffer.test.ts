@@ -10,13 +10,13 @@ afterEach(() => void vi.useRealTimers());
 
 function setUp() {
   const room = new ByteAccount(new ByteBudget(ROOM_BYTES));
-  const speaker = { room, unsentBytes: 0, hasRoomFor: (_: number, bytes: number) => room.has(bytes) };
-  const held = new WatchEventBuffer({ speaker, onRoundEnded: () => undefined });
+  const bidiCall = { room, unsentBytes: 0, hasRoomFor: (_: number, bytes: number) => room.has(bytes) };
+  const held = new WatchEventBuffer({ bidiCall, onRoundEnded: () => undefined });
   const sent: string[] = [];
   const watcher = (name: string) => {
     const recipient = {
       sendEvents: (header: Uint8Array, events: Uint8Array) => {
-        speaker.unsentBytes += events.length;
+        bidiCall.unsentBytes += events.length;
         sent.push(`${name} ${header[0]}: ${Buffer.from(events).toString().replaceAll(' ', '')}`);
       },
       hold: (revision: number, events: string) =>
@@ -24,7 +24,7 @@ function setUp() {
     };
     return recipient;
   };
-  return { room, speaker, held, sent, watcher };
+  return { room, bidiCall, held, sent, watcher };
 }
 
 test('sends the first event at once, and later events together after a pause', async () => {
@@ -53,11 +53,11 @@ test('sends a batch early when it reaches the size limit', () => {
 });
 
 test('stops sending batches until the client reads', async () => {
-  const { sent, watcher, held, speaker } = setUp();
+  const { sent, watcher, held, bidiCall } = setUp();
   for (const name of 'abc') watcher(name).hold(1, 'x'.padEnd(150_000));
   await vi.advanceTimersByTimeAsync(1000);
   expect(sent).toHaveLength(2);
-  speaker.unsentBytes = 0;
+  bidiCall.unsentBytes = 0;
   held.onDrained();
   expect(sent).toHaveLength(3);
 });

@@ -34,7 +34,7 @@ interface Held {
 }
 
 interface WatchEventBufferDeps {
-  readonly speaker: Pick<BidiStream, 'room' | 'unsentBytes' | 'hasRoomFor'>;
+  readonly bidiCall: Pick<BidiStream, 'room' | 'unsentBytes' | 'hasRoomFor'>;
   readonly onRoundEnded: () => void;
 }
 
@@ -65,7 +65,7 @@ export class WatchEventBuffer {
     if (isFull && !this.release(recipient)) return false;
     const held = earlier === undefined || isFull ? { header, events: [], bytes: 0 } : earlier;
     const bytes = events.length + (held.bytes === 0 ? WATCH_RESPONSE_OVERHEAD_BYTES : 0);
-    if (!this.#deps.speaker.room.take(bytes)) return false;
+    if (!this.#deps.bidiCall.room.take(bytes)) return false;
     if (held.bytes === 0) this.#held.set(recipient, held);
     held.header = header;
     held.events.push(events);
@@ -82,7 +82,7 @@ export class WatchEventBuffer {
   release(recipient: WatchEventRecipient): boolean {
     const held = this.#held.get(recipient);
     if (held === undefined) return true;
-    if (!this.#deps.speaker.hasRoomFor(1, held.bytes)) return false;
+    if (!this.#deps.bidiCall.hasRoomFor(1, held.bytes)) return false;
     this.drop(recipient);
     recipient.sendEvents(held.header, this.#join(held.events));
     return true;
@@ -92,7 +92,7 @@ export class WatchEventBuffer {
   drop(recipient: WatchEventRecipient): void {
     const bytes = this.#held.get(recipient)?.bytes ?? 0;
     this.#held.delete(recipient);
-    this.#deps.speaker.room.give(bytes);
+    this.#deps.bidiCall.room.give(bytes);
     this.bytes -= bytes;
   }
 
@@ -117,7 +117,7 @@ export class WatchEventBuffer {
 
   #send(): void {
     this.#state = 'sending';
-    while (this.#round.length > 0 && this.#deps.speaker.unsentBytes < QUEUED_BYTES)
+    while (this.#round.length > 0 && this.#deps.bidiCall.unsentBytes < QUEUED_BYTES)
       // A recipient without room waits for the next round.
       this.release(this.#round.pop() as WatchEventRecipient);
     this.#state = this.#round.length > 0 ? 'waitingForClient' : 'resting';

@@ -10,7 +10,7 @@ function stream() {
   const waiting: (() => void)[] = [];
   const handled: string[] = [];
   const requests = new WatchRequestQueue({
-    speaker: { lastingRoom, isOpen: true } as unknown as BidiStream,
+    bidiCall: { lastingRoom, isOpen: true } as unknown as BidiStream,
     delays: (_, create) => waiting.push(create) > 0,
     watchers: new Map([[1n, null]]),
     handle: (request) =>

@@ -16,7 +16,7 @@ const RESUMED_AT_ONCE = 100;
 export type WatchRequest = pb.WatchRequest['requestUnion'];
 
 interface WatchRequestsDeps {
-  readonly speaker: BidiStream;
+  readonly bidiCall: BidiStream;
   readonly delays: RateLimitGate['delaysWatch'];
   readonly watchers: ReadonlyMap<bigint, unknown>;
   readonly handle: (request: WatchRequest) => void;
@@ -31,36 +31,36 @@ export class WatchRequestQueue {
   }
 
   receive(bytes: Uint8Array): void {
-    const { speaker, watchers, handle } = this.#deps;
+    const { bidiCall, watchers, handle } = this.#deps;
     const { requestUnion: request } = decodeRequest(pb.WatchRequest, bytes);
     const isRelease = request?.$case === 'cancelRequest' && watchers.has(request.value.watchId);
     if (isRelease || (this.#delayed.length === 0 && !this.#isDelayed(request))) return handle(request);
-    if (!speaker.lastingRoom.take(DELAYED_BYTES + bytes.length)) throw budgetExhaustedError();
+    if (!bidiCall.lastingRoom.take(DELAYED_BYTES + bytes.length)) throw budgetExhaustedError();
     // The bytes may be part of a larger block.
     this.#delayed.push(new Uint8Array(bytes));
   }
 
   #isDelayed(request: WatchRequest): boolean {
-    const { delays, speaker } = this.#deps;
-    return request?.$case === 'createRequest' && delays(speaker.counted, () => this.#resume(true));
+    const { delays, bidiCall } = this.#deps;
+    return request?.$case === 'createRequest' && delays(bidiCall.counted, () => this.#resume(true));
   }
 
   /** `isAdmitted`: the limit has already counted the first request. */
   #resume(isAdmitted: boolean): void {
-    const { speaker, handle } = this.#deps;
+    const { bidiCall, handle } = this.#deps;
     let handled = 0;
     try {
       for (const bytes of this.#delayed) {
-        if (!speaker.isOpen) return;
+        if (!bidiCall.isOpen) return;
         if (handled === RESUMED_AT_ONCE) return void setImmediate(() => this.#resume(false));
         const { requestUnion: request } = pb.WatchRequest.decode(bytes);
         if ((handled > 0 || !isAdmitted) && this.#isDelayed(request)) return;
         handled += 1;
-        speaker.lastingRoom.give(DELAYED_BYTES + bytes.length);
+        bidiCall.lastingRoom.give(DELAYED_BYTES + bytes.length);
         handle(request);
       }
     } catch (error) {
-      speaker.fail(error);
+      bidiCall.fail(error);
     } finally {
       this.#delayed.splice(0, handled);
     }

@@ -47,24 +47,24 @@ const everythingFrom = new Uint8Array(1);
 
 /** `progressMs`: interval of progress notifications to idle watchers that request them. */
 export function watchMethods(
-  port: ClientApiBackend,
+  backend: ClientApiBackend,
   progressMs: number,
   delays: RateLimitGate['delaysWatch'] = () => false,
 ): [string, BidiMethod][] {
-  const headers = new EtcdResponseHeaders(port);
+  const headers = new EtcdResponseHeaders(backend);
   const batches = new WatchEventBatchCache(headers);
-  const lockWaits = new LockWaitTracker(port);
+  const lockWaits = new LockWaitTracker(backend);
   return methodsOf<BidiMethod>('etcdserverpb.Watch', {
-    Watch: (speaker) => new WatchStream({ port, headers, batches, lockWaits, speaker, progressMs, delays }),
+    Watch: (bidiCall) => new WatchStream({ backend, headers, batches, lockWaits, bidiCall, progressMs, delays }),
   });
 }
 
 interface WatchStreamDeps {
-  readonly port: ClientApiBackend;
+  readonly backend: ClientApiBackend;
   readonly headers: EtcdResponseHeaders;
   readonly batches: WatchEventBatchCache;
   readonly lockWaits: LockWaitTracker;
-  readonly speaker: BidiStream;
+  readonly bidiCall: BidiStream;
   readonly progressMs: number;
   readonly delays: RateLimitGate['delaysWatch'];
 }
@@ -81,7 +81,7 @@ class WatchStream implements BidiHandler {
   #isProgressDue = false;
 
   constructor(deps: WatchStreamDeps) {
-    const held = new WatchEventBuffer({ speaker: deps.speaker, onRoundEnded: () => this.#sendProgressSoon() });
+    const held = new WatchEventBuffer({ bidiCall: deps.bidiCall, onRoundEnded: () => this.#sendProgressSoon() });
     this.#deps = { ...deps, held };
     this.#requests = new WatchRequestQueue({ ...deps, watchers: this.#watchers, handle: (one) => this.#handle(one) });
     this.#progress = setInterval(() => this.#sendProgressOfEach(), deps.progressMs).unref();
@@ -108,7 +108,7 @@ class WatchStream implements BidiHandler {
 
   onDrained(): void {
     this.#deps.held.onDrained();
-    this.#deps.port.watches.resume(this.#deps.speaker);
+    this.#deps.backend.watches.resume(this.#deps.bidiCall);
   }
 
   /** A client that has finished sending may still be listening. */
@@ -117,20 +117,20 @@ class WatchStream implements BidiHandler {
   onClose(): void {
     clearInterval(this.#progress);
     for (const watcher of this.#watchers.values()) {
-      this.#deps.port.watches.remove(watcher);
+      this.#deps.backend.watches.remove(watcher);
       this.#deps.held.drop(watcher);
       watcher.endLockWait?.();
     }
-    this.#deps.speaker.counted.addWatches(-this.#watchers.size);
+    this.#deps.bidiCall.counted.addWatches(-this.#watchers.size);
     this.#watchers.clear();
   }
 
   #create(request: pb.WatchCreateRequest): void {
-    const { port, speaker } = this.#deps;
+    const { backend, bidiCall } = this.#deps;
     const range = { key: request.key.length === 0 ? everythingFrom : request.key, rangeEnd: request.rangeEnd };
     const prefix = prefixOfKey(range.key);
     if (request.startRevision < 0n) return this.#refuse(prefix, etcdErrors.compacted);
-    const denial = speaker.caller.denial((rights) => rights.mayRead(range));
+    const denial = bidiCall.caller.denial((rights) => rights.mayRead(range));
     if (denial !== null) return this.#refuse(prefix, denial, formatGrpcStatus(denial));
     const flaw = this.#flawOf(request, range);
     if (flaw !== null) return this.#refuse(prefix, { code: grpcCode.invalidArgument, message: flaw });
@@ -139,7 +139,7 @@ class WatchStream implements BidiHandler {
       watchId,
       prefix,
       range: { key: new Uint8Array(range.key), rangeEnd: new Uint8Array(range.rangeEnd) },
-      user: speaker.caller.user(),
+      user: bidiCall.caller.user(),
       prevKv: request.prevKv,
       fragment: request.fragment,
       progressNotify: request.progressNotify,
@@ -148,21 +148,21 @@ class WatchStream implements BidiHandler {
       onCaughtUp: () => this.#sendProgressSoon(),
       onLost: () => this.#forget(watchId),
     });
-    if (!speaker.lastingRoom.take(watcher.keptBytes)) return this.#refuse(prefix, etcdErrors.tooManyRequests);
-    countRequest(speaker, prefix, null);
+    if (!bidiCall.lastingRoom.take(watcher.keptBytes)) return this.#refuse(prefix, etcdErrors.tooManyRequests);
+    countRequest(bidiCall, prefix, null);
     this.#watchers.set(watchId, watcher);
-    speaker.counted.addWatches(1);
-    if (isKubeApiServerWatch(request)) speaker.counted.who.isKubernetes = true;
-    watcher.endLockWait = this.#deps.lockWaits.onWatch(speaker.counted.who, watcher.range);
+    bidiCall.counted.addWatches(1);
+    if (isKubeApiServerWatch(request)) bidiCall.counted.who.isKubernetes = true;
+    watcher.endLockWait = this.#deps.lockWaits.onWatch(bidiCall.counted.who, watcher.range);
     this.#respond({ watchId, created: true });
     // Sending the response may have exceeded the budget and ended the call.
     if (!this.#watchers.has(watchId)) return;
-    const next = port.machine.revision + 1;
-    port.watches.add(watcher, request.startRevision === 0n ? next : Number(request.startRevision));
+    const next = backend.machine.revision + 1;
+    backend.watches.add(watcher, request.startRevision === 0n ? next : Number(request.startRevision));
   }
 
   #refuse(prefix: string, error: EtcdError, cancelReason = error.message): void {
-    countRequest(this.#deps.speaker, prefix, error);
+    countRequest(this.#deps.bidiCall, prefix, error);
     this.#respond({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
   }
 
@@ -193,12 +193,12 @@ class WatchStream implements BidiHandler {
     if (watcher === undefined) return;
     this.#watchers.delete(watchId);
     watcher.endLockWait?.();
-    this.#deps.speaker.counted.addWatches(-1);
-    this.#deps.port.watches.remove(watcher);
+    this.#deps.bidiCall.counted.addWatches(-1);
+    this.#deps.backend.watches.remove(watcher);
     this.#deps.held.drop(watcher);
-    this.#deps.speaker.lastingRoom.give(watcher.keptBytes);
+    this.#deps.bidiCall.lastingRoom.give(watcher.keptBytes);
     // This watcher's buffered events may have been all that kept the other watchers waiting.
-    this.#deps.port.watches.resume(this.#deps.speaker);
+    this.#deps.backend.watches.resume(this.#deps.bidiCall);
     this.#sendProgressSoon();
   }
 
@@ -219,14 +219,14 @@ class WatchStream implements BidiHandler {
 
   #sendProgressOfEach(): void {
     // Notices would pile up for a client that does not read.
-    if (this.#deps.speaker.unsentBytes >= MAX_UNSENT_BYTES) return;
+    if (this.#deps.bidiCall.unsentBytes >= MAX_UNSENT_BYTES) return;
     for (const [watchId, watcher] of this.#watchers)
       if (watcher.takeNeedsProgress() && watcher.isUpToDate) this.#respond({ watchId });
   }
 
   #respond(response: Partial<pb.WatchResponse>): void {
-    const { speaker, headers } = this.#deps;
-    speaker.send(
+    const { bidiCall, headers } = this.#deps;
+    bidiCall.send(
       encodeProtobufMessage(pb.WatchResponse, { ...emptyWatchResponse, header: headers.now(), ...response }),
     );
   }
@@ -269,7 +269,7 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
   }
 
   get stream(): BidiStream {
-    return this.#stream.speaker;
+    return this.#stream.bidiCall;
   }
 
   get keptBytes(): number {
@@ -277,8 +277,8 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
   }
 
   get hasRoom(): boolean {
-    const { speaker, held } = this.#stream;
-    const { isOpen, unsentBytes, room } = speaker;
+    const { bidiCall, held } = this.#stream;
+    const { isOpen, unsentBytes, room } = bidiCall;
     if (!isOpen || unsentBytes >= MAX_UNSENT_BYTES || held.bytes >= MAX_HELD_BYTES) return false;
     // Queue more events only while memory is ample, because thousands of slow streams cannot each have a full queue.
     return unsentBytes + held.bytes === 0 || room.isAmple;
@@ -286,7 +286,7 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
 
   /** Whether all events so far have been sent to the watcher. */
   get isUpToDate(): boolean {
-    return this.#stream.port.watches.isUpToDate(this) && !this.#stream.held.has(this);
+    return this.#stream.backend.watches.isUpToDate(this) && !this.#stream.held.has(this);
   }
 
   /** Whether the watcher requested progress notifications and has received nothing since the last call. */
@@ -298,7 +298,7 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
 
   deliver(changes: readonly KeyChange[], versions: VersionStore, crowd: number): boolean {
     if (this.#endIfDenied()) return false;
-    const { speaker, batches, held } = this.#stream;
+    const { bidiCall, batches, held } = this.#stream;
     const batch = batches.of(changes, versions, this.#deps);
     if (batch.bytes > MAX_NEWS_BYTES) {
       this.onLost(null);
@@ -306,7 +306,7 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
     }
     // The event buffer charges the budget itself.
     const isHeld = shouldBatchEvents(batch.bytes, crowd);
-    if (!isHeld && !speaker.hasRoomFor(batch.responses, batch.bytes + batch.responses * WATCH_RESPONSE_OVERHEAD_BYTES))
+    if (!isHeld && !bidiCall.hasRoomFor(batch.responses, batch.bytes + batch.responses * WATCH_RESPONSE_OVERHEAD_BYTES))
       return false;
     const { encoded } = batch;
     if (encoded[0] === undefined) return true;
@@ -317,7 +317,7 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
   }
 
   sendEvents(header: Uint8Array, events: Uint8Array): void {
-    const { counted } = this.#stream.speaker;
+    const { counted } = this.#stream.bidiCall;
     this.#hasSentEvents = true;
     counted.isDelivering = true;
     const head = new Uint8Array(header.length + this.#encodedId.length);
@@ -329,14 +329,14 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
 
   /** A watcher outlives its token, but not its user's permission. */
   #endIfDenied(): boolean {
-    const { port, speaker } = this.#stream;
-    const { admin } = port.machine;
+    const { backend, bidiCall } = this.#stream;
+    const { admin } = backend.machine;
     if (!admin.auth.isEnabled) return false;
     const { user } = this.#deps;
     const need: PermissionCheck = (rights) => rights.mayRead(this.range);
-    const denial = user ? admin.denial(user, need) : speaker.caller.denial(need);
+    const denial = user ? admin.denial(user, need) : bidiCall.caller.denial(need);
     if (denial === null) return false;
-    countRequest(speaker, this.#deps.prefix, denial);
+    countRequest(bidiCall, this.#deps.prefix, denial);
     this.#respond({ canceled: true, cancelReason: formatGrpcStatus(denial) });
     this.#deps.onLost();
     return true;
@@ -347,7 +347,7 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
   }
 
   onLost(compactedUpTo: number | null): void {
-    if (compactedUpTo !== null) countRequest(this.#stream.speaker, this.#deps.prefix, etcdErrors.compacted);
+    if (compactedUpTo !== null) countRequest(this.#stream.bidiCall, this.#deps.prefix, etcdErrors.compacted);
     // As in etcd, the response header carries no revision.
     if (compactedUpTo !== null) this.#respond({ canceled: true, compactRevision: BigInt(compactedUpTo) });
     else
@@ -369,9 +369,9 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
   }
 
   #send(response: Uint8Array, events?: Uint8Array): void {
-    const { speaker } = this.#stream;
-    speaker.counted.prefix = this.#deps.prefix;
-    speaker.send(response, events);
-    speaker.counted.prefix = null;
+    const { bidiCall } = this.#stream;
+    bidiCall.counted.prefix = this.#deps.prefix;
+    bidiCall.send(response, events);
+    bidiCall.counted.prefix = null;
   }
 }

@@ -1,6 +1,5 @@
 /**
- * A bidirectional streaming gRPC call (a "conversation"): both sides send any number of messages, for any length of
- * time.
+ * A bidirectional streaming gRPC call: both sides send any number of messages, for any length of time.
  */
 import type { Http2Stream, Http2StreamListener } from '../http2/stream.ts';
 import { http2ErrorCode } from '../http2/wire.ts';
@@ -48,7 +47,7 @@ export class BidiCall<C extends CallContext> implements Http2StreamListener, Bid
   readonly #stream: Http2Stream;
   readonly #deps: BidiCallDeps<C>;
   readonly #reader: GrpcFrameReader;
-  readonly #conversation: BidiHandler;
+  readonly #handler: BidiHandler;
   /** Unprocessed bytes that are charged to the budget. */
   #unprocessedBytes = 0;
   #isEnded = false;
@@ -59,7 +58,7 @@ export class BidiCall<C extends CallContext> implements Http2StreamListener, Bid
     this.room = deps.room;
     this.lastingRoom = deps.lastingRoom;
     this.#reader = new GrpcFrameReader(deps.maxMessageBytes);
-    this.#conversation = deps.method(this);
+    this.#handler = deps.method(this);
   }
 
   get caller(): C['caller'] {
@@ -145,7 +144,7 @@ export class BidiCall<C extends CallContext> implements Http2StreamListener, Bid
       const message = this.#reader.next();
       if (message === null) return false;
       this.counted.received(message.length);
-      this.#conversation.onMessage(message);
+      this.#handler.onMessage(message);
       if (performance.now() >= untilMs) return true;
     }
     return false;
@@ -154,7 +153,7 @@ export class BidiCall<C extends CallContext> implements Http2StreamListener, Bid
   onDrained(): void {
     this.room.give(this.unsentBytes);
     this.unsentBytes = 0;
-    this.#try(() => this.#conversation.onDrained?.());
+    this.#try(() => this.#handler.onDrained?.());
   }
 
   onEnd(): void {
@@ -164,13 +163,13 @@ export class BidiCall<C extends CallContext> implements Http2StreamListener, Bid
   #processEnd(): void {
     if (!this.isOpen) return;
     if (this.#reader.unreadBytes > 0) this.fail(new MalformedRequestError('the request ended inside a message'));
-    else this.#try(() => this.#conversation.onEnd());
+    else this.#try(() => this.#handler.onEnd());
   }
 
   onClose(): void {
     this.counted.closed();
     this.#deps.timeSlices.delete(this);
-    this.#conversation.onClose();
+    this.#handler.onClose();
     this.room.close();
     this.lastingRoom.close();
     this.#deps.onClose();

@@ -10,7 +10,7 @@ export interface CallStages<C extends CallContext> extends GrpcMethodsOf<C> {
   readonly refusalOf: (headers: RequestHeaders) => EtcdError | null;
   /** After `beginCall`, these are the resources of the call's client. */
   readonly connection: ConnectionResources;
-  readonly openConversations: OpenConversations<C>;
+  readonly openBidiCalls: BidiCallRegistry<C>;
   readonly maxMessageBytes: number;
   /** The timeout of a unary call that sets none, and the longest that is honoured. */
   readonly maxTimeoutMs: (path: string) => number;
@@ -26,7 +26,7 @@ export interface ConnectionResources {
   readonly areConnectionsScarce: boolean;
 }
 
-export interface OpenConversations<C extends CallContext> {
+export interface BidiCallRegistry<C extends CallContext> {
   /** Whether a new bidirectional call may begin with this memory. */
   admits(counted: C['counted'], room: CallMemory): boolean;
   /** The call has begun, but may still be refused before its first response. */

@@ -131,11 +131,11 @@ export interface BidiStreamOf<C extends CallContext> {
   hasRoomFor(messages: number, bytes: number): boolean;
 }
 
-export type BidiMethodOf<C extends CallContext> = (speaker: BidiStreamOf<C>) => BidiHandler;
+export type BidiMethodOf<C extends CallContext> = (bidiCall: BidiStreamOf<C>) => BidiHandler;
 
 /** Methods by path, such as "/etcdserverpb.KV/Put". */
 export interface GrpcMethodsOf<C extends CallContext> {
   readonly methods: ReadonlyMap<string, UnaryMethodOf<C>>;
   readonly streams: ReadonlyMap<string, StreamingMethodOf<C>>;
-  readonly conversations: ReadonlyMap<string, BidiMethodOf<C>>;
+  readonly bidiMethods: ReadonlyMap<string, BidiMethodOf<C>>;
 }

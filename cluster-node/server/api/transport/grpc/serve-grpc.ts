@@ -27,7 +27,7 @@ import { type StreamingResponseCallbacks, StreamingCall } from './streaming-call
 const STREAM_BYTES = 16 * 1024;
 const CHUNK_BYTES = 256;
 /** Overhead of an idle bidirectional stream. Its messages are charged separately. */
-const CONVERSATION_BYTES = 4 * 1024;
+const BIDI_CALL_BYTES = 4 * 1024;
 /** Largest request of a server-streaming call. The stream's fixed charge to the budget covers a request of this size. */
 const SMALL_REQUEST_BYTES = 4 * 1024;
 /**
@@ -62,31 +62,31 @@ export function serveGrpc<C extends CallContext>(
   const path = methodOf(headers);
   const method = stages.methods.get(path);
   const streaming = stages.streams.get(path);
-  const conversing = stages.conversations.get(path);
+  const bidiMethod = stages.bidiMethods.get(path);
   const caller = stages.callerOf(headers);
   const counted = stages.beginCall(path, headers, caller);
-  if (!method && !streaming && !conversing)
+  if (!method && !streaming && !bidiMethod)
     return endWithStatus(stream, counted, { code: grpcCode.unimplemented, message: `unknown method ${path}` });
   const refusal = stages.refusalOf(headers);
   if (refusal) return endWithStatus(stream, counted, refusal);
-  const { connection, openConversations, maxMessageBytes } = stages;
+  const { connection, openBidiCalls, maxMessageBytes } = stages;
   const room = connection.openRoom();
-  const hasRoom = conversing
-    ? openConversations.admits(counted, room) && room.take(CONVERSATION_BYTES)
+  const hasRoom = bidiMethod
+    ? openBidiCalls.admits(counted, room) && room.take(BIDI_CALL_BYTES)
     : room.take(STREAM_BYTES);
-  if (!hasRoom) return endWithStatus(stream, counted, conversing ? etcdErrors.noRoom : etcdErrors.tooManyRequests);
+  if (!hasRoom) return endWithStatus(stream, counted, bidiMethod ? etcdErrors.noRoom : etcdErrors.tooManyRequests);
   const askedMs = parseGrpcTimeout(headers.get('grpc-timeout')) ?? Infinity;
   const timeoutMs = method ? Math.min(askedMs, stages.maxTimeoutMs(path)) : askedMs;
   counted.deadlineMs = counted.startedAtMs + timeoutMs;
-  if (conversing) {
+  if (bidiMethod) {
     const lastingRoom = connection.openLastingRoom();
     const deadline = startDeadline(counted, askedMs, (error) => call.fail(error));
     const onClose = () => {
       clearTimeout(deadline);
-      openConversations.delete(call);
+      openBidiCalls.delete(call);
     };
     const parts = {
-      method: conversing,
+      method: bidiMethod,
       ends: responseCallbacksOf(counted),
       room,
       lastingRoom,
@@ -94,7 +94,7 @@ export function serveGrpc<C extends CallContext>(
       onClose,
     };
     const call = new BidiCall<C>(stream, { ...parts, caller, counted, timeSlices: connection.timeSlices });
-    openConversations.add(call, headers);
+    openBidiCalls.add(call, headers);
     return stream.listen(call);
   }
   if (streaming) {

@@ -71,9 +71,9 @@ export function answerGatewayRequest<C extends CallContext>(
     const asked = { call, messages, headers, askedMs, caller, counted, answer, room, stages };
     const method = stages.methods.get(call.rpc);
     const streaming = stages.streams.get(call.rpc);
-    const conversing = streaming ? asBidiMethod(streaming) : stages.conversations.get(call.rpc);
+    const bidiMethod = streaming ? asBidiMethod(streaming) : stages.bidiMethods.get(call.rpc);
     if (method !== undefined) serveUnary({ ...asked, method });
-    else if (conversing !== undefined) serveConversation({ ...asked, method: conversing });
+    else if (bidiMethod !== undefined) serveBidiCall({ ...asked, method: bidiMethod });
     else throw new GrpcError(grpcCode.unimplemented, `unknown method ${call.rpc}`);
   } catch (error) {
     fail({ answer, counted }, error);
@@ -179,17 +179,17 @@ function sendInChunks({ answer, counted }: Answerable, long: ChunkedResponse): v
  * The client sends all its messages at once and receives `{"result": …}`, one per line, until either side ends the
  * call.
  */
-function serveConversation<C extends CallContext>(asked: Answering<C, BidiMethodOf<C>>): void {
+function serveBidiCall<C extends CallContext>(asked: Answering<C, BidiMethodOf<C>>): void {
   const { call, method, messages, headers, askedMs, caller, counted, answer, room, stages } = asked;
   const lastingRoom = stages.connection.openLastingRoom();
-  const { openConversations } = stages;
+  const { openBidiCalls } = stages;
   let hasBegun = false;
   let isEnded = false;
   const begin = () => {
     if (!hasBegun) answer.begin(200, JSON_CONTENT_TYPE);
     hasBegun = true;
   };
-  const speaker: BidiStreamOf<C> & { unsentBytes: number } = {
+  const bidiCall: BidiStreamOf<C> & { unsentBytes: number } = {
     get isOpen() {
       return answer.isOpen && !isEnded;
     },
@@ -200,7 +200,7 @@ function serveConversation<C extends CallContext>(asked: Answering<C, BidiMethod
     lastingRoom,
     hasRoomFor: (messages, bytes) => room.has(COPIES * (bytes + messages * UNSENT_BYTES)),
     send: (message, tail) => {
-      if (!speaker.isOpen) return;
+      if (!bidiCall.isOpen) return;
       const response = tail === undefined ? message : Buffer.concat([message, tail]);
       if (call.hasOneAnswer) {
         isEnded = true;
@@ -208,25 +208,25 @@ function serveConversation<C extends CallContext>(asked: Answering<C, BidiMethod
       }
       begin();
       const text = Buffer.from(`${JSON.stringify({ result: call.read(response) })}\n`);
-      if (!room.take(text.length + UNSENT_BYTES)) return speaker.fail(budgetExhaustedError());
-      speaker.unsentBytes += text.length + UNSENT_BYTES;
+      if (!room.take(text.length + UNSENT_BYTES)) return bidiCall.fail(budgetExhaustedError());
+      bidiCall.unsentBytes += text.length + UNSENT_BYTES;
       counted.sent(response.length);
       answer.write(text);
     },
     end: () => {
-      if (!speaker.isOpen) return;
+      if (!bidiCall.isOpen) return;
       begin();
       isEnded = true;
       counted.succeeded();
       answer.end();
     },
     abort: (error) => {
-      const isUnread = speaker.unsentBytes > 0;
-      speaker.fail(error);
+      const isUnread = bidiCall.unsentBytes > 0;
+      bidiCall.fail(error);
       if (isUnread) answer.destroy();
     },
     fail: (error) => {
-      if (!speaker.isOpen) return;
+      if (!bidiCall.isOpen) return;
       isEnded = true;
       if (!hasBegun) return failAfterWait(asked, error);
       counted.failed(grpcStatusOf(error));
@@ -234,32 +234,32 @@ function serveConversation<C extends CallContext>(asked: Answering<C, BidiMethod
       answer.end();
     },
   };
-  const conversation = method(speaker);
-  const deadline = startDeadline(counted, askedMs, (error) => speaker.fail(error));
+  const handler = method(bidiCall);
+  const deadline = startDeadline(counted, askedMs, (error) => bidiCall.fail(error));
   answer.onDrained = () => {
-    room.give(speaker.unsentBytes);
-    speaker.unsentBytes = 0;
-    if (speaker.isOpen) conversation.onDrained?.();
+    room.give(bidiCall.unsentBytes);
+    bidiCall.unsentBytes = 0;
+    if (bidiCall.isOpen) handler.onDrained?.();
   };
   answer.onClose = () => {
     clearTimeout(deadline);
     counted.closed();
-    openConversations.delete(speaker);
-    conversation.onClose();
+    openBidiCalls.delete(bidiCall);
+    handler.onClose();
     lastingRoom.close();
   };
-  openConversations.add(speaker, headers);
+  openBidiCalls.add(bidiCall, headers);
   // An unread snapshot must time out: it keeps old versions in memory and blocks other backups.
   answer.isLasting = !call.hasOneAnswer && !stages.streams.has(call.rpc);
   // A failed renewal needs an error status: clients take a response without a TTL to mean that the lease is lost.
   // So does a call that expires before its first answer.
-  const mayFail = openConversations.isHeldBack(counted) || call.rpc.endsWith('/LeaseKeepAlive') || askedMs < Infinity;
+  const mayFail = openBidiCalls.isHeldBack(counted) || call.rpc.endsWith('/LeaseKeepAlive') || askedMs < Infinity;
   if (answer.isLasting && !mayFail) begin();
   try {
-    for (const message of messages) if (speaker.isOpen) conversation.onMessage(message);
-    conversation.onEnd();
+    for (const message of messages) if (bidiCall.isOpen) handler.onMessage(message);
+    handler.onEnd();
   } catch (error) {
-    speaker.fail(error);
+    bidiCall.fail(error);
   }
 }
 
@@ -316,27 +316,27 @@ function httpStatusOf(code: number): number {
 
 /** Lets the gateway serve a call with a stream of answers, such as a snapshot, as fast as the client reads. */
 function asBidiMethod<C extends CallContext>(method: StreamingMethodOf<C>): BidiMethodOf<C> {
-  return (speaker) => {
+  return (bidiCall) => {
     let source: StreamingResponseSource | null = null;
     const sendNext = (): void => {
-      if (source === null || !speaker.isOpen || speaker.unsentBytes > 0) return;
+      if (source === null || !bidiCall.isOpen || bidiCall.unsentBytes > 0) return;
       try {
         const answer = source.next();
-        if (answer === null) speaker.end();
+        if (answer === null) bidiCall.end();
         else if (answer.length === 0) setImmediate(sendNext);
-        else speaker.send(answer);
+        else bidiCall.send(answer);
       } catch (error) {
-        speaker.fail(error);
+        bidiCall.fail(error);
       }
     };
     const begin = (opened: StreamingResponseSource): void => {
-      if (!speaker.isOpen) return opened.close();
+      if (!bidiCall.isOpen) return opened.close();
       source = opened;
       sendNext();
     };
     return {
       onMessage: (request) =>
-        void method(request, speaker.caller, speaker.counted).then(begin, (error: unknown) => speaker.fail(error)),
+        void method(request, bidiCall.caller, bidiCall.counted).then(begin, (error: unknown) => bidiCall.fail(error)),
       onDrained: () => void setImmediate(sendNext),
       onEnd: () => undefined,
       onClose: () => source?.close(),
