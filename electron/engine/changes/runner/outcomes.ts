@@ -19,6 +19,12 @@ export function stepResultOf(outcome: ChangeOutcome): OperationStepResult & { de
     : { state: 'unknown', detail: outcome.outcome };
 }
 
+/** The combined outcome is unknown if any outcome is unknown. */
+export function joinChangeOutcomes(outcomes: readonly ChangeOutcome[]): ChangeOutcome {
+  const outcome = outcomes.map((one) => (typeof one === 'string' ? one : one.outcome)).join(' ');
+  return outcomes.every((one) => typeof one === 'string') ? outcome : { state: 'unknown', outcome };
+}
+
 /** Adds to a failure what was already done and how to go on, if both are known. */
 export function withPartialProgress(error: unknown, done: string | undefined, nextAction: Advice | null): unknown {
   if (done === undefined || nextAction === null) return error;
