@@ -112,7 +112,7 @@ interface ChangeClient {
 
 /** `changes.preview`, with the type of the request's own preview. */
 export function previewChange<Request extends ChangeRequest>(
-  { changes }: ChangeClient,
+  { changes }: { readonly changes: Pick<ChangeClient['changes'], 'preview'> },
   asked: Request,
   options?: { signal?: AbortSignal },
 ) {

@@ -47,7 +47,8 @@ export const adoptCommands = [
       const request = { hostIds, cluster: given.cluster ?? null, authority: given.authority ?? null };
       const found = await client.clusters.previewAdoption(request);
       const show = () => printResult(given, { adopted: false, adoption: found }, () => describe(found));
-      await requireConsent(given, { mode: 'adoption', show, question: `Adopt ${found.name}?` });
+      const lead = 'Nothing was adopted. To adopt the cluster';
+      await requireConsent(given, { show, needsStdout: true, question: `Adopt ${found.name}?`, lead });
       const { digest, newHosts } = found;
       const adoption = { ...(await client.clusters.adopt({ ...request, digest })), newHosts };
       printResult(given, { adopted: true, adoption }, () => ({

@@ -19,10 +19,9 @@ import { alertDeliveryAdvice } from '../../shared/delivery-advice.ts';
 import { formatZonedTime } from '../../shared/times.ts';
 import { formatSynodCommand } from '../printing/rerun-command.ts';
 import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues } from '../parsing/command.ts';
-import { printPlannedSteps } from '../running/consent.ts';
+import { makeAndPrintChange } from '../running/change.ts';
 import { printResult, UsageError } from '../starting/context.ts';
 import { findHost, fetchStoredCluster } from '../parsing/find.ts';
-import { followAndPrintOperation } from '../running/follow.ts';
 import { withWaitIndicator } from '../running/progress.ts';
 import type { OutputLines } from '../printing/lines.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
@@ -151,12 +150,10 @@ async function changeAlerts(
   change: AlertChange,
 ) {
   const { clusterId } = await fetchStoredCluster(client, given.cluster);
-  await printPlannedSteps(given, client, { kind: 'alertSettings', clusterId, changes: [change] });
-  await followAndPrintOperation(
-    given,
-    client,
-    client.alerts.change({ clusterId, changes: [change], why: given.why ?? null }),
-  );
+  await makeAndPrintChange(given, client, {
+    request: { kind: 'alertSettings', clusterId, changes: [change] },
+    hasNoRisks: true,
+  });
 }
 
 /** Throws UsageError, which never quotes a value. */

@@ -11,7 +11,8 @@ import {
 import { loginMethodLabel, describePermission, callerVerdictLabels } from '../../contract/keys/user-words.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues } from '../parsing/command.ts';
-import { confirmPreview } from '../running/consent.ts';
+import { type ChangeRequestOf, previewChange } from '../../contract/change-kinds.ts';
+import { startChange } from '../running/change.ts';
 import { printNote, printResult, UsageError } from '../starting/context.ts';
 import { type OutputLines, joinParagraphs } from '../printing/lines.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
@@ -152,19 +153,27 @@ async function changeAccess(given: CommandArgs<typeof enableOptions>, client: En
     throw new UsageError('cannot read another password from stdin, because --sudo-password-stdin already uses it');
   // Wait for the hosts to answer, because the preview asks the nodes for their recent clients.
   const { clusterId } = await awaitObservedCluster(client, given.cluster);
-  const preview = await callClusterWithAdvice(client, client.access.preview, { clusterId, change });
+  const request = { kind: 'usersChange', clusterId, change } as const;
+  const preview = await callClusterWithAdvice(client, (asked) => previewChange(client, asked), request);
   const { callers, runs } = preview;
   const isTurnedOn = change.kind === 'authEnable' && runs.length > 0;
   const more = callers.map((one) => `  ${callerVerdictLabels[one.verdict]}: ${clientName(one.client)}. ${one.reason}`);
   if (callers.length > 0) more.unshift('Clients seen in the last hour:');
   else if (isTurnedOn) more.push('No client is known to have sent requests in the last hour.');
-  const refuses = isTurnedOn && callers.some(({ verdict }) => verdict === 'refused' || verdict === 'partlyRefused');
-  const yes = (given.yes || runs.length === 0) && (!refuses || given.refuseClients);
-  await confirmPreview({ ...given, yes }, preview, { more, pinned: refuses ? { '--refuse-clients': true } : {} });
-  if (yes && callers.length > 0) printNote(...more);
-  const password = needsPassword(change) ? await newPassword() : null;
-  const order = { clusterId, change, password, why: given.why ?? null };
-  const { outcome } = await callClusterWithAdvice(client, client.access.change, order);
+  const beforeRun = async () => {
+    if (given.yes && callers.length > 0) printNote(...more);
+    return needsPassword(change) ? { password: await newPassword() } : {};
+  };
+  // With nothing to do, there is nothing to confirm.
+  const consenting = { ...given, yes: given.yes || runs.length === 0 };
+  const start = () =>
+    startChange<ChangeRequestOf<'usersChange'>>(consenting, client, {
+      request,
+      preview,
+      previewLines: more,
+      beforeRun,
+    });
+  const { outcome } = (await callClusterWithAdvice(client, start, request)).result;
   printResult(given, { outcome, callers }, () => outcome);
 }
 

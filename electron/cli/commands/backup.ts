@@ -33,10 +33,10 @@ import {
 } from '../running/backup-source.ts';
 import { clusterSettingOptions } from '../parsing/cluster-options.ts';
 import { type CommandArgs, defineCommand, defineCommandGroup, type OptionValues } from '../parsing/command.ts';
-import { printPlannedSteps } from '../running/consent.ts';
+import { makeChange } from '../running/change.ts';
 import { printNote, printResult, UsageError } from '../starting/context.ts';
 import { findCluster, findNodeOrFormerMember, fetchStoredCluster } from '../parsing/find.ts';
-import { followAndPrintOperation, followOperation, printOperationOutcome } from '../running/follow.ts';
+import { followAndPrintOperation, printOperationOutcome } from '../running/follow.ts';
 import { verbatim } from '../printing/lines.ts';
 import { withWaitIndicator } from '../running/progress.ts';
 import { resolveLocalPath } from '../starting/local-path.ts';
@@ -46,7 +46,7 @@ import type { ReadOnlyClient } from '../starting/reading-client.ts';
 import { describeRestoreRehearsals, isBackupDestination, runRestoreRehearsal } from '../running/rehearsal.ts';
 import { formatGrid } from '../printing/table.ts';
 import { formatInstant, formatSecond } from '../printing/times.ts';
-import { applyingOptions, prepareSettingsChange } from './change-settings.ts';
+import { applyingOptions, changeSettings, checkApplyingOptions } from './change-settings.ts';
 import { singleNodeReadOption } from './data.ts';
 
 export const generationOption = {
@@ -200,17 +200,16 @@ async function configure(given: CommandArgs<typeof configureOptions> & { cluster
     throw new UsageError(
       '--apply is only for --backup-every. The other options take effect immediately, so give them in a separate command without --apply',
     );
-  const changeInterval = given.backupEvery && (await prepareSettingsChange(given, client, { cluster, wanted }));
   if (!hasChange) {
-    if (!changeInterval)
+    if (!given.backupEvery)
       throw new UsageError(`specify at least one option. Backups of ${name} are ${describeBackupSettings(settings)}`);
-    const { result, report } = await changeInterval();
+    const { result, report } = await changeSettings(given, client, { cluster, wanted });
     return printResult(given, result, () => report);
   }
-  await printPlannedSteps(given, client, { ...change, kind: 'backupSettings', clusterId });
-  const { operationId } = await client.backups.configure({ ...change, clusterId, why: given.why ?? null });
-  const operation = await followOperation(client, operationId);
-  const interval = changeInterval && (await changeInterval());
+  if (given.backupEvery) checkApplyingOptions(given);
+  const request = { ...change, kind: 'backupSettings', clusterId } as const;
+  const { operation } = await makeChange(given, client, { request, hasNoRisks: true });
+  const interval = given.backupEvery && (await changeSettings(given, client, { cluster, wanted }));
   if (!interval) printOperationOutcome(given, operation);
   else {
     const { outcome, next } = interval.report;

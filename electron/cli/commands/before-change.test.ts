@@ -1,6 +1,7 @@
 /** What a person at a terminal sees before a change runs, and what is left on the screen afterwards. */
 import { tmpdir } from 'node:os';
 import { afterEach, expect, it, vi } from 'vitest';
+import type { ChangeKind } from '../../contract/change-kinds.ts';
 import { askNodes } from '../../engine/keys/kv/ask-nodes.ts';
 import { EtcdCallError } from '../../engine/hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../engine/hosts/etcd/client.ts';
@@ -18,7 +19,6 @@ const cluster = {
   nodes: [voter],
   leaving: [],
   backups: { settings: {} },
-  quorum: { voters: 1, size: 1 },
 };
 const preview = { title: 'Change', runs: ['Stop the nodes.'], warnings: [], refusals: [] };
 const hosts = [{ host: 'db1', hints: [], steps: [{ kind: 'service', change: 'restart', diff: null }] }];
@@ -26,26 +26,20 @@ const start = () => {
   screen.push('started');
   return { operationId: 'o-00000001' };
 };
+const plan = { ...preview, name: 'orders', changes: 1, hash: 'abcd', hosts, settingChanges: ['quota'] };
+const previews: Partial<Record<ChangeKind, object>> = {
+  clusterApply: plan,
+  membersChange: {
+    ...preview,
+    warnings: ['During the change, no failure is tolerated.', 'There is no systemd.'],
+    quorums: [{ when: 'during', voters: 3, size: 2, working: 2, tolerates: 0 }],
+  },
+  clusterRestore: { ...preview, facts: ['Leases end.'] },
+  clusterRecover: { ...preview, nodes: [], account: { entries: [{ label: 'Lost', text: '2 writes', details: [] }] } },
+};
 const client = {
   fleet: { get: () => ({ clusters: [cluster], hosts: [{ name: 'db4', hostId: 'h-00000004' }] }) },
-  clusters: {
-    plan: () => ({ ...preview, name: 'orders', changes: 1, hash: 'abcd', hosts, settingChanges: ['quota'] }),
-    previewMembers: () => ({
-      ...preview,
-      warnings: ['During the change, no failure is tolerated.', 'There is no systemd.'],
-      quorums: [{ when: 'during', voters: 3, size: 2, working: 2, tolerates: 0 }],
-    }),
-    changeMembers: start,
-  },
-  restores: { preview: () => ({ ...preview, facts: ['Leases end.'] }), run: start },
-  recoveries: {
-    preview: () => ({
-      ...preview,
-      nodes: [],
-      account: { entries: [{ label: 'Lost', text: '2 writes', details: [] }] },
-    }),
-    run: start,
-  },
+  changes: { preview: ({ kind }: { kind: ChangeKind }) => previews[kind], run: start },
   operations: { watch: () => [{ state: 'succeeded', outcome: 'Done.', steps: [] }] },
 };
 
@@ -79,16 +73,25 @@ afterEach(() => {
 });
 
 it.for([
-  [1, 1, 'Apply this change, although writes will stop?'],
-  [3, 2, 'Apply this change?'],
-] as const)('with %i voters and a quorum of %i, asks "%s"', async ([voters, size, question]) => {
-  cluster.quorum = { voters, size };
+  [[{ kind: 'interruption', text: 'Writes stop.' }], 'Apply this change, although writes will stop?'],
+  [[{ kind: 'outage', text: 'Writes stop.' }], 'Apply this change, although writes will stop?'],
+  [[], 'Apply this change?'],
+] as const)('configure --apply with the risks %j asks "%s"', async ([risks, question]) => {
+  vi.spyOn(client.changes, 'preview').mockReturnValueOnce({ ...plan, risks });
   await give('cluster configure orders --quota 2GiB --apply');
   expect(screen).toContain(question);
 });
 
+it('a refused recovery gets no further advice, because its refusal has some', async () => {
+  const refused = { ...previews.clusterRecover, refusals: ['There is nothing to recover.'] };
+  vi.spyOn(client.changes, 'preview').mockReturnValueOnce(refused);
+  await expect(give('cluster recover orders --yes')).rejects.toMatchObject({
+    failure: { nextStep: 'Nothing was changed.' },
+  });
+});
+
 it('offers the final checks if an interrupted apply has already changed every host', async () => {
-  vi.spyOn(client.clusters, 'plan').mockReturnValueOnce({ ...client.clusters.plan(), changes: 0, hosts: [] });
+  vi.spyOn(client.changes, 'preview').mockReturnValueOnce({ ...plan, changes: 0, hosts: [] });
   vi.spyOn(client.fleet, 'get').mockReturnValue({ clusters: [{ ...cluster, lifecycle: 'incomplete' }], hosts: [] });
   await give('cluster apply orders').finally(() => vi.restoreAllMocks());
   expect(screen.slice(0, 2)).toEqual([

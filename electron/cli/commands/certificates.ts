@@ -1,25 +1,16 @@
 /** Who signs a cluster's certificates, how they are replaced, and which clients' certificates it admits. */
 import { type ClusterTrust, type StoredCa, caKeyTypes, type TrustChange } from '../../contract/changes/cas.ts';
-import { consentToRestarts } from '../../contract/changes/consent.ts';
-import type { ClusterView } from '../../contract/model/model.ts';
 import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import { certificateColumns, utcDay } from '../../shared/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatSynodCommand } from '../printing/rerun-command.ts';
-import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues } from '../parsing/command.ts';
-import {
-  requireConsent,
-  confirmPreview,
-  confirmRollingRestart,
-  printPlannedSteps,
-  checkConfirmedName,
-} from '../running/consent.ts';
+import { defineCommand, type CommandArgs, defineCommandGroup } from '../parsing/command.ts';
+import { makeAndPrintChange } from '../running/change.ts';
+import { requireConsent, checkConfirmedName } from '../running/consent.ts';
 import { toCliFailure, printResult, UsageError } from '../starting/context.ts';
 import { parseNewName, fetchStoredCluster } from '../parsing/find.ts';
-import { followAndPrintOperation } from '../running/follow.ts';
 import { type OutputLines, joinParagraphs } from '../printing/lines.ts';
 import { resolveLocalPath } from '../starting/local-path.ts';
-import { awaitObservedCluster } from '../running/observed.ts';
 import {
   clusterOption,
   consentOptions,
@@ -35,12 +26,12 @@ import { readCertificateFile, readCertificateFiles, secretFromStdin } from '../p
 
 const rotateOptions = {
   '--clients': 'renew all client certificates stored on this computer, not only those that expire within 30 days',
-  '--authority': 'also replace the CA; certificates issued by the old CA are rejected afterwards',
-  '--hold':
-    'with --authority, pause so that you can give clients new certificates; the nodes trust both the old and the new CA until you run --finish',
+  '--authority':
+    'also replace the CA, and pause so that you can give clients new certificates; the nodes trust both CAs until you run --finish',
+  '--hold': { about: 'has no effect, because --authority always pauses', isHidden: true },
   '--finish': {
     about:
-      'complete a CA replacement that --hold paused, and stop trusting the old CA; give clients their new certificates first',
+      'stop trusting the old CA, and refuse clients that still use its certificates; with --authority, do not pause',
     conflicts: ['hold'],
   },
   '--ca <name>': 'use this intermediate CA to sign the certificates that nodes present to clients',
@@ -61,8 +52,7 @@ Renewal works even without a quorum or with expired certificates. Hosts that do 
 skipped; repeat the command when they are back. A node is restarted only if its version of Synod
 is too old to reload certificates. If the command is interrupted, run it again.
 
-If the CA has expired, the command also replaces the CA. If you have lost the CA key, run the
-command with --authority, give clients their new certificate files, then run it with --finish.
+An expired CA is replaced without a pause. If the CA key is lost, use --authority.
 
 Add --authority when you switch between the cluster's own CA and a company CA, or between
 company CAs with different roots. Clients then need new certificate files.`,
@@ -70,22 +60,14 @@ company CAs with different roots. Clients then need new certificate files.`,
       if (hold && !authority) throw new UsageError('--hold can only be used with --authority');
     },
     async run(given, client) {
-      const cluster = await fetchStoredCluster(client, given.cluster);
-      const isLost = given.authority === true && cluster.keys?.authorityKey === 'missing';
-      const order = {
-        clusterId: cluster.clusterId,
-        authority: given.authority ?? false,
-        hold: given.hold ?? false,
-        finish: given.finish ?? false,
-        clients: given.clients ?? false,
-        ca: given.ownCa ? null : given.ca,
-        ...(isLost && { confirmName: cluster.name }),
-        consent: consentToRestarts(cluster),
-        why: given.why ?? null,
-      };
-      await printPlannedSteps(given, client, { ...order, kind: 'rotation' });
-      await agreeToRotation(client, given, { cluster, isLost });
-      await followAndPrintOperation(given, client, client.clusters.rotateCertificates(order));
+      const { clusterId, name, keys } = await fetchStoredCluster(client, given.cluster);
+      checkConfirmedName(given, name);
+      const { authority = false, finish = false, clients = false } = given;
+      const ca = given.ownCa ? null : given.ca;
+      await makeAndPrintChange(given, client, {
+        request: { kind: 'certificatesRotate', clusterId, authority, finish, clients, ca },
+        what: finish && keys?.replacement ? `This finishes the CA replacement of ${name}.` : undefined,
+      });
     },
   }),
   defineCommand('auth certificates', {
@@ -220,31 +202,6 @@ directory.`,
 
 const readPassphrase = () => secretFromStdin('--passphrase-stdin', 'Passphrase of the key: ');
 
-async function agreeToRotation(
-  client: EngineClient,
-  given: OptionValues<typeof rotateOptions>,
-  { cluster, isLost }: { cluster: ClusterView; isLost: boolean },
-): Promise<void> {
-  const { name, clusterId, nodes, keys } = cluster;
-  checkConfirmedName(given, name);
-  const refused = 'Clients that still use certificate files from the old CA will be refused.';
-  if (isLost) {
-    const clients = given.finish ? refused : 'Clients keep working with their current certificate files.';
-    const what = `The CA key of ${name} is not on this console. This installs a new CA, and other consoles must adopt the cluster again. ${clients}`;
-    return requireConsent(given, { what, names: [name] });
-  }
-  if (given.finish && keys?.replacement) return requireConsent(given, { what: refused });
-  if (keys?.replacement === 'paused' && !given.hold)
-    return requireConsent(given, {
-      what: `This resumes the paused CA replacement of ${name}. ${refused}`,
-      mode: 'warning',
-    });
-  if (given.yes || nodes.length > 2) return;
-  const observed = await awaitObservedCluster(client, clusterId);
-  if (observed.nodes.some(({ sample }) => sample !== null && sample.certificates === undefined))
-    await confirmRollingRestart(given, observed);
-}
-
 async function changeTrust(
   given: CommandArgs<typeof previewedChangeOptions>,
   client: EngineClient,
@@ -252,8 +209,7 @@ async function changeTrust(
 ): Promise<void> {
   const { clusterId } = await fetchStoredCluster(client, given.cluster);
   const change = await changeOf(clusterId);
-  await confirmPreview(given, await client.cas.preview({ clusterId, change }));
-  await followAndPrintOperation(given, client, client.cas.change({ clusterId, change, why: given.why ?? null }));
+  await makeAndPrintChange(given, client, { request: { kind: 'trustChange', clusterId, change }, previewLines: [] });
 }
 
 function onlySerialOf(user: string, { issued }: ClusterTrust): string {

@@ -4,53 +4,56 @@ import type { ClusterView } from '../../contract/model/model.ts';
 import { describeSettingChanges, describeSettings } from '../../contract/model/settings.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import type { CommandArgs } from '../parsing/command.ts';
-import { votersOf } from '../running/consent.ts';
+import { previewChange } from '../../contract/change-kinds.ts';
 import { printNote, UsageError } from '../starting/context.ts';
-import { auditReasonOption, downgradeOption } from '../parsing/options.ts';
+import { auditReasonOption, downgradeOption, outageOption } from '../parsing/options.ts';
 import { isShortForm } from '../printing/output.ts';
 import { withWaitIndicator } from '../running/progress.ts';
 import { printProse, type Report } from '../printing/report.ts';
 import { formatSynodCommand } from '../printing/rerun-command.ts';
-import { agreeToPlan, reportApplied, runApply } from './apply-plan.ts';
+import { applyPlan, reportApplied } from './apply-plan.ts';
 import { describePlanChanges, reportPlan, throwIfPlanRefused } from './plan-text.ts';
 
 export const applyingOptions = {
   '--apply': 'show the change, ask, and apply it to the nodes; without it, the change waits for "cluster apply"',
   '--yes': 'with --apply, proceed without asking for confirmation',
+  ...outageOption,
   ...downgradeOption,
   ...auditReasonOption,
 };
 type Given = CommandArgs<typeof applyingOptions>;
 
-/** Makes the change, and returns its fields for `--json` and its report. */
-type SettingsChanger = () => Promise<{ result: object; report: Report }>;
+/** Throws UsageError if an option accepts something that only `--apply` would do. */
+export function checkApplyingOptions({ apply, flags }: Given): void {
+  const stray = flags.find((flag) => ['--yes', '--accept-outage', '--allow-downgrade'].includes(flag));
+  if (stray && !apply) throw new UsageError(`${stray} needs --apply`);
+}
 
-/** Checks the change and asks for consent. Nothing is saved before the returned function is called. */
-export async function prepareSettingsChange(
+/** Returns the fields for `--json` and the report. With `--apply`, nothing is saved before there is consent. */
+export async function changeSettings(
   given: Given,
   client: EngineClient,
   { cluster, wanted }: { cluster: ClusterView; wanted: WantedSettings },
-): Promise<SettingsChanger> {
-  const { clusterId, name } = cluster;
-  const { why } = given;
-  const save = () => client.clusters.configure({ clusterId, ...wanted, why });
+): Promise<{ result: object; report: Report }> {
+  checkApplyingOptions(given);
+  const { clusterId } = cluster;
+  const save = () => client.clusters.configure({ clusterId, ...wanted, why: given.why });
   if (!given.apply) {
-    if (given.yes || given.allowDowngrade)
-      throw new UsageError(`${given.yes ? '--yes' : '--allow-downgrade'} needs --apply`);
-    return async () => {
-      const saved = await save();
-      return { result: saved, report: reportSaved(given, cluster, saved) };
-    };
-  }
-  const plan = await withWaitIndicator('checking the hosts', client.clusters.plan({ clusterId, configure: wanted }));
-  throwIfPlanRefused(plan);
-  if (given.yes && !given.json && plan.changes > 0) printProse(reportPlan(plan, votersOf(cluster)).outcome, 'stderr');
-  const agreed = await agreeToPlan(given, cluster, plan, () => describePlanChanges(plan));
-  return async () => {
     const saved = await save();
-    const applied = await runApply(client, { ...agreed, name, why });
-    return { result: { ...saved, ...applied }, report: reportApplied(applied.operation, plan.settingChanges ?? []) };
-  };
+    return { result: saved, report: reportSaved(given, cluster, saved) };
+  }
+  const request = { kind: 'clusterApply', cluster: clusterId, configure: wanted } as const;
+  const plan = await withWaitIndicator('checking the hosts', previewChange(client, request));
+  throwIfPlanRefused(plan);
+  if (given.yes && !given.json && plan.changes > 0) printProse(reportPlan(plan).outcome, 'stderr');
+  const saved = {};
+  const applied = await applyPlan(given, client, {
+    cluster,
+    plan,
+    full: () => describePlanChanges(plan),
+    beforeRun: async () => void Object.assign(saved, await save()),
+  });
+  return { result: { ...saved, ...applied }, report: reportApplied(applied.operation, plan.settingChanges ?? []) };
 }
 
 function reportSaved(

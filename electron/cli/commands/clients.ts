@@ -21,10 +21,10 @@ import {
 } from '../../shared/client-tables.ts';
 import { formatZonedTime } from '../../shared/times.ts';
 import { defineCommand } from '../parsing/command.ts';
-import { requireConsent, throwIfRefused } from '../running/consent.ts';
+import { makeAndPrintChange } from '../running/change.ts';
 import { CommandFailure, printResult, UsageError } from '../starting/context.ts';
 import { findNode } from '../parsing/find.ts';
-import { followAndPrintOperation } from '../running/follow.ts';
+import { previewChange } from '../../contract/change-kinds.ts';
 import { type OutputLines, joinParagraphs } from '../printing/lines.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
 import {
@@ -36,7 +36,6 @@ import {
   auditReasonOption,
   yesOption,
 } from '../parsing/options.ts';
-import { addNotes } from '../printing/report.ts';
 import { formatGrid } from '../printing/table.ts';
 import { formatInstant } from '../printing/times.ts';
 
@@ -116,12 +115,13 @@ export const clientLimitCommand = defineCommand('clients limit <client>', {
   },
   async run(given, client, order) {
     const { clusterId } = await awaitObservedCluster(client, given.cluster);
-    const preview = await client.actions.preview({ ...order, clusterId });
-    throwIfRefused(preview);
-    addNotes(preview.warnings);
-    if (!given.off) await requireConsent(given, { what: `${preview.words.title}.` });
-    const action = { ...order, clusterId, why: given.why ?? null, consent: preview.consent };
-    await followAndPrintOperation(given, client, client.actions.run(action));
+    const request = { ...order, clusterId };
+    const preview = await previewChange(client, request);
+    await makeAndPrintChange(given, client, {
+      request,
+      preview,
+      what: given.off ? undefined : `${preview.words.title}.`,
+    });
   },
 });
 

@@ -1,6 +1,7 @@
 /** `synod cluster file`, and `plan` and `apply` with `--file`. */
 import { dirname } from 'node:path';
 import { formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { previewChange } from '../../contract/change-kinds.ts';
 import { clusterFileJsonSchema, MAX_CLUSTER_FILE_CHARACTERS } from '../../contract/changes/cluster-file-format.ts';
 import {
   describeSecretFiles,
@@ -10,12 +11,12 @@ import {
 } from '../../contract/changes/cluster-files.ts';
 import type { HostView } from '../../contract/model/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { formatSynodCommand } from '../printing/rerun-command.ts';
+import { formatSynodCommand, optionToArgv } from '../printing/rerun-command.ts';
 import { defineCommand, type CommandArgs } from '../parsing/command.ts';
-import { requireConsent, confirmDowngrade, hasConsent, type ConsentRequest } from '../running/consent.ts';
+import { confirmChange, makeChange } from '../running/change.ts';
+import { deletedNames, flagsAccepting } from '../running/risks.ts';
 import {
   CommandFailure,
-  type GlobalOptions,
   planExitCodes,
   printResult,
   provideSudoPassword,
@@ -25,13 +26,12 @@ import {
   withReadOnlyEngine,
 } from '../starting/context.ts';
 import { fetchStoredCluster } from '../parsing/find.ts';
-import { followOperation, printOperationOutcome } from '../running/follow.ts';
+import { printOperationOutcome } from '../running/follow.ts';
 import { withWaitIndicator } from '../running/progress.ts';
 import { splitLines, verbatim } from '../printing/lines.ts';
 import { resolveLocalPath } from '../starting/local-path.ts';
-import { commaListOption, downgradeOption, auditReasonOption, yesOption } from '../parsing/options.ts';
+import { commaListOption, downgradeOption, outageOption, auditReasonOption, yesOption } from '../parsing/options.ts';
 import type { ReadOnlyClient } from '../starting/reading-client.ts';
-import { addNotes } from '../printing/report.ts';
 import { confirm } from '../starting/terminal.ts';
 import { readTextInput } from '../parsing/text-input.ts';
 import { throwIfPlanRefused, describeClusterFilePlan, warnOfOnlyCaKeyCopy } from './plan-text.ts';
@@ -45,7 +45,7 @@ export const clusterApplyOptions = {
     'if applying --file would delete nodes, name them here to allow it; --yes alone is not enough',
   ),
   '--plan <hash>': 'hash printed by "cluster plan"; nothing is applied if the planned changes are no longer the same',
-  '--accept-outage': 'upgrade a cluster that "status" shows as needing an upgrade; all its nodes stop together',
+  ...outageOption,
   ...downgradeOption,
   ...yesOption,
   ...auditReasonOption,
@@ -91,53 +91,33 @@ export async function applyClusterFile(given: FileOptions): Promise<void> {
     refuseOtherPlan(plan, given);
     if (plan.newHosts.length > 0) {
       const question = `Add ${formatList(plan.newHosts.map(({ name }) => name))} to the fleet, and then see the whole plan?`;
-      await requireConsent(given, { ...matterOf(plan, given), question });
+      await confirmChange(given, { ...changeOf(plan, file, given), question, notes: [] });
       await addHostsFromClusterFile(client, file, plan);
       plan = await planOf(client, file, given);
       throwIfPlanRefused(plan, 'The hosts were added to the fleet, and nothing was changed on them.');
       refuseOtherPlan(plan, given);
     }
-    const matter = matterOf(plan, given);
-    if (hasConsent(given, matter)) addNotes([...describeSecretFiles(plan), ...plan.warnings]);
-    await requireConsent(given, matter);
-    const acceptDowngrade = await confirmDowngrade(given, plan);
-    const order = {
-      plan: plan.hash ?? '',
-      confirmNames: plan.deletes,
-      acceptOutage: plan.stopsWrites,
-      acceptDowngrade,
-    };
-    const { operationId } = await client.clusterFiles.apply({ ...file, ...order, why: given.why ?? null });
-    // The command that resumes omits --plan, because the remaining steps form a plan with a different hash.
-    const operation = await followOperation(client, operationId, applyCommand(plan, given, ['--yes']));
+    const { operation } = await makeChange(given, client, changeOf(plan, file, given));
     const { clusterId } = await fetchStoredCluster(client, plan.name);
     printOperationOutcome(given, operation, { clusterId, changes: plan.steps.length });
     if (plan.clusterId === null && !given.json) warnOfOnlyCaKeyCopy(plan.name);
   });
 }
 
-function matterOf(plan: ClusterFilePlan, given: GlobalOptions): ConsentRequest {
-  const names = plan.deletes;
-  const show = () => printResult(given, { changes: plan.steps.length, plan }, () => describeClusterFilePlan(plan));
-  const what = `This deletes ${formatList(names)} and ${names.length === 1 ? 'its' : 'their'} data.`;
-  return names.length === 0 ? { mode: 'file', show } : { mode: 'deletingFile', show, what, names };
+function changeOf(plan: ClusterFilePlan, file: ClusterFileInput, given: FileOptions) {
+  return {
+    request: { kind: 'clusterFileApply', ...file, plan: plan.hash ?? '' } as const,
+    preview: plan,
+    show: () => printResult(given, { changes: plan.steps.length, plan }, () => describeClusterFilePlan(plan)),
+    notes: [...describeSecretFiles(plan), ...plan.warnings],
+    // Omits --plan, because the remaining steps form a plan with a different hash.
+    resumeCommand: applyCommand(plan, given, ['--yes']),
+  };
 }
 
-function applyCommand(
-  { deletes, downgrade }: ClusterFilePlan,
-  { file }: FileOptions,
-  consent: readonly string[],
-): string {
-  const names = deletes.length > 0 ? ['--confirm', deletes.join()] : [];
-  return formatSynodCommand([
-    'cluster',
-    'apply',
-    '--file',
-    file,
-    ...consent,
-    ...names,
-    ...(downgrade ? ['--allow-downgrade'] : []),
-  ]);
+function applyCommand({ risks }: ClusterFilePlan, { file }: FileOptions, consent: readonly string[]): string {
+  const names = optionToArgv('--confirm', deletedNames(risks).join() || undefined);
+  return formatSynodCommand(['cluster', 'apply', '--file', file, ...consent, ...names, ...flagsAccepting(risks)]);
 }
 
 async function readFile(path: string): Promise<ClusterFileInput> {
@@ -150,7 +130,10 @@ async function planOf(
   file: ClusterFileInput,
   { cluster: name }: FileOptions,
 ): Promise<ClusterFilePlan> {
-  const plan = await withWaitIndicator('checking the hosts', client.clusterFiles.plan(file));
+  const plan = await withWaitIndicator(
+    'checking the hosts',
+    previewChange(client, { kind: 'clusterFileApply', ...file }),
+  );
   if (name !== undefined && name !== plan.name)
     throw new UsageError(
       `${file.source} describes the cluster ${plan.name}, not ${name}. A cluster's name cannot change`,

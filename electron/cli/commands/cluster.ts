@@ -1,23 +1,16 @@
 /** The small commands for a whole cluster. */
 
-import { consentToRestarts } from '../../contract/changes/consent.ts';
+import { previewChange } from '../../contract/change-kinds.ts';
 import { describeOffHostBackups } from '../../contract/model/scheduled-backups.ts';
 import { etcdctlStatusCommand } from '../../shared/client-call.ts';
-import { runAction, actionStepLines } from '../running/act.ts';
+import { makeAndPrintChange } from '../running/change.ts';
 import { defineCommand } from '../parsing/command.ts';
-import {
-  requireConsent,
-  confirmRollingRestart,
-  printPlannedSteps,
-  printStepsBeforeConsent,
-  checkConfirmedName,
-} from '../running/consent.ts';
+import { checkConfirmedName } from '../running/consent.ts';
 import { printNote, printResult, UsageError } from '../starting/context.ts';
 import { findCluster, fetchStoredCluster } from '../parsing/find.ts';
-import { followAndPrintOperation, printOperationOutcome } from '../running/follow.ts';
 import { verbatim } from '../printing/lines.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
-import { consentOptions, auditReasonOption, yesOption } from '../parsing/options.ts';
+import { consentOptions, auditReasonOption, outageOption, yesOption } from '../parsing/options.ts';
 
 export const clusterCommands = [
   defineCommand('cluster access [cluster]', {
@@ -45,13 +38,10 @@ export const clusterCommands = [
   }),
   defineCommand('cluster restart <cluster>', {
     about: 'restart all nodes one at a time, ending with the leader',
-    options: { ...yesOption, ...auditReasonOption },
+    options: { ...yesOption, ...outageOption, ...auditReasonOption },
     async run(given, client) {
-      const cluster = await fetchStoredCluster(client, given.cluster);
-      await printPlannedSteps(given, client, { kind: 'restart', clusterId: cluster.clusterId });
-      await confirmRollingRestart(given, cluster);
-      const order = { clusterId: cluster.clusterId, why: given.why ?? null, consent: consentToRestarts(cluster) };
-      await followAndPrintOperation(given, client, client.clusters.restart(order));
+      const { clusterId } = await fetchStoredCluster(client, given.cluster);
+      await makeAndPrintChange(given, client, { request: { kind: 'clusterRestart', clusterId } });
     },
   }),
   defineCommand('cluster unwatch <cluster>', {
@@ -72,7 +62,7 @@ export const clusterCommands = [
     options: auditReasonOption,
     async run(given, client) {
       const { clusterId } = await awaitObservedCluster(client, given.cluster);
-      printOperationOutcome(given, await runAction(client, { kind: 'alarmsDisarm', clusterId }, given));
+      await makeAndPrintChange(given, client, { request: { kind: 'alarmsDisarm', clusterId } });
     },
   }),
   defineCommand('cluster stop-operation <cluster>', {
@@ -106,11 +96,11 @@ recovery, the nodes start immediately with their previous data.`,
     async run(given, client) {
       const { clusterId, name, nodes, keys } = await awaitObservedCluster(client, given.cluster);
       checkConfirmedName(given, name);
-      const action = { kind: 'abandon', clusterId } as const;
-      const { refusals, warnings, consent } = await client.actions.preview(action);
-      const asks = refusals.length === 0 && (keys?.replacement || nodes.some(({ standing }) => standing !== 'voter'));
-      if (asks) await requireConsent(given, { what: warnings.join(' '), names: [name] });
-      printOperationOutcome(given, await runAction(client, action, { ...given, shown: asks ? consent : undefined }));
+      const request = { kind: 'abandon', clusterId } as const;
+      const preview = await previewChange(client, request);
+      const discardsWork = keys?.replacement || nodes.some(({ standing }) => standing !== 'voter');
+      const question = discardsWork && { what: preview.warnings.join(' '), names: [name], notes: [] };
+      await makeAndPrintChange(given, client, { request, preview, ...question });
     },
   }),
   defineCommand('cluster destroy <cluster>', {
@@ -120,20 +110,13 @@ recovery, the nodes start immediately with their previous data.`,
       ...consentOptions('cluster'),
       ...auditReasonOption,
     },
-    async run({ cluster: name, acceptLoss, ...given }, client) {
-      const { clusterId, backups } = await fetchStoredCluster(client, name);
-      const action = { kind: 'clusterDestroy', clusterId, confirmName: name, acceptLoss } as const;
-      const { consent, runs } = await client.actions.preview(action);
-      const staying = backups === undefined ? '' : ` ${describeOffHostBackups(backups)}`;
-      const what = `This deletes the nodes of ${name} with all their data, and the scheduled backups on their hosts.${staying}`;
+    async run(given, client) {
+      const { clusterId, name, backups } = await fetchStoredCluster(client, given.cluster);
       checkConfirmedName(given, name);
-      printStepsBeforeConsent(given, actionStepLines({ runs }));
-      await requireConsent(given, { what, names: [name] });
+      const staying = backups === undefined ? '' : ` ${describeOffHostBackups(backups)}`;
+      const what = `The scheduled backups on the hosts are deleted too.${staying}`;
       await awaitObservedCluster(client, clusterId);
-      printOperationOutcome(
-        given,
-        await runAction(client, action, { yes: true, why: given.why, shown: consent && { ...consent, outage: true } }),
-      );
+      await makeAndPrintChange(given, client, { request: { kind: 'clusterDestroy', clusterId }, what });
     },
   }),
 ];

@@ -10,13 +10,12 @@ import {
 import { describeSettings, pendingSettingsOf } from '../../contract/model/settings.ts';
 import { clusterSettingOptions, settingsChangeOf } from '../parsing/cluster-options.ts';
 import { defineCommand, type OptionValues } from '../parsing/command.ts';
-import { printPlannedSteps } from '../running/consent.ts';
+import { makeAndPrintChange } from '../running/change.ts';
 import { printResult, UsageError } from '../starting/context.ts';
 import { fetchStoredCluster } from '../parsing/find.ts';
-import { followAndPrintOperation } from '../running/follow.ts';
 import { appendCommaListOption, millisecondsParser } from '../parsing/options.ts';
 import { secretFromStdin } from '../parsing/text-input.ts';
-import { applyingOptions, prepareSettingsChange } from './change-settings.ts';
+import { applyingOptions, changeSettings } from './change-settings.ts';
 
 const proxyOptions = {
   '--proxy <url>':
@@ -57,12 +56,10 @@ export const clusterConfigureCommand = defineCommand('cluster configure <cluster
     if (flags.every(isOfProxy)) {
       if (given.apply) throw new UsageError('proxy settings take effect immediately, without a question. Omit --apply');
       const proxy = await proxyIn(given, found.proxy);
-      await printPlannedSteps(given, client, { kind: 'alertSettings', clusterId, changes: [{ kind: 'proxy', proxy }] });
-      return followAndPrintOperation(
-        given,
-        client,
-        client.alerts.change({ clusterId, changes: [{ kind: 'proxy', proxy }], why: given.why }),
-      );
+      return makeAndPrintChange(given, client, {
+        request: { kind: 'alertSettings', clusterId, changes: [{ kind: 'proxy', proxy }] },
+        hasNoRisks: true,
+      });
     }
     if (flags.some(isOfProxy))
       throw new UsageError(
@@ -73,8 +70,7 @@ export const clusterConfigureCommand = defineCommand('cluster configure <cluster
       electionTimeoutMs: given.electionTimeout ?? found.electionTimeoutMs,
       settings: settingsChangeOf(given),
     };
-    const change = await prepareSettingsChange(given, client, { cluster: found, wanted });
-    const { result, report } = await change();
+    const { result, report } = await changeSettings(given, client, { cluster: found, wanted });
     printResult(given, result, () => report);
   },
 });

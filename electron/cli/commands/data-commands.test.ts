@@ -46,10 +46,10 @@ beforeEach(async () => {
   [node, folder, beforeAnswer] = [new SingleMachinePort(), mkdtempSync(join(tmpdir(), 'synod-kv-')), () => {}];
   const served = await partsFor(node);
   ({ close, deps } = served);
-  const kv = createRouterClient(kvHandlers(served.deps), {
+  const keys = createRouterClient(kvHandlers(served.deps), {
     interceptors: [(call) => call.next().finally(() => beforeAnswer(call.path[0]))],
   });
-  joined.client = { kv, leases: createRouterClient(leaseHandlers(served.deps)), fleet: { get: () => fleet } };
+  joined.client = { keys, leases: createRouterClient(leaseHandlers(served.deps)), fleet: { get: () => fleet } };
   joined.isOver = false;
   for (const value of ['good', 'bad']) await put(node, 'limits', value);
 });

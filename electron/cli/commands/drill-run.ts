@@ -174,7 +174,12 @@ async function agreedOrder(
   const allowCommands = hasCommands(preview);
   const question = `Allow the commands of ${preview.name}?`;
   if (allowCommands)
-    await requireConsent(options, { mode: 'commands', what: `${preview.name} runs commands.`, question });
+    await requireConsent(options, {
+      by: ['allowCommands'],
+      what: `${preview.name} runs commands.`,
+      question,
+      lead: 'To allow them',
+    });
   const what = [stopsWrites, deletesData].filter(Boolean).join(' ');
   const asks = refusals.length === 0 && what !== '';
   if (asks) await requireConsent(options, { what, names: deletesData === null ? [] : [name] });

@@ -34,10 +34,10 @@ import {
 import { linksBetweenGroups, namedPartition, type PartitionName, partitionNames } from '../../shared/partitions.ts';
 import { findTargetNodesIn, nodeTargetRoles } from '../../shared/targets.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { runAction, runActions } from '../running/act.ts';
+import { makeAndPrintChange } from '../running/change.ts';
+import { runActions } from '../running/pauses.ts';
 import { defineCommand, defineCommandGroup, type OptionValues } from '../parsing/command.ts';
 import { type GlobalOptions, printResult, UsageError } from '../starting/context.ts';
-import { printOperationOutcome } from '../running/follow.ts';
 import type { OutputLines } from '../printing/lines.ts';
 import { awaitObservedCluster, awaitObservedClusters } from '../running/observed.ts';
 import {
@@ -146,8 +146,8 @@ export const faultCommands = [
       const { clusterId, faults } = await awaitObservedCluster(client, given.cluster);
       if (faultId !== undefined && !faults.some((fault) => fault.faultId === faultId))
         throw new UsageError(`no fault "${faultId}". For a list: synod fault list`);
-      const action: Action = faultId ? { kind: 'heal', clusterId, faultId } : { kind: 'healAll', clusterId };
-      printOperationOutcome(given, await runAction(client, action, given));
+      const request: Action = faultId ? { kind: 'heal', clusterId, faultId } : { kind: 'healAll', clusterId };
+      await makeAndPrintChange(given, client, { request });
     },
   }),
   defineCommand('fault list', {

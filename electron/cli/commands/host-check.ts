@@ -7,7 +7,7 @@ import { defineCommand, type OptionValues } from '../parsing/command.ts';
 import { requireConsent } from '../running/consent.ts';
 import { printNote, printResult, UsageError } from '../starting/context.ts';
 import { findHost } from '../parsing/find.ts';
-import { followOperation } from '../running/follow.ts';
+import { makeChange } from '../running/change.ts';
 import { withWaitIndicator } from '../running/progress.ts';
 import { remedyHintsFor } from '../printing/hints.ts';
 import { type OutputLines, labelledLines, joinParagraphs } from '../printing/lines.ts';
@@ -69,7 +69,7 @@ async function putRight(
   client: EngineClient,
   hosts: readonly CheckedHost[],
   check: string,
-  { yes, peerPort, clientPort }: CheckOptions,
+  { yes, why, peerPort, clientPort }: CheckOptions,
 ): Promise<boolean> {
   const fixable = hosts.flatMap(({ host, items }) =>
     items.flatMap((item) => (item.check === check && item.fix !== null ? [{ host, fix: item.fix }] : [])),
@@ -90,8 +90,8 @@ async function putRight(
   await requireConsent({ yes }, { what: 'Nothing was run.', question: 'Run these commands?' });
   for (const { host, fix } of fixable) {
     const { fixId, commands } = fix;
-    const started = await client.hosts.fix({ hostId: host.hostId, check, fixId, commands, peerPort, clientPort });
-    await followOperation(client, started.operationId);
+    const request = { kind: 'hostFix', hostId: host.hostId, check, fixId, commands, peerPort, clientPort } as const;
+    await makeChange({ yes: true, why }, client, { request, hasNoRisks: true });
   }
   return true;
 }

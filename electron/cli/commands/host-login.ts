@@ -14,9 +14,10 @@ import type { SshConfigHost, HostAuth } from '../../contract/model/login.ts';
 import type { HostView, NewHost, Operation } from '../../contract/model/model.ts';
 import type { Remedy } from '../../contract/model/remedies.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../printing/rerun-command.ts';
+import { formatRerunCommand, type OptionOverrides } from '../printing/rerun-command.ts';
 import { defineCommand, type OptionValues } from '../parsing/command.ts';
-import { confirmPreview } from '../running/consent.ts';
+import { previewChange } from '../../contract/change-kinds.ts';
+import { startChange } from '../running/change.ts';
 import {
   CommandFailure,
   toCliFailure,
@@ -33,6 +34,7 @@ import { resolveLocalPath } from '../starting/local-path.ts';
 import {
   auditReasonOption,
   commaListOption,
+  outageOption,
   parseHostKeyFingerprint,
   portOption,
   yesOption,
@@ -40,6 +42,7 @@ import {
 import { exitAsInterrupted, onFirstInterrupt } from '../starting/signals.ts';
 import { confirm } from '../starting/terminal.ts';
 import { secretFromStdin } from '../parsing/text-input.ts';
+import { resumeApplyCommand } from './apply-plan.ts';
 import { parseLabels } from './host.ts';
 
 function addressOption(field: (typeof hostNetworkFields)[number]) {
@@ -130,7 +133,13 @@ export const hostLoginCommands = [
   }),
   defineCommand('host change <host>', {
     about: "change a host's name, address or login, and update the clusters that use the host",
-    options: { '--name <name>': 'new name for the host', ...loginOptions, ...yesOption, ...auditReasonOption },
+    options: {
+      '--name <name>': 'new name for the host',
+      ...loginOptions,
+      ...yesOption,
+      ...outageOption,
+      ...auditReasonOption,
+    },
     notes: `
 Synod tests new SSH settings by logging in, and rejects them if the host key has changed.
 If you change an address that a node uses, Synod asks before it restarts the cluster's nodes.
@@ -139,27 +148,24 @@ To reset a peer, client or listen address, set it to "default". If the command i
 Exit code 1 means that the change was rejected or failed, possibly partway through.
 Exit code 2 means that you did not confirm the change, or that some nodes are not updated yet.`,
     prepare({ flags }) {
-      if (flags.every((flag) => ['--yes', '--why', '--fingerprint'].includes(flag)))
+      if (flags.every((flag) => ['--yes', '--accept-outage', '--why', '--fingerprint'].includes(flag)))
         throw new UsageError('specify what to change, for example with --address');
     },
     async run(given, client) {
       const change = await changeOf(findHost(await client.fleet.get(), given.host).hostId, given.host, given);
-      const preview = await client.hosts.previewChange(change);
-      const { consents, restartsNodes } = preview;
-      await confirmPreview({ ...given, yes: given.yes || !restartsNodes }, preview);
-      const { host, operationIds, waiting, remedies } = await client.hosts.change({
-        ...change,
-        consents,
-        why: given.why,
+      const preview = await previewChange(client, { kind: 'hostChange', ...change });
+      const { result } = await startChange({ ...given, yes: given.yes || !preview.restartsNodes }, client, {
+        request: { kind: 'hostChange', ...change, consents: preview.consents },
+        preview,
+        previewLines: [],
       });
+      const { host, operationIds, waiting, remedies } = result;
       const operations: Operation[] = [];
       const { clusters } = await client.fleet.get();
       for (const operationId of operationIds) {
         const { clusterId } = await client.operations.get({ operationId });
         const name = clusters.find((cluster) => cluster.clusterId === clusterId)?.name;
-        operations.push(
-          await followOperation(client, operationId, name && formatSynodCommand(['cluster', 'apply', name, '--yes'])),
-        );
+        operations.push(await followOperation(client, operationId, name && resumeApplyCommand(name, preview)));
       }
       if (waiting.length > 0) process.exitCode = planExitCodes.pending;
       printResult(given, { host, operations, waiting, remedies }, () => [

@@ -8,10 +8,10 @@ import type { HostView } from '../../contract/model/model.ts';
 import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import { isSameOsInstallation } from '../../engine/state/computer/identity.ts';
 import { defineCommand, defineCommandGroup } from '../parsing/command.ts';
-import { requireConsent, printPlannedSteps, checkConfirmedName } from '../running/consent.ts';
+import { makeAndPrintChange } from '../running/change.ts';
+import { requireConsent, checkConfirmedName } from '../running/consent.ts';
 import { printNote, printResult, UsageError } from '../starting/context.ts';
 import { findHost } from '../parsing/find.ts';
-import { followAndPrintOperation } from '../running/follow.ts';
 import type { OutputLines } from '../printing/lines.ts';
 import { awaitObservedFleet, awaitObservedHosts } from '../running/observed.ts';
 import { commaListOption, consentOptions, durationParser, auditReasonOption, yesOption } from '../parsing/options.ts';
@@ -78,10 +78,12 @@ Only one host of a cluster can be in maintenance at a time.`,
       ...auditReasonOption,
     },
     isOnDemand: true,
-    async run({ for: forMs, wait: waitMs, why, ...given }, client) {
+    async run({ for: forMs, wait: waitMs, ...given }, client) {
       const { hostId } = findHost(await awaitObservedHosts(client, [given.host]), given.host);
-      await printPlannedSteps(given, client, { kind: 'enterMaintenance', hostId, forMs });
-      await followAndPrintOperation(given, client, client.maintenance.enter({ hostId, forMs, waitMs, why }));
+      await makeAndPrintChange(given, client, {
+        request: { kind: 'maintenanceEnter', hostId, forMs, waitMs },
+        hasNoRisks: true,
+      });
     },
   }),
   defineCommand('host maintenance exit <host>', {
@@ -95,10 +97,12 @@ Only one host of a cluster can be in maintenance at a time.`,
       ...auditReasonOption,
     },
     isOnDemand: true,
-    async run({ force: isForced, wait: waitMs, why, ...given }, client) {
+    async run({ force: isForced, wait: waitMs, ...given }, client) {
       const { hostId } = findHost(await awaitObservedHosts(client, [given.host]), given.host);
-      await printPlannedSteps(given, client, { kind: 'endMaintenance', hostId, isForced });
-      await followAndPrintOperation(given, client, client.maintenance.exit({ hostId, isForced, waitMs, why }));
+      await makeAndPrintChange(given, client, {
+        request: { kind: 'maintenanceExit', hostId, isForced, waitMs },
+        hasNoRisks: true,
+      });
     },
   }),
   defineCommand('host reboot <hosts...>', {
@@ -124,15 +128,21 @@ After each reboot, the command waits for the host's nodes to catch up. It stops 
 failure. If you run the command again within a day, it continues where it stopped. The computer
 on which you run the command is never rebooted.`,
     isOnDemand: true,
-    async run({ for: forMs, wait: waitMs, why, ...given }, client) {
+    async run({ for: forMs, wait: waitMs, ...given }, client) {
       const fleet = await awaitObservedHosts(client, withOtherLogins((await client.fleet.get()).hosts, given.hosts));
       const hostIds = given.hosts.map((name) => findHost(fleet, name).hostId);
-      await printPlannedSteps(given, client, { kind: 'reboot', hostIds, command: given.run });
-      await requireConsent(given, {
+      await makeAndPrintChange(given, client, {
+        request: {
+          kind: 'hostReboot',
+          hostIds,
+          command: given.run,
+          forMs,
+          waitMs,
+          allowsDegraded: given.allowDegraded,
+        },
+        hasNoRisks: true,
         what: `This reboots ${formatList(given.hosts)}, with everything that runs there.`,
       });
-      const order = { hostIds, command: given.run, forMs, waitMs, allowsDegraded: given.allowDegraded, why };
-      await followAndPrintOperation(given, client, client.maintenance.reboot(order));
     },
   }),
   defineCommand('host remove <host>', {
@@ -159,7 +169,12 @@ on which you run the command is never rebooted.`,
       const { unlisted = [], warnings = [] } = found ?? {};
       if (unlisted.length > 0) {
         const what = `${warnings.join(' ')} Do not take the host down before its nodes are removed from their clusters.`;
-        await requireConsent(given, { mode: 'hostWithNodes', what, names: [name] });
+        await requireConsent(given, {
+          by: ['confirm'],
+          what,
+          names: [name],
+          lead: 'To remove it from this console only',
+        });
       }
       await client.hosts.remove({ hostId, isGone: given.gone ?? false, confirmName: isUsed ? null : name });
       printResult(given, { ...found }, () => [

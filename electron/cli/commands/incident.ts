@@ -3,7 +3,6 @@ import { pluralize } from '../../../cluster-node/shared/contract/common/wording.
 import { auditResultOf } from '../../contract/state/audit.ts';
 import { describeAuthor } from '../../contract/model/authors.ts';
 import type { IncidentExplanation } from '../../contract/incidents/causes.ts';
-import { certificateRenewalRemedy } from '../../contract/model/certificates.ts';
 import { fromJsonDiffs } from '../../contract/basics/json-diff.ts';
 import {
   concernsCluster,
@@ -215,7 +214,7 @@ async function show(client: EngineClient, id: string, options: Form): Promise<vo
     return printResult(options, {}, () => markdown);
   }
   const { events = [], actions = [], notes = [] } = period ? await client.incidents.activity(period) : {};
-  const renewal = isToRenew ? [certificateRenewalRemedy(cluster.name, cluster.keys)] : [];
+  const renewal = isToRenew ? [{ kind: 'rotateCertificates', cluster: cluster.name } as const] : [];
   const symptoms = (incident.symptoms ?? []).flatMap(symptomLines);
   const unrecorded =
     cluster === undefined && explanation === null

@@ -98,7 +98,9 @@ export const keyCommands = [
       const seenRevision = await revisionToDelete(client, at, seen);
       checkConfirmedName(given, key);
       await requireConsent(given, { what: `This deletes ${key}, written at revision ${seenRevision}.` });
-      const revision = await change(client, at, () => client.keys.delete({ ...at, confirmKey: key, why, seenRevision }));
+      const revision = await change(client, at, () =>
+        client.keys.delete({ ...at, confirmKey: key, why, seenRevision }),
+      );
       printResult(given, { revision }, () => `${key} was deleted at revision ${revision}.`);
     },
   }),

@@ -1,4 +1,5 @@
 /** Changes the members of a cluster, after a preview. */
+import { previewChange } from '../../contract/change-kinds.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import { type MembershipChange, warningsDuringChange } from '../../contract/changes/members.ts';
 import type { ClusterView } from '../../contract/model/model.ts';
@@ -6,26 +7,26 @@ import { describeToleratedLosses } from '../../contract/model/survival.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { parseDataDirOption } from '../parsing/cluster-options.ts';
 import { defineCommand, type CommandArgs, type OptionValues } from '../parsing/command.ts';
-import { confirmPreview, checkConfirmedName } from '../running/consent.ts';
+import { makeChange } from '../running/change.ts';
+import { checkConfirmedName } from '../running/consent.ts';
 import { UsageError } from '../starting/context.ts';
 import { findHost } from '../parsing/find.ts';
-import { followOperation, printOperationOutcome } from '../running/follow.ts';
+import { printOperationOutcome } from '../running/follow.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
-import { portOption, auditReasonOption, yesOption } from '../parsing/options.ts';
+import { portOption, auditReasonOption, outageOption, yesOption } from '../parsing/options.ts';
 import { withdrawNotes } from '../printing/report.ts';
 import { describeQuorum } from './plan-text.ts';
 
 const notes = `
-The command shows the steps and their effect on the quorum, then asks for confirmation. With
---yes, you skip the prompt and agree to any write downtime and data deletion that the change
-causes. If the command is interrupted, run it again.
+The command shows the steps and their effect on the quorum, then asks for confirmation.
+--yes also agrees to delete a node's data. If the command is interrupted, run it again.
 Exit codes: 1 the change was refused or failed; 2 you did not confirm, so nothing was changed.`;
 const node = 'name, ID or host of the node';
 const changeOptions = {
   ...yesOption,
   '--confirm <node>':
     'safety check: fail unless the node being removed, replaced or moved has this name (does not imply --yes)',
-  '--accept-outage': { about: 'included in --yes', isHidden: true },
+  ...outageOption,
   ...auditReasonOption,
 };
 const newNodeOptions = {
@@ -123,17 +124,11 @@ async function changeMembers(
   if (changed !== undefined) checkConfirmedName(given, changed.name);
   else if (given.confirm !== undefined)
     throw new UsageError('--confirm names a node to delete, but add-node does not delete any node');
-  const preview = await client.clusters.previewMembers(change);
-  const deleted = change.kind === 'move' ? undefined : changed;
-  await confirmPreview(given, preview, {
-    mode: 'members',
-    more: [...preview.quorums.map(describeQuorum), ...describeToleratedLosses(preview).map((text) => `after  ${text}`)],
-    ...(deleted && { what: `This deletes ${deleted.name} and its data.`, names: [deleted.name] }),
-  });
-  // The preview has shown both the deletion and the outage, so one confirmation covers them.
-  const accepted = { confirmName: deleted?.name ?? null, acceptOutage: preview.stopsWrites, consent: preview.consent };
-  const { operationId } = await client.clusters.changeMembers({ change, ...accepted, why: given.why ?? null });
-  const operation = await followOperation(client, operationId);
+  const request = { kind: 'membersChange', change } as const;
+  const preview = await previewChange(client, request);
+  const after = describeToleratedLosses(preview).map((text) => `after  ${text}`);
+  const previewLines = [...preview.quorums.map(describeQuorum), ...after];
+  const { operation } = await makeChange(given, client, { request, preview, previewLines });
   withdrawNotes(warningsDuringChange(preview.quorums, changed?.name));
   printOperationOutcome(given, operation);
 }

@@ -1,14 +1,13 @@
 /** What can be done to one node. */
 import * as z from 'zod';
 import type { Action } from '../../contract/changes/actions.ts';
-import { runAction } from '../running/act.ts';
+import { makeAndPrintChange } from '../running/change.ts';
 import { defineCommand, defineCommandGroup } from '../parsing/command.ts';
 import { printResult } from '../starting/context.ts';
 import { findNode } from '../parsing/find.ts';
-import { printOperationOutcome } from '../running/follow.ts';
 import { verbatim } from '../printing/lines.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
-import { clusterOption, integerParser, previewedChangeOptions } from '../parsing/options.ts';
+import { clusterOption, integerParser, outageOption, previewedChangeOptions } from '../parsing/options.ts';
 
 const verbs = [
   { word: 'start', kind: 'nodeStart', what: 'start a stopped node' },
@@ -22,11 +21,11 @@ export const nodeCommands = [
   ...verbs.map(({ word, kind, what }) =>
     defineCommand(`node ${word} <node>`, {
       about: what,
-      options: previewedChangeOptions,
+      options: { ...previewedChangeOptions, ...(kind === 'nodeRestart' && outageOption) },
       async run(given, client) {
         const cluster = await awaitObservedCluster(client, given.cluster);
         const { nodeId } = findNode(cluster, given.node);
-        printOperationOutcome(given, await runAction(client, { kind, clusterId: cluster.clusterId, nodeId }, given));
+        await makeAndPrintChange(given, client, { request: { kind, clusterId: cluster.clusterId, nodeId } });
       },
     }),
   ),
@@ -48,10 +47,7 @@ export const nodeCommands = [
     async run(given, client) {
       const cluster = await awaitObservedCluster(client, given.cluster);
       const target = findNode(cluster, given.node).nodeId;
-      printOperationOutcome(
-        given,
-        await runAction(client, { kind: 'failover', clusterId: cluster.clusterId, target }, given),
-      );
+      await makeAndPrintChange(given, client, { request: { kind: 'failover', clusterId: cluster.clusterId, target } });
     },
   }),
 ];

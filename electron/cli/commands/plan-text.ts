@@ -11,6 +11,7 @@ import { hasRestarts, type HostPlan } from '../../contract/changes/plan.ts';
 import { describeToleratedLosses } from '../../contract/model/survival.ts';
 import { formatSynodCommand } from '../printing/rerun-command.ts';
 import { throwIfRefused, numberedLines } from '../running/consent.ts';
+import { deletedNames, flagsAccepting } from '../running/risks.ts';
 import { printNote } from '../starting/context.ts';
 import { remedyHintsFor } from '../printing/hints.ts';
 import { indented, type OutputLines, labelledLines } from '../printing/lines.ts';
@@ -31,7 +32,7 @@ export function warnOfOnlyCaKeyCopy(cluster: string): void {
 }
 
 /** The short form leaves out the steps that only carry the changed settings to the nodes. */
-export function reportPlan(plan: ClusterPlan, voters = plan.members.length): Report {
+export function reportPlan(plan: ClusterPlan): Report {
   const { name, settingChanges = [], hosts, warnings, refusals } = plan;
   const full = () => [describePlanChanges(plan), plan.changes > 0 ? planApplyHint(plan) : []];
   if (refusals.length > 0)
@@ -44,7 +45,7 @@ export function reportPlan(plan: ClusterPlan, voters = plan.members.length): Rep
     outcome:
       plan.changes === 0
         ? `Nothing to do: ${name} needs no changes.`
-        : [settingChanges, changed.length > 0 ? countChanges(plan) : [], describeRestarts(plan, voters)],
+        : [settingChanges, changed.length > 0 ? countChanges(plan) : [], describeRestarts(plan)],
     notes: [...describeToleratedLosses(plan), ...warnings],
     details: [changed.map(summarizeHost), remedyHintsFor(plan)],
     full,
@@ -59,28 +60,40 @@ export function describePlanChanges(plan: ClusterPlan): OutputLines {
   return [notes, plan.settingChanges ?? [], plan.hosts.map(describeHost), countChanges(plan), numberedLines(plan.runs)];
 }
 
-export function planApplyHint({ name, hash, downgrade, upgradesFrom }: ClusterPlan): string {
-  const consent = downgrade ? ' --allow-downgrade' : upgradesFrom ? ' --accept-outage' : '';
-  return `To apply exactly this plan: ${formatSynodCommand(['cluster', 'apply', name])} --plan ${hash}${consent}`;
+export function planApplyHint({ name, hash, risks }: ClusterPlan): string {
+  const command = formatSynodCommand(['cluster', 'apply', name, '--plan', hash ?? '', ...flagsAccepting(risks)]);
+  return `To apply exactly this plan: ${command}`;
+}
+
+export const stopsWrites = ({ risks = [] }: ClusterPlan): boolean =>
+  risks.some(({ kind }) => kind === 'outage' || kind === 'interruption');
+
+/** The warnings that are repeated when the plan is applied without being shown. */
+export function costsOf({ risks = [], warnings }: ClusterPlan): readonly string[] {
+  if (risks.some(({ kind }) => kind === 'outage')) return warnings;
+  return risks.filter(({ kind }) => kind === 'consequence').map(({ text }) => text);
 }
 
 function countChanges({ changes, hosts, hash }: ClusterPlan): string {
   return `${pluralize(changes, 'change')} on ${pluralize(hosts.filter((host) => host.steps.length > 0).length, 'host')}, plan ${hash}.`;
 }
 
-function describeRestarts({ hosts, stopsWrites, upgradesFrom }: ClusterPlan, voters: number): string[] {
+function describeRestarts(plan: ClusterPlan): string[] {
+  const { hosts, upgradesFrom } = plan;
   if (upgradesFrom !== undefined) return [];
   const restarted = hosts.filter((host) => hasRestarts({ hosts: [host] })).map(({ host }) => host);
   if (restarted.length === 0) return [];
   const who =
     restarted.length === 1 ? `The node on ${formatList(restarted)} restarts.` : 'Nodes restart one at a time.';
-  const writes =
-    stopsWrites || voters < 3 ? 'Writes stop during each restart.' : 'Writes pause briefly when the leader changes.';
+  const writes = stopsWrites(plan)
+    ? 'Writes stop during each restart.'
+    : 'Writes pause briefly when the leader changes.';
   return [`${who} ${writes}`];
 }
 
 export function describeClusterFilePlan(plan: ClusterFilePlan): OutputLines {
-  const { name, newHosts, steps, onHosts, deletes } = plan;
+  const { name, newHosts, steps, onHosts } = plan;
+  const deletes = deletedNames(plan.risks);
   const notes = notesOf({ ...plan, warnings: [...describeSecretFiles(plan), ...plan.warnings] });
   if (plan.refusals.length > 0) return notes;
   if (isClusterFilePlanEmpty(plan)) return [...notes, `Nothing to do: ${name} already matches the file.`];

@@ -1,4 +1,5 @@
 /** Creates clusters, shows their pending changes, and applies them. */
+import { previewChange } from '../../contract/change-kinds.ts';
 import type { NewClusterRequest } from '../../contract/changes/clusters.ts';
 import type { ClusterView } from '../../contract/model/model.ts';
 import { describeToleratedLosses } from '../../contract/model/survival.ts';
@@ -11,17 +12,16 @@ import {
   checkCaOptionsMatchCluster,
 } from '../parsing/cluster-options.ts';
 import { defineCommand, type CommandArgs } from '../parsing/command.ts';
-import { confirmPlan, type ConsentOptions, printStepsBeforeConsent, votersOf } from '../running/consent.ts';
+import { type ChangeOptions, makeChange } from '../running/change.ts';
 import { printNote, planExitCodes, printResult, UsageError, withEngine } from '../starting/context.ts';
 import { parseNewName, fetchStoredCluster } from '../parsing/find.ts';
-import { followOperation } from '../running/follow.ts';
 import { remedyHintsFor } from '../printing/hints.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
-import { auditReasonOption, commaListOption, yesOption } from '../parsing/options.ts';
+import { auditReasonOption, commaListOption, downgradeOption, outageOption, yesOption } from '../parsing/options.ts';
 import { addNotes } from '../printing/report.ts';
-import { agreeToPlan, reportApplied, runApply } from './apply-plan.ts';
+import { applyPlan, reportApplied, resumeApplyCommand } from './apply-plan.ts';
 import { applyClusterFile, clusterApplyOptions, clusterFileOption, planFromClusterFile } from './cluster-file.ts';
-import { throwIfPlanRefused, planApplyHint, reportPlan, warnOfOnlyCaKeyCopy } from './plan-text.ts';
+import { costsOf, throwIfPlanRefused, planApplyHint, reportPlan, warnOfOnlyCaKeyCopy } from './plan-text.ts';
 
 const notes = 'Exit codes: 0 applied, or nothing to do; 1 failed; 2 changes are pending; 3 refused; 64 usage error.';
 
@@ -32,6 +32,8 @@ export const planCommands = [
       ...newClusterOptions,
       '--hosts <hosts>': { ...commaListOption("hosts that will run the cluster's nodes"), isRequired: true },
       ...yesOption,
+      ...outageOption,
+      ...downgradeOption,
       ...auditReasonOption,
     },
     prepare: (given) => parseNewName(given.name),
@@ -39,11 +41,10 @@ export const planCommands = [
       const { fleet, existing } = await findDescribed(client, name, given);
       if (existing && existing.lifecycle !== 'destroying')
         printNote(`${name} exists. Continuing with the missing steps.`);
-      const consent = existing && (await confirmPlan(given, existing, await planOf(client, existing)));
-      const { clusterId, operationId } = existing
-        ? await client.clusters.apply({ name, plan: null, why: given.why ?? null, consent })
+      const { result, operation } = existing
+        ? await resume(given, client, existing)
         : await create(given, client, await loadClusterRequest(fleet, name, given));
-      const operation = await followOperation(client, operationId);
+      const { clusterId } = result;
       const access = await client.clusters.access({ clusterId });
       printResult(given, { clusterId, ...access }, () => {
         const outcome = operation.outcome ?? `${name} is running.`;
@@ -65,11 +66,12 @@ export const planCommands = [
       return withEngine(given, async (client) => {
         const name = await nameOf(client, given.cluster);
         const { fleet, existing } = await findDescribed(client, name, given);
-        const request = existing ? { clusterId: existing.clusterId } : await loadClusterRequest(fleet, name, given);
-        const plan = await client.clusters.plan(request);
+        const plan = existing
+          ? await planOf(client, existing)
+          : await previewChange(client, { kind: 'clusterCreate', ...(await loadClusterRequest(fleet, name, given)) });
         const ok = plan.refusals.length === 0;
         printResult(given, { ok, plan }, () => ({
-          ...reportPlan(plan, existing && votersOf(existing)),
+          ...reportPlan(plan),
           ...(ok && plan.changes > 0 && { next: planApplyHint(plan) }),
         }));
         process.exitCode = planExitCodes[!ok ? 'refused' : plan.changes === 0 ? 'nothingToDo' : 'pending'];
@@ -89,7 +91,8 @@ export const planCommands = [
   }),
 ];
 
-const planOf = (client: EngineClient, { clusterId }: ClusterView) => client.clusters.plan({ clusterId });
+const planOf = (client: EngineClient, { clusterId }: ClusterView) =>
+  previewChange(client, { kind: 'clusterApply', cluster: clusterId });
 
 /** A named cluster need not exist yet. */
 async function nameOf(client: EngineClient, text: string | undefined): Promise<string> {
@@ -107,13 +110,32 @@ async function findDescribed(client: EngineClient, name: string, given: NewClust
   return { fleet, existing };
 }
 
-async function create(given: ConsentOptions & { why?: string }, client: EngineClient, request: NewClusterRequest) {
-  const plan = await client.clusters.plan(request);
+async function create(given: ChangeOptions, client: EngineClient, wanted: NewClusterRequest) {
+  const request = { kind: 'clusterCreate', ...wanted } as const;
+  const plan = await previewChange(client, request);
   const hints = plan.refusals.length === 0 ? remedyHintsFor(plan) : [];
   addNotes([...describeToleratedLosses(plan), ...plan.warnings], hints);
   throwIfPlanRefused(plan);
-  printStepsBeforeConsent(given, plan.runs);
-  return client.clusters.create({ ...request, why: given.why });
+  return makeChange(given, client, { request, preview: plan });
+}
+
+async function resume(given: ChangeOptions, client: EngineClient, cluster: ClusterView) {
+  const plan = await planOf(client, cluster);
+  throwIfPlanRefused(plan);
+  const request = { kind: 'clusterApply', cluster: cluster.name } as const;
+  return makeChange(given, client, { request, preview: plan, notes: costsOf(plan) });
+}
+
+/** Creates the cluster that `cluster plan` has previewed. */
+async function applyNew(given: ChangeOptions & { plan?: string }, client: EngineClient, name: string) {
+  if (given.plan === undefined && !given.yes)
+    throw new UsageError(`there is no cluster ${name} yet. Plan it first: synod cluster plan ${name} --hosts a,b,c`);
+  const { result, operation } = await makeChange(given, client, {
+    request: { kind: 'clusterApply', cluster: name, plan: given.plan ?? null },
+    hasNoRisks: true,
+    resumeCommand: resumeApplyCommand(name),
+  });
+  return { clusterId: result.clusterId, operation };
 }
 
 async function apply(
@@ -123,19 +145,19 @@ async function apply(
 ): Promise<void> {
   const existing = (await client.fleet.get()).clusters.find((one) => one.name === name);
   const plan = existing && (await planOf(client, existing));
+  if (plan) throwIfPlanRefused(plan);
   if (existing && plan && given.plan === undefined) {
-    throwIfPlanRefused(plan);
     const isDone = plan.changes === 0 && existing.lifecycle === 'provisioned';
     // Only the nodes know about members that an etcd client has added, so wait until a new engine has heard from them.
     if (isDone && !(await awaitObservedCluster(client, existing.clusterId)).hasUnrecordedMembers)
       return printResult(given, { changes: 0, plan }, () => `Nothing to do: ${name} needs no changes.`);
   }
-  if (existing === undefined && given.plan === undefined && !given.yes)
-    throw new UsageError(`there is no cluster ${name} yet. Plan it first: synod cluster plan ${name} --hosts a,b,c`);
   // The same command resumes an upgrade whose remaining steps are an ordinary plan.
   const consenting = { ...given, yes: given.yes || given.acceptOutage };
-  const agreed = existing && plan ? await agreeToPlan(consenting, existing, plan) : { plan: given.plan ?? null };
-  const applied = await runApply(client, { ...agreed, name, why: given.why });
+  const applied =
+    existing && plan
+      ? await applyPlan(consenting, client, { cluster: existing, plan })
+      : await applyNew(given, client, name);
   printResult(given, applied, () => ({
     ...reportApplied(applied.operation, plan?.settingChanges ?? []),
     full: () => [applied.operation.outcome ?? applied.operation.title, remedyHintsFor(applied.operation)],

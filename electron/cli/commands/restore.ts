@@ -1,5 +1,6 @@
 /** Replaces a cluster's data: from a backup, from what was set aside, or from the disks that are left. */
 import { formatBytes, formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { previewChange } from '../../contract/change-kinds.ts';
 import { revisionBumpSchema, DEFAULT_REVISION_BUMP } from '../../contract/changes/backup.ts';
 import type { RecoveryPreview } from '../../contract/changes/recovery.ts';
 import { describeRestorePoint, type RestoreSource, type OldGenerationData } from '../../contract/changes/restore.ts';
@@ -9,19 +10,11 @@ import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '..
 import { resolveBackupLocation, openBackup, backupSourceOptions } from '../running/backup-source.ts';
 import { loadClusterRequest, newClusterOptions, checkOptionsMatchCluster } from '../parsing/cluster-options.ts';
 import { defineCommand, type CommandArgs, type OptionValues } from '../parsing/command.ts';
-import {
-  requireConsent,
-  confirmDowngrade,
-  confirmPreview,
-  hasConsent,
-  printPlannedSteps,
-  printStepsBeforeConsent,
-  shouldPrintSteps,
-  checkConfirmedName,
-} from '../running/consent.ts';
+import { makeAndPrintChange, makeChange, startChange } from '../running/change.ts';
+import { hasConsent, checkConfirmedName } from '../running/consent.ts';
 import { printNote, printResult, UsageError } from '../starting/context.ts';
 import { findNodeOrFormerMember, parseNewName, fetchStoredCluster } from '../parsing/find.ts';
-import { followAndPrintOperation, followOperation, printOperationOutcome } from '../running/follow.ts';
+import { followOperation, printOperationOutcome } from '../running/follow.ts';
 import { withWaitIndicator } from '../running/progress.ts';
 import { indented, type OutputLines } from '../printing/lines.ts';
 import {
@@ -31,7 +24,13 @@ import {
   restoreTargetOf,
 } from '../running/restore-point.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
-import { commaListOption, consentOptions, downgradeOption, auditReasonOption } from '../parsing/options.ts';
+import {
+  commaListOption,
+  consentOptions,
+  downgradeOption,
+  outageOption,
+  auditReasonOption,
+} from '../parsing/options.ts';
 import { isShortForm } from '../printing/output.ts';
 import { addNotes, printProse } from '../printing/report.ts';
 import { formatTable } from '../printing/table.ts';
@@ -39,7 +38,7 @@ import { formatInstant, formatSecond } from '../printing/times.ts';
 import { describeBackupContent, generationOption } from './backup.ts';
 
 const deletingOptions = { ...consentOptions('name'), ...auditReasonOption };
-const inPlaceOptions = { ...downgradeOption, ...deletingOptions };
+const inPlaceOptions = { ...outageOption, ...downgradeOption, ...deletingOptions };
 const intoOptions = { '--into <cluster>': 'replace the data of this cluster', ...inPlaceOptions };
 const asNewOptions = { '--name <name>': 'restore into a new cluster with this name', ...newClusterOptions };
 const restoreOptions = {
@@ -126,14 +125,13 @@ need the backup file.`,
       const request = await loadClusterRequest(fleet, name, given);
       const unfinished = fleet.clusters.find((one) => one.name === name && one.lifecycle === 'incomplete');
       if (unfinished) checkOptionsMatchCluster(fleet, unfinished, given);
-      const order = { ...request, path: (await open(name)).path, revisionBump };
-      if (shouldPrintSteps(given))
-        printStepsBeforeConsent(
-          given,
-          (await client.clusters.plan(unfinished ? { clusterId: unfinished.clusterId } : request)).runs,
-        );
-      const reading = `reading ${target === null ? file : 'the result'}`;
-      const { clusterId, manifest, operationId } = await withWaitIndicator(reading, client.backups.restore(order));
+      const { result } = await startChange(given, client, {
+        request: { kind: 'clusterRestoreAsNew', ...request, path: (await open(name)).path, revisionBump },
+        hasNoRisks: true,
+        notes: [],
+        waitingFor: `reading ${target === null ? file : 'the result'}`,
+      });
+      const { clusterId, manifest, operationId } = result;
       addNotes([
         describeRestorePoint(manifest, formatSecond) ?? describeBackupContent(manifest),
         ...('replayed' in manifest ? (manifest.replayed?.doubts ?? []) : []),
@@ -165,15 +163,18 @@ need the backup file.`,
     async run(given, client) {
       const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
       checkConfirmedName(given, name);
-      const setAside = await withWaitIndicator('querying the hosts', client.restores.setAside({ clusterId }));
-      if (!given.delete) return printResult(given, setAside, () => describeSetAside(setAside, name));
-      const generations = setAside.generations.map(({ generation }) => generation);
-      const which = generations.length === 0 ? '' : ` (generation ${formatList(generations)})`;
-      const what = `This deletes the data that was set aside in ${name}${which}. You cannot roll back to it afterwards.`;
-      await printPlannedSteps(given, client, { kind: 'deleteSetAside', clusterId });
-      await requireConsent(given, { what, names: [name] });
-      const order = { clusterId, generations, confirmName: name, why: given.why ?? null };
-      await followAndPrintOperation(given, client, client.restores.deleteSetAside(order));
+      const query = () => withWaitIndicator('querying the hosts', client.restores.setAside({ clusterId }));
+      if (!given.delete) {
+        const setAside = await query();
+        return printResult(given, setAside, () => describeSetAside(setAside, name));
+      }
+      // A person agrees to delete only the generations that the question names.
+      const generations = hasConsent(given) ? undefined : (await query()).generations.map((one) => one.generation);
+      const which = generations?.length ? `generation ${formatList(generations)}` : 'it';
+      await makeAndPrintChange(given, client, {
+        request: { kind: 'setAsideDelete', clusterId, generations },
+        what: `You cannot roll back to ${which} afterwards.`,
+      });
     },
   }),
   defineCommand('cluster recover <cluster>', {
@@ -183,7 +184,8 @@ need the backup file.`,
         'nodes to leave out of the recovered cluster (Synod still tries to recover writes from their disks)',
       ),
       '--accept-loss': 'allow a recovery that cannot keep every write that it reads (see below)',
-      ...inPlaceOptions,
+      ...downgradeOption,
+      ...deletingOptions,
     },
     notes: `
 The command reads the disks of the remaining nodes and shows which data may be lost. The nodes
@@ -206,34 +208,23 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
       const { clusterId, name } = cluster;
       checkConfirmedName(given, name);
       const without = (given.without?.split(',') ?? []).map((node) => findNodeOrFormerMember(cluster, node).nodeId);
-      const preview = await withWaitIndicator('reading the disks', client.recoveries.preview({ clusterId, without }));
+      const request = { kind: 'clusterRecover', clusterId, without } as const;
+      const preview = await withWaitIndicator('reading the disks', previewChange(client, request));
       // The loss comes first, even if an option gives consent. The short form has the nodes below the steps.
       const isShort = isShortForm() && !given.json;
       const nodes = [formatTable(preview.nodes, recoveredNodeColumns) ?? [], ''];
       if (preview.refusals.length === 0 && (hasConsent(given) || !given.json))
         printProse([isShort ? [] : nodes, describeLoss(preview)], hasConsent(given) ? 'stderr' : 'stdout');
-      const what = `This gives up the other nodes of ${name}, and any data that exists only on those nodes.`;
-      await confirmPreview(given, preview, {
-        what,
-        names: [name],
-        pinned: preview.needsAcceptLoss ? { '--accept-loss': true } : {},
-        refusalsAdvise: true,
-        more: isShort ? ['', nodes] : [],
+      const survivors = preview.nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
+      const { operation } = await makeChange(given, client, {
+        request: { ...request, survivors },
+        preview,
+        previewLines: isShort ? ['', nodes] : [],
+        what: `This gives up the other nodes of ${name}, and any data that exists only on those nodes.`,
+        // The refusals say what to do.
+        refusal: { nextStep: 'Nothing was changed.' },
       });
-      const acceptDowngrade = await confirmDowngrade(given, preview);
-      const started = client.recoveries.run({
-        acceptDowngrade,
-        clusterId,
-        without,
-        survivors: preview.nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId),
-        confirmName: name,
-        consent: preview.consent,
-        // A user who has typed the name has also seen the warning.
-        acceptLoss: given.acceptLoss === true || (preview.needsAcceptLoss && !hasConsent(given)),
-        acceptMemoryLoss: given.acceptLoss === true,
-        why: given.why ?? null,
-      });
-      await followAndPrintOperation(given, client, started, { clusterId, preview });
+      printOperationOutcome(given, operation, { clusterId, preview });
     },
   }),
 ];
@@ -264,20 +255,11 @@ async function restoreInPlace(
 ): Promise<void> {
   const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
   checkConfirmedName(given, name);
-  const preview = await withWaitIndicator(
-    'comparing with the cluster',
-    client.restores.preview({ clusterId, ...wanted }),
-  );
+  const request = { kind: 'clusterRestore', clusterId, ...wanted } as const;
+  const preview = await withWaitIndicator('comparing with the cluster', previewChange(client, request));
   if (hasConsent(given) && preview.refusals.length === 0) printNote(...preview.facts);
-  const what = `This replaces the data of ${name}.`;
-  await confirmPreview(given, preview, { more: preview.facts, what, names: [name], pinned });
-  const order = { clusterId, ...wanted, consent: preview.consent, confirmName: name, why: given.why ?? null };
-  const acceptDowngrade = await confirmDowngrade(given, preview, pinned);
-  const { operationId } = await client.restores.run({ ...order, acceptDowngrade });
-  printOperationOutcome(given, await followOperation(client, operationId, formatRerunCommand(pinned)), {
-    clusterId,
-    preview,
-  });
+  const change = { request, preview, previewLines: preview.facts, pinned, resumeCommand: formatRerunCommand(pinned) };
+  printOperationOutcome(given, (await makeChange(given, client, change)).operation, { clusterId, preview });
 }
 
 function describeSetAside({ generations, unknownOn }: OldGenerationData, cluster: string): string[] {

@@ -5,7 +5,7 @@
 
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { isolateMember } from '../../shared/partitions.ts';
-import { runAction } from '../running/act.ts';
+import { makeChange } from '../running/change.ts';
 import { printNote } from '../starting/context.ts';
 import { DemoCluster, type DemoNode, retryUntil } from './endpoints.ts';
 import { DemoWriter } from './writer.ts';
@@ -41,7 +41,9 @@ async function exerciseFailover(client: EngineClient, cluster: DemoCluster, writ
   const target = other(cluster, from.node);
   printNote(`Transferring leadership from ${from.node.name} to ${target.name}.`);
   const startedAtMs = performance.now();
-  await runAction(client, { kind: 'failover', clusterId: cluster.clusterId, target: target.nodeId }, { yes: true });
+  await makeChange({ yes: true }, client, {
+    request: { kind: 'failover', clusterId: cluster.clusterId, target: target.nodeId },
+  });
   const to = await cluster.leaderAmong(cluster.nodes, from.ballot, PATIENCE_MS);
   await writer.progress(STEADY_WRITES, PATIENCE_MS);
   const unavailableMs = writer.longestGapMs(startedAtMs);
@@ -54,11 +56,9 @@ async function exerciseKill(client: EngineClient, cluster: DemoCluster, writer: 
   printNote(`Killing the leader, ${leader.node.name}.`);
   const startedAtMs = performance.now();
   const survivors = cluster.nodes.filter((node) => node !== leader.node);
-  const killed = runAction(
-    client,
-    { kind: 'nodeKill', clusterId: cluster.clusterId, nodeId: leader.node.nodeId },
-    { yes: true },
-  );
+  const killed = makeChange({ yes: true }, client, {
+    request: { kind: 'nodeKill', clusterId: cluster.clusterId, nodeId: leader.node.nodeId },
+  });
   if (survivors.length > 1) await cluster.leaderAmong(survivors, leader.ballot, PATIENCE_MS);
   await writer.progress(STEADY_WRITES, PATIENCE_MS);
   const unavailableMs = writer.longestGapMs(startedAtMs);
@@ -77,17 +77,15 @@ async function exercisePartition(client: EngineClient, cluster: DemoCluster, wri
     cluster.nodes.map(({ memberSlot }) => memberSlot),
   );
   const startedAtMs = performance.now();
-  await runAction(
-    client,
-    { kind: 'partition', clusterId: cluster.clusterId, links, ttlMs: PARTITION_TTL_MS },
-    { yes: true },
-  );
+  await makeChange({ yes: true }, client, {
+    request: { kind: 'partition', clusterId: cluster.clusterId, links, ttlMs: PARTITION_TTL_MS },
+  });
   const successor = await cluster.leaderAmong(others, leader.ballot, PATIENCE_MS);
   await writer.progress(STEADY_WRITES, PATIENCE_MS);
   const unavailableMs = writer.longestGapMs(startedAtMs);
   printNote(`${successor.node.name} is the new leader. Healing the partition.`);
   const healStartedAtMs = performance.now();
-  await runAction(client, { kind: 'healAll', clusterId: cluster.clusterId }, { yes: true });
+  await makeChange({ yes: true }, client, { request: { kind: 'healAll', clusterId: cluster.clusterId } });
   await Promise.all(cluster.nodes.map((node) => cluster.level(node, PATIENCE_MS)));
   const healedMs = Math.ceil(performance.now() - healStartedAtMs);
   await assertNoFaults(client, cluster.clusterId);

@@ -13,6 +13,9 @@ export const yesOption = { '--yes': 'proceed without asking for confirmation' };
 /** The options of a change that is previewed first. */
 export const previewedChangeOptions = { ...clusterOption, ...yesOption, ...auditReasonOption };
 
+export const outageOption = {
+  '--accept-outage': 'proceed even if writes stop; --yes alone is not enough',
+};
 export const downgradeOption = {
   '--allow-downgrade':
     'allow this console to install its release on nodes that run a later one; --yes alone is not enough',

@@ -9,16 +9,19 @@ Some commands have additional exit codes, which are listed in their --help. A co
 that only shows a preview of a change exits with 2. "cluster plan" and "cluster apply"
 exit with 64 on a usage error.`,
 
-  consent: `Commands that stop writes, delete data or show a preview ask for confirmation. At a
-terminal, answer yes or no, or type the name of the object to be deleted.
+  consent: `At a terminal, a command with a risk or a preview asks first. A script needs each risk's
+option. Without it, nothing is changed, and the command prints what to run.
+  --yes              a preview, or writes stop on purpose
+  --confirm NAME     data is deleted; --yes also works
+  --accept-outage    writes stop as a side effect
+  --refuse-clients   clients lose access; for a CA, --finish
+  --accept-loss      writes are lost
+  --allow-downgrade  an earlier release is installed
 
-In a script, pass --yes, or --confirm NAME if the command supports it. Without either
-option, nothing is changed and the exit code is 2. Exceptions:
-  "node stop", "node kill", restarts, failovers and partitions run even without --yes,
-  after printing a warning.
+Exceptions:
+  "node stop", "node kill", partitions and restarts of a single voter only warn.
   "cluster apply" also accepts --plan HASH.
-  Membership changes require --yes, even if you pass --confirm.
-  A cluster file that deletes nodes requires --confirm with the names of those nodes.
+  Membership changes require --yes, and cluster files that delete nodes --confirm.
   Shell commands in a drill file require --allow-commands.`,
 
   environment: `SYNOD_STATE      the state directory, unless --state is specified

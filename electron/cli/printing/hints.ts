@@ -143,7 +143,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   saveKeys: ({ cluster }) => ['To export the key', ['cluster', 'export-keys', cluster, '--out', `${cluster}.keys`]],
   replaceAuthority: ({ cluster }) => [
     'To switch to a new CA',
-    ['cluster', 'rotate-certificates', cluster, '--authority', '--hold'],
+    ['cluster', 'rotate-certificates', cluster, '--authority'],
   ],
   replaceLostAuthority: ({ cluster }) => [
     'If the CA key is lost',
@@ -158,11 +158,11 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   useCa: ({ cluster, ca = 'NAME' }) => ['To use the CA', ['cluster', 'rotate-certificates', cluster, '--ca', ca]],
   useOwnCa: ({ cluster }) => [
     'To start replacing the CA',
-    ['cluster', 'rotate-certificates', cluster, '--own-ca', '--authority', '--hold'],
+    ['cluster', 'rotate-certificates', cluster, '--own-ca', '--authority'],
   ],
   replaceRoot: ({ cluster, ca = 'NAME' }) => [
     'To start replacing the CA',
-    ['cluster', 'rotate-certificates', cluster, '--ca', ca, '--authority', '--hold'],
+    ['cluster', 'rotate-certificates', cluster, '--ca', ca, '--authority'],
   ],
   addNode: ({ cluster, host, folder }) => [
     'To add the node',
@@ -209,7 +209,6 @@ const byFailure: Readonly<Partial<Record<Failure['kind'], Hint>>> = {
   fileExists: ['To replace a regular file', { '--force': true }],
   identityNeeded: ['Run', { '--identity': 'FILE' }],
   lossNotAccepted: ['To accept it', { '--accept-loss': true }],
-  notAgreed: ['To accept it', { '--accept-outage': true }],
   s3LoginNeeded: ['Run', { '--s3-access-key': 'ID', '--s3-secret-stdin': true }],
   sudoPasswordNeeded: ['In a script', { '--sudo-password-stdin': true }],
   whichCluster: ['Run', { '--cluster': 'NAME' }],

@@ -1,5 +1,8 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { requireConsent, confirmPreview, type ConsentOptions, type ConsentRequest } from './consent.ts';
+import type { ChangeKind } from '../../contract/change-kinds.ts';
+import type { Risk } from '../../contract/changes/risks.ts';
+import { requireConsent, type ConsentOptions, type ConsentRequest } from './consent.ts';
+import { acceptRisks, type RiskOptions } from './risks.ts';
 
 /** `answer` null: there is no terminal. */
 const person = vi.hoisted(() => ({ answer: null as string | null, isStdoutRedirected: false }));
@@ -16,6 +19,8 @@ vi.mock('../starting/terminal.ts', () => ({
 }));
 
 const names = ['a'];
+const show = () => {};
+const describeError = (error: Error) => `${error.constructor.name} ${error.message}`;
 
 it.for<[ConsentRequest, ConsentOptions, string | null, RegExp]>([
   [{}, {}, null, /^UsageError.*--yes$/],
@@ -23,39 +28,69 @@ it.for<[ConsentRequest, ConsentOptions, string | null, RegExp]>([
   [{ names }, { confirm: 'a' }, null, /^runs/],
   [{ names }, { json: true }, 'a', /^runs/],
   [{ names }, {}, 'yes', /^Declined/],
-  [{ mode: 'warning' }, {}, null, /^runs/],
-  [{ mode: 'warning' }, {}, 'no', /^Declined/],
-  [{ mode: 'commands' }, { yes: true }, null, /^UsageError.*--allow-commands$/],
-  [{ mode: 'downgrade' }, { yes: true, confirm: 'a', plan: 'abcd' }, null, /^UsageError.*--allow-downgrade$/],
-  [{ mode: 'downgrade' }, { allowDowngrade: true }, null, /^runs/],
-  [{ mode: 'preview' }, {}, 'yes', /^runs/],
-  [{ mode: 'preview' }, { json: true }, 'yes', /^OnlyShown/],
-  [{ mode: 'members', names }, { confirm: 'a' }, null, /^OnlyShown.*--yes$/],
-  [{ mode: 'plan' }, {}, 'yes', /^runs/],
-  [{ mode: 'plan' }, {}, null, /^OnlyShown.*--yes$/],
-  [{ mode: 'adoption' }, {}, 'yes', /^runs/],
-  [{ mode: 'adoption' }, {}, 'no', /^OnlyShown Nothing was adopted/],
-  [{ mode: 'file' }, { plan: 'abcd' }, null, /^runs/],
-  [{ mode: 'deletingFile', names: ['a', 'b'] }, { yes: true, confirm: 'a' }, null, /^OnlyShown.*--confirm a,b$/],
-  [{ mode: 'deletingFile', names: ['a', 'b'] }, { confirm: 'b, a' }, null, /^runs/],
-  [{ mode: 'deletingFile', names: ['a', 'b'] }, {}, 'a', /^OnlyShown/],
-])('decides consent for %j, options %j, answer %s', async ([matter, given, answer, expected]) => {
+  [{ by: ['allowCommands'] }, { yes: true }, null, /^UsageError.*--allow-commands$/],
+  [{ show }, {}, 'yes', /^runs/],
+  [{ show }, {}, null, /^OnlyShown.*--yes$/],
+  [{ show }, { json: true }, 'yes', /^OnlyShown/],
+  [{ show, lead: 'Nothing was adopted' }, {}, 'no', /^OnlyShown Nothing was adopted/],
+])('a question %j with options %j and answer %s ends as %s', async ([matter, given, answer, expected]) => {
   person.answer = answer;
-  const refusal = await requireConsent(given, matter).catch(
-    (error: Error) => `${error.constructor.name} ${error.message}`,
-  );
-  expect(refusal ?? 'runs').toMatch(expected);
+  expect((await requireConsent(given, matter).catch(describeError)) ?? 'runs').toMatch(expected);
 });
 
-it.for(['plan', 'adoption'] as const)('does not ask about a %s that was redirected to a file', async (mode) => {
+it('does not ask about a plan that was redirected to a file', async () => {
   Object.assign(person, { answer: 'yes', isStdoutRedirected: true });
   onTestFinished(() => void (person.isStdoutRedirected = false));
-  await expect(requireConsent({}, { mode })).rejects.toThrow(/--yes$/);
+  await expect(requireConsent({}, { show, needsStdout: true })).rejects.toThrow(/--yes$/);
 });
 
-it('adds no next step if the refusal already gives advice', async () => {
-  const preview = { title: 'Recover orders', runs: [], warnings: [], refusals: ['There is nothing to recover.'] };
-  await expect(confirmPreview({ yes: true }, preview, { refusalsAdvise: true })).rejects.toMatchObject({
-    failure: { nextStep: 'Nothing was changed.' },
-  });
+/** "deletion:a" has a subject, and "loss?" is only possible. */
+function riskOf(word: string): Risk {
+  const [kind, subject] = word.replace('?', '').split(':') as [Risk['kind'], string?];
+  return { kind, subject, text: 'Mind.', ...(word.endsWith('?') && { isPossible: true }) };
+}
+const PREVIEWED = new Set<ChangeKind>([
+  'membersChange',
+  'clusterApply',
+  'clusterFileApply',
+  'clusterRecover',
+  'usersChange',
+]);
+const yes = true;
+
+it.for<[ChangeKind, string, RiskOptions, string | null, RegExp]>([
+  ['nodeStop', 'interruption', {}, null, /^accepts interruption$/],
+  ['nodeStop', 'interruption', {}, 'no', /^Declined/],
+  ['partition', 'interruption', {}, null, /^accepts interruption$/],
+  ['kill', 'interruption', {}, null, /^UsageError.*--yes$/],
+  ['nodeRestart', 'outage', { yes }, null, /^Declined Mind.*--accept-outage$/],
+  ['nodeRestart', 'outage', { acceptOutage: true }, null, /^accepts outage$/],
+  ['nodeRestart', 'outage', {}, 'yes', /^accepts outage$/],
+  ['membersChange', 'outage deletion:a', {}, null, /^OnlyShown.*--accept-outage --yes$/],
+  ['membersChange', 'outage deletion:a', {}, 'a', /^accepts outage deletion$/],
+  ['membersChange', 'outage deletion:a', { yes }, null, /^Declined.*--accept-outage$/],
+  ['membersChange', 'deletion:a', { confirm: 'a' }, null, /^OnlyShown.*--yes$/],
+  ['clusterApply', 'consequence', { plan: 'abcd' }, null, /^accepts consequence$/],
+  ['clusterApply', 'interruption', { plan: 'abcd' }, 'no', /^Declined/],
+  ['clusterApply', 'outage', { plan: 'abcd' }, null, /^Declined.*--accept-outage$/],
+  ['clusterApply', 'outage:upgrade', {}, 'yes', /^OnlyShown.*--accept-outage --yes$/],
+  ['clusterApply', 'downgrade', { yes, confirm: 'a', plan: 'abcd' }, null, /^UsageError.*--allow-downgrade$/],
+  ['clusterApply', 'downgrade', { yes, allowDowngrade: true }, null, /^accepts downgrade$/],
+  ['clusterFileApply', 'deletion:a deletion:b', { yes, confirm: 'a' }, null, /^OnlyShown.*--confirm a,b$/],
+  ['clusterFileApply', 'deletion:a deletion:b', { confirm: 'b, a' }, null, /^accepts deletion deletion$/],
+  ['clusterFileApply', 'deletion:a deletion:b', {}, 'a', /^OnlyShown/],
+  ['clusterRecover', 'deletion:a loss', {}, 'a', /^OnlyShown.*--accept-loss --confirm a$/],
+  ['clusterRecover', 'deletion:a loss', { yes }, null, /^accepts deletion$/],
+  ['clusterRecover', 'deletion:a loss', { yes, acceptLoss: true }, null, /^accepts deletion loss$/],
+  ['clusterDestroy', 'deletion:a loss?', {}, 'a', /^accepts deletion$/],
+  ['clusterDestroy', 'deletion:a loss?', { yes, acceptLoss: true }, null, /^accepts deletion loss$/],
+  ['usersChange', 'lockout', { yes }, null, /^OnlyShown.*--refuse-clients$/],
+  ['usersChange', 'lockout', { yes, refuseClients: true }, null, /^accepts lockout$/],
+  ['certificatesRotate', 'lockout', { finish: true }, null, /^accepts lockout$/],
+  ['certificatesRotate', 'lockout', { finish: true }, 'no', /^Declined/],
+])('%s with risks "%s", options %j and answer %s ends as %s', async ([kind, words, given, answer, expected]) => {
+  person.answer = answer;
+  const change = { kind, risks: words.split(' ').map(riskOf), show: PREVIEWED.has(kind) ? show : undefined };
+  const describeAccepted = (risks: Risk[]) => `accepts ${risks.map((risk) => risk.kind).join(' ')}`;
+  expect(await acceptRisks(given, change).then(describeAccepted, describeError)).toMatch(expected);
 });

@@ -52,10 +52,10 @@ export class UsageError extends Error {
   }
 }
 
-/** The person answered no: exit code 2 for every command, because the change is still pending. */
+/** The person answered no, or an outage was not accepted: exit code 2 for every command, because the change is pending. */
 export class Declined extends UsageError {
-  constructor() {
-    super('Nothing was changed.');
+  constructor(message = 'Nothing was changed.') {
+    super(message);
   }
 }
 

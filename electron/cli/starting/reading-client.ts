@@ -12,7 +12,7 @@ export type ReadOnlyClient = Only<'audit', 'list'> &
   // `save` writes only to the user's own file, and the file that `open` fetches lasts only as long as the engine.
   Only<'backups', 'list' | 'scheduled' | 'stored' | 'open' | 'verify' | 'save'> &
   Only<'cas', 'list'> &
-  Only<'clusterFiles', 'plan'> &
+  Only<'changes', 'preview'> &
   Only<'drills', 'list' | 'report' | 'reports' | 'page' | 'simulate' | 'findCommands'> &
   Only<'fleet', 'get' | 'changes'> &
   Only<'health', 'list' | 'get' | 'busiest'> &

@@ -3,7 +3,7 @@ import type { Action } from '../../contract/changes/actions.ts';
 import { actionConsequenceOf } from '../../engine/changes/actions/consequence.ts';
 import { type Example, nodeIdOf, observedExample } from '../../engine/monitoring/status/observed-under-test.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { runActions } from './act.ts';
+import { runActions } from './pauses.ts';
 import { print } from '../printing/output.ts';
 
 vi.mock('../printing/output.ts');
@@ -16,11 +16,11 @@ function pauseTwo(example: Example, given = {}) {
   const pauses = [2, 3].map(
     (slot): Action => ({ kind: 'pause', clusterId: 'c-00000001', nodeId: nodeIdOf(slot), ttlMs: 5000 }),
   );
-  return { run, done: runActions({ actions: { preview, run } } as unknown as EngineClient, pauses, given) };
+  return { run, done: runActions({ changes: { preview, run } } as unknown as EngineClient, pauses, given) };
 }
 
 it.each<[string, Example]>([
-  ['Writes stop. To confirm', { voters: 3 }],
+  ['2 are needed. To confirm', { voters: 3 }],
   ['node-3 does not respond', { voters: 7, change: { 3: { sample: false } } }],
 ])('pauses none of several nodes if it says "%s"', async (message, example) => {
   const { run, done } = pauseTwo(example);
@@ -36,7 +36,7 @@ it.for([
   [{}, true],
   [{ yes: true }, false],
   [{ json: true }, false],
-] as const)('with %j, prints the steps: %s', async ([given, prints]) => {
+] as const)('with options %j, printing the steps of a pause is %s', async ([given, prints]) => {
   vi.mocked(print).mockClear();
   await pauseTwo({ voters: 5 }, given).done;
   expect(JSON.stringify(vi.mocked(print).mock.calls).includes('1. host-2: set the fault to expire')).toBe(prints);
