@@ -41,7 +41,7 @@ export function castOf(fleet: FleetSnapshot): Cast {
 export function undoing(fleet: FleetSnapshot): string | null {
   const { parts, spare } = partsOf(fleet);
   const moved = parts.find(({ isMoved }) => isMoved);
-  if (parts.length === 2) return `cluster add-node orders ${spare} --yes`;
-  if (parts.length === 4) return `cluster remove-node orders ${parts[3]?.node} --yes`;
-  return moved === undefined ? null : `cluster move-node orders ${moved.node} --yes`;
+  if (parts.length === 2) return `cluster add-node orders ${spare} --yes --accept-outage`;
+  if (parts.length === 4) return `cluster remove-node orders ${parts[3]?.node} --yes --accept-outage`;
+  return moved === undefined ? null : `cluster move-node orders ${moved.node} --yes --accept-outage`;
 }

@@ -3,6 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { remedyHintsFor } from '../../../electron/cli/printing/hints.ts';
 import { createCliProgram } from '../../../electron/cli/program.ts';
+import { previewChange } from '../../../electron/contract/change-kinds.ts';
 import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import type { Remedy } from '../../../electron/contract/model/remedies.ts';
 import { until } from '../../fixtures/until.ts';
@@ -72,7 +73,7 @@ async function adviceOf(bed: Bed, { ofFailure, givesUp }: Manner) {
   const commands = commandsOf([...recover, ...(health.remedies ?? []), ...ofFailure, ...chosen]);
   const isWell = health.level === 'ok' && unfinished.length === 0;
   if (!isWell && commands.length > 0) return commands;
-  const plan = await bed.engine.clusters.plan({ clusterId });
+  const plan = await previewChange(bed.engine, { kind: 'clusterApply', cluster: clusterId });
   if (isWell && plan.changes === 0 && plan.refusals.length === 0) return 'well';
   const apply = plan.changes > 0 ? [{ kind: 'applyPlan', cluster: view.name } as const] : [];
   const ofPlan = commandsOf([...ofFailure, ...(plan.remedies ?? []), ...apply]);
@@ -90,13 +91,15 @@ function leadsBack({ kind, host }: Remedy, bed: Bed, { lifecycle }: ClusterView)
 
 function commandOf(remedy: Remedy): string[] {
   const command = remedyHintsFor({ remedies: [remedy] }, [])[0]?.split(': synod ')[1];
-  return command === undefined ? [] : [asksForConsent(command) ? `${command} --yes` : command];
+  return command === undefined ? [] : [[command, ...consentOptionsOf(command)].join(' ')];
 }
 
-function asksForConsent(command: string): boolean {
+/** The operator confirms what is advised, even if writes stop meanwhile. */
+function consentOptionsOf(command: string): string[] {
   let found: Command = program;
   for (const word of command.split(' ')) found = found.commands.find((one) => one.name() === word) ?? found;
   const has = (option: string) => found.options.some(({ long }) => long === option);
   // A command that changes the hosts only with --apply asks only then.
-  return has('--yes') && (!has('--apply') || command.split(' ').includes('--apply'));
+  const asks = !has('--apply') || command.split(' ').includes('--apply');
+  return asks ? ['--yes', '--accept-outage'].filter(has) : [];
 }

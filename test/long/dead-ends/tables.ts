@@ -19,16 +19,20 @@ export interface Change {
 export const changes: Readonly<Record<string, Change>> = {
   apply: {
     before: ({ otherHeartbeat }) => `cluster configure orders --heartbeat ${otherHeartbeat}`,
-    command: () => 'cluster apply orders --yes',
+    command: () => 'cluster apply orders --yes --accept-outage',
   },
   restart: { command: () => 'cluster restart orders --yes' },
-  add: { command: ({ spare }) => `cluster add-node orders ${spare} --yes` },
-  remove: { command: ({ second }) => `cluster remove-node orders ${second.node} --yes` },
-  replace: { command: ({ second, spare }) => `cluster replace-node orders ${second.node} ${spare} --yes` },
-  replaceInPlace: { command: ({ second }) => `cluster replace-node orders ${second.node} ${second.host} --yes` },
-  move: { command: ({ second }) => `cluster move-node orders ${second.node} --data-dir FOLDER --yes` },
+  add: { command: ({ spare }) => `cluster add-node orders ${spare} --yes --accept-outage` },
+  remove: { command: ({ second }) => `cluster remove-node orders ${second.node} --yes --accept-outage` },
+  replace: {
+    command: ({ second, spare }) => `cluster replace-node orders ${second.node} ${spare} --yes --accept-outage`,
+  },
+  replaceInPlace: {
+    command: ({ second }) => `cluster replace-node orders ${second.node} ${second.host} --yes --accept-outage`,
+  },
+  move: { command: ({ second }) => `cluster move-node orders ${second.node} --data-dir FOLDER --yes --accept-outage` },
   certificates: { command: () => 'cluster rotate-certificates orders --yes' },
-  authority: { command: () => 'cluster rotate-certificates orders --authority --yes' },
+  authority: { command: () => 'cluster rotate-certificates orders --authority --finish --yes' },
   restore: {
     before: () => 'cluster backup orders --to FILE --force',
     command: () => 'cluster restore FILE --into orders --confirm orders',

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { faultKinds } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { accessChangeSchema } from '../../../electron/contract/keys/users.ts';
-import { actionSchema } from '../../../electron/contract/changes/actions.ts';
+import { changeRequestSchema } from '../../../electron/contract/change-kinds.ts';
 import { contract } from '../../../electron/contract/contract.ts';
 import { actionKinds } from '../../../electron/engine/changes/actions/registry.ts';
 
@@ -21,13 +21,12 @@ const equivalents: readonly (readonly [console: string, commandLine: string])[] 
   ['fleet.changes', 'fleet.get'],
   ['fleet.changes', 'operations.get'],
   ['fleet.changes', 'lab.status'],
-  ['hosts.change', 'hosts.setConnection'],
-  ['clusters.apply', 'clusters.create'],
+  ['hostChange', 'hosts.setConnection'],
   ['nodesStart', 'nodeStart'],
 ];
 
 const onlyInTheConsole: Readonly<Record<string, string>> = {
-  'actions.offers': 'for the command palette',
+  'changes.offers': 'for the command palette',
   'backups.browse': 'a shell lists folders itself',
   'console.about': 'about the engine behind the window',
   'drills.grammar': 'completion in the editor',
@@ -55,9 +54,12 @@ const onlyOnTheCommandLine: Readonly<Record<string, string>> = {
   'probes.settle': 'a command that has just started the engine waits for its first probes',
 };
 
-const calls = Object.entries(contract).flatMap(([group, own]) => Object.keys(own).map((name) => `${group}.${name}`));
+/** The two calls that all changes share are compared by their kinds of request. */
+const calls = Object.entries(contract)
+  .flatMap(([group, own]) => Object.keys(own).map((name) => `${group}.${name}`))
+  .filter((call) => call !== 'changes.preview' && call !== 'changes.run');
 /** Forms and options for faults are derived from one description, so both have all of them. */
-const actions = [...actionSchema.options, ...accessChangeSchema.options]
+const actions = [...changeRequestSchema.options, ...accessChangeSchema.options]
   .map(({ shape }): string => shape.kind.value)
   .filter((kind) => !faultKinds.some((fault) => fault === kind));
 

@@ -170,7 +170,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     expect(harmless).toMatchObject({ code: 0, said: expect.not.stringContaining('warning:') });
     // Scripts of before go on.
     const stopping = await synod('node', 'stop', 'node-2');
-    expect(stopping).toMatchObject({ code: 0, said: expect.stringContaining('warning: Writes stop.') });
+    expect(stopping).toMatchObject({ code: 0, said: expect.stringContaining('warning: Writes stop: ') });
     await until('writes that have stopped', () => told.includes('Writes have stopped'));
     watching.process.kill('SIGINT');
     expect(await watching.exited, watching.said()).toBe(0);

@@ -1,8 +1,9 @@
-/** Whatever stops writes or deletes data asks at a terminal first; scripts of before go on with a warning. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+/** Whatever stops writes, locks clients out or deletes data asks at a terminal, and needs its option in a script. */
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { synodArguments } from '../../fixtures/built.ts';
 import { type AtTerminal, CTRL_C, noTerminals, synodAtTerminal } from './at-terminal.ts';
 import { commandsIn } from '../../fixtures/cli/synod.ts';
@@ -39,7 +40,7 @@ describe.runIf(noTerminals === '')('what stops writes or deletes data', { timeou
   it.each([
     ['no', 'no\r', 2],
     ['Ctrl-C', CTRL_C, 130],
-  ])('%s: nothing is done', async (_name, typed, code) => {
+  ])('a command changes nothing if its question is answered with %s', async (_name, typed, code) => {
     for (const words of [
       ['kv', 'del', 'motd'],
       ['node', 'stop', 'node-1'],
@@ -54,27 +55,27 @@ describe.runIf(noTerminals === '')('what stops writes or deletes data', { timeou
     expect(await run('kv', 'get', 'motd')).toMatchObject({ code: 0 });
   });
 
-  it('is not asked for what would be refused anyway', async () => {
+  it('a command that is refused anyway does not ask first', async () => {
     const { code, said } = await run('host', 'remove', 'host-1', '--gone');
     expect({ code, said }).toEqual({ code: 1, said: expect.stringContaining('host-1 runs node-1') as string });
   });
 
-  it('is asked on the terminal itself where stderr goes to a file, unless a script runs the command', async () => {
+  it('with stderr redirected, a typed command asks on the terminal, and a script only gets a warning', async () => {
     const program = [process.execPath, ...synodArguments()];
     const stop = [...state(), 'node', 'stop', 'node-1'];
     // As a shell for people does: each command is a job of its own.
     const typed = ['sh', '-c', 'set -m; "$@" 2>/dev/null', 'sh', ...program];
     const asking = synodAtTerminal(stop, environment, typed);
-    await asking.answer('Writes stop. Do it? [yes/no] ', 'no\r');
+    await asking.answer('1 is needed. Do it? [yes/no] ', 'no\r');
     await expectExit(asking, 2);
     const log = join(place, 'log');
     const script = ['sh', '-c', `"$@" 2>'${log}'`, 'sh', ...program];
     await expectExit(synodAtTerminal(stop, environment, script), 0);
-    expect(readFileSync(log, 'utf8')).toContain('warning: Writes stop.');
+    expect(readFileSync(log, 'utf8')).toContain('warning: Writes stop: ');
     await run('node', 'start', 'node-1');
   }, 120_000);
 
-  it('a plan that restarts nodes, too, and what goes on with a cluster; scripts of before do it with a warning', async () => {
+  it('apply --plan and a repeated create ask before they restart the only voter, and warn a script', async () => {
     const creating = ['cluster', 'create', 'orders', '--hosts', 'host-1'];
     const choose = (heartbeat: string) =>
       run('cluster', 'configure', 'orders', '--heartbeat', heartbeat, '--election-timeout', '900');
@@ -86,7 +87,7 @@ describe.runIf(noTerminals === '')('what stops writes or deletes data', { timeou
       await asking.answer('Do it? [yes/no] ', 'no\r');
       await expectExit(asking, 2);
     }
-    const warned = { code: 0, said: expect.stringContaining('warning: Writes stop while nodes restart') as string };
+    const warned = { code: 0, said: expect.stringContaining('warning: Writes to orders stop while') as string };
     expect(await run(...applying)).toMatchObject(warned);
     await choose('80');
     expect(await run(...creating)).toMatchObject(warned);
@@ -97,7 +98,31 @@ describe.runIf(noTerminals === '')('what stops writes or deletes data', { timeou
     });
   }, 180_000);
 
-  it('yes, or the name: it is done', async () => {
+  it('move-node with --yes alone changes nothing if writes would stop, and advises a command that works', async () => {
+    const folder = join(place, 'moved');
+    mkdirSync(folder);
+    const move = ['cluster', 'move-node', 'orders', 'node-1', '--data-dir', folder, '--yes'];
+    const { code, said } = await run(...move);
+    expect({ code, files: readdirSync(folder) }).toEqual({ code: 2, files: [] });
+    expect(said).toContain(`${move.join(' ')} --accept-outage`);
+    expect(await run(...move, '--accept-outage')).toMatchObject({ code: 0 });
+    expect(readdirSync(folder)).not.toEqual([]);
+  }, 120_000);
+
+  it('--authority pauses with both CAs, a renewal keeps the pause, and only a confirmed --finish ends it', async () => {
+    const stateAfter = async (...options: string[]) => {
+      const { code } = await run('cluster', 'rotate-certificates', 'orders', ...options);
+      const { clusters } = (await run('cluster', 'status', 'orders')).result as { clusters: ClusterView[] };
+      return [code, clusters[0]?.keys?.replacement ?? null];
+    };
+    expect(await stateAfter('--authority', '--yes')).toEqual([0, 'paused']);
+    expect(await stateAfter('--yes')).toEqual([0, 'paused']);
+    expect(await stateAfter('--finish')).toEqual([2, 'paused']);
+    expect(await stateAfter('--finish', '--yes')).toEqual([0, null]);
+    expect(await stateAfter('--authority', '--finish')).toEqual([0, null]);
+  }, 180_000);
+
+  it('a command runs if its question is answered with yes or the name', async () => {
     for (const [typed, ...words] of [
       ['yes\r', 'kv', 'del', 'motd'],
       ['yes\r', 'node', 'stop', 'node-1'],

@@ -94,7 +94,7 @@ test('a changed cluster file needs consent, and names to delete nodes', { timeou
   writeFileSync(file, text.replace('quota: auto', 'quota: 1GiB'));
   expect(await run(`cluster apply --file ${file}`, 2)).toContain('Change quota from auto to 1GiB');
   writeFileSync(file, 'name: orders\nhosts: [{name: other, address: 127.0.0.1, port: 1}]');
-  expect(await run(`cluster apply --file ${file} --yes --confirm node-2`, 2)).toContain('"deletes":["node-1"]');
+  expect(await run(`cluster apply --file ${file} --yes --confirm node-2`, 2)).toContain('"subject":"node-1"');
   writeFileSync(file, text);
   expect(await run(`cluster apply --file ${file} --yes`)).toContain('"changes":0');
 });
