@@ -92,7 +92,8 @@ describe.runIf(canRun)('a cluster of the previous release', { timeout: 240_000 }
 
   it('gets a new authority on a typed confirmation, while its clients keep their files', async () => {
     expect(printed((await rotate({})).failure)).toContain('rotate-certificates orders --authority');
-    expect((await rotate({ authority: true }, accepting(deletionOf('order')))).failure?.kind).toBe('notConfirmed');
+    const mistyped = rotate({ authority: true }, accepting(deletionOf('order')));
+    await expect(mistyped).rejects.toMatchObject({ data: { kind: 'notConfirmed' } });
     expect((await view())?.keys?.authorityKey).toBe('missing');
     const taken = await rotate({ authority: true }, { ...accepting(deletionOf('orders')), why: 'stolen' });
     expect(taken).toMatchObject({ state: 'succeeded' });

@@ -170,9 +170,8 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     // As from cron: a renewal must not end the pause.
     await succeeded(under.client, await rotate({}));
     expect((await view()).keys?.replacement).toBe('paused');
+    await expect(rotate({ finish: true })).rejects.toMatchObject({ data: { kind: 'notAgreed' } });
     expect([await admitted(old), await admitted(await filesNow())]).toEqual([ALL, ALL]);
-    const unasked = await ended(under.client, await rotate({ finish: true }));
-    expect([unasked.failure?.kind, await admitted(old)]).toEqual(['notAgreed', ALL]);
 
     const moved = await filesNow();
     const lost = await withTwoHostsUnwritable(async () => ended(under.client, await rotate({ finish: true }, LOCKOUT)));
