@@ -60,7 +60,7 @@ export interface CertificateRotationFacts extends ClusterNodesFacts {
 
 /**
  * These refusals end the operation, before any change: `noAuthorityKey`, `rotationUnderWay`, `refused`,
- *, `caCannotSign`, `wrongClock`, `noMajority`.
+ * `caCannotSign`, `wrongClock`, `noMajority`.
  */
 export const certificateRotationChange: Change<Order, CertificateRotationFacts, ProvisioningDeps> = {
   name: 'rotation',
