@@ -93,7 +93,8 @@ export const certificateRotationChange: Change<Order, CertificateRotationFacts, 
       renewed: new Set(),
       ending: 'renewed',
     };
-    const isFinished = order.finish && keys.former === 'none' && keys.rotation === null && order.ca === undefined;
+    const isFinished =
+      order.finish && !order.authority && keys.former === 'none' && keys.rotation === null && order.ca === undefined;
     const isLost = order.authority && !keys.hasKey;
     const { next = null } = facts;
     const refusal = refusalOf(order, facts) ?? (next instanceof FailureError && !isFinished ? next : null);
