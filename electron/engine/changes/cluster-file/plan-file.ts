@@ -113,6 +113,8 @@ export function clusterFilePlanOf(facts: ClusterFileFacts): ClusterFilePlan {
     clientCas,
     titles: steps.map(({ title }) => title),
     outages: steps.map(({ stopsWrites = false }) => stopsWrites),
+    // Other risks may appear only once new hosts are added, which must not change the hash.
+    subjects: risks.filter(({ kind }) => kind === 'deletion' || kind === 'downgrade').map(({ subject }) => subject),
     generation: cluster?.generation?.number,
     onHosts: cluster && onHosts?.hash,
   };
