@@ -73,7 +73,7 @@ export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview,
   const refusals = hostChangeRefusals(facts);
   const following = clusters.filter((one) => !pendingClusterUpdate(facts, one)?.waits);
   const restarting = moves ? clusters : [];
-  const outages = (moves || homeFolderChangeIn(facts)?.hasNodes ? clusters : []).flatMap(({ status }) =>
+  const outages = (moves || homeFolderChangeIn(facts)?.hasNodes ? following : []).flatMap(({ status }) =>
     restartRisks(status),
   );
   const [was, is] = [before, wanted].map((host) => clientAddressOf(nodeAddressesOf(host)));
