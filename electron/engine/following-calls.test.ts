@@ -2,10 +2,11 @@ import { isContractProcedure } from '@orpc/contract';
 import { call, os } from '@orpc/server';
 import { expect, it } from 'vitest';
 import * as z from 'zod';
+import { changeRequestSchema } from '../contract/change-kinds.ts';
 import { contract } from '../contract/contract.ts';
 import { INDEPENDENT_CALLS, SELF_GUARDED_CALLS, withClusterRecordSync } from './following-calls.ts';
 import { FailureError } from './state/failures/failure.ts';
-import type { StoredCluster } from './state/store/records.ts';
+import type { StoredCluster, StoredMember } from './state/store/records.ts';
 
 const clusterId = 'c-00000001';
 
@@ -22,7 +23,7 @@ function inputsOf(schema: z.core.JSONSchema._JSONSchema): object[] {
     ...[...anyOf, ...oneOf, ...allOf].flatMap(inputsOf),
     // A consent repeats the cluster that the rest of the input names.
     ...Object.entries(properties)
-      .filter(([name]) => name !== 'consent')
+      .filter(([name]) => !['consent', 'consents'].includes(name))
       .flatMap(([name, one]): object[] =>
         name === 'clusterId' ? [{ clusterId }] : inputsOf(one).map((inner) => ({ [name]: inner })),
       ),
@@ -32,7 +33,10 @@ function inputsOf(schema: z.core.JSONSchema._JSONSchema): object[] {
 async function outcomeWhileBehind(path: string[], input: object): Promise<string> {
   let outcome = 'answers at once';
   const follow = async () => ((outcome = 'answers after a sync'), true);
-  const store = { listClusters: () => [{ clusterId } as StoredCluster], listMembersOnHost: () => [] };
+  const store = {
+    listClusters: () => [{ clusterId, name: 'orders' } as StoredCluster],
+    listMembersOnHost: () => [{ clusterId } as StoredMember],
+  };
   const whyOutdated = () => new FailureError({ kind: 'behind', message: 'refused', nextStep: '' }).failure;
   const guard = withClusterRecordSync(store, { follow, followOnce: follow, whyOutdated });
   const answer = os.use(guard).handler(() => outcome);
@@ -54,11 +58,26 @@ it('refuses each call about a cluster while the console is behind, unless it is 
     }
   }
   expect([...refused].toSorted().join(' ')).toBe(
-    'alerts.test backups.test cas.ofCluster clusterFiles.write clusters.access drills.check drills.run drills.simulate drills.whatIf restores.run',
+    'alerts.test backups.test cas.ofCluster clusterFiles.write clusters.access drills.check drills.run drills.simulate drills.whatIf',
   );
 });
 
-it('lists only calls that exist', () => {
-  const names = new Set(all.flatMap(({ path }) => [path[0], path.join('.')]));
+it.for([
+  [{ kind: 'clusterRestart', clusterId }, 'answers after a sync'],
+  [{ kind: 'clusterApply', cluster: 'orders' }, 'answers after a sync'],
+  [{ kind: 'clusterApply', cluster: clusterId }, 'answers after a sync'],
+  [{ kind: 'membersChange', change: { kind: 'add', clusterId } }, 'answers after a sync'],
+  [{ kind: 'hostReboot', hostIds: ['h-00000001'] }, 'answers after a sync'],
+  [{ kind: 'clusterRestart', clusterId: 'c-00000002' }, 'answers at once'],
+  [{ kind: 'usersChange', clusterId, change: { kind: 'authDisable' } }, 'answers at once'],
+  [{ kind: 'hostFix', hostId: 'h-00000001' }, 'answers at once'],
+] as const)('while the console is behind, the preview or run of %j %s', async ([request, outcome]) => {
+  expect(await outcomeWhileBehind(['changes', 'preview'], request)).toBe(outcome);
+  expect(await outcomeWhileBehind(['changes', 'run'], { request })).toBe(outcome);
+});
+
+it('the lists of exceptions name only calls and kinds of change that exist', () => {
+  const kinds = changeRequestSchema.options.map(({ shape }) => shape.kind.value);
+  const names = new Set([...all.flatMap(({ path }) => [path[0], path.join('.')]), ...kinds]);
   expect([...INDEPENDENT_CALLS, ...SELF_GUARDED_CALLS].filter((name) => !names.has(name))).toEqual([]);
 });

@@ -23,7 +23,7 @@ function inputsOf(schema: z.core.JSONSchema._JSONSchema): object[] {
   return [
     ...[...anyOf, ...oneOf, ...allOf].flatMap(inputsOf),
     ...Object.entries(properties)
-      .filter(([name]) => name !== 'consent')
+      .filter(([name]) => !['consent', 'consents'].includes(name))
       .flatMap(([name, one]): object[] =>
         ['clusterId', 'nodeId'].includes(name)
           ? [{ [name]: clusterId }]
@@ -62,7 +62,7 @@ it('refuses each call that names the cluster or one of its nodes, unless it is l
       if ((await refusalOf(name, input))?.kind !== 'upgradeNeeded') answered.add(name);
   const isListed = (name: string) => [name, name.split('.')[0] ?? ''].some((one) => CALLS_BEFORE_UPGRADE.has(one));
   expect([...answered].filter((name) => !isListed(name))).toEqual([]);
-  expect(answered).toContain('clusters.plan');
+  expect(answered).toContain('clusters.shared');
 });
 
 it('lists only calls that exist', () => {
@@ -71,10 +71,20 @@ it('lists only calls that exist', () => {
 });
 
 it.for([
-  ['actions.run', { clusterId, kind: 'clusterDestroy' }, undefined],
-  ['actions.run', { clusterId, kind: 'nodeStop' }, 'upgradeNeeded'],
-  ['maintenance.reboot', { hostIds: ['h-00000001'] }, 'upgradeNeeded'],
-  ['maintenance.exit', { hostId: 'h-00000001' }, undefined],
+  [{ clusterId, kind: 'clusterDestroy' }, undefined],
+  [{ cluster: clusterId, kind: 'clusterApply' }, undefined],
+  [{ clusterId, kind: 'nodeStop' }, 'upgradeNeeded'],
+  [{ change: { clusterId, kind: 'add' }, kind: 'membersChange' }, 'upgradeNeeded'],
+  [{ hostIds: ['h-00000001'], kind: 'hostReboot' }, 'upgradeNeeded'],
+  [{ hostId: 'h-00000001', kind: 'maintenanceEnter' }, 'upgradeNeeded'],
+  [{ hostId: 'h-00000001', kind: 'maintenanceExit' }, undefined],
+  [{ hostId: 'h-00000001', kind: 'hostChange' }, undefined],
+] as const)('the preview and the run of %j fail with: %s', async ([request, kind]) => {
+  const failures = [await refusalOf('changes.preview', request), await refusalOf('changes.run', { request })];
+  expect(failures.map((failure) => failure?.kind)).toEqual([kind, kind]);
+});
+
+it.for([
   ['hosts.trustKey', { hostId: 'h-00000001' }, undefined],
   ['keys.get', { clusterId: 'c-00000002' }, undefined],
 ] as const)('answers %s with %o: %s', async ([name, input, kind]) => {

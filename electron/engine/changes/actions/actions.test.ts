@@ -1,20 +1,25 @@
-/** What stands in the way of what, while an operation is under way. */
+/** How the runner admits and runs an action. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type Action, availableActionSchema } from '../../../contract/changes/actions.ts';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { Action } from '../../../contract/changes/actions.ts';
 import type { Operation } from '../../../contract/model/model.ts';
 import { linksBetweenGroups } from '../../../shared/partitions.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { type Example, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
+import { NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { type OperationSpec, OperationManager } from '../../state/operations/operations.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { rollingRestartChange } from '../install/cluster/restart.ts';
+import type { ChangeCaller, ChangeOutcome, ChangeRunnerContext } from '../runner/change.ts';
 import { nodeResource } from '../runner/conflicts.ts';
-import { storedExample } from '../runner/fleet-under-test.ts';
-import { type ActionContext, availableActionsOf, previewAction } from './actions.ts';
+import { fleetContext, storedExample } from '../runner/fleet-under-test.ts';
+import { beginChange } from '../runner/runner.ts';
+import { type ActionContext, actionChange, previewAction } from './actions.ts';
+import { ScriptedCluster } from './cluster-under-test.ts';
+import { actionKindOf } from './registry.ts';
 
 const clusterId = 'c-00000001';
 const nodeId = nodeIdOf(2);
@@ -28,7 +33,6 @@ const others: Action[] = [
   { kind: 'nodeKill', clusterId, nodeId },
   { kind: 'failover', clusterId, target: nodeId },
   { kind: 'partition', clusterId, links: linksBetweenGroups([[1, 2], [3]]), ttlMs: 30_000 },
-  { kind: 'clusterDestroy', clusterId, confirmName: 'orders' },
 ];
 
 describe('while an operation is under way', () => {
@@ -52,7 +56,6 @@ describe('while an operation is under way', () => {
     const example = observedExample({ voters: 3 });
     const deps = {
       operations,
-      previewDestruction: () => [],
       faults: { observed: () => example },
       store: { cluster: () => ({ ...example.cluster, origin }), listClusters: () => [], getCluster: () => null },
     } as unknown as ActionContext;
@@ -95,7 +98,7 @@ describe('while an operation is under way', () => {
 
   it('work on one node is in the way of work on that node, and a kill of none', async () => {
     begin('nodeRestart', { clusterId, changes: [nodeResource(nodeId)] });
-    expect(await refused(...others.slice(0, 5))).toEqual([true, true, false, false, false]);
+    expect(await refused(...others)).toEqual([true, true, false, false, false]);
     expect(await refused({ kind: 'nodeStop', clusterId, nodeId: nodeIdOf(3) })).toEqual([false]);
     expect(await refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeId, nodeIdOf(3)] })).toEqual([true]);
     expect(await refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeIdOf(3)] })).toEqual([false]);
@@ -103,17 +106,23 @@ describe('while an operation is under way', () => {
 
   it('work on all nodes is in the way of work on any', async () => {
     begin('certificatesRotate', { clusterId, changes: ['nodes'] });
-    expect(await refused(...others.slice(0, 5))).toEqual([true, true, false, false, false]);
+    expect(await refused(...others)).toEqual([true, true, false, false, false]);
     expect(await refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeId] })).toEqual([true]);
   });
 
   it('a rolling restart would undo the stop of a node, and a failover', async () => {
     const { touches } = rollingRestartChange.plan(
       { clusterId },
-      { cluster: storedExample, nodes: [], skipped: [], pending: [] },
+      {
+        cluster: storedExample,
+        status: clusterStatusOf(observedExample({ voters: 3 })),
+        nodes: [],
+        skipped: [],
+        pending: [],
+      },
     );
     begin('clusterRestart', { clusterId, ...touches });
-    expect(await refused(...others.slice(0, 5))).toEqual([true, true, false, true, false]);
+    expect(await refused(...others)).toEqual([true, true, false, true, false]);
   });
 
   it('another cluster’s work is in nobody’s way', async () => {
@@ -122,33 +131,72 @@ describe('while an operation is under way', () => {
   });
 });
 
-describe('availableActionsOf', () => {
-  const stopped = { service: { state: 'stopped', pid: null }, sample: false } as const;
-  const titles = (example: Example) =>
-    availableActionsOf(clusterStatusOf(observedExample(example))).map(
-      (offer) => availableActionSchema.parse(offer).title,
-    );
+describe('running an action', () => {
+  const restart: Action = { kind: 'nodeRestart', clusterId, nodeId };
 
-  it('offers what is of use for each node as it is', () => {
-    expect(titles({ voters: 3, change: { 2: stopped } })).toEqual([
-      'Restart node-1',
-      'Stop node-1',
-      'Kill node-1 with SIGKILL',
-      'Isolate node-1 for 60 s',
-      'Pause node-1 for 10 s',
-      'Start node-2',
-      'Make node-3 the leader',
-      'Restart node-3',
-      'Stop node-3',
-      'Kill node-3 with SIGKILL',
-      'Isolate node-3 for 60 s',
-      'Pause node-3 for 10 s',
-      'Destroy orders and its data',
-    ]);
+  /** A restart only notes that it has run, and returns `outcome`. */
+  function setUp({
+    voters = 3,
+    lifecycle = 'provisioned' as StoredCluster['lifecycle'],
+    outcome = 'Done.' as ChangeOutcome,
+  } = {}) {
+    const nodes = new ScriptedCluster({ voters });
+    const note = async (what: string) => void nodes.happened.push(what);
+    const spy = vi.spyOn(actionKindOf(restart), 'run').mockImplementation(() => note('restarts').then(() => outcome));
+    onTestFinished(() => spy.mockRestore());
+    const example = observedExample(nodes.example);
+    const cluster = { ...example.cluster, lifecycle };
+    const newClaim: ChangeRunnerContext['newClaim'] = (_, { run }) => ({
+      run,
+      isTaken: false,
+      loss: null,
+      take: () => note('locks'),
+      succeed: async () => {},
+      fail: async () => {},
+    });
+    const context = fleetContext(nodes.clock);
+    const deps = {
+      ...context,
+      store: Object.assign(context.store, { cluster: () => cluster }),
+      faults: { observed: () => ({ ...example, cluster }) },
+      nodes,
+      newClaim,
+      refuseWhileHeld: () => note('looks for a lock'),
+    } as unknown as ActionContext;
+    const act = async (order: Action, caller: ChangeCaller = {}) =>
+      deps.operations.settled((await beginChange(deps, actionChange, { ...caller, order })).operationId);
+    return { deps, act, happened: nodes.happened };
+  }
+
+  it("respects the hosts' lock without taking it", async () => {
+    const { act, happened } = setUp();
+    expect(await act(restart)).toMatchObject({ state: 'succeeded', outcome: 'Done.' });
+    expect(happened.join()).toBe('looks for a lock,takeTurn,restarts,releaseTurn');
   });
 
-  it('offers first what is about the whole cluster', () => {
-    const offered = titles({ voters: 3, partition: [[1], [2, 3]], change: { 2: stopped, 3: stopped } });
-    expect(offered.slice(0, 2)).toEqual(['Heal everything on orders', 'Start node-2 and node-3']);
+  it('ends as unknown if the outcome of its work is unknown', async () => {
+    const { act } = setUp({ outcome: { state: 'unknown', outcome: 'Perhaps.' } });
+    expect(await act(restart)).toMatchObject({ state: 'unknown', outcome: 'Perhaps.' });
+  });
+
+  it('runs no step if there is nothing to do', async () => {
+    const { act, happened } = setUp();
+    const { outcome } = await act({ kind: 'nodeStart', clusterId, nodeId });
+    expect([outcome, happened]).toEqual(['node-2 is already running; nothing to do.', []]);
+  });
+
+  it('is refused during an unfinished destruction, except to heal', async () => {
+    const { deps, act } = setUp({ lifecycle: 'destroying' });
+    await expect(act(restart)).rejects.toMatchObject({ failure: { kind: 'refused' } });
+    expect((await previewAction(deps, { kind: 'healAll', clusterId })).refusals).toEqual([]);
+  });
+
+  it('restarts one of two voters only after the outage is accepted', async () => {
+    const { deps, act, happened } = setUp({ voters: 2 });
+    const { consent, risks } = await previewAction(deps, restart);
+    for (const caller of [{}, { consent, risks: [{ kind: 'interruption' }] }] as const)
+      await expect(act(restart, caller)).rejects.toMatchObject({ failure: { kind: 'notAgreed' } });
+    expect(happened).toEqual([]);
+    expect(await act(restart, { consent, risks })).toMatchObject({ state: 'succeeded' });
   });
 });

@@ -7,7 +7,7 @@ import type { ActionDeps } from './action-kind.ts';
 import { clientUnlimitAction } from './client-limit.ts';
 import { ScriptedCluster } from './cluster-under-test.ts';
 import { consentToCheck, actionConsequenceOf } from './consequence.ts';
-import { actionStepsOf } from './steps.ts';
+import { actionKindOf } from './registry.ts';
 
 const action = { kind: 'clientUnlimit', clusterId: 'c-00000001', client: 'shop' } as const;
 
@@ -35,9 +35,8 @@ test.each([
   nodes.next = blocking(limited.filter((client) => client !== action.client));
   const call = vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true });
   expect(clientUnlimitAction.title(nodes.status(), action)).toBe(title);
-  const [step] = actionStepsOf(nodes.status(), action);
   const run = { signal: new AbortController().signal } as OperationRun;
-  expect(await step?.run({ nodes } as unknown as ActionDeps, run)).toBe(outcome);
+  expect(await actionKindOf(action).run({ nodes } as unknown as ActionDeps, run, action)).toBe(outcome);
   expect(call.mock.calls).toMatchObject([[expect.any(String), 'limitClient', { client: 'shop', ttlMs: 0 }]]);
 });
 
@@ -55,9 +54,8 @@ test.each([
   const nodes = new ScriptedCluster(blocking([blocked]));
   vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true });
   const { warnings } = actionConsequenceOf(observedExample(blocking([blocked])), order);
-  const [step] = actionStepsOf(nodes.status(), order);
   const run = { signal: new AbortController().signal } as OperationRun;
-  for (const text of [warnings, await step?.run({ nodes } as unknown as ActionDeps, run)])
+  for (const text of [warnings, await actionKindOf(order).run({ nodes } as unknown as ActionDeps, run, order)])
     expect(JSON.stringify(text).includes(`match both names: ${blocked} is blocked`)).toBe(warns);
 });
 
@@ -97,9 +95,8 @@ test.each([
   const nodes = new ScriptedCluster(blocking(['shop']));
   const replaced = { client: 'shop', rate: 0, remainingMs: 1000, version };
   vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true, replaced });
-  const [step] = actionStepsOf(nodes.status(), limiting);
   const run = { signal: new AbortController().signal } as OperationRun;
-  const outcome = await step?.run({ nodes } as unknown as ActionDeps, run);
+  const outcome = await actionKindOf(limiting).run({ nodes } as unknown as ActionDeps, run, limiting);
   expect(JSON.stringify(outcome).includes('the preview did not show: shop was blocked')).toBe(isNamed);
 });
 
@@ -107,7 +104,8 @@ test('removing a limit that no sample had shown does not say that none was found
   const nodes = new ScriptedCluster(blocking([]));
   const replaced = { client: 'shop', rate: 0, remainingMs: 1000, version: 1 };
   vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true, replaced });
-  const [step] = actionStepsOf(nodes.status(), action);
   const run = { signal: new AbortController().signal } as OperationRun;
-  expect(await step?.run({ nodes } as unknown as ActionDeps, run)).toMatch(/^Removed the limit on "shop".*was blocked/);
+  expect(await actionKindOf(action).run({ nodes } as unknown as ActionDeps, run, action)).toMatch(
+    /^Removed the limit on "shop".*was blocked/,
+  );
 });

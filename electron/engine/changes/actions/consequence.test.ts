@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type Action, actionConsequenceSchema } from '../../../contract/changes/actions.ts';
+import { type Action, actionPreviewSchema } from '../../../contract/changes/actions.ts';
 import { linksBetweenGroups, bridgePartition, isolateMember } from '../../../shared/partitions.ts';
 import { type Change, type Example, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { actionConsequenceOf } from './consequence.ts';
@@ -20,7 +20,7 @@ const cut = (links: Extract<Action, { kind: 'partition' }>['links']): Action => 
   ttlMs: 30_000,
 });
 const consequence = (example: Example, action: Action) =>
-  actionConsequenceSchema.parse(actionConsequenceOf(observedExample(example), action));
+  actionPreviewSchema.parse(actionConsequenceOf(observedExample(example), action));
 
 it('does not count a node whose disk hangs, and says so', () => {
   expect(consequence({ voters: 3, change: { 3: { isDiskHanging: true } } }, onNode('nodeStop', 2))).toMatchObject({
@@ -128,12 +128,6 @@ describe('refusals', () => {
       { kind: 'heal', clusterId, faultId: 'f-99999999' },
       'There is no fault f-99999999 on orders.',
     ],
-    [
-      'wrong name',
-      { voters: 3 },
-      { kind: 'clusterDestroy', clusterId, confirmName: 'ordres' },
-      "Type the cluster's name, orders, to confirm: its data is deleted.",
-    ],
     ['no such node', { voters: 3 }, onNode('nodeStop', 9), 'There is no node n-00000009 in orders.'],
   ])('%s', (_, example, action, reason) => {
     expect(consequence(example, action).refusals).toEqual([reason]);
@@ -164,7 +158,8 @@ describe('what would happen', () => {
     expect(consequence({ voters: 3 }, onNode('nodeStop', 3))).toMatchObject({
       refusals: [],
       warnings: ['Afterwards no further failure is tolerated.'],
-      runs: [{ host: 'host-3', what: 'stop node-3 and its supervisor; its data is kept' }],
+      runs: ['host-3: stop node-3 and its supervisor; its data is kept'],
+      runsOnHosts: [{ host: 'host-3', what: 'stop node-3 and its supervisor; its data is kept' }],
       before: { working: 3, size: 2, voters: 3, tolerates: 1, writable: true },
       after: { working: 2, size: 2, voters: 3, tolerates: 0, writable: true },
       predictedLeader: nodeIdOf(1),
@@ -202,7 +197,7 @@ describe('what would happen', () => {
       refusals: [],
       before: { working: 1, writable: false },
       after: { working: 4, writable: true },
-      runs: [{ host: 'host-2' }, { host: 'host-3' }, { host: 'host-4' }],
+      runsOnHosts: [{ host: 'host-2' }, { host: 'host-3' }, { host: 'host-4' }],
       undo: 'Stop node-2, node-3 and node-4.',
     });
   });
@@ -218,7 +213,7 @@ describe('what would happen', () => {
       predictedLeader: nodeIdOf(3),
       expectedUnavailabilityMs: 11,
       undo: 'Move leadership back to node-1.',
-      runs: [{ host: 'host-1', what: 'node-1 transfers leadership to node-3' }],
+      runsOnHosts: [{ host: 'host-1', what: 'node-1 transfers leadership to node-3' }],
     });
   });
 
@@ -235,7 +230,7 @@ describe('what would happen', () => {
     expect(reported.warnings).toContain(
       'node-1 loses its quorum. Writes stop for about 350 ms, until node-2 or node-3 becomes the leader.',
     );
-    expect(reported.runs[0]).toEqual({
+    expect(reported.runsOnHosts[0]).toEqual({
       host: 'host-1',
       what: 'node-1 sets the fault to expire in 30 s, then drops messages to node-2 and node-3 and messages from node-2 and node-3',
     });
@@ -301,11 +296,43 @@ describe('what would happen', () => {
       'node-3 is not reporting; these numbers include only the other nodes.',
     ]);
   });
+});
 
-  it('destroying says whose data goes', () => {
-    const reported = consequence({ voters: 3 }, { kind: 'clusterDestroy', clusterId, confirmName: 'orders' });
-    expect(reported).toMatchObject({ refusals: [], undo: null, after: { working: 0, writable: false } });
-    expect(reported.warnings).toContain('The data of orders is deleted on every node (12 keys).');
-    expect(reported.warnings).toContainEqual(expect.stringContaining('any earlier backups on the hosts are deleted'));
+describe('the risks of an action', () => {
+  const degraded = { voters: 3, change: { 3: stopped } };
+  const risksOf = (example: Example, action: Action) =>
+    consequence(example, action).risks?.map(({ kind }) => kind) ?? [];
+
+  it.each<[string, string[], Example]>([
+    ['three working voters', [], { voters: 3 }],
+    ['two working voters of three', ['outage'], degraded],
+    ['two voters', ['outage'], { voters: 2 }],
+    ['one voter', ['interruption'], { voters: 1 }],
+  ])('a node restart with %s has the risks %j', (_, risks, example) => {
+    expect(risksOf(example, onNode('nodeRestart', 1))).toEqual(risks);
+  });
+
+  it.each([onNode('nodeStop', 2), onNode('nodeKill', 2), cut(isolateMember(2, [1, 2, 3]))])(
+    '$kind is an interruption if it stops writes, and no risk otherwise',
+    (action) => {
+      expect([risksOf(degraded, action), risksOf({ voters: 3 }, action)]).toEqual([['interruption'], []]);
+    },
+  );
+
+  it.each<Action>([
+    { kind: 'heal', clusterId, faultId: 'f-00000001' },
+    { kind: 'healAll', clusterId },
+    onNode('nodeStart', 2),
+    { kind: 'nodesStart', clusterId, nodeIds: [nodeIdOf(2)] },
+  ])('$kind is no outage, whether the quorum is present, lost or unknown', (action) => {
+    const silent = { ageMs: 9000 };
+    const examples: Example[] = [
+      { voters: 3, change: { 2: stopped } },
+      { voters: 3, change: { 1: minority, 2: stopped, 3: stopped } },
+      { voters: 5, change: { 1: silent, 2: stopped, 3: silent, 4: silent, 5: silent } },
+    ];
+    const previews = examples.map((example) => consequence({ ...example, partition: [[1, 2], [3]] }, action));
+    expect(previews.map(({ before }) => before.writable)).toContain(null);
+    expect(previews.flatMap(({ risks = [] }) => risks).filter(({ kind }) => kind === 'outage')).toEqual([]);
   });
 });

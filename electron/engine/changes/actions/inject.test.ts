@@ -27,7 +27,7 @@ import { consentOf } from '../runner/consent.ts';
 import type { FaultAccess } from './fault-port.ts';
 import { healAllFaults, healFault } from './healing.ts';
 import { faultTraitsOf } from './registry.ts';
-import { runActionInDrill } from './steps.ts';
+import { runActionInDrill } from './actions.ts';
 import { backgroundForTest } from '../../state/operations/background-under-test.ts';
 
 const clusterId = 'c-00000001';
@@ -147,6 +147,7 @@ describe('faults', () => {
           faults: port,
           nodes,
           abandon: unused,
+          previewAbandonment: () => [],
           disarm: unused,
         },
         run,

@@ -25,7 +25,7 @@ import { type OperationBody, OperationManager } from '../../state/operations/ope
 import { FleetStore } from '../../state/store/store.ts';
 import { consentOf } from '../runner/consent.ts';
 import type { ActionDeps } from './action-kind.ts';
-import { runActionInDrill } from './steps.ts';
+import { runActionInDrill } from './actions.ts';
 
 const clusterId = 'c-00000001';
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };

@@ -13,8 +13,8 @@ const healthy: KeyRotationFacts = {
   former: 'none',
   isExpired: false,
 };
-const begunIn = (phase: CaRotation['phase'], hold = false): Partial<KeyRotationFacts> => ({
-  rotation: { formatVersion: 1, authority: true, hold, phase, startedAtUnixMs: 0 },
+const begunIn = (phase: CaRotation['phase']): Partial<KeyRotationFacts> => ({
+  rotation: { formatVersion: 1, authority: true, phase, startedAtUnixMs: 0 },
 });
 
 const WORDS = {
@@ -28,13 +28,13 @@ const WORDS = {
 };
 
 /** The plan in short: each phase with the steps that matter, then the ending. */
-function story(keys: Partial<KeyRotationFacts>, { authority = false, hold = false, finish = false } = {}): string {
+function story(keys: Partial<KeyRotationFacts>, { authority = false, finish = false } = {}): string {
   const progress: CertificateRotationProgress = {
     hosts: certificateRecipientsOf([]),
     renewed: new Set(),
     ending: 'renewed',
   };
-  const order = { clusterId: cluster.clusterId, authority, hold, wanted: { authority, finish }, progress };
+  const order = { clusterId: cluster.clusterId, authority, wanted: { authority, finish }, progress };
   const plan = certificateRotationRound.plan(order, { cluster, keys: { ...healthy, ...keys } });
   const words = plan.steps.flatMap(({ title }) =>
     title.startsWith('Enter the phase')
@@ -55,38 +55,40 @@ it('renews on whichever hosts answer', () => {
 });
 
 it('lets a new authority go on only with most nodes, and cuts off none that works', () => {
-  expect(story({}, { authority: true })).toBe(`begin ${TRUST_BOTH} ${AFTER_PAUSE}`);
+  expect(story({}, { authority: true, finish: true })).toBe(`begin ${TRUST_BOTH} ${AFTER_PAUSE}`);
 });
 
 it('pauses once clients have their files, also after an interruption', () => {
-  expect(story({}, { authority: true, hold: true })).toBe(`begin ${TRUST_BOTH} => paused`);
-  expect(story(begunIn('trustBoth', true))).toBe(`${TRUST_BOTH} => paused`);
-  expect(story(begunIn('trustBoth', true), { finish: true })).toBe(`${TRUST_BOTH} ${AFTER_PAUSE}`);
+  expect(story({}, { authority: true })).toBe(`begin ${TRUST_BOTH} => paused`);
+  expect(story(begunIn('trustBoth'))).toBe(`${TRUST_BOTH} => paused`);
+  expect(story(begunIn('trustBoth'), { finish: true })).toBe(`${TRUST_BOTH} ${AFTER_PAUSE}`);
 });
 
-it('ends a pause, or brings the files again if the pause is asked for again', () => {
-  expect(story(begunIn('handOut', true))).toBe(`handOut: clients ${AFTER_PAUSE}`);
-  expect(story(begunIn('handOut', true), { authority: true, hold: true })).toBe('handOut: files clients => paused');
+it('only a finish ends the pause; a renewal or another new CA delivers the files again and keeps it', () => {
+  expect(story(begunIn('handOut'), { finish: true })).toBe(`handOut: clients ${AFTER_PAUSE}`);
+  for (const order of [{}, { authority: true }])
+    expect(story(begunIn('handOut'), order)).toBe('handOut: files clients => paused');
+  expect(story({ ...begunIn('handOut'), isExpired: true })).toBe('handOut: files clients => paused');
 });
 
-it('continues in the phase that was interrupted', () => {
-  expect(story(begunIn('trustBoth'))).toBe(`${TRUST_BOTH} ${AFTER_PAUSE}`);
-  expect(story(begunIn('forgetOld'))).toBe(FORGET_OLD);
+it('an interrupted finish continues in the phase that it had reached', () => {
+  expect(story(begunIn('renew'), { finish: true })).toBe(AFTER_PAUSE);
+  expect(story(begunIn('forgetOld'), { finish: true })).toBe(FORGET_OLD);
   expect(story(begunIn('settle'))).toBe('settle: swap clients => replaced');
 });
 
 it('brings clients back before a new authority', () => {
-  expect(story({ isExpired: true }, { authority: true, hold: true })).toBe(RENEWAL);
+  expect(story({ isExpired: true }, { authority: true })).toBe(RENEWAL);
 });
 
 it('replaces an expired authority without a majority or a pause', () => {
-  expect(story({ validAuthority: null, isExpired: true }, { authority: true, hold: true })).toBe(
+  expect(story({ validAuthority: null, isExpired: true }, { authority: true })).toBe(
     'begin trustBoth: files handOut: clients renew: record files forgetOld: record files settle: swap clients => replaced',
   );
 });
 
 it('needs most nodes for a pause, even if their certificates have expired', () => {
-  expect(story({ ...begunIn('trustBoth', true), isExpired: true })).toBe(`${TRUST_BOTH} => paused`);
+  expect(story({ ...begunIn('trustBoth'), isExpired: true })).toBe(`${TRUST_BOTH} => paused`);
 });
 
 it('keeps an authority whose key is lost until the replacement is finished', () => {
@@ -107,7 +109,7 @@ it('advises no pause after a failure beside a lost authority, because that round
     ending: 'renewed',
   };
   const wanted = { authority: false, finish: false };
-  const order = { clusterId: cluster.clusterId, authority: true, hold: true, wanted, progress };
+  const order = { clusterId: cluster.clusterId, authority: true, wanted, progress };
   const { steps } = certificateRotationRound.plan(order, { cluster, keys: { ...healthy, former: 'shown' } });
   const work = { cluster, run: { signal: new AbortController().signal } } as ClusterStepContext;
   await expect(steps.find(({ title }) => title.includes('most nodes'))?.run(work)).rejects.toMatchObject({

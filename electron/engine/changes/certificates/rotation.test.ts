@@ -17,13 +17,13 @@ const healthy: KeyRotationFacts = {
   isExpired: false,
 };
 const lost = { hasKey: false, validAuthority: null, former: 'shown' } as const;
-const orderedIn = (phase: CaRotation['phase']): Given => ({
-  rotation: { formatVersion: 1, authority: true, isOrdered: true, phase, startedAtUnixMs: 0 },
+const begunIn = (phase: CaRotation['phase']): Given => ({
+  rotation: { formatVersion: 1, authority: true, phase, startedAtUnixMs: 0 },
 });
 
 function planOf(order: Partial<CertificateRotationRequest>, given: Given = {}) {
   const facts = { cluster, nodes: [], hasCertificates: true, isSuperseded: false, needsRepair: false, ...given };
-  const whole = { clusterId: cluster.clusterId, authority: false, hold: false, confirmName: 'orders', ...order };
+  const whole = { clusterId: cluster.clusterId, authority: false, ...order };
   return certificateRotationChange.plan(whole, { ...facts, keys: { ...healthy, ...given } });
 }
 
@@ -33,33 +33,70 @@ it.for<[string | null, Partial<CertificateRotationRequest>, Given]>([
   ['pendingChanges', { authority: true }, { ...lost, hasCertificates: false }],
   ['rotationUnderWay', { finish: true }, { ...lost, isSuperseded: true }],
   ['noAuthorityKey', {}, lost],
-  ['notConfirmed', { authority: true, confirmName: 'order' }, lost],
-  [null, { authority: true, confirmName: 'orders' }, { ...lost, isSuperseded: true }],
-  ['unfinishedChange', {}, orderedIn('renew')],
-  [null, {}, { ...orderedIn('renew'), isExpired: true }],
-  [null, { authority: true }, orderedIn('renew')],
-  [null, { finish: true }, orderedIn('renew')],
-  ['refused', { hold: true }, {}],
-  ['refused', { authority: true, hold: true, finish: true }, {}],
-  ['refused', { authority: true, hold: true }, orderedIn('renew')],
-  [null, { authority: true, hold: true }, orderedIn('handOut')],
-  [null, { hold: true, authority: true }, orderedIn('trustBoth')],
-])('judges the order: %s (%#)', ([kind, order, given]) => {
-  expect(callFailure(planOf(order, given))?.kind ?? null).toBe(kind);
+  [null, { authority: true }, { ...lost, isSuperseded: true }],
+  ['unfinishedChange', {}, begunIn('renew')],
+  ['unfinishedChange', {}, begunIn('forgetOld')],
+  ['unfinishedChange', { authority: true }, begunIn('renew')],
+  [null, {}, { ...begunIn('renew'), isExpired: true }],
+  [null, { finish: true }, begunIn('renew')],
+  [null, {}, begunIn('trustBoth')],
+  [null, {}, begunIn('handOut')],
+  [null, { authority: true }, begunIn('handOut')],
+  [null, {}, begunIn('settle')],
+])('with all risks accepted, a rotation fails with %s for the request %j and the keys %j', ([kind, order, given]) => {
+  const plan = planOf(order, given);
+  expect(callFailure(plan, undefined, plan.risks)?.kind ?? null).toBe(kind);
+});
+
+it('a renewal after an interrupted finish advises only to finish', () => {
+  expect(callFailure(planOf({}, begunIn('renew')))?.remedies).toEqual([{ kind: 'finishAuthority', cluster: 'orders' }]);
+});
+
+it("a new CA without the old key is refused until the cluster's name is typed", () => {
+  const typing = (subject: string) =>
+    callFailure(planOf({ authority: true }, lost), undefined, [{ kind: 'deletion', subject }])?.kind;
+  expect([typing('order'), typing('orders')]).toEqual(['notConfirmed', undefined]);
+});
+
+it.for<[string, string[], Partial<CertificateRotationRequest>, Given]>([
+  ['a renewal', [], {}, {}],
+  ['a new CA', [], { authority: true }, {}],
+  ['a renewal during the pause', [], {}, begunIn('handOut')],
+  ['finishing without a second CA', [], { finish: true }, {}],
+  ['finishing with an expired former CA', [], { finish: true }, { former: 'expired' }],
+  ['finishing a pause', ['lockout'], { finish: true }, begunIn('handOut')],
+  ['finishing again after an interruption', ['lockout'], { finish: true }, begunIn('renew')],
+  ['finishing while a lost CA is trusted', ['lockout'], { finish: true }, { former: 'trusted' }],
+  ['finishing while the nodes present a lost CA', ['lockout'], { finish: true }, { former: 'shown' }],
+  ['a new CA that finishes at once', ['lockout'], { authority: true, finish: true }, {}],
+  ['a new CA without the old key', ['deletion'], { authority: true }, lost],
+  ['a new CA without the old key that finishes', ['deletion', 'lockout'], { authority: true, finish: true }, lost],
+])('%s has the risks %j', ([, kinds, order, given]) => {
+  expect(planOf(order, given).risks?.map(({ kind }) => kind)).toEqual(kinds);
+});
+
+it('only the preview of a finish makes the nodes trust only the new CA', () => {
+  const dropsOld = (...asked: Parameters<typeof planOf>) =>
+    previewStepsOf(planOf(...asked)).includes('make the nodes trust only the new CA');
+  expect([dropsOld({ authority: true }), dropsOld({}, begunIn('handOut'))]).toEqual([false, false]);
+  expect([dropsOld({ authority: true, finish: true }), dropsOld({ finish: true }, begunIn('handOut'))]).toEqual([
+    true,
+    true,
+  ]);
 });
 
 it('needs most hosts for a new authority only if there is another way', () => {
   const needsMost = (...asked: Parameters<typeof planOf>) =>
     titlesOf(...asked).includes('Check that most hosts respond');
   expect([needsMost({ authority: true }), needsMost({ authority: true }, { isExpired: true })]).toEqual([true, true]);
-  for (const given of [lost, { validAuthority: null }, orderedIn('renew')])
+  for (const given of [lost, { validAuthority: null }, begunIn('renew')])
     expect(needsMost({ authority: true }, given)).toBe(false);
   expect(needsMost({})).toBe(false);
 });
 
 it("saves the nodes' certificates before it replaces a lost key, and then makes no further authority", () => {
   const { steps } = planOf({ authority: true }, lost);
-  expect(steps.filter(({ risk }) => risk !== 'none').map(({ title }) => title)).toEqual([
+  expect(steps.filter(({ effect }) => effect !== 'none').map(({ title }) => title)).toEqual([
     "Fetch the nodes' certificates",
     'Create a CA to replace the lost CA',
     'Replace the certificates',
@@ -67,10 +104,11 @@ it("saves the nodes' certificates before it replaces a lost key, and then makes 
 });
 
 it('takes no lock if there is nothing to finish', () => {
-  const changes = (...asked: Parameters<typeof planOf>) => planOf(...asked).steps.some(({ risk }) => risk !== 'none');
+  const changes = (...asked: Parameters<typeof planOf>) =>
+    planOf(...asked).steps.some(({ effect }) => effect !== 'none');
   expect(changes({ finish: true })).toBe(false);
   expect(changes({ finish: true, ca: null })).toBe(true);
-  for (const given of [{ former: 'trusted' } as const, orderedIn('handOut')])
+  for (const given of [{ former: 'trusted' } as const, begunIn('handOut')])
     expect(changes({ finish: true }, given)).toBe(true);
 });
 
@@ -97,5 +135,5 @@ it('shows a renewal before the new CA only after expiry, and no step of an order
   const hasSecondRound = (given: Given) =>
     previewStepsOf(planOf({ authority: true }, given)).includes('replace the CA');
   expect([{}, { isExpired: true }].map(hasSecondRound)).toEqual([false, true]);
-  expect(previewStepsOf(planOf({ hold: true }))).toEqual([]);
+  expect(previewStepsOf(planOf({}, begunIn('renew')))).toEqual([]);
 });

@@ -1,7 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { ApplyClusterFileRequest } from '../../../contract/changes/cluster-files.ts';
 import { FailureError } from '../../state/failures/failure.ts';
+import { nodeDeletionRisk } from '../members/members.ts';
 import { callFailure, fleetContext } from '../runner/fleet-under-test.ts';
+import type { AcceptedRisks } from '../runner/risks.ts';
 import { beginChange } from '../runner/runner.ts';
 import { applyClusterFileChange } from './apply-file.ts';
 import type { ClusterFileDeps, ClusterFilePlanStep } from './parts.ts';
@@ -26,7 +28,7 @@ function factsOf(steps: ClusterFilePlanStep[], more: Partial<ClusterFileFacts> =
 
 function orderFor(facts: ClusterFileFacts): ApplyClusterFileRequest {
   const plan = clusterFilePlanOf(facts).hash ?? '';
-  return { text: '', source: 'orders.yaml', plan, confirmNames: [], acceptOutage: false, why: null };
+  return { text: '', source: 'orders.yaml', plan };
 }
 
 describe('the plan of a file is not carried out', () => {
@@ -35,34 +37,33 @@ describe('the plan of a file is not carried out', () => {
     begin: async () => [],
     ...more,
   });
-  const obstacle = (facts: ClusterFileFacts, given: Partial<ApplyClusterFileRequest> = {}) =>
-    callFailure(applyClusterFileChange.plan({ ...orderFor(facts), ...given }, facts));
+  const obstacle = (facts: ClusterFileFacts, accepted: AcceptedRisks = [], order = orderFor(facts)) =>
+    callFailure(applyClusterFileChange.plan(order, facts), undefined, accepted);
+  const withObjectionsOf = (...steps: ClusterFilePlanStep[]) => factsOf(steps, { objections: steps });
+  const deleting = (name: string) => step({ risks: [nodeDeletionRisk(name)] });
+  const outage = { kind: 'outage', text: 'Writes stop.' } as const;
 
   it('until each node that it deletes is named', () => {
-    const facts = factsOf([step({ deletes: 'node-1' }), step({}), step({ deletes: 'node-3' })]);
-    expect(obstacle(facts, { acceptOutage: true })).toMatchObject({
-      kind: 'notConfirmed',
-      nextStep: 'Type node-1 and node-3 to confirm.',
-    });
-    expect(obstacle(facts, { confirmNames: ['node-1', 'node-2', 'orders'] })).toMatchObject({
+    const facts = withObjectionsOf(deleting('node-1'), step({}), deleting('node-3'));
+    expect(obstacle(facts, [outage])).toMatchObject({ kind: 'notConfirmed', nextStep: 'Type node-1 to confirm.' });
+    expect(obstacle(facts, ['node-1', 'node-2', 'orders'].map(nodeDeletionRisk))).toMatchObject({
       kind: 'notConfirmed',
       nextStep: 'Type node-3 to confirm.',
     });
-    expect(obstacle(facts, { confirmNames: ['node-3', 'node-1'] })).toBeUndefined();
+    expect(obstacle(facts, ['node-3', 'node-1'].map(nodeDeletionRisk))).toBeUndefined();
   });
 
   it('until the outage of any step is accepted', () => {
-    const facts = factsOf([step({}), step({ stopsWrites: true })]);
+    const facts = withObjectionsOf(step({}), step({ stopsWrites: true, risks: [outage] }));
     expect(obstacle(facts)?.kind).toBe('notAgreed');
-    expect(obstacle(facts, { acceptOutage: true })).toBeUndefined();
+    expect(obstacle(facts, [outage])).toBeUndefined();
   });
 
-  it.each<Partial<ClusterFilePlanStep>>([{ title: 'Other' }, { deletes: 'node-1' }, { stopsWrites: true }])(
-    'if a step has become %o since it was shown',
-    (more) => {
-      const { plan } = orderFor(factsOf([step({})]));
-      const order = { plan, confirmNames: ['node-1'], acceptOutage: true };
-      expect(obstacle(factsOf([step(more)]), order)?.kind).toBe('stalePlan');
+  it.each([step({ title: 'Other' }), deleting('node-1'), step({ stopsWrites: true })])(
+    'if a step has become %j since it was shown',
+    (changed) => {
+      const order = orderFor(withObjectionsOf(step({})));
+      expect(obstacle(withObjectionsOf(changed), [nodeDeletionRisk('node-1'), outage], order)?.kind).toBe('stalePlan');
     },
   );
 

@@ -42,7 +42,7 @@ async function move(generation: number) {
     store,
     nodes,
     resources: {},
-    calls: { hosts: { previewChange: () => ({ consents: [{ ...currentConsent(nodes.status()), generation }] }) } },
+    calls: { changes: { preview: () => ({ consents: [{ ...currentConsent(nodes.status()), generation }] }) } },
     hostChanges: pLimit(1),
     privileges: { forget() {} },
     agents: { expectLoss() {} },

@@ -7,7 +7,7 @@ import { ScriptedCluster } from '../actions/cluster-under-test.ts';
 import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { SeedFile } from '../install/plan/desired.ts';
 import { fleetContext, storedExample } from '../runner/fleet-under-test.ts';
-import { beginRestoreAsNew } from './cluster-calls.ts';
+import { restoreAsNewCalls } from './apply-calls.ts';
 import { restoreAsNewClusterChange } from './new-cluster.ts';
 
 vi.mock('../../backups/backup-file.ts', () => ({ readBackup: async () => manifest }));
@@ -34,22 +34,24 @@ function setUp(stored: SeedFile | null = null) {
     put: vi.fn(),
     newClusters: pLimit(1),
   };
+  const begin = vi.fn((operation: object) => operation);
   const deps = {
     ...context,
     seeds,
     store: Object.assign(context.store, { listMembers: () => [{ hostId: 'h1' }, { hostId: 'h2' }] }),
-    operations: Object.assign(context.operations, { begin: (operation: object) => operation }),
+    operations: Object.assign(context.operations, { begin }),
     hosts: { get: (hostId: string) => ({ hostId, name: hostId }) },
     nodes: new ScriptedCluster({ voters: 3 }),
     keysOf: () => ({ issuers: { begin() {} } }),
   } as unknown as ProvisioningDeps;
-  return { deps, seeds };
+  return { deps, seeds, begin };
 }
 
 it('continues the cluster that the same order has left unfinished', async () => {
-  const { deps, seeds } = setUp(seed);
+  const { deps, seeds, begin } = setUp(seed);
   deps.store.putCluster({ ...storedExample, lifecycle: 'incomplete' });
-  expect((await beginRestoreAsNew(deps, request)).operation.title).toBe('Restore orders');
+  await restoreAsNewCalls.begin(deps, { order: request });
+  expect(begin).toHaveBeenCalledWith(expect.objectContaining({ title: 'Restore orders' }), expect.anything());
   expect(seeds.take).not.toHaveBeenCalled();
 });
 
@@ -71,7 +73,7 @@ it.for<{ cluster?: Partial<StoredCluster>; stored?: Partial<SeedFile> | null; gi
 it("refuses further restores at the same time before they can write the first one's snapshot", async () => {
   const { deps, seeds } = setUp();
   const ends = await Promise.allSettled(
-    ['first', 'second', 'third'].map((path) => beginRestoreAsNew(deps, { ...request, path })),
+    ['first', 'second', 'third'].map((path) => restoreAsNewCalls.begin(deps, { order: { ...request, path } })),
   );
   expect(ends.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'rejected']);
   expect(seeds.take.mock.calls).toEqual([[storedExample.clusterId, order]]);

@@ -6,19 +6,19 @@ import type { OperationRun } from '../../state/operations/operations.ts';
 import { type StoredCluster, storedClusterSchema } from '../../state/store/records.ts';
 import { propagateHostChange } from '../hosts/address/host-change.ts';
 import { nodes } from '../install/cluster/nodes-under-test.ts';
-import { destroyClusterChange, previewClusterDestruction } from '../install/cluster/removal.ts';
+import { destroyClusterChange } from '../install/cluster/removal.ts';
 import { rollingRestartChange } from '../install/cluster/restart.ts';
 import { type ClusterStepContext, type ProvisioningDeps, type Rollout } from '../install/cluster/rollout.ts';
 import type { StoredPlan } from '../install/plan/plan-record.ts';
-import { previewStepsOf } from '../runner/admission.ts';
+import { previewOfPlan, previewStepsOf } from '../runner/admission.ts';
 import { DATA_REPLACEMENT_SCOPE } from '../runner/conflicts.ts';
-import { fleetContext } from '../runner/fleet-under-test.ts';
+import { callFailure, fleetContext } from '../runner/fleet-under-test.ts';
 import { abandonChanges } from './clusters.ts';
 import { createClusterChange } from './new-cluster.ts';
 import { type ClusterApplyFacts, lockClusterIfNeeded, planApply } from './provisioning.ts';
 
-const example = clusterStatusOf(observedExample({ voters: 3 })).cluster;
-const orders = storedClusterSchema.parse({ ...example, runtimeVersion: '24', releaseVersion: 'earlier' });
+const status = clusterStatusOf(observedExample({ voters: 3 }));
+const orders = storedClusterSchema.parse({ ...status.cluster, runtimeVersion: '24', releaseVersion: 'earlier' });
 const { clusterId } = orders;
 const hosts = [1, 2].map((at) => ({ hostId: `h-0000000${at}`, name: `db${at}` }));
 const agreed = { name: 'orders', hash: 'abcd', draft: null, hosts: [] };
@@ -44,7 +44,7 @@ const titlesOf = ({ steps }: { steps: readonly { title: string }[] }) => steps.m
 describe('an apply', () => {
   it('makes all its checks before the first step that needs the lock of a majority', () => {
     const plan = planApply({ agreed }, factsOf());
-    const firstChange = plan.steps.findIndex(({ risk }) => risk !== 'none');
+    const firstChange = plan.steps.findIndex(({ effect }) => effect !== 'none');
     expect(plan).toMatchObject({ lock: 'byStep', audit: { plan: 'abcd' } });
     expect(plan.steps[firstChange]?.title).toBe(lockClusterIfNeeded.title);
     expect(titlesOf(plan).slice(0, firstChange)).toEqual(
@@ -124,7 +124,7 @@ describe('an apply', () => {
 
   it('is not needed for a host whose nodes keep their addresses', () => {
     const { steps } = propagateHostChange.plan({ clusterId, title: 'Rename', moves: false }, factsOf());
-    expect(steps.map(({ risk }) => risk)).toEqual(['changesHost']);
+    expect(steps.map(({ effect }) => effect)).toEqual([undefined]);
   });
 });
 
@@ -149,15 +149,15 @@ describe('a creation', () => {
 
 describe('a destruction', () => {
   const planOf = (changed: Partial<StoredCluster>) =>
-    destroyClusterChange.plan({ clusterId }, { before: { ...orders, ...changed }, nodes });
+    destroyClusterChange.plan({ clusterId }, { before: { ...orders, ...changed }, status, nodes });
 
   it("needs the cluster's name, and the lock of the hosts that answer", () => {
     expect(planOf({})).toMatchObject({
-      confirms: { name: 'orders' },
+      risks: [{ kind: 'deletion', subject: 'orders' }],
       touches: DATA_REPLACEMENT_SCOPE,
       lock: 'reachable',
     });
-    expect(planOf({}).steps.map(({ risk }) => risk)).toEqual(['none', 'touchesData', 'none']);
+    expect(planOf({}).steps.map(({ effect }) => effect)).toEqual(['none', 'touchesData', 'none']);
   });
 
   it.for([
@@ -176,27 +176,41 @@ describe('a destruction', () => {
       ['remove the timer that checks drive health for the node'],
       '/opt/synod',
     ],
-  ] as const)(
-    'in the place %s shows all that it deletes, also of a former member',
-    async ([place, own, timer, programs]) => {
-      const { member, host } = nodes[1]!;
-      const former = { ...member, isLeaving: true, dataFolder: '/srv' };
-      const store = {
-        cluster: () => ({ ...orders, place }),
-        listNodes: () => [former],
-        listClusters: () => [],
-        getCluster: () => null,
-      };
-      const deps = { ...fleetContext(), store, hosts: { get: () => host } } as unknown as ClusterStepContext['deps'];
-      const lines = [
-        `stop node-2 and delete ${own} and /srv/synod/ID`.replaceAll('ID', member.nodeId),
-        ...timer,
-        `remove the programs (runtime, release) in ${programs} that no other node there uses`,
-        'check that the node is completely removed',
-      ];
-      expect(await previewClusterDestruction(deps, clusterId)).toEqual(lines.map((what) => ({ host: 'host-2', what })));
-    },
-  );
+  ] as const)('in the place %s shows all that it deletes, also of a former member', ([place, own, timer, programs]) => {
+    const { member, host } = nodes[1]!;
+    const former = { ...member, isLeaving: true, dataFolder: '/srv' };
+    const facts = { before: { ...orders, place }, status, nodes: [{ member: former, host }] };
+    const lines = [
+      `stop node-2 and delete ${own} and /srv/synod/ID`.replaceAll('ID', member.nodeId),
+      ...timer,
+      `remove the programs (runtime, release) in ${programs} that no other node there uses`,
+      'check that the node is completely removed',
+    ];
+    expect(previewStepsOf(destroyClusterChange.plan({ clusterId }, facts))).toEqual(
+      lines.map((what) => `host-2: ${what}`),
+    );
+  });
+
+  it('names the keys and backups that it deletes, and the nodes that cannot be reached', () => {
+    const away = clusterStatusOf(observedExample({ voters: 3, unaskable: [3] }));
+    expect(
+      previewOfPlan(destroyClusterChange.plan({ clusterId }, { before: orders, status: away, nodes })),
+    ).toMatchObject({
+      refusals: [],
+      risks: [{ text: 'This deletes the nodes of orders with all their data (12 keys).' }],
+      warnings: [
+        expect.stringContaining('any earlier backups on the hosts are deleted'),
+        'node-3 cannot be reached now: its files stay on its host.',
+      ],
+    });
+  });
+
+  it("is refused with another name than the cluster's, and with a consent for another generation", () => {
+    const plan = planOf({});
+    const consents = [plan.consent, plan.consent && { ...plan.consent, generation: 2 }];
+    expect(consents.map((consent) => callFailure(plan, consent)?.kind)).toEqual([undefined, 'consentOutdated']);
+    expect(callFailure(plan, undefined, [{ kind: 'deletion', subject: 'ordres' }])?.kind).toBe('notConfirmed');
+  });
 
   it('that does not get the lock leaves the cluster as it was', () => {
     const plan = planOf({});
@@ -221,7 +235,10 @@ describe('a destruction', () => {
 it('a restart makes its checks before it stops a node, under the lock of a majority', () => {
   const { lock, steps } = rollingRestartChange.plan(
     { clusterId },
-    { cluster: orders, nodes: [], skipped: [], pending: [] },
+    { cluster: orders, status, nodes: [], skipped: [], pending: [] },
   );
-  expect([lock, steps.map(({ risk }) => risk)]).toEqual(['majority', ['none', 'none', 'none', 'stopsVoter', 'none']]);
+  expect([lock, steps.map(({ effect }) => effect)]).toEqual([
+    'majority',
+    ['none', 'none', 'none', 'stopsVoter', 'none'],
+  ]);
 });

@@ -61,7 +61,7 @@ function planOf(
 const previewOf = (...given: Parameters<typeof planOf>) => previewOfPlan(planOf(...given));
 const refusalsOf = (...given: Parameters<typeof planOf>) => previewOf(...given).refusals.join(' ');
 const changingSteps = (...given: Parameters<typeof planOf>) =>
-  planOf(...given).steps.flatMap(({ risk, title }) => (risk === 'none' ? [] : [title]));
+  planOf(...given).steps.flatMap(({ effect, title }) => (effect === 'none' ? [] : [title]));
 
 describe('the steps', () => {
   const learn = ['Install the new node', 'Take in as a learner', 'Start the new node'];
@@ -104,7 +104,7 @@ describe('the steps', () => {
 
   it.each([remove(1), replace(1, 9), replace(1, 1)])('check the consent again before a node leaves: %j', (change) => {
     const { steps } = planOf(change);
-    expect(steps.filter(({ risk }) => risk === 'stopsVoter').map(({ title }) => title)).toEqual(leave);
+    expect(steps.filter(({ effect }) => effect === 'stopsVoter').map(({ title }) => title)).toEqual(leave);
     expect(steps.filter(({ checkConsent }) => checkConsent).map(({ title }) => title)).toEqual(leave);
   });
 
@@ -141,7 +141,9 @@ describe('the steps', () => {
 
 describe('what the operator accepts', () => {
   it('includes the name of a node whose data are deleted', () => {
-    const names = [add, remove(2), replace(3, 9), move('/srv')].map((change) => planOf(change).confirms?.name);
+    const names = [add, remove(2), replace(3, 9), move('/srv')].map(
+      (change) => planOf(change).risks?.find(({ kind }) => kind === 'deletion')?.subject,
+    );
     expect(names).toEqual([undefined, 'node-2', 'node-3', undefined]);
   });
 
@@ -152,6 +154,8 @@ describe('what the operator accepts', () => {
   it('is an outage only if the quorum needs the node that moves', () => {
     expect(planOf(move('/srv')).consent).toMatchObject({ outage: false });
     expect(planOf(move('/srv'), { voters: 3, change: { 3: down } }).consent).toMatchObject({ outage: true });
+    expect(previewOf(move('/srv')).risks).toBeUndefined();
+    expect(previewOf(move('/srv'), { voters: 3, change: { 3: down } }).risks).toMatchObject([{ kind: 'outage' }]);
   });
 });
 

@@ -15,6 +15,7 @@ import { storedClusterSchema } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { admitChange } from './admission.ts';
 import { type AnyChangePlanOutline, type ChangeRunnerContext } from './change.ts';
+import type { AcceptedRisks } from './risks.ts';
 
 export function fleetContext(clock = () => 1) {
   const dir = mkdtempSync(join(tmpdir(), 'synod-change-'));
@@ -31,18 +32,19 @@ export function fleetContext(clock = () => 1) {
   return { ...unused, ...services, store, operations, audit: new AuditLog({ ...services, store }), newLock };
 }
 
-/** How the call would fail with this consent, once the name is typed. */
+type Judged = Pick<AnyChangePlanOutline, 'refusals' | 'warnings' | 'risks' | 'consent'>;
+
+/** How the call would fail with this consent and these accepted risks. By default, only the names are typed. */
 export function callFailure(
-  plan: Pick<AnyChangePlanOutline, 'refusals' | 'consent'>,
+  plan: Judged,
   consent?: Consent,
+  risks: AcceptedRisks | undefined = plan.risks?.filter(({ kind }) => kind === 'deletion'),
 ): Failure | undefined {
   const deps = {
     nodes: { status: () => clusterStatusOf(observedExample({ voters: 3 })) },
   } as unknown as ChangeRunnerContext;
   try {
-    return void admitChange(deps, { refusals: plan.refusals, consent: plan.consent } as AnyChangePlanOutline, {
-      consent,
-    });
+    return void admitChange(deps, { ...plan, admit() {} } as unknown as AnyChangePlanOutline, { consent, risks });
   } catch (error) {
     return failureOf(error);
   }

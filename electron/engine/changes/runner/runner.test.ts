@@ -9,8 +9,8 @@ import { type StoredCluster } from '../../state/store/records.ts';
 import { down, ScriptedCluster } from '../actions/cluster-under-test.ts';
 import { planChange, previewOfPlan } from './admission.ts';
 import {
-  type AcceptedRisks,
   type Change,
+  type ChangeCaller,
   type ClusterLockRequest,
   type ClusterLock,
   type ChangePlan,
@@ -18,7 +18,7 @@ import {
   type ChangeStep,
   type ChangeStepContext,
 } from './change.ts';
-import { currentConsent } from './consent.ts';
+import { consentOf, currentConsent } from './consent.ts';
 import { fleetContext, storedExample as stored } from './fleet-under-test.ts';
 import { withPartialProgress } from './outcomes.ts';
 import { beginChange, runChange, runNestedChange } from './runner.ts';
@@ -26,6 +26,7 @@ import { beginChange, runChange, runNestedChange } from './runner.ts';
 const { clusterId } = stored;
 const failure = (kind: 'noQuorum' | 'lockLost' | 'lockedByOther' | 'noAuthorityKey' | 'consentOutdated') =>
   new FailureError({ kind, message: `It is ${kind}.`, nextStep: 'Look.' });
+const outage = { kind: 'outage', text: 'Writes stop.' } as const;
 const fail = (thrown: unknown) => () => {
   throw thrown;
 };
@@ -71,11 +72,12 @@ function lockFor(run: ClusterLock['run']): ClusterLock {
 type Part = Partial<ChangePlan<ChangeRunnerContext>>;
 const step = (
   title: string,
-  risk: ChangeStep<ChangeStepContext<ChangeRunnerContext>>['risk'],
+  effect?: ChangeStep<never>['effect'],
   more: Partial<ChangeStep<ChangeStepContext<ChangeRunnerContext>>> = {},
 ) => ({
+  id: title,
   title,
-  risk,
+  effect,
   run: () => cluster.happened.push(title),
   ...more,
 });
@@ -87,18 +89,18 @@ const change: Change<Part, null, ChangeRunnerContext> = {
     title: 'Change orders',
     cluster: stored,
     lock: 'majority',
-    steps: [step('writes', 'changesHost')],
+    steps: [step('writes')],
     outcome: () => 'Done.',
     ...part,
   }),
 };
 
-async function run(order: Part, accepted: AcceptedRisks = {}): Promise<Operation> {
+async function run(order: Part, accepted: ChangeCaller = {}): Promise<Operation> {
   return deps.operations.settled((await beginChange(deps, change, { ...accepted, order })).operationId);
 }
 
 /** The failure of the call. Nothing may have happened. */
-async function refusal(order: Part, accepted: AcceptedRisks = {}) {
+async function refusal(order: Part, accepted: ChangeCaller = {}) {
   const admit = () => cluster.happened.push('admits');
   const refused = await run({ ...order, admit }, accepted).then(() => null, failureOf);
   expect(refused === null ? [] : cluster.happened).toEqual([]);
@@ -116,8 +118,8 @@ function other(about: { kind?: Operation['kind']; clusterId?: string } = { clust
 
 describe('steps', () => {
   it('run in their order, under a lock from the first one that changes a host', async () => {
-    const skipped = step('skipped', 'changesHost', { applies: () => false });
-    const steps = [skipped, step('looks', 'none'), step('writes', 'changesHost'), step('checks', 'none')];
+    const skipped = step('skipped', undefined, { applies: () => false });
+    const steps = [skipped, step('looks', 'none'), step('writes'), step('checks', 'none')];
     const admit = () => cluster.happened.push('admits');
     expect(await run({ steps, admit, nodeId: nodeIdOf(2) })).toMatchObject({
       state: 'succeeded',
@@ -134,7 +136,7 @@ describe('steps', () => {
     [{ lock: 'ignore' }, 'first,second'],
     [{ lock: 'byStep' }, 'first,second'],
   ])('take no lock that the plan does not need: %o', async (part, happened) => {
-    await run({ ...part, steps: [step('first', 'changesHost'), step('second', 'changesHost')] });
+    await run({ ...part, steps: [step('first'), step('second')] });
     expect(cluster.happened.join()).toBe(happened);
   });
 
@@ -153,9 +155,9 @@ describe('steps', () => {
   });
 
   it('of a nested change run under the same lock', async () => {
-    const order = { steps: [step('inner', 'changesHost')] };
-    const nests = step('nests', 'changesHost', { run: (work) => runNestedChange(work, change, { order }) });
-    await run({ steps: [nests, step('outer', 'changesHost')] });
+    const order = { steps: [step('inner')] };
+    const nests = step('nests', undefined, { run: (work) => runNestedChange(work, change, { order }) });
+    await run({ steps: [nests, step('outer')] });
     expect(cluster.happened.join()).toBe('locks,inner,outer,records Done.');
   });
 
@@ -168,8 +170,8 @@ describe('steps', () => {
   });
 
   it('change nothing more once the operation is stopped', async () => {
-    const stops = step('stops', 'changesHost', { run: (work) => void deps.operations.stop(work.run.operationId) });
-    expect(await run({ steps: [stops, step('writes', 'changesHost')] })).toMatchObject({ state: 'unknown' });
+    const stops = step('stops', undefined, { run: (work) => void deps.operations.stop(work.run.operationId) });
+    expect(await run({ steps: [stops, step('writes')] })).toMatchObject({ state: 'unknown' });
     expect(cluster.happened).not.toContain('writes');
   });
 });
@@ -194,27 +196,33 @@ describe('the call fails, and nothing happens,', () => {
   });
 
   it('until the name is typed', async () => {
-    const confirms = { name: 'node-2', refusal: 'Its data is deleted.' };
-    expect(await refusal({ confirms })).toMatchObject({ kind: 'notConfirmed', message: confirms.refusal });
-    expect(await refusal({ confirms }, { confirmName: 'node-1' })).toMatchObject({ kind: 'notConfirmed' });
-    expect(await refusal({ confirms }, { confirmName: 'node-2' })).toBeNull();
+    const risks = [{ kind: 'deletion', subject: 'node-2', text: 'Its data is deleted.' }] as const;
+    expect(await refusal({ risks })).toMatchObject({
+      kind: 'notConfirmed',
+      message: 'Its data is deleted. Nothing was changed.',
+    });
+    expect(await refusal({ risks }, { risks: [{ kind: 'deletion', subject: 'node-1' }] })).toMatchObject({
+      kind: 'notConfirmed',
+    });
+    expect(await refusal({ risks }, { risks })).toBeNull();
   });
 
-  it('until an outage is accepted', async () => {
-    const order = { consent: { ...currentConsent(cluster.status()), outage: true }, warnings: ['Writes stop.'] };
-    expect(await refusal(order, { acceptOutage: false })).toMatchObject({
+  it('until an outage among the warnings is accepted', async () => {
+    const consent = { ...currentConsent(cluster.status()), outage: true };
+    const order = { consent, warnings: [{ kind: 'outage', text: 'Writes stop.' }] } as const;
+    expect(await refusal(order, { consent })).toMatchObject({
       kind: 'notAgreed',
       message: 'Writes stop. Nothing was changed.',
     });
-    expect(await refusal(order, { acceptOutage: true })).toBeNull();
+    expect(await refusal(order, { risks: [{ kind: 'outage' }] })).toBeNull();
   });
 
   it('if the plan is worse than the one that was shown', async () => {
     const consent = currentConsent(cluster.status());
-    expect(await refusal({ consent: { ...consent, outage: true } }, { consent })).toMatchObject({
+    expect(await refusal({ consent: { ...consent, outage: true }, risks: [outage] }, { consent })).toMatchObject({
       kind: 'consentOutdated',
     });
-    expect(await refusal({ consent }, { consent, acceptOutage: false })).toBeNull();
+    expect(await refusal({ consent }, { consent })).toBeNull();
   });
 
   it('beside another operation on the cluster', async () => {
@@ -252,6 +260,15 @@ describe('the call fails, and nothing happens,', () => {
   });
 });
 
+it('a preview lists all risks, and repeats as warnings only those that are certain and no deletion', async () => {
+  const deletion = { kind: 'deletion', subject: 'orders', text: 'The data is deleted.' } as const;
+  const possible = { kind: 'loss', isPossible: true, text: 'Writes may be lost.' } as const;
+  const { plan } = await planChange(deps, change, {
+    order: { warnings: ['Slow.', outage], risks: [deletion, possible] },
+  });
+  expect(previewOfPlan(plan)).toMatchObject({ warnings: ['Slow.', outage.text], risks: [outage, deletion, possible] });
+});
+
 it('facts are read again if another change has ended while they were read', async () => {
   const ending = [other(), other({ clusterId: 'c-00000009' })];
   let inspects = 0;
@@ -266,7 +283,7 @@ describe('the consent is checked again', () => {
     step('meanwhile', 'none', { run: () => (cluster.example = example) });
 
   it('before the first change', async () => {
-    const steps = [becomes({ voters: 5 }), step('writes', 'changesHost')];
+    const steps = [becomes({ voters: 5 }), step('writes')];
     const { failure } = await run({ steps }, { consent: currentConsent(cluster.status()) });
     expect([failure?.kind, cluster.happened]).toEqual(['consentOutdated', []]);
   });
@@ -277,14 +294,14 @@ describe('the consent is checked again', () => {
   });
 
   it('but not against the members that the change itself has changed', async () => {
-    const steps = [step('adds', 'changesHost'), becomes({ voters: 5 }), step('writes', 'changesHost')];
+    const steps = [step('adds'), becomes({ voters: 5 }), step('writes')];
     expect(await run({ steps }, { consent: currentConsent(cluster.status()) })).toMatchObject({ state: 'succeeded' });
   });
 
   it('before each step that has a check of its own', async () => {
     const holds = step('c', 'stopsVoter', { checkConsent: () => cluster.happened.push('holds') });
     const outdated = step('d', 'touchesData', { checkConsent: () => Promise.reject(failure('consentOutdated')) });
-    await run({ steps: [step('a', 'none'), step('b', 'changesHost'), holds, outdated] });
+    await run({ steps: [step('a', 'none'), step('b'), holds, outdated] });
     expect(cluster.happened.join()).toBe('a,locks,b,holds,c,records It is consentOutdated.');
   });
 
@@ -293,19 +310,23 @@ describe('the consent is checked again', () => {
     expect(cluster.happened.join()).toBe('locks,takeTurn,stops,releaseTurn,records Done.');
   });
 
-  it.each<[AcceptedRisks, string | undefined]>([
-    [{}, 'wouldLoseQuorum'],
-    [{ acceptOutage: false }, 'wouldLoseQuorum'],
-    [{ acceptOutage: true }, undefined],
-  ])('so that a stop takes the quorum only if that was accepted: %o', async (accepted, kind) => {
-    const steps = [becomes({ voters: 3, change: { 3: down('stopped') } }), stops()];
-    expect((await run({ steps }, accepted)).failure?.kind).toBe(kind);
-    expect(cluster.happened.includes('stops')).toBe(kind === undefined);
-  });
+  it.each([
+    ['has no consent', undefined, 'wouldLoseQuorum'],
+    ['foresees no outage', false, 'wouldLoseQuorum'],
+    ['foresees the outage', true, undefined],
+  ])(
+    'before a stop that would cost the quorum, with an outage accepted and a plan that %s',
+    async (_, foresees, kind) => {
+      const steps = [becomes({ voters: 3, change: { 3: down('stopped') } }), stops()];
+      const consent = foresees === undefined ? undefined : consentOf(cluster.status(), { outage: foresees });
+      expect((await run({ steps, consent }, { risks: [outage] })).failure?.kind).toBe(kind);
+      expect(cluster.happened.includes('stops')).toBe(kind === undefined);
+    },
+  );
 });
 
 describe('a failure', () => {
-  const fails = (error: unknown) => step('fails', 'changesHost', { run: fail(error) });
+  const fails = (error: unknown) => step('fails', undefined, { run: fail(error) });
   const nextAction = advice('Run it again.', { kind: 'applyPlan', cluster: 'orders' });
   const saysRouteOn: Part = { onFailure: (_, error, done) => withPartialProgress(error, done, nextAction) };
 
@@ -336,7 +357,7 @@ describe('a failure', () => {
       done: 'One is done.',
       run: (work) => void deps.operations.stop(work.run.operationId),
     });
-    expect(await run({ steps: [stops, step('b', 'changesHost')], ...saysRouteOn })).toMatchObject({
+    expect(await run({ steps: [stops, step('b')], ...saysRouteOn })).toMatchObject({
       state: 'unknown',
       failure: { kind: 'stoppedMidway', message: 'One is done.', nextStep: 'Run it again.' },
     });
@@ -366,7 +387,7 @@ it('only the success of the change that ends a stored order clears it', async ()
   deps.store.cluster = () => ({ ...stored, order }) as unknown as StoredCluster;
   deps.store.putCluster = (put) => void orders.push(put.order);
   await run({ unfinished: 'judged' });
-  await run({ unfinished: 'ends', steps: [step('fails', 'changesHost', { run: fail(failure('noQuorum')) })] });
+  await run({ unfinished: 'ends', steps: [step('fails', undefined, { run: fail(failure('noQuorum')) })] });
   expect(orders).toEqual([]);
   await run({ unfinished: 'ends' });
   expect([orders, claims.at(-1)?.endsOrder]).toEqual([[undefined], true]);

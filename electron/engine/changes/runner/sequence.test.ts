@@ -16,6 +16,7 @@ import {
 } from './change.ts';
 import { outdatedPreviewError } from './data-consent.ts';
 import { fleetContext } from './fleet-under-test.ts';
+import type { AcceptedRisks } from './risks.ts';
 import { beginChange, runNestedChange } from './runner.ts';
 
 const cluster = storedClusterSchema.parse({
@@ -74,7 +75,10 @@ function setUp() {
       fail: async () => {},
     }),
   };
-  const sequence = async (plan: Pick<ChangePlan<Deps, null>, 'steps' | 'refusals'> & { cluster?: typeof cluster }) => {
+  const sequence = async (
+    plan: Pick<ChangePlan<Deps, null>, 'steps' | 'refusals'> & { cluster?: typeof cluster },
+    risks?: AcceptedRisks,
+  ) => {
     const touches = { reserves: plan.cluster ? [cluster.clusterId] : [] };
     const whole = {
       kind: 'clusterCreate',
@@ -86,7 +90,7 @@ function setUp() {
       lock: 'ignore',
     } as const;
     const all = { name: 'sequence', observe: () => null, plan: () => whole };
-    return deps.operations.settled((await beginChange(deps, all, { order: null, why: 'a file' })).operationId);
+    return deps.operations.settled((await beginChange(deps, all, { order: null, why: 'a file', risks })).operationId);
   };
   return { deps, happened, sequence, writes: () => note('writes') };
 }
@@ -97,6 +101,24 @@ it('gives its lock and its reason to each part, and releases the lock after the 
   expect(happened.join()).toBe('shares the lock,writes,shares the lock,writes,releases');
   expect(deps.audit.list({ limit: 5 }).map(({ why }) => why)).toEqual(['a file', 'a file', 'a file']);
 });
+
+it.for([
+  ['node-1', undefined],
+  ['node-2', 'notConfirmed'],
+])(
+  'a part that deletes node-1 inherits the accepted deletion of %s, and its failure is %s',
+  async ([subject, kind]) => {
+    const { happened, sequence, writes } = setUp();
+    const risks = [{ kind: 'deletion', subject: 'node-1', text: 'This deletes node-1.' }] as const;
+    const deletion: typeof change = { ...change, plan: (order) => ({ ...change.plan(order, null), risks }) };
+    const run: ReturnType<typeof part>['run'] = async (work) =>
+      awaitSubOperation(work, await beginChange(work.deps, deletion, { order: [writes], ...work.asPart }), {
+        progress() {},
+      });
+    const { failure } = await sequence({ cluster, steps: [{ ...part(), run }] }, [{ kind: 'deletion', subject }]);
+    expect([failure?.kind, happened.includes('writes')]).toEqual([kind, kind === undefined]);
+  },
+);
 
 it('keeps other changes out until it ends, also of a cluster that a part has created', async () => {
   const { happened, sequence } = setUp();

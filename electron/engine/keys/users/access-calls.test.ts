@@ -1,9 +1,8 @@
-import { createRouterClient } from '@orpc/server';
 import { expect, it } from 'vitest';
 import { NON_DATA_RESOURCES } from '../../state/operations/operations.ts';
 import { DATA_REPLACEMENT_SCOPE } from '../../changes/runner/conflicts.ts';
 import { fleetContext, storedExample } from '../../changes/runner/fleet-under-test.ts';
-import { accessHandlers } from './access-calls.ts';
+import { type AccessChangeDeps, accessChangeCalls } from './access.ts';
 
 it.for([
   [DATA_REPLACEMENT_SCOPE.changes, 'is busy with another operation'],
@@ -14,10 +13,8 @@ it.for([
     ...fleetContext(),
     operations: { running: () => [{ changes, reserves: [], clusterId, operationId: 'o-00000001', title: 'Other' }] },
     nodesFor: () => Promise.reject(new Error('the nodes were asked')),
-  } as unknown as Parameters<typeof accessHandlers>[0];
+  } as unknown as AccessChangeDeps;
   deps.store.putCluster(storedExample);
   const change = { kind: 'authDisable' } as const;
-  await expect(
-    createRouterClient(accessHandlers(deps)).change({ clusterId, change, password: null, why: null }),
-  ).rejects.toThrow(end);
+  await expect(accessChangeCalls.begin(deps, { order: { clusterId, change } })).rejects.toThrow(end);
 });

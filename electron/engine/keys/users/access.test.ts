@@ -3,10 +3,12 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import { partsFor } from '../../../../test/fixtures/fake-engine/keys.ts';
-import type { AccessChange, Permission } from '../../../contract/keys/users.ts';
+import { type AccessChange, needsPassword, type Permission } from '../../../contract/keys/users.ts';
 import type { AuditEntry } from '../../../contract/state/audit.ts';
 import type { ClientTrafficReport } from '../../../contract/monitoring/clients.ts';
-import { type AccessControlDeps, applyAccessChange, getAccessState, previewAccessChange } from './access.ts';
+import type { AcceptedRisks } from '../../changes/runner/risks.ts';
+import { noAuthorityKeyError } from '../../state/certificates/cluster-keys.ts';
+import { type AccessChangeDeps, accessChangeCalls, getAccessState } from './access.ts';
 
 const clusterId = 'c-aaaaaaaa';
 const enable: AccessChange = { kind: 'authEnable', hasPassword: false };
@@ -39,24 +41,33 @@ const traffic: ClientTrafficReport = {
 };
 
 let node: SingleMachinePort;
-let access: AccessControlDeps;
+let access: AccessChangeDeps;
+let hasCaKey: boolean;
 let audit: Partial<AuditEntry>[];
 let close: () => Promise<void>;
 
 beforeEach(async () => {
-  [node, audit] = [new SingleMachinePort(), []];
+  [node, audit, hasCaKey] = [new SingleMachinePort(), [], true];
   const served = await partsFor(node, (entry) => audit.push(entry));
   ({ close } = served);
   const trafficOf = () => Promise.resolve(traffic);
-  access = { ...served.deps, trafficOf, clock: () => 4e6 };
+  const refuseWithoutKey = (name: string) => (hasCaKey ? Promise.resolve() : Promise.reject(noAuthorityKeyError(name)));
+  const ofFleet = {
+    store: { cluster: () => ({ clusterId }) },
+    operations: { running: () => [] },
+    keysOf: () => ({ refuseWithoutKey }),
+  } as unknown as Pick<AccessChangeDeps, 'store' | 'operations' | 'keysOf'>;
+  access = { ...served.deps, ...ofFleet, trafficOf, clock: () => 4e6 };
 });
 afterEach(async () => {
   vi.restoreAllMocks();
   await close();
 });
 
-const make = (change: AccessChange, password: string | null = null) =>
-  applyAccessChange(access, { clusterId, change, password, why: null });
+const make = (change: AccessChange, password?: string, risks: AcceptedRisks = [{ kind: 'lockout' }]) =>
+  accessChangeCalls.begin(access, { order: { clusterId, change, password }, risks });
+const preview = (change: AccessChange) => accessChangeCalls.preview(access, { clusterId, change });
+const passwordFor = (change: AccessChange) => (needsPassword(change) ? 'a-secret' : undefined);
 const state = () => getAccessState(access, { clusterId, asKnownBy: null });
 
 async function addUser(user: string, permissions: Permission[]): Promise<void> {
@@ -85,7 +96,7 @@ it('says who would be refused, and what it does not know, without changing anyth
   await addUser('writer', [below('app/', 'readwrite')]);
   await addUser('reader', [below('app/', 'read'), below('other/', 'write')]);
   await addUser('idle', []);
-  const { callers, runs, warnings } = await previewAccessChange(access, { clusterId, change: enable });
+  const { callers, runs, warnings } = await preview(enable);
   expect(callers.map(({ client: { certificate }, verdict }) => `${certificate} ${verdict}`)).toEqual([
     'idle refused',
     'operator refused',
@@ -94,8 +105,65 @@ it('says who would be refused, and what it does not know, without changing anyth
     'root admitted',
   ]);
   expect(runs).toHaveLength(3);
-  expect(warnings).toEqual(['The list of clients may be incomplete: node-2 is not running.']);
+  expect(warnings).toEqual([
+    'The list of clients may be incomplete: node-2 is not running.',
+    '3 clients that called in the last hour would be refused.',
+  ]);
   expect(await state()).toMatchObject({ isEnabled: false, users: { length: 3 } });
+});
+
+it('a change that refuses recent clients is a lockout, and changes nothing until that is accepted', async () => {
+  const { risks } = await preview(enable);
+  expect(risks).toMatchObject([{ kind: 'lockout' }]);
+  await expect(make(enable, undefined, [{ kind: 'outage' }])).rejects.toMatchObject({ failure: { kind: 'notAgreed' } });
+  expect([await state(), audit]).toMatchObject([{ isEnabled: false, users: [] }, []]);
+  await make(enable, undefined, risks ?? []);
+  expect(node.machine.admin.auth.content().isEnabled).toBe(true);
+});
+
+it('turning authentication on is no lockout if all recent clients keep their access', async () => {
+  for (const user of ['writer', 'reader', 'idle', 'operator']) await addUser(user, [below('app/', 'readwrite')]);
+  expect((await preview(enable)).risks).toBeUndefined();
+  await expect(make(enable, undefined, [])).resolves.toBeDefined();
+});
+
+it.each<AccessChange>([
+  { kind: 'userAdd', user: 'new', hasPassword: false, roles: ['root'] },
+  { kind: 'userPassword', user: 'app' },
+  { kind: 'userRoles', user: 'app', grant: ['root'], revoke: [] },
+  { kind: 'roleAdd', role: 'new', permissions: [] },
+  { kind: 'roleGrant', role: 'app', permission: below('', 'readwrite') },
+  { kind: 'authEnable', hasPassword: true },
+  { kind: 'authDisable' },
+])('a console without the CA key is refused $kind, which grants access', async (change) => {
+  await addUser('app', [below('app/', 'read')]);
+  const before = await state();
+  hasCaKey = false;
+  const refused = { failure: { kind: 'noAuthorityKey' } };
+  expect(await preview(change)).toMatchObject(refused);
+  await expect(make(change, passwordFor(change))).rejects.toMatchObject(refused);
+  expect(await state()).toEqual(before);
+});
+
+it.each<AccessChange>([
+  { kind: 'userDelete', user: 'app' },
+  { kind: 'userRoles', user: 'app', grant: [], revoke: ['app'] },
+  { kind: 'roleDelete', role: 'app' },
+  { kind: 'roleRevoke', role: 'app', scope: { kind: 'prefix', key: 'app/' } },
+  enable,
+])('a console without the CA key can run $kind, which only takes access away', async (change) => {
+  await addUser('app', [below('app/', 'read')]);
+  const before = structuredClone(node.machine.admin.auth.content());
+  hasCaKey = false;
+  await make(change);
+  expect(node.machine.admin.auth.content()).not.toEqual(before);
+});
+
+it('a change is refused if it lacks the password that it sets, or has one that it does not set', async () => {
+  const adding = (hasPassword: boolean) =>
+    ({ kind: 'userAdd', user: 'ann', hasPassword, roles: [] }) satisfies AccessChange;
+  await expect(make(adding(true))).rejects.toThrow('A password is required');
+  await expect(make(adding(false), 'a-secret')).rejects.toThrow('A password is required');
 });
 
 it('adds the user root when it turns authentication on', async () => {
@@ -134,7 +202,7 @@ it.each<[AccessChange, RegExp]>([
 ])('refuses %j before its first step', async (change, reason) => {
   await addUser('app', [below('app/', 'read')]);
   const before = await state();
-  await expect(make(change)).rejects.toThrow(reason);
+  await expect(make(change, passwordFor(change))).rejects.toThrow(reason);
   expect(await state()).toEqual(before);
 });
 
@@ -167,5 +235,5 @@ it.each<[AccessChange, RegExp]>([
     /^This matches a single key/,
   ],
 ])('warns of a change that will not do what was meant %#', async (change, warning) => {
-  expect((await previewAccessChange(access, { clusterId, change })).warnings.join('\n')).toMatch(warning);
+  expect((await preview(change)).warnings.join('\n')).toMatch(warning);
 });

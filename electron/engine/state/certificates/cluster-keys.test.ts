@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { saveAuthorities } from '../../changes/sharing/adoption/adopted-keys.ts';
+import { remediesOf } from '../failures/pure/advice.ts';
 import { foundingMemberFields, withNewAddresses, type StoredCluster, type StoredMember } from '../store/records.ts';
 import { CertificateDates, certificateWarnings } from './certificate-dates.ts';
 import { createCertificateAuthority } from './certificates.ts';
@@ -100,7 +101,7 @@ describe('the keys of a cluster', () => {
       const keys = open(Date.now());
       await keys.ensure();
       const [old, oldAuthority] = [await keys.ofNode(member), textOf(keys.access().ca)];
-      let at = await keys.beginRotation({ authority: 'new', hold: false });
+      let at = await keys.beginRotation({ authority: 'new' });
       await keys.rotation.share(at);
       while (at.phase !== phase) {
         at = await keys.rotation.advance(at);
@@ -126,7 +127,7 @@ describe('the keys of a cluster', () => {
     const old = await open().ofNode(member);
     const { rotation } = open();
     const seen = [];
-    let at = await open().beginRotation({ authority: 'new', hold: false });
+    let at = await open().beginRotation({ authority: 'new' });
     for (; at.phase !== 'settle'; at = await rotation.advance(at)) {
       await rotation.share(at);
       if (at.phase === 'handOut') await open().renewClients({ all: false });
@@ -160,7 +161,7 @@ describe('the keys of a cluster', () => {
   it('are whole when the last phase is cut short after any file', async () => {
     await open().ensure();
     const { rotation } = open();
-    let at = await open().beginRotation({ authority: 'new', hold: false });
+    let at = await open().beginRotation({ authority: 'new' });
     for (; at.phase !== 'settle'; at = await rotation.advance(at)) {
       await rotation.share(at);
       await open().ofNode(member);
@@ -183,7 +184,7 @@ describe('the keys of a cluster', () => {
     expect([await roundAt(now), await roundAt(now, { authority })]).toEqual(['renew', 'newAuthority']);
     expect([await roundAt(inYears(6)), await roundAt(inYears(6), { authority })]).toEqual(['renew', 'renew']);
     expect(await roundAt(inYears(11))).toBe('newAuthority');
-    await open(inYears(9)).beginRotation({ authority: 'new', hold: true });
+    await open(inYears(9)).beginRotation({ authority: 'new' });
     expect([await roundAt(inYears(11)), await roundAt(inYears(20))]).toEqual(['continue', 'newAuthority']);
   });
 
@@ -236,14 +237,27 @@ describe('the keys of a cluster', () => {
     });
   });
 
+  it('advise a renewal after an interruption before the pause, and finishing from the pause on', async () => {
+    await open().ensure();
+    const advised = [];
+    let at = await open().beginRotation({ authority: 'new' });
+    for (; at.phase !== 'settle'; at = await open().rotation.advance(at)) {
+      const dates = new CertificateDates({ clustersDir });
+      advised.push(
+        remediesOf(certificateWarnings({ name: 'orders', clusterId }, { dates, nowUnixMs: now })).remedies?.[0]?.kind,
+      );
+    }
+    expect(advised).toEqual(['rotateCertificates', 'finishAuthority', 'finishAuthority', 'finishAuthority']);
+  });
+
   it('are renewed during a pause in a way that does not end it', async () => {
     await open().ensure();
     const [old, authority] = [await open().ofNode(member), textOf(open().access().ca)];
-    await open().rotation.advance(await open().beginRotation({ authority: 'new', hold: true }));
+    await open().rotation.advance(await open().beginRotation({ authority: 'new' }));
     const at = { dates: new CertificateDates({ clustersDir }), nowUnixMs: inYears(4.95) };
     expect(certificateWarnings({ name: 'orders', clusterId }, at).at(-1)).toMatchObject({
       text: expect.stringContaining('expires on'),
-      remedies: [{ kind: 'replaceAuthority' }],
+      remedies: [{ kind: 'rotateCertificates' }],
     });
     const { peer } = await open(at.nowUnixMs).ofNode(member, 'due');
     expect([peer.key === old.peer.key, isSignedBy(peer.certificate, authority)]).toEqual([false, true]);
@@ -256,7 +270,7 @@ describe('the keys of a cluster', () => {
     expect(await open(inYears(4)).renewClients({ all: false })).toEqual([]);
     expect(await open(inYears(4.95)).renewClients({ all: false })).toEqual([cert]);
     const later = open(inYears(5));
-    await later.rotation.advance(await later.beginRotation({ authority: 'new', hold: true }));
+    await later.rotation.advance(await later.beginRotation({ authority: 'new' }));
     expect(await later.renewClients({ all: false })).toEqual([cert, ofUser]);
     expect(isSignedBy(textOf(ofUser), textOf(join(later.rotation.nextDir, 'ca.pem')))).toBe(true);
     expect(new X509Certificate(textOf(ofUser)).subject).toBe('CN=patroni');
@@ -266,7 +280,7 @@ describe('the keys of a cluster', () => {
     await open().ensure();
     await open().ofNode({ ...member, nodeId: 'n-00000002' });
     const later = open(inYears(6));
-    await later.beginRotation({ authority: null, hold: false });
+    await later.beginRotation({ authority: null });
     await later.ofNode(member);
     await later.rotation.settle([member.nodeId]);
     await later.renewClients({ all: false });
@@ -294,7 +308,7 @@ describe('the keys of a cluster', () => {
         remedies: [{ kind: 'rotateCertificates', cluster: 'orders' }],
       },
     ]);
-    await open().beginRotation({ authority: null, hold: false });
+    await open().beginRotation({ authority: null });
     expect(warningsAt(now)).toMatchObject([{ text: expect.stringContaining('is not finished') }]);
   });
 });

@@ -2,20 +2,26 @@ import { createRouterClient, implement, os } from '@orpc/server';
 import { expect, it } from 'vitest';
 import * as z from 'zod';
 import { installValidationMessages } from '../../../../cluster-node/shared/contract/common/validation-messages.ts';
-import { clusterCalls } from '../../../contract/changes/clusters.ts';
+import { changeCalls } from '../../../contract/change-kinds.ts';
 import { failureMiddleware } from './failed-calls.ts';
 
 installValidationMessages();
 
-const calls = { plan: clusterCalls.plan };
-const plan = implement(calls).plan.handler(() => {
+const calls = { preview: changeCalls.preview };
+const preview = implement(calls).preview.handler(() => {
   throw new Error('The input was not refused.');
 });
-const client = createRouterClient(implement(calls).use(failureMiddleware).router({ plan }), { context: {} });
+const client = createRouterClient(implement(calls).use(failureMiddleware).router({ preview }), { context: {} });
 
-it('names the field and its rule, and does not repeat what was given', async () => {
-  const request = { name: 'Orders_2', hostIds: ['h-00000001'], peerPort: 99_999, clientPort: null };
-  await expect(client.plan(request)).rejects.toMatchObject({
+it('invalid input fails with each field and its rule, without the given values', async () => {
+  const request = {
+    kind: 'clusterCreate' as const,
+    name: 'Orders_2',
+    hostIds: ['h-00000001'],
+    peerPort: 99_999,
+    clientPort: null,
+  };
+  await expect(client.preview(request)).rejects.toMatchObject({
     code: 'FAILED',
     data: {
       kind: 'badInput',
@@ -26,14 +32,20 @@ it('names the field and its rule, and does not repeat what was given', async () 
   });
 });
 
-it('names a place in a list', async () => {
-  const request = { name: 'orders', hostIds: ['h-00000001', 'alpha'], peerPort: null, clientPort: null };
-  await expect(client.plan(request)).rejects.toMatchObject({
+it('an invalid entry of a list is named by its index', async () => {
+  const request = {
+    kind: 'clusterCreate' as const,
+    name: 'orders',
+    hostIds: ['h-00000001', 'alpha'],
+    peerPort: null,
+    clientPort: null,
+  };
+  await expect(client.preview(request)).rejects.toMatchObject({
     data: { message: 'The input is not valid. hostIds.1: a host ID is "h-" followed by 8 letters or digits.' },
   });
 });
 
-it('words the rules that have no message of their own', async () => {
+it('a rule without a message of its own gets a general one', async () => {
   const input = z.object({ id: z.string().regex(/^a$/), name: z.string().min(1) });
   const call = os.input(input).handler(() => null);
   const other = createRouterClient(os.use(failureMiddleware).router({ call }), { context: {} });

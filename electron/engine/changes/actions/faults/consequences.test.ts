@@ -75,8 +75,8 @@ it('refuses nodes that cannot take the fault', () => {
 });
 
 it('leaves a stopped node out of a power cut, and says what is not lost', () => {
-  const { runs, refusals, warnings } = reported(oneStopped, { kind: 'powerCut' });
-  expect([runs.map(({ host }) => host), refusals]).toEqual([['host-1', 'host-2'], []]);
+  const { runsOnHosts, refusals, warnings } = reported(oneStopped, { kind: 'powerCut' });
+  expect([runsOnHosts.map(({ host }) => host), refusals]).toEqual([['host-1', 'host-2'], []]);
   expect(warnings.join()).toContain('without root');
 });
 

@@ -1,13 +1,8 @@
 import { expect, it } from 'vitest';
-import {
-  asRecoveryConsent,
-  fromRecoveryConsent,
-  fromRestoreConsent,
-  type RecoveryConsent,
-} from '../../../../contract/changes/consent.ts';
+import { consentToDataLoss } from '../../../../contract/changes/consent.ts';
 import { dataChangeSinceConsent } from '../../runner/data-consent.ts';
 
-const accepted: RecoveryConsent = {
+const accepted = {
   generation: 2,
   keptUpTo: 80,
   lostSlots: 3,
@@ -16,21 +11,18 @@ const accepted: RecoveryConsent = {
   away: ['db3'],
   continues: false,
 };
-const recoveryChangedSince = (given: RecoveryConsent, now: RecoveryConsent) =>
-  dataChangeSinceConsent(fromRecoveryConsent('c', given), fromRecoveryConsent('c', now));
-const said = (change: Partial<RecoveryConsent>) => recoveryChangedSince(accepted, { ...accepted, ...change });
+type Facts = typeof accepted & { unused?: number[] };
+const consentOf = ({ generation, away, continues, ...kept }: Facts) =>
+  consentToDataLoss({ clusterId: 'c', generation, members: [], data: { away, continues, kept } });
+const recoveryChangedSince = (given: Facts, now: Facts) => dataChangeSinceConsent(consentOf(given), consentOf(now));
+const said = (change: Partial<Facts>) => recoveryChangedSince(accepted, { ...accepted, ...change });
 
 it('does not hold for a restore or a change without data, nor theirs for a recovery', () => {
-  const recovery = fromRecoveryConsent('c', accepted);
-  const restore = fromRestoreConsent('c', { generation: 2, source: 'a', nodeIds: [], away: ['db3'], continues: false });
+  const recovery = consentOf(accepted);
+  const restore = { ...recovery, data: { source: 'a', away: ['db3'], continues: false } };
   for (const other of [restore, { ...recovery, data: undefined }])
     for (const change of [dataChangeSinceConsent(recovery, other), dataChangeSinceConsent(other, recovery)])
       expect(change).toBe('the confirmation is for another kind of change');
-});
-
-it('comes back from the engine as it was sent', () => {
-  const sent = { ...accepted, unused: [2] };
-  expect(asRecoveryConsent(fromRecoveryConsent('c', sent))).toEqual(sent);
 });
 
 it('holds while the loss is no greater', () => {

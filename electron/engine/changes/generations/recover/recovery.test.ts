@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { SalvageSurvey } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import { fromRecoveryConsent, type RecoveryConsent } from '../../../../contract/changes/consent.ts';
-import type { RecoveryRequest } from '../../../../contract/changes/recovery.ts';
+import type { Consent } from '../../../../contract/changes/consent.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import { type Change, NOW, nodeIdOf, observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { type StoredCluster } from '../../../state/store/records.ts';
@@ -10,11 +9,14 @@ import { ScriptedCluster } from '../../actions/cluster-under-test.ts';
 import type { ClusterStepContext } from '../../install/cluster/rollout.ts';
 import { DATA_REPLACEMENT_SCOPE } from '../../runner/conflicts.ts';
 import { callFailure } from '../../runner/fleet-under-test.ts';
+import type { AcceptedRisks } from '../../runner/risks.ts';
 import type { RecoveryFacts } from './facts.ts';
 import { decided, factsOf, said } from './facts-under-test.ts';
 import type { SurveyedNode } from './find-disks.ts';
 import { recoveryPreviewOf, recoveryChange } from './recovery.ts';
 import { recoverySeedOf } from './recovery-steps.ts';
+
+const lossesIn = (facts: RecoveryFacts) => recoveryPreviewOf(facts).risks?.filter(({ kind }) => kind === 'loss');
 
 describe('the preview of a recovery', () => {
   it('warns of a second cluster only if the hosts that do not answer are a quorum', () => {
@@ -77,8 +79,8 @@ describe('the preview of a recovery', () => {
       { from: 1, upTo: 50 },
       { from: 52, upTo: 100 },
     ];
-    const { needsAcceptLoss, account, warnings } = recoveryPreviewOf(factsOf([{ chosen }, null, null]));
-    expect(needsAcceptLoss).toBe(true);
+    const { account, warnings } = recoveryPreviewOf(factsOf([{ chosen }, null, null]));
+    expect(lossesIn(factsOf([{ chosen }, null, null]))).toEqual([expect.not.objectContaining({ isPossible: true })]);
     expect(account?.entries.map(({ label }) => label)).toEqual([
       'Certainly chosen',
       'Not kept',
@@ -87,7 +89,7 @@ describe('the preview of a recovery', () => {
     ]);
     expect(account?.entries[1]?.details).toEqual([expect.stringContaining('51 slots (52 to 102) of node-1 on db1')]);
     expect(warnings[0]).toContain('bring back db2 or db3 first');
-    expect(recoveryPreviewOf(factsOf([{ chosen }, {}, null])).needsAcceptLoss).toBe(false);
+    expect(lossesIn(factsOf([{ chosen }, {}, null]))).toEqual([]);
   });
 
   it('names the loss if another console has fenced the disks for a later generation', () => {
@@ -200,14 +202,15 @@ describe('the verdict on a recovery', () => {
 
   it('requires the loss to be accepted if finishing drops writes', () => {
     const droppedByFinishing = [{ source: all.disks[0]!, slots: [{ from: 7, upTo: 7 }], why: 'behindGap' as const }];
-    const { needsAcceptLoss, warnings, consent } = recoveryPreviewOf({ ...all, isBegun: true, droppedByFinishing });
-    expect([needsAcceptLoss, consent.droppedSlots]).toEqual([true, 1]);
+    const facts = { ...all, isBegun: true, droppedByFinishing };
+    const { warnings, consent } = recoveryPreviewOf(facts);
+    expect([lossesIn(facts)?.length, consent?.data?.kept?.droppedSlots]).toEqual([1, 1]);
     expect(warnings.join()).toContain('1 slot (7) of node-1');
   });
 
   it('finishes an interrupted recovery only if all its nodes can go on', () => {
     const previews = [{ ...all, isBegun: true }, { ...two, isBegun: true }, all].map(recoveryPreviewOf);
-    expect(previews.map(({ consent }) => consent.continues)).toEqual([true, false, false]);
+    expect(previews.map(({ consent }) => consent?.data?.continues)).toEqual([true, false, false]);
     expect(previews[0]).toMatchObject({
       title: 'Finish the recovery of orders',
       losesAll: false,
@@ -226,7 +229,7 @@ describe('logs that differ', () => {
     expect(account?.entries[2]?.details).toEqual([expect.stringMatching(/of node-1 on db1 .* that log differs/)]);
     expect(account).toMatchObject({ isComplete: false, knownUntilUnixMs: null });
     expect(said(facts)?.at(-1)).toMatch(/only one side is kept/);
-    expect(consent.unused).toEqual([1]);
+    expect(consent?.data?.kept?.unused).toEqual([1]);
   });
 
   it('refuses while no side is chosen, and goes on as the refusal says', () => {
@@ -241,25 +244,26 @@ describe('logs that differ', () => {
 
 describe('the plan of a recovery', () => {
   const alone = factsOf([{}, null, null]);
-  const planOf = (facts: RecoveryFacts, agreed: Partial<RecoveryRequest> = {}) =>
-    recoveryChange.plan(
-      {
-        clusterId: facts.cluster.clusterId,
-        without: [],
-        agreed: { survivors: [nodeIdOf(1)], acceptLoss: false, ...agreed },
-      },
-      facts,
-    );
-  const sent = (consent?: RecoveryConsent) => consent && fromRecoveryConsent('c', consent);
-  const obstacleOf = (...given: Parameters<typeof planOf>) =>
-    callFailure(planOf(...given), sent(given[1]?.consent))?.kind ?? null;
+  const planOf = (facts: RecoveryFacts, survivors = [nodeIdOf(1)]) =>
+    recoveryChange.plan({ clusterId: facts.cluster.clusterId, without: [], survivors }, facts);
+  const deletion = { kind: 'deletion', subject: 'orders' } as const;
+  const obstacleOf = (
+    facts: RecoveryFacts,
+    {
+      survivors,
+      consent,
+      acceptLoss,
+    }: { survivors?: string[]; consent?: Consent | undefined; acceptLoss?: boolean } = {},
+  ) =>
+    callFailure(planOf(facts, survivors), consent, acceptLoss ? [deletion, { kind: 'loss' }] : [deletion])?.kind ??
+    null;
   const riskyIn = (facts: RecoveryFacts) =>
     planOf(facts).steps.flatMap(({ checkConsent, title }) => (checkConsent ? title : []));
 
   it('asks for the name, locks the survivors, and ends the stored order', () => {
     expect(planOf(alone)).toMatchObject({
       refusals: [],
-      confirms: { name: 'orders' },
+      risks: [deletion],
       lock: { nodeIds: [nodeIdOf(1)] },
       unfinished: 'ends',
       touches: DATA_REPLACEMENT_SCOPE,
@@ -291,17 +295,17 @@ describe('the plan of a recovery', () => {
 
   it('stops if a lost host answers again, even if its node is left out', () => {
     const back = { ...factsOf([{}, {}, null]), without: [nodeIdOf(2)] };
-    expect(callFailure(planOf(back), sent(recoveryPreviewOf(alone).consent))?.message).toContain(
+    expect(callFailure(planOf(back), recoveryPreviewOf(alone).consent)?.message).toContain(
       'host-2 is responding again',
     );
   });
 
   it('is admitted with the name and the lock of the survivors, before the disks are read', () => {
     const deps = { store: { cluster: () => alone.cluster } } as unknown as ClusterStepContext['deps'];
-    const agreed = { survivors: [nodeIdOf(1)], acceptLoss: false };
-    expect(recoveryChange.planLater?.outline(deps, { clusterId: 'c-00000001', without: [], agreed })).toMatchObject({
-      confirms: { name: 'orders' },
-      lock: { nodeIds: agreed.survivors },
+    const survivors = [nodeIdOf(1)];
+    expect(recoveryChange.planLater?.outline(deps, { clusterId: 'c-00000001', without: [], survivors })).toMatchObject({
+      risks: [deletion],
+      lock: { nodeIds: survivors },
       steps: [{ title: expect.stringContaining('CA key') }, { title: expect.stringContaining('runtime') }],
     });
   });
@@ -346,8 +350,9 @@ describe('the plan of a recovery', () => {
   });
 
   it('saves the memory of a node before it stops that node', () => {
-    const { runs, savesMemory } = recoveryPreviewOf({ ...alone, toRescue: alone.nodes[0]?.member ?? null });
-    expect([savesMemory, recoveryPreviewOf(alone).savesMemory]).toEqual([true, false]);
+    const facts = { ...alone, toRescue: alone.nodes[0]?.member ?? null };
+    const { runs } = recoveryPreviewOf(facts);
+    expect([lossesIn(facts), lossesIn(alone)]).toMatchObject([[{ subject: 'memory', isPossible: true }], []]);
     expect(runs.slice(0, 2)).toEqual([
       expect.stringMatching(/^Save the state of node-1/),
       expect.stringMatching(/^Stop node-1/),
@@ -370,17 +375,14 @@ describe('the plan of a recovery', () => {
       claim: {},
       run: { step, signal: new AbortController().signal },
     } as unknown as ClusterStepContext;
-    const save = async (acceptLoss: boolean, acceptMemoryLoss?: boolean) => {
-      const { steps } = planOf(
-        { ...alone, toRescue: alone.nodes[0]?.member ?? null },
-        { acceptLoss, acceptMemoryLoss },
-      );
-      await steps[0]?.run(work);
-      return steps.find(({ title }) => title.startsWith('Save'))?.run(work);
+    const save = async (accepted: AcceptedRisks) => {
+      const { steps } = planOf({ ...alone, toRescue: alone.nodes[0]?.member ?? null });
+      await steps[0]?.run({ ...work, accepted });
+      return steps.find(({ title }) => title.startsWith('Save'))?.run({ ...work, accepted });
     };
-    await expect(save(false)).rejects.toMatchObject({ failure: { kind: 'lossNotAccepted' } });
-    await expect(save(true)).resolves.toBe(false);
-    await expect(save(true, false)).rejects.toMatchObject({ failure: { kind: 'lossNotAccepted' } });
+    await expect(save([])).rejects.toMatchObject({ failure: { kind: 'lossNotAccepted' } });
+    await expect(save([{ kind: 'loss', subject: 'memory' }])).resolves.toBe(false);
+    await expect(save([{ kind: 'loss' }])).rejects.toMatchObject({ failure: { kind: 'lossNotAccepted' } });
   });
 
   it('goes on above the revision that a lost node was last seen at', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { asRestoreConsent, fromRestoreConsent, type RestoreConsent } from '../../../../contract/changes/consent.ts';
+import { consentToDataLoss } from '../../../../contract/changes/consent.ts';
 import { unfinishedGenerationAdvice } from '../../../monitoring/status/unfinished-order.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { dataChangeSinceConsent } from '../../runner/data-consent.ts';
@@ -62,21 +62,13 @@ describe('a restore beside an unfinished one', () => {
 });
 
 describe('the consent to a restore', () => {
-  const accepted: RestoreConsent = {
-    generation: 1,
-    source: 'a',
-    nodeIds: ['n-1', 'n-2'],
-    away: ['db3'],
-    continues: false,
-  };
+  const accepted = { generation: 1, source: 'a', nodeIds: ['n-1', 'n-2'], away: ['db3'], continues: false };
+  const consentOf = ({ generation, nodeIds, ...data }: typeof accepted) =>
+    consentToDataLoss({ clusterId: 'c', generation, members: nodeIds, data });
 
-  const given = fromRestoreConsent('c', accepted);
-  const restoreChangedSince = (was: RestoreConsent, now: RestoreConsent) =>
-    dataChangeSinceConsent(fromRestoreConsent('c', was), fromRestoreConsent('c', now));
-
-  it('comes back from the engine as it was sent', () => {
-    expect(asRestoreConsent(given)).toEqual(accepted);
-  });
+  const given = consentOf(accepted);
+  const restoreChangedSince = (was: typeof accepted, now: typeof accepted) =>
+    dataChangeSinceConsent(consentOf(was), consentOf(now));
 
   it('holds while nothing changes, and when a host comes back', () => {
     expect([restoreChangedSince(accepted, accepted), restoreChangedSince(accepted, { ...accepted, away: [] })]).toEqual(

@@ -26,7 +26,7 @@ function planOf(
 
 it('asks for the name and a majority of the locks', () => {
   expect(planOf([copy])).toMatchObject({
-    confirms: { name: 'orders' },
+    risks: [{ kind: 'deletion', subject: 'orders' }],
     lock: 'majority',
     steps: [{ effect: 'touchesData' }],
   });

@@ -38,7 +38,7 @@ it('looks for writes before and after it stops a generation, and only then puts 
 it('is refused before its first change once the generation has served', async () => {
   const { steps, cluster } = planOf({ hasServed: true });
   const work = { cluster } as ClusterStepContext;
-  const firstChange = steps.findIndex(({ risk }) => risk !== 'none');
+  const firstChange = steps.findIndex(({ effect }) => effect !== 'none');
   const inspect = async () => {
     for (const step of steps.slice(0, firstChange)) if (step.applies?.(work) !== false) await step.run(work);
   };

@@ -70,8 +70,13 @@ it.for(captured('00276c64-unfinished.jsonl').trimEnd().split('\n'))(
   'reads unfinished change %# of 0.4.0 whole',
   (row) => {
     const { store, cluster } = open(served);
-    const written = JSON.parse(row) as object[];
+    const written = JSON.parse(row) as { done: string[] }[];
     store.putDocument('unfinishedChange', cluster.clusterId, written);
-    expect(store.listUnfinishedChanges(cluster.clusterId)).toMatchObject(written);
+    const keyOf = (key: string) =>
+      key
+        .replace(/^\["Install the new node",.*/, 'installNewNode')
+        .replace(/^\["Delete the old node",.*/, 'deleteOldNode');
+    const converted = written.map((change) => ({ ...change, done: change.done.map(keyOf) }));
+    expect(store.listUnfinishedChanges(cluster.clusterId)).toMatchObject(converted);
   },
 );

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { upgradeNeedFor } from '../../../migrations/minimum-release.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import { nodeIdOf, observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
@@ -29,6 +30,7 @@ it.for([
 ] as const)('with %i voters and new addresses: %s, writes stop: %s', ([voters, moves, outage]) => {
   expect(judgeHostChange(factsOf(carried(voters), { moves }))).toMatchObject({
     refusals: [],
+    risks: outage ? [{ kind: 'outage' }] : [],
     stopsWrites: outage,
     restartsNodes: moves,
     consents: moves ? [{ outage }] : [],
@@ -126,6 +128,18 @@ it('restarts no node beside an unfinished recovery', () => {
   const status = { ...carried(3).status, cluster };
   expect(judgeHostChange(factsOf(carried(3, { cluster, status })))).toMatchObject({
     refusals: [],
+    restartsNodes: false,
+  });
+});
+
+it('changes the host of a cluster that needs an upgrade, but lets that cluster wait and restarts no node', () => {
+  const upgrade = upgradeNeedFor('orders', '0.6.0-abc', null);
+  const cluster = carried(2, { status: { ...carried(2).status, upgrade } });
+  expect(pendingClusterUpdate(factsOf(cluster), cluster)?.waits).toBe(true);
+  expect(judgeHostChange(factsOf(cluster))).toMatchObject({
+    refusals: [],
+    warnings: expect.arrayContaining([expect.stringContaining(`orders cannot be updated yet. ${upgrade.message}`)]),
+    risks: [],
     restartsNodes: false,
   });
 });

@@ -1,25 +1,57 @@
 import { expect, it } from 'vitest';
 import { type ClusterStatus, clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
-import { nodeIdOf, observedExample } from '../../../monitoring/status/observed-under-test.ts';
-import { previewStepsOf } from '../../runner/admission.ts';
+import { NOW, nodeIdOf, observedExample } from '../../../monitoring/status/observed-under-test.ts';
+import { unfinishedChangesOf } from '../../../state/store/unfinished-change.ts';
+import { planChange, previewOfPlan } from '../../runner/admission.ts';
+import { fleetContext } from '../../runner/fleet-under-test.ts';
 import { refusePendingChanges, rollingRestartChange } from './restart.ts';
 import type { ProvisioningDeps, Rollout } from './rollout.ts';
 
-async function continuedWith(working: ClusterStatus['working']) {
-  const storedChanges = [{ kind: 'clusterRestart', done: [nodeIdOf(2), nodeIdOf(3)] }];
-  const status = { ...clusterStatusOf(observedExample({ voters: 3 })), working, storedChanges };
+const clusterId = 'c-00000001';
+
+/** `stored`: the document with the progress of an interrupted restart. */
+async function previewOf({ voters = 3, stored = [] as object[] }, more: Partial<ClusterStatus> = {}) {
+  const context = fleetContext(() => NOW);
+  context.store.putDocument('unfinishedChange', clusterId, stored);
+  const storedChanges = unfinishedChangesOf(context.store, clusterId, NOW);
+  const status = { ...clusterStatusOf(observedExample({ voters })), storedChanges, ...more };
   const deps = {
-    store: { cluster: () => status.cluster, listMembers: () => status.members },
+    ...context,
+    store: Object.assign(context.store, { cluster: () => status.cluster, listMembers: () => status.members }),
     hosts: { get: (hostId: string) => ({ hostId, name: hostId }) },
-    nodes: { status: () => status },
+    nodes: { status: () => status, clock: () => NOW },
   } as unknown as ProvisioningDeps;
-  const order = { clusterId: status.cluster.clusterId };
-  return previewStepsOf(rollingRestartChange.plan(order, await rollingRestartChange.observe(deps, order))).at(-1);
+  return previewOfPlan((await planChange(deps, rollingRestartChange, { order: { clusterId } })).plan);
 }
 
-it('a continued restart skips only the restarted nodes that work', async () => {
-  expect(await continuedWith([1, 2, 3])).toMatch(/^restart node-1 one after/);
-  expect(await continuedWith([1, 2])).toMatch(/^restart node-1 and node-3 one after/);
+it('a restart that 0.7.0 has interrupted resumes, and skips only the restarted nodes that work', async () => {
+  const members = [1, 2, 3].map(nodeIdOf);
+  const stored = [
+    {
+      kind: 'clusterRestart',
+      title: 'Restart orders',
+      order: { kind: 'restartCluster', cluster: 'orders' },
+      consent: { clusterId, generation: 1, members, serving: [], outage: false },
+      skipsDone: true,
+      done: members.slice(1),
+      atUnixMs: NOW,
+    },
+  ];
+  expect(await previewOf({ stored })).toMatchObject({
+    runs: [expect.stringMatching(/^check that the nodes run/), expect.stringMatching(/^restart node-1 one after/)],
+    warnings: ['This continues an interrupted run and skips the completed steps.'],
+  });
+  expect((await previewOf({ stored }, { working: [1, 2] })).runs.at(-1)).toMatch(
+    /^restart node-1 and node-3 one after/,
+  );
+});
+
+it.for([
+  [3, undefined],
+  [2, ['outage']],
+  [1, ['interruption']],
+] as const)('a restart of %i voters has the risks %j', async ([voters, kinds]) => {
+  expect((await previewOf({ voters })).risks?.map(({ kind }) => kind)).toEqual(kinds);
 });
 
 it('is not refused for a missing supervisor, and calls only a stopped node not running', () => {

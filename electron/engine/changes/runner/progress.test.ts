@@ -1,0 +1,127 @@
+/** How a change with `skipsDone` resumes after an interruption. */
+import { expect, it } from 'vitest';
+import { unfinishedWorkOf } from '../../monitoring/status/unfinished.ts';
+import { unfinishedChangesOf } from '../../state/store/unfinished-change.ts';
+import { ScriptedCluster } from '../actions/cluster-under-test.ts';
+import { planChange, previewStepsOf } from './admission.ts';
+import { type Change, type ChangeRunnerContext, UNKNOWN_OUTCOME } from './change.ts';
+import { fleetContext, storedExample as cluster } from './fleet-under-test.ts';
+import { markChangesAbandoned } from './progress.ts';
+import { beginChange } from './runner.ts';
+
+const { clusterId } = cluster;
+
+interface Order {
+  readonly title?: string;
+  readonly ids?: readonly string[];
+  /** Begins the title and the line of each step. */
+  readonly verb?: string;
+  /** The number of the step whose outcome is unknown. */
+  readonly endsAt?: number;
+}
+
+const change: Change<Order, null, ChangeRunnerContext> = {
+  name: 'example',
+  observe: () => null,
+  plan({ title = 'Restart orders', ids = ['first', 'second', 'third'], verb = 'Act', endsAt }) {
+    const ran: number[] = [];
+    return {
+      kind: 'clusterRestart',
+      title,
+      cluster,
+      lock: 'majority',
+      resume: { order: { kind: 'restartCluster', cluster: 'orders' }, skipsDone: true },
+      steps: ids.map((id, at) => ({
+        id,
+        title: verb,
+        says: `${verb} ${at + 1}`,
+        run: () => (ran.push(at + 1) && endsAt === at + 1 ? UNKNOWN_OUTCOME : undefined),
+      })),
+      outcome: () => (endsAt === undefined ? ran.join() : { state: 'unknown', outcome: ran.join() }),
+    };
+  },
+};
+
+function setUp() {
+  const nodes = new ScriptedCluster({ voters: 3 });
+  const done = async () => {};
+  const deps: ChangeRunnerContext = {
+    ...fleetContext(nodes.clock),
+    nodes,
+    newClaim: (_, { run }) => ({ run, isTaken: false, loss: null, take: done, succeed: done, fail: done }),
+  };
+  deps.store.putCluster(cluster);
+  /** Returns the numbers of the steps that ran. */
+  const run = async (order: Order = {}) =>
+    (await deps.operations.settled((await beginChange(deps, change, { order })).operationId)).outcome;
+  const preview = async (order: Order = {}) => previewStepsOf((await planChange(deps, change, { order })).plan);
+  return { deps, nodes, run, preview };
+}
+
+it('no step follows a step whose outcome is unknown', async () => {
+  expect(await setUp().run({ endsAt: 2 })).toBe('1,2');
+});
+
+it('a repeated request previews and runs only the remaining steps, and all steps the next time', async () => {
+  const { run, preview } = setUp();
+  await run({ endsAt: 2 });
+  expect(await preview()).toEqual(['Act 2', 'Act 3']);
+  expect(await preview({ title: 'Another change' })).toHaveLength(3);
+  expect([await run(), await run()]).toEqual(['2,3', '1,2,3']);
+});
+
+it('a completed step is still skipped after its title and its lines were reworded', async () => {
+  const { run } = setUp();
+  await run({ endsAt: 2 });
+  expect(await run({ verb: 'Work' })).toBe('2,3');
+});
+
+it('a step with the wording of a completed step runs if its id is new', async () => {
+  const { run } = setUp();
+  await run({ endsAt: 2 });
+  expect(await run({ ids: ['other', 'second', 'third'] })).toBe('1,2,3');
+});
+
+it('of several steps with one id, only as many are skipped as were completed', async () => {
+  const { run } = setUp();
+  const ids = ['act', 'act', 'act'];
+  await run({ ids, endsAt: 2 });
+  expect(await run({ ids })).toBe('2,3');
+});
+
+it('the status offers to continue or abandon an interrupted change, which then runs all its steps', async () => {
+  const { deps, nodes, run } = setUp();
+  await run({ endsAt: 2 });
+  const unfinished = unfinishedWorkOf({
+    ...nodes.status(),
+    storedChanges: deps.store.listUnfinishedChanges(clusterId),
+  });
+  expect(unfinished).toMatchObject([{ advice: { remedies: [{ kind: 'restartCluster' }, { kind: 'abandonChange' }] } }]);
+  markChangesAbandoned(deps, cluster, unfinished);
+  expect(await run()).toBe('1,2,3');
+});
+
+it('an interrupted change runs all its steps after another operation on the cluster', async () => {
+  const { deps, run } = setUp();
+  await run({ endsAt: 2 });
+  const other = deps.operations.begin({ kind: 'nodeStart', title: 'Start node-2', clusterId }, async () => 'Done.');
+  await deps.operations.settled(other.operationId);
+  expect(await run()).toBe('1,2,3');
+});
+
+it('an interrupted change is forgotten after an hour, and runs all its steps', async () => {
+  const { deps, nodes, run } = setUp();
+  nodes.nowUnixMs -= 3_600_000;
+  await run({ endsAt: 2 });
+  nodes.nowUnixMs += 3_600_000;
+  expect(unfinishedChangesOf(deps.store, clusterId, nodes.nowUnixMs - 1)).toHaveLength(1);
+  expect(unfinishedChangesOf(deps.store, clusterId, nodes.nowUnixMs)).toEqual([]);
+  expect(await run()).toBe('1,2,3');
+});
+
+it('a change resumes from the progress document that 0.3.0 stored', async () => {
+  const { deps, nodes, run } = setUp();
+  const done = ['["Delete the old node","host-2: delete it"]'];
+  deps.store.putDocument('actionProgress', clusterId, { title: 'Restart orders', done, atUnixMs: nodes.nowUnixMs });
+  expect(await run({ ids: ['deleteOldNode', 'second'] })).toBe('2');
+});

@@ -1,0 +1,76 @@
+import { expect, it } from 'vitest';
+import { type Risk, riskKinds } from '../../../contract/changes/risks.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import { type AcceptedRisks, isRiskAccepted, type PlannedRisk, refuseUnacceptedRisks } from './risks.ts';
+
+const text = 'It costs something.';
+
+function refusalOf(risks: readonly PlannedRisk[], accepted: AcceptedRisks) {
+  try {
+    return void refuseUnacceptedRisks(risks, accepted);
+  } catch (error) {
+    return failureOf(error);
+  }
+}
+
+const failureKinds: Record<Risk['kind'], string> = {
+  interruption: 'notAgreed',
+  consequence: 'notAgreed',
+  deletion: 'notConfirmed',
+  outage: 'notAgreed',
+  lockout: 'notAgreed',
+  loss: 'lossNotAccepted',
+  downgrade: 'downgradeNotAccepted',
+};
+
+it.each(riskKinds)('a risk of the kind %s is refused until that same kind is accepted', (kind) => {
+  const others = riskKinds.filter((other) => other !== kind).map((other) => ({ kind: other }));
+  expect(refusalOf([{ kind, text }], others)).toMatchObject({
+    kind: failureKinds[kind],
+    message: `${text} Nothing was changed.`,
+  });
+  expect(refusalOf([{ kind, text }], [{ kind }])).toBeUndefined();
+});
+
+it.each([
+  ['node-1', 'node-1', true],
+  ['node-1', 'node-2', false],
+  ['node-1', undefined, false],
+  [undefined, 'node-1', false],
+  ['0.8.0', '0.9.0', false],
+])('a deletion of %s is covered by an accepted deletion of %s: %s', (subject, given, isAccepted) => {
+  expect(isRiskAccepted({ kind: 'deletion', subject }, [{ kind: 'deletion', subject: given }])).toBe(isAccepted);
+});
+
+it.each([
+  ['0.9.0', true],
+  ['0.10.0', true],
+  ['0.8.0', false],
+  [undefined, false],
+])('a downgrade from 0.9.0 is covered by an accepted downgrade from %s: %s', (subject, isAccepted) => {
+  expect(isRiskAccepted({ kind: 'downgrade', subject: '0.9.0' }, [{ kind: 'downgrade', subject }])).toBe(isAccepted);
+});
+
+it('of several risks, the refusal names the first that was not accepted', () => {
+  const risks = ['node-1', 'node-2', 'node-3'].map((subject) => ({ kind: 'deletion', subject, text }) as const);
+  expect(refusalOf(risks, risks.slice(0, 1))?.nextStep).toBe('Type node-2 to confirm.');
+  expect(refusalOf(risks, risks)).toBeUndefined();
+});
+
+it('a possible risk does not refuse the call, and does not count as accepted either', () => {
+  const possible = { kind: 'loss', subject: 'memory', isPossible: true, text } as const;
+  expect(refusalOf([possible], [])).toBeUndefined();
+  expect([[], [{ kind: 'loss' } as const], [possible]].map((given) => isRiskAccepted(possible, given))).toEqual([
+    false,
+    false,
+    true,
+  ]);
+});
+
+it('a risk with its own next step replaces only that part of the failure', () => {
+  expect(refusalOf([{ kind: 'loss', text, ifRefused: { nextStep: 'Bring back a disk.' } }], [])).toMatchObject({
+    kind: 'lossNotAccepted',
+    message: `${text} Nothing was changed.`,
+    nextStep: 'Bring back a disk.',
+  });
+});
