@@ -38,7 +38,7 @@ it('refuses if the old key is not here, and says how to finish', () => {
   });
 });
 
-it('abandons only the other change if there are two', () => {
+it('abandons only the other change if a CA replacement is paused too', () => {
   const warnings = [expect.stringContaining('certificate replacement is not affected')];
   expect(judged(paused, 'incomplete')).toEqual({ offers: 1, instead: [], warnings });
 });
@@ -59,7 +59,7 @@ it('shows the quorum that comes back with the nodes that an interrupted restore 
   expect([refusals, after.alive]).toEqual([[], [1, 2]]);
 });
 
-it('does not give up the authority by a consent to give up another change', () => {
+it('a consent to abandon another change does not cover abandoning the new CA', () => {
   const example = observedExample({ voters: 3 });
   const keys: ClusterTlsKeysState = { authorityKey: 'copied', leftOut: [], ...paused };
   const action = { kind: 'abandon', clusterId: example.cluster.clusterId } as const;
@@ -71,7 +71,7 @@ it('does not give up the authority by a consent to give up another change', () =
   expect(run('provisioned')).toThrow('Another change would be abandoned.');
 });
 
-it('says that writes stop when it takes a running generation back', () => {
+it('warns that writes stop if abandoning rolls back a running generation', () => {
   const example = observedExample({ voters: 3 });
   const generation = { number: 1, startedAtUnixMs: 1, nextMemberSlot: 4 };
   const order = { command: { kind: 'undoRestore', generation: 1, revisionBump: 1 }, generation, fenced: [] } as const;
@@ -82,7 +82,7 @@ it('says that writes stop when it takes a running generation back', () => {
   expect(shown.expectedUnavailabilityMs).toBeGreaterThan(0);
 });
 
-it('advises to give up a new CA only if abandoning would do that', () => {
+it('the status advises abandoning a new CA only if abandoning would revert it', () => {
   const example = observedExample({ voters: 3 });
   const keys: ClusterTlsKeysState = { authorityKey: 'copied', leftOut: [], ...paused };
   const advised = (cluster: object) => {
@@ -95,7 +95,7 @@ it('advises to give up a new CA only if abandoning would do that', () => {
   expect(advised({ lifecycle: 'incomplete' })).toEqual(['finishAuthority']);
 });
 
-it('names the settings that are given up', () => {
+it('the preview names the pending settings that abandoning discards', () => {
   const example = observedExample({ voters: 3 });
   const lastApplied = { ...example.cluster, settings: {} };
   const cluster = { ...example.cluster, electionTimeoutMs: 777, lastApplied };

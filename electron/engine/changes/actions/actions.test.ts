@@ -69,7 +69,7 @@ describe('while an operation is under way', () => {
     });
 
   it.each<Operation['kind']>(['clusterCreate', 'clusterDestroy', 'clusterRestore', 'clusterRecover', 'labUp'])(
-    '%s: only healing goes on',
+    'during %s, every action except healing is refused',
     async (kind) => {
       begin(kind);
       expect(await refused(...others)).toEqual(others.map(() => true));
@@ -77,7 +77,7 @@ describe('while an operation is under way', () => {
     },
   );
 
-  it('a reboot would undo the stop of a node on its host, and lets other actions go on', async () => {
+  it('during a reboot, only the stop of a node on that host is refused, because the reboot would undo it', async () => {
     const hosts = observedExample({ voters: 3 }).members.filter((member) => member.nodeId === nodeId);
     begin('hostReboot', { changes: ['nodes'], reserves: hosts.map(({ hostId }) => hostId) });
     const stop = { kind: 'nodeStop', clusterId, nodeId } as const;
@@ -88,7 +88,7 @@ describe('while an operation is under way', () => {
     ]);
   });
 
-  it('labDown: on a cluster of the lab only healing goes on', async () => {
+  it('during labDown, every action on a lab cluster except healing is refused', async () => {
     begin('labDown', {});
     expect(await refused(...others)).toEqual(others.map(() => false));
     origin = 'lab';
@@ -96,7 +96,7 @@ describe('while an operation is under way', () => {
     expect(await refused(...healing)).toEqual([false, false]);
   });
 
-  it('work on one node is in the way of work on that node, and a kill of none', async () => {
+  it('during work on one node, only the stop, restart or start of that node is refused, and never a kill', async () => {
     begin('nodeRestart', { clusterId, changes: [nodeResource(nodeId)] });
     expect(await refused(...others)).toEqual([true, true, false, false, false]);
     expect(await refused({ kind: 'nodeStop', clusterId, nodeId: nodeIdOf(3) })).toEqual([false]);
@@ -104,13 +104,13 @@ describe('while an operation is under way', () => {
     expect(await refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeIdOf(3)] })).toEqual([false]);
   });
 
-  it('work on all nodes is in the way of work on any', async () => {
+  it('during work on all nodes, the stop, restart or start of any node is refused', async () => {
     begin('certificatesRotate', { clusterId, changes: ['nodes'] });
     expect(await refused(...others)).toEqual([true, true, false, false, false]);
     expect(await refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeId] })).toEqual([true]);
   });
 
-  it('a rolling restart would undo the stop of a node, and a failover', async () => {
+  it('during a rolling restart, a stop, a restart and a failover are refused', async () => {
     const { touches } = rollingRestartChange.plan(
       { clusterId },
       {
@@ -125,7 +125,7 @@ describe('while an operation is under way', () => {
     expect(await refused(...others)).toEqual([true, true, false, true, false]);
   });
 
-  it('another cluster’s work is in nobody’s way', async () => {
+  it('during work on another cluster, no action is refused', async () => {
     begin('clusterDestroy', { clusterId: 'c-00000009' });
     expect(await refused(...others)).toEqual(others.map(() => false));
   });

@@ -30,15 +30,18 @@ test.each([
     'Remove the limit on shop (none found)',
     'Found no limit on "shop" to remove. Other limits stay in effect: "jobs".',
   ],
-])('the audited title and outcome of removing a limit, with limits on %j', async (limited, title, outcome) => {
-  const nodes = new ScriptedCluster(blocking(limited));
-  nodes.next = blocking(limited.filter((client) => client !== action.client));
-  const call = vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true });
-  expect(clientUnlimitAction.title(nodes.status(), action)).toBe(title);
-  const run = { signal: new AbortController().signal } as OperationRun;
-  expect(await actionKindOf(action).run({ nodes } as unknown as ActionDeps, run, action)).toBe(outcome);
-  expect(call.mock.calls).toMatchObject([[expect.any(String), 'limitClient', { client: 'shop', ttlMs: 0 }]]);
-});
+])(
+  'with limits on %j, the audited title and outcome of an unlimit say whether a limit was found',
+  async (limited, title, outcome) => {
+    const nodes = new ScriptedCluster(blocking(limited));
+    nodes.next = blocking(limited.filter((client) => client !== action.client));
+    const call = vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true });
+    expect(clientUnlimitAction.title(nodes.status(), action)).toBe(title);
+    const run = { signal: new AbortController().signal } as OperationRun;
+    expect(await actionKindOf(action).run({ nodes } as unknown as ActionDeps, run, action)).toBe(outcome);
+    expect(call.mock.calls).toMatchObject([[expect.any(String), 'limitClient', { client: 'shop', ttlMs: 0 }]]);
+  },
+);
 
 const limiting = { ...action, kind: 'clientLimit', rate: 5, durationMs: 60_000 } as const;
 
@@ -66,11 +69,14 @@ test.each([
   ['10.0.0.7', [apiServer], /control plane down/],
   ['kube-apiserver-etcd-client', [], /control plane down/],
   ['shop', [apiServer], /^(?!.*Kubernetes).*may lose its leadership/],
-])('the preview of a limit on %s beside the API servers %j', (client, apiServers, warning) => {
-  const serving = { ...blocking([]).change[1].sample.serving, apiServers };
-  const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });
-  expect(actionConsequenceOf(observed, { ...limiting, client }).warnings.join()).toMatch(warning);
-});
+])(
+  'the preview of a limit on %s warns about Kubernetes only if it hits an API server (known: %j)',
+  (client, apiServers, warning) => {
+    const serving = { ...blocking([]).change[1].sample.serving, apiServers };
+    const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });
+    expect(actionConsequenceOf(observed, { ...limiting, client }).warnings.join()).toMatch(warning);
+  },
+);
 
 test('the preview of a removal shows the limit', () => {
   expect(actionConsequenceOf(observedExample(blocking(['shop'])), action).warnings.join()).toContain('shop is blocked');

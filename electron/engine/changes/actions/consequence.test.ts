@@ -22,7 +22,7 @@ const cut = (links: Extract<Action, { kind: 'partition' }>['links']): Action => 
 const consequence = (example: Example, action: Action) =>
   actionPreviewSchema.parse(actionConsequenceOf(observedExample(example), action));
 
-it('does not count a node whose disk hangs, and says so', () => {
+it('the preview does not count a node whose disk hangs as working, and warns of it', () => {
   expect(consequence({ voters: 3, change: { 3: { isDiskHanging: true } } }, onNode('nodeStop', 2))).toMatchObject({
     before: { working: 2, tolerates: 0 },
     after: { writable: false },
@@ -129,32 +129,32 @@ describe('refusals', () => {
       'There is no fault f-99999999 on orders.',
     ],
     ['no such node', { voters: 3 }, onNode('nodeStop', 9), 'There is no node n-00000009 in orders.'],
-  ])('%s', (_, example, action, reason) => {
+  ])('an action is refused with the reason: %s', (_, example, action, reason) => {
     expect(consequence(example, action).refusals).toEqual([reason]);
   });
 });
 
-describe('what is there already', () => {
+describe('an action whose result is already in effect', () => {
   it.each<[string, Example, Action, string]>([
     ['stopped', { voters: 3, change: { 2: stopped } }, onNode('nodeStop', 2), 'node-2 is already stopped'],
     ['running', { voters: 3 }, onNode('nodeStart', 2), 'node-2 is already running'],
     ['running', { voters: 3 }, { kind: 'nodesStart', clusterId, nodeIds: [nodeIdOf(2)] }, 'node-2 is already running'],
     ['leading', { voters: 3 }, failover(1), 'node-1 is already the leader'],
-  ])('%s: nothing is run, and that is said', (_, example, action, what) => {
+  ])('runs nothing and says so if the node is %s', (_, example, action, what) => {
     const reported = consequence(example, action);
     expect(reported).toMatchObject({ refusals: [], runs: [], expectedUnavailabilityMs: 0, undo: null });
     expect(reported.warnings).toEqual([`${what}; nothing to do.`]);
     expect(reported.after).toEqual(reported.before);
   });
 
-  it('is not a node that runs, but not as it should', () => {
+  it('does not include the start of a running node whose supervisor is gone', () => {
     const orphan: Change = { service: { reason: 'its supervisor is gone' } };
     expect(consequence({ voters: 3, change: { 2: orphan } }, onNode('nodeStart', 2)).runs).toHaveLength(1);
   });
 });
 
-describe('what would happen', () => {
-  it('a follower stops: nothing is interrupted, the margin shrinks', () => {
+describe('the predicted effect of an action', () => {
+  it('stopping a follower interrupts nothing, and lowers the fault tolerance', () => {
     expect(consequence({ voters: 3 }, onNode('nodeStop', 3))).toMatchObject({
       refusals: [],
       warnings: ['Afterwards no further failure is tolerated.'],
@@ -168,7 +168,7 @@ describe('what would happen', () => {
     });
   });
 
-  it('the leader is killed: an election, by whoever is left', () => {
+  it('killing the leader stops writes until the others have elected a new one', () => {
     const reported = consequence({ voters: 3 }, onNode('nodeKill', 1));
     expect(reported).toMatchObject({ predictedLeader: null, expectedUnavailabilityMs: 350, refusals: [] });
     expect(reported.warnings).toEqual([
@@ -179,7 +179,7 @@ describe('what would happen', () => {
     expect(reported.undo).toBeNull();
   });
 
-  it('the last spare stops: loud, but not refused; nothing brings writes back by itself', () => {
+  it('stopping a node that the quorum needs is allowed, with a warning that writes stop indefinitely', () => {
     const reported = consequence({ voters: 3, change: { 3: stopped } }, onNode('nodeStop', 2));
     expect(reported).toMatchObject({
       refusals: [],
@@ -189,7 +189,7 @@ describe('what would happen', () => {
     expect(reported.warnings[0]).toBe('Writes stop: 1 of 3 voters would work together, 2 are needed.');
   });
 
-  it('a quorum that needs several nodes is back when they are started together', () => {
+  it('starting several nodes together restores a quorum that one node alone would not', () => {
     const lost = { voters: 5, change: { 1: minority, 2: stopped, 3: stopped, 4: stopped, 5: stopped } };
     const nodeIds = [2, 3, 4].map(nodeIdOf);
     expect(consequence(lost, onNode('nodeStart', 2)).after.writable).toBe(false);
@@ -202,12 +202,12 @@ describe('what would happen', () => {
     });
   });
 
-  it('a kill without a spare comes back with the restart', () => {
+  it('killing a node that the quorum needs stops writes until the node has restarted', () => {
     const reported = consequence({ voters: 3, change: { 3: stopped } }, onNode('nodeKill', 2));
     expect(reported.expectedUnavailabilityMs).toBe(1800);
   });
 
-  it('leadership moves within two round trips', () => {
+  it('a failover interrupts writes for two round trips', () => {
     expect(consequence({ voters: 3 }, failover(3))).toMatchObject({
       refusals: [],
       predictedLeader: nodeIdOf(3),
@@ -217,7 +217,7 @@ describe('what would happen', () => {
     });
   });
 
-  it('the leader is isolated: the others elect, it falls behind', () => {
+  it('isolating the leader stops writes until the others have elected a new one', () => {
     const links = isolateMember(1, [1, 2, 3]);
     const reported = consequence({ voters: 3 }, cut(links));
     expect(reported).toMatchObject({
@@ -248,7 +248,7 @@ describe('what would happen', () => {
     );
   });
 
-  it('only nodes without any way to the leader fall behind', () => {
+  it('a partition makes only the nodes without any path to the leader fall behind', () => {
     const reported = consequence(
       { voters: 5 },
       cut([...isolateMember(5, [1, 2, 3, 4, 5]), ...linksBetweenGroups([[1], [4]])]),
@@ -259,7 +259,7 @@ describe('what would happen', () => {
     );
   });
 
-  it('all apart: nobody writes until it heals', () => {
+  it('a partition between all nodes stops writes until it is healed', () => {
     const reported = consequence({ voters: 3 }, cut(linksBetweenGroups([[1], [2], [3]])));
     expect(reported).toMatchObject({
       expectedUnavailabilityMs: null,
@@ -267,7 +267,7 @@ describe('what would happen', () => {
     });
   });
 
-  it('healing brings back whom the fault cut off, and counts what is silent because of it as heard again', () => {
+  it('healing counts the nodes that the fault had cut off or silenced as working again', () => {
     const silent = (slots: number[]) =>
       slots.map((memberSlot) => ({
         memberSlot,
@@ -287,7 +287,7 @@ describe('what would happen', () => {
     expect(consequence(example, { kind: 'healAll', clusterId })).toMatchObject({ after: { working: 3 } });
   });
 
-  it('says what it does not know', () => {
+  it('a stop while another node is not reporting warns that writes may stop', () => {
     const example: Example = { voters: 3, change: { 3: { ageMs: 9000 } }, unaskable: [3] };
     const reported = consequence(example, onNode('nodeStop', 2));
     expect(reported).toMatchObject({ before: { writable: true, working: 2 }, after: { writable: null }, refusals: [] });

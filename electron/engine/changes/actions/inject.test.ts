@@ -165,7 +165,7 @@ describe('faults', () => {
       .map((event) => `${event.subject} ${event.text.split(':')[0]}`)
       .reverse();
 
-  it('are held by every end and proved to bite, then healed by all', async () => {
+  it('are injected on both ends of each link, confirmed by dropped messages, and healed on all nodes', async () => {
     expect((await inject()).outcome).toBe(
       'Cut 4 links on 3 nodes (node-1 cut off from node-2 and node-3); 15 messages already dropped.',
     );
@@ -184,7 +184,7 @@ describe('faults', () => {
     expect(reported()).toEqual(['Partition is active', 'Partition was healed']);
   });
 
-  it('are not proven where nothing is sent, and healed only where they were held', async () => {
+  it('stay unconfirmed if nothing is sent on the cut links, and are healed only on the nodes that had them', async () => {
     stopped = [1];
     nodes[0]!.behaviour = 'stopped';
     const injected = await inject();
@@ -215,7 +215,7 @@ describe('faults', () => {
     expect(port.ledger.get(faultId)?.nodes.map((node) => node.state)).toEqual(['healed', 'active', 'healed']);
   });
 
-  it('are taken back from those that took it, when one refuses', async () => {
+  it('are removed from the other nodes if one node refuses them', async () => {
     nodes[2]!.behaviour = 'refusing';
     const operation = await inject();
     expect(operation).toMatchObject({ state: 'failed', failure: { kind: 'refused', host: 'host-3' } });
@@ -224,7 +224,7 @@ describe('faults', () => {
     expect(reported()).toEqual(['Partition was not injected']);
   });
 
-  it('are not injected when they do not bite', async () => {
+  it('are removed and reported as not injected if they drop no message', async () => {
     nodes[0]!.behaviour = 'toothless';
     const operation = inject();
     // The node took it and is asked what it dropped; now the time for that is over.
@@ -235,7 +235,7 @@ describe('faults', () => {
     expect(port.ledger.get(faultId)?.state).toBe('notInjected');
   });
 
-  it('stay unknown where a node was lost, until its deadline has passed for certain', async () => {
+  it('stay unknown on a lost node until their deadline has certainly passed', async () => {
     nodes[1]!.behaviour = 'dying';
     expect(await inject()).toMatchObject({ state: 'failed', failure: { kind: 'connectionLost', host: 'host-2' } });
     expect(port.ledger.get(faultId)).toMatchObject({ state: 'unknown' });
@@ -248,7 +248,7 @@ describe('faults', () => {
     expect(port.ledger.get(faultId)).toMatchObject({ state: 'healed', endedAtUnixMs: now });
   });
 
-  it('are history for an hour, the last fifty, also for the next engine', async () => {
+  it('stay in the history for an hour, at most fifty, also after the engine restarts', async () => {
     await inject();
     const next = () =>
       new FaultLedger({
@@ -280,7 +280,7 @@ describe('faults', () => {
     expect(next().recorded(period)).toEqual([]);
   });
 
-  it('of other consoles are found on the nodes and healed with everything; a stopped node holds none', async () => {
+  it('of other consoles are found on the running nodes and removed by healing everything', async () => {
     const foreign: ActiveFault = {
       faultId: 'f-99999999',
       fault: { kind: 'partition', links: [{ from: 2, to: 1 }] },

@@ -138,7 +138,7 @@ describe('node operations', () => {
     });
   });
 
-  it('a killed leader is followed until it is level under another process', async () => {
+  it('the kill of a leader waits until its new process has caught up', async () => {
     answer = () => ({ killedPid: 101 });
     leaders.take(clusterId, 1, eventOf('becameLeader', NOW - 9000, ballotOf(7, 1)));
     const killing = service('nodeKill', 1);
@@ -157,7 +157,7 @@ describe('node operations', () => {
   const started: Change = { service: { pid: 900 }, sample: { ...cutOff, role: 'follower', pid: 900, decidedUpTo: 5 } };
   const runs = () => ({ nodeId: nodeIdOf(1), state: 'running', pid: 900, restarts: 0, reason: null });
 
-  it('the first of a stopped cluster to be started waits for the others, and nobody waits for it', async () => {
+  it('the first start in a stopped cluster succeeds at once, and says that the node waits for a quorum', async () => {
     example = { voters: 3, change: { 1: stopped, 2: stopped, 3: stopped } };
     answer = runs;
     const starting = service('nodeStart', 1);
@@ -173,7 +173,7 @@ describe('node operations', () => {
     });
   });
 
-  it('several that are started together count on each other', async () => {
+  it('a start of several nodes waits for the quorum that they form together', async () => {
     const three = { 1: stopped, 2: stopped, 3: stopped };
     example = { voters: 5, leader: 4, change: three };
     answer = runs;
@@ -191,7 +191,7 @@ describe('node operations', () => {
     expect(steps.map((step) => step.state)).toEqual(Array.from({ length: 6 }, () => 'succeeded'));
   });
 
-  it('one of several that does not start is named, and the others go on', async () => {
+  it('if one of several nodes fails to start, the failure names it and the others still start', async () => {
     example = { voters: 3, change: { 1: stopped, 2: stopped } };
     let asks = 0;
     answer = () => (asks++ === 0 ? { ...runs(), state: 'failed', pid: null, reason: 'its disk is full' } : runs());
@@ -205,7 +205,7 @@ describe('node operations', () => {
     });
   });
 
-  it('hosts that were not heard yet get a moment before a quorum is called missing', async () => {
+  it('a start waits briefly for hosts that have not reported yet before it says that the quorum is missing', async () => {
     example = { voters: 3, change: { 1: stopped, 2: { never: true }, 3: { never: true } } };
     answer = runs;
     const starting = service('nodeStart', 1);
@@ -220,25 +220,28 @@ describe('node operations', () => {
     });
   });
 
-  it.each(['nodeStart', 'nodeStop', 'nodeRestart'] as const)('after a %s nothing older counts', async (kind) => {
-    const state = kind === 'nodeStop' ? 'stopped' : 'running';
-    example = { voters: 1, leader: 2, ...(kind === 'nodeStart' ? { change: { 1: stopped } } : {}) };
-    answer = () => ({ ...runs(), state, pid: kind === 'nodeStop' ? null : 900 });
-    const done = service(kind, 1);
-    await asked();
-    const seen = () => observations.node(nodeIdOf(1));
-    expect(seen()).toMatchObject({ service: { state }, sample: null, observedAtUnixMs: NOW });
-    // Captured before the answer, and only now here.
-    const before = observedExample({ voters: 1 }).observations.get(nodeIdOf(1));
-    const late = { service: { ...runs(), state: 'failed' as const }, node: before?.sample ?? null, hostFaults: [] };
-    const sample = { ...nothingNew(), nodes: [late] };
-    observations.take({ hostId: 'h-x', atUnixMs: NOW - 1, clockOffsetMs: 0, sample });
-    expect(seen()).toMatchObject({ service: { state }, sample: null });
-    observations.take({ hostId: 'h-x', atUnixMs: NOW + 1, clockOffsetMs: 0, sample });
-    expect(seen()).toMatchObject({ service: { state: 'failed' }, sample: { nodeId: nodeIdOf(1) } });
-    becomes({ voters: 1, change: { 1: kind === 'nodeStop' ? stopped : { sample: { pid: 900 } } } });
-    expect(await done).toMatchObject({ state: 'succeeded' });
-  });
+  it.each(['nodeStart', 'nodeStop', 'nodeRestart'] as const)(
+    'after a %s, samples from before it are ignored',
+    async (kind) => {
+      const state = kind === 'nodeStop' ? 'stopped' : 'running';
+      example = { voters: 1, leader: 2, ...(kind === 'nodeStart' ? { change: { 1: stopped } } : {}) };
+      answer = () => ({ ...runs(), state, pid: kind === 'nodeStop' ? null : 900 });
+      const done = service(kind, 1);
+      await asked();
+      const seen = () => observations.node(nodeIdOf(1));
+      expect(seen()).toMatchObject({ service: { state }, sample: null, observedAtUnixMs: NOW });
+      // Captured before the answer, and only now here.
+      const before = observedExample({ voters: 1 }).observations.get(nodeIdOf(1));
+      const late = { service: { ...runs(), state: 'failed' as const }, node: before?.sample ?? null, hostFaults: [] };
+      const sample = { ...nothingNew(), nodes: [late] };
+      observations.take({ hostId: 'h-x', atUnixMs: NOW - 1, clockOffsetMs: 0, sample });
+      expect(seen()).toMatchObject({ service: { state }, sample: null });
+      observations.take({ hostId: 'h-x', atUnixMs: NOW + 1, clockOffsetMs: 0, sample });
+      expect(seen()).toMatchObject({ service: { state: 'failed' }, sample: { nodeId: nodeIdOf(1) } });
+      becomes({ voters: 1, change: { 1: kind === 'nodeStop' ? stopped : { sample: { pid: 900 } } } });
+      expect(await done).toMatchObject({ state: 'succeeded' });
+    },
+  );
 
   it('a failover without a leader says who is missing', async () => {
     example = { voters: 3, change: { 1: { sample: { ...cutOff, role: 'follower' } }, 2: stopped, 3: stopped } };
@@ -338,12 +341,15 @@ describe('node operations', () => {
   it.each([
     [1, 'node-1 is still the leader. Check that node-2 is running and in sync, then try again.'],
     [0, 'Wait until the nodes have elected a leader, then try again.'],
-  ])('a failed hand-over says whether the old leader still leads: %i', async (believedLeader, nextStep) => {
-    answer = () => ({ outcome: 'failed', believedLeader, reason: 'node-2 did not take over' });
-    expect(await failover(2)).toMatchObject({ state: 'failed', failure: { kind: 'transferFailed', nextStep } });
-  });
+  ])(
+    'a failed hand-over says whether the old leader still leads (believed leader: %i)',
+    async (believedLeader, nextStep) => {
+      answer = () => ({ outcome: 'failed', believedLeader, reason: 'node-2 did not take over' });
+      expect(await failover(2)).toMatchObject({ state: 'failed', failure: { kind: 'transferFailed', nextStep } });
+    },
+  );
 
-  it('a hand-over asked of a node that leads no more fails with that', async () => {
+  it('a hand-over fails with notLeader if the asked node no longer leads', async () => {
     answer = () => ({ outcome: 'notLeader', believedLeader: 3, reason: '' });
     expect(await failover(2)).toMatchObject({ state: 'failed', failure: { kind: 'notLeader', host: 'host-1' } });
   });

@@ -31,7 +31,7 @@ const paused = () => {
 };
 
 describe('pausing a node', () => {
-  it('stops writes until the others have a leader, where it leads', () => {
+  it('stops writes until the others have a new leader, if the node is the leader', () => {
     const reported = actionConsequenceOf(observed({ voters: 3 }), pause(1));
     expect(reported).toMatchObject({
       refusals: [],
@@ -44,7 +44,7 @@ describe('pausing a node', () => {
     );
   });
 
-  it('brings back a quorum that it takes when it ends', () => {
+  it('stops writes until the pause ends, if the quorum needs the node', () => {
     const stopped = { service: { state: 'stopped', pid: null }, sample: false } as const;
     const reported = actionConsequenceOf(observed({ voters: 3, change: { 3: stopped } }), pause(2));
     expect(reported).toMatchObject({ after: { writable: false }, expectedUnavailabilityMs: 10_350 });
@@ -67,12 +67,12 @@ describe('pausing a node', () => {
     expect(actionConsequenceOf(at, action).refusals).toEqual([expect.stringMatching(reason)]);
   });
 
-  it('is possible for 15 s under systemd, and for an hour elsewhere', () => {
+  it('is allowed for 15 s under systemd, and for an hour elsewhere', () => {
     expect(actionConsequenceOf(observed({ voters: 3 }, 'system'), pause(2, 15_000)).refusals).toEqual([]);
     expect(actionConsequenceOf(observed({ voters: 3 }), pause(2, 3_600_000)).refusals).toEqual([]);
   });
 
-  it('is told as what it is, and healed with the node counted as back', () => {
+  it('shows in the health as a pause, is not repeated, and is ended by healing', () => {
     expect(healthOf(clusterStatusOf(paused())).detail).toBe(
       '2 of 3 nodes work, writes need 2; tolerates 0 more failures. node-2 is paused until 2023-11-14 22:13:25 UTC.',
     );

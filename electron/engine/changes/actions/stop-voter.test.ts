@@ -35,13 +35,13 @@ async function stop(cluster: ScriptedCluster, consent: Consent): Promise<string>
   }
 }
 
-it('stops within the turn and without a wait, if nothing has changed', async () => {
+it('stops the node under the maintenance lock without waiting, if nothing has changed since the preview', async () => {
   const cluster = new ScriptedCluster(whole);
   await stop(cluster, preview(whole).consent);
   expect(cluster.happened).toEqual(['takeTurn', 'stops', 'releaseTurn']);
 });
 
-it('says which node no longer serves, and whether writes would stop', async () => {
+it('a refused stop says which node no longer serves, and whether writes would stop', async () => {
   expect(await stop(new ScriptedCluster(withoutThird(3)), preview(whole).consent)).toMatch(
     /^consentOutdated: .* node-3 no longer serves clients. Writes would stop.* node-2 was not stopped/,
   );
@@ -50,23 +50,26 @@ it('says which node no longer serves, and whether writes would stop', async () =
   );
 });
 
-it.for([3, 5])('waits for a node that is on its way back, among %i', async (voters) => {
+it.for([3, 5])('a stop waits for another node that is restarting, with %i voters', async (voters) => {
   const cluster = new ScriptedCluster({ voters, change: { 3: down('restarting') } });
   cluster.next = { voters };
   expect(await stop(cluster, preview({ voters }).consent)).toBe('takeTurn,stops,releaseTurn');
 });
 
-it('does not wait for a node that was stopped', async () => {
+it('a stop does not wait for another node that was stopped', async () => {
   const cluster = new ScriptedCluster({ voters: 5, change: { 3: down('stopped'), 4: down('restarting') } });
   expect(await stop(cluster, preview({ voters: 5 }).consent)).toMatch(/^consentOutdated/);
   expect(cluster.happened).toEqual([]);
 });
 
-it.for([withoutThird(3), { voters: 2 }])('causes an outage that was shown: %j', async (example) => {
-  expect(await stop(new ScriptedCluster(example), preview(example).consent)).toBe('stops');
-});
+it.for([withoutThird(3), { voters: 2 }])(
+  'a stop that costs the quorum runs if the preview showed that outage: %j',
+  async (example) => {
+    expect(await stop(new ScriptedCluster(example), preview(example).consent)).toBe('stops');
+  },
+);
 
-it('does not take an accepted outage to other members or another generation', async () => {
+it('an accepted outage does not cover other members or another generation', async () => {
   const { consent } = preview({ voters: 2 });
   expect(await stop(new ScriptedCluster(whole), consent)).toMatch(/^consentOutdated: .*members of orders have changed/);
   expect(await stop(new ScriptedCluster({ voters: 2 }), { ...consent, generation: 2 })).toMatch(
@@ -74,13 +77,13 @@ it('does not take an accepted outage to other members or another generation', as
   );
 });
 
-it('believes the nodes, which know of a death first', async () => {
+it('a stop is refused if the nodes report that it would cost the quorum, although the samples do not', async () => {
   const cluster = new ScriptedCluster(whole);
   cluster.answer = () => ({ kind: 'wouldLoseQuorum', reason: 'node-3 does not respond.', isIdle: false });
   expect(await stop(cluster, preview(whole).consent)).toMatch(/^wouldLoseQuorum: .*node-3 does not respond/);
 });
 
-it('outwaits the turn that a killed console has left, but no other', async () => {
+it('a stop waits for the maintenance lock of a killed console to expire, and fails as busy if the lock is kept', async () => {
   const [left, taken] = [new ScriptedCluster(whole), new ScriptedCluster(whole)];
   taken.answer = () => ({ kind: 'held', reason: 'node-3 is being stopped.' });
   left.answer = () => (left.nowUnixMs < NOW + NODE_STOP_LOCK_TTL_MS ? taken.answer() : granted);
@@ -88,7 +91,7 @@ it('outwaits the turn that a killed console has left, but no other', async () =>
   expect(await stop(taken, preview(whole).consent)).toMatch(/^busy/);
 });
 
-it('checks again if it was suspended while it took the turn', async () => {
+it('a stop checks again if the console was suspended while it took the maintenance lock', async () => {
   const cluster = new ScriptedCluster(whole);
   cluster.answer = () => {
     cluster.nowUnixMs += NODE_STOP_LOCK_TTL_MS;
@@ -98,7 +101,7 @@ it('checks again if it was suspended while it took the turn', async () => {
   expect(await stop(cluster, preview(whole).consent)).toMatch(/^consentOutdated/);
 });
 
-it('gives up if every turn is half over when it hears of it', async () => {
+it('a stop fails if every grant of the maintenance lock arrives when half of its time is over', async () => {
   const cluster = new ScriptedCluster(whole);
   cluster.answer = () => {
     cluster.nowUnixMs += NODE_STOP_LOCK_TTL_MS;
@@ -107,7 +110,7 @@ it('gives up if every turn is half over when it hears of it', async () => {
   expect(await stop(cluster, preview(whole).consent)).toMatch(/responses are too slow/);
 });
 
-it('depends on a host in maintenance only if the preview warned of it', async () => {
+it('a stop may depend on a host in maintenance only if the preview warned of it', async () => {
   const maintenance = { turnId: 'm', nodeId: nodeIdOf(3), remainingMs: 600_000 };
   const beside = (voters: number, shown: Example) => {
     const cluster = new ScriptedCluster({ voters });
@@ -119,13 +122,13 @@ it('depends on a host in maintenance only if the preview warned of it', async ()
   expect(await beside(5, { voters: 5 })).toBe('takeTurn,stops');
 });
 
-it("does not end the maintenance of the node's own host", async () => {
+it("a stop does not end the maintenance of the node's own host", async () => {
   const cluster = new ScriptedCluster(whole);
   cluster.answer = () => ({ ...granted, isChanged: false });
   expect(await stop(cluster, preview(whole).consent)).toBe('takeTurn,stops');
 });
 
-it('holds a fault to its preview too, but not an action that takes nothing away', () => {
+it('an outdated consent refuses a fault, but not a start', () => {
   const now = withoutThird(3);
   const accept = (action: Action) => () =>
     refuseOutdatedConsent(

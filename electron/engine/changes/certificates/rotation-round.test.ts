@@ -50,15 +50,15 @@ const FORGET_OLD = 'forgetOld: nobodyCutOff record files majority settle: swap c
 const AFTER_PAUSE = `renew: nobodyCutOff record files majority ${FORGET_OLD}`;
 const RENEWAL = 'begin renew: files settle: swap clients => renewed';
 
-it('renews on whichever hosts answer', () => {
+it('a renewal installs the files without needing a majority of the hosts', () => {
   expect(story({})).toBe(RENEWAL);
 });
 
-it('lets a new authority go on only with most nodes, and cuts off none that works', () => {
+it('a new CA that finishes at once needs most nodes in each phase, and cuts off no working node', () => {
   expect(story({}, { authority: true, finish: true })).toBe(`begin ${TRUST_BOTH} ${AFTER_PAUSE}`);
 });
 
-it('pauses once clients have their files, also after an interruption', () => {
+it('a new CA pauses once clients have their files, also after an interruption, unless it is told to finish', () => {
   expect(story({}, { authority: true })).toBe(`begin ${TRUST_BOTH} => paused`);
   expect(story(begunIn('trustBoth'))).toBe(`${TRUST_BOTH} => paused`);
   expect(story(begunIn('trustBoth'), { finish: true })).toBe(`${TRUST_BOTH} ${AFTER_PAUSE}`);
@@ -77,32 +77,32 @@ it('an interrupted finish continues in the phase that it had reached', () => {
   expect(story(begunIn('settle'))).toBe('settle: swap clients => replaced');
 });
 
-it('brings clients back before a new authority', () => {
+it('a new CA first renews expired certificates, so that clients work again', () => {
   expect(story({ isExpired: true }, { authority: true })).toBe(RENEWAL);
 });
 
-it('replaces an expired authority without a majority or a pause', () => {
+it('an expired CA is replaced without a majority or a pause', () => {
   expect(story({ validAuthority: null, isExpired: true }, { authority: true })).toBe(
     'begin trustBoth: files handOut: clients renew: record files forgetOld: record files settle: swap clients => replaced',
   );
 });
 
-it('needs most nodes for a pause, even if their certificates have expired', () => {
+it('a new CA needs most nodes to reach its pause, even if their certificates have expired', () => {
   expect(story({ ...begunIn('trustBoth'), isExpired: true })).toBe(`${TRUST_BOTH} => paused`);
 });
 
-it('keeps an authority whose key is lost until the replacement is finished', () => {
+it('a CA whose key is lost stays trusted until the replacement is finished', () => {
   expect(story({ former: 'shown' })).toBe('files majority clients => keptFormer');
   expect(story({ former: 'shown' }, { finish: true })).toBe(`begin trustBoth: files handOut: clients ${AFTER_PAUSE}`);
 });
 
-it('begins an interrupted renewal anew', () => {
+it('an interrupted renewal begins anew', () => {
   expect(story({ rotation: { formatVersion: 1, authority: false, phase: 'settle', startedAtUnixMs: 0 } })).toBe(
     RENEWAL,
   );
 });
 
-it('advises no pause after a failure beside a lost authority, because that round has none', async () => {
+it('a failure while a lost CA is replaced advises continuing that replacement', async () => {
   const progress: CertificateRotationProgress = {
     hosts: certificateRecipientsOf([]),
     renewed: new Set(),

@@ -85,7 +85,7 @@ it('only the preview of a finish makes the nodes trust only the new CA', () => {
   ]);
 });
 
-it('needs most hosts for a new authority only if there is another way', () => {
+it('a new CA needs most hosts only while the old CA is usable', () => {
   const needsMost = (...asked: Parameters<typeof planOf>) =>
     titlesOf(...asked).includes('Check that most hosts respond');
   expect([needsMost({ authority: true }), needsMost({ authority: true }, { isExpired: true })]).toEqual([true, true]);
@@ -94,7 +94,7 @@ it('needs most hosts for a new authority only if there is another way', () => {
   expect(needsMost({})).toBe(false);
 });
 
-it("saves the nodes' certificates before it replaces a lost key, and then makes no further authority", () => {
+it("a new CA without the old key first fetches the nodes' certificates, and creates only one CA", () => {
   const { steps } = planOf({ authority: true }, lost);
   expect(steps.filter(({ effect }) => effect !== 'none').map(({ title }) => title)).toEqual([
     "Fetch the nodes' certificates",
@@ -103,7 +103,7 @@ it("saves the nodes' certificates before it replaces a lost key, and then makes 
   ]);
 });
 
-it('takes no lock if there is nothing to finish', () => {
+it('a finish takes no lock if there is nothing to finish', () => {
   const changes = (...asked: Parameters<typeof planOf>) =>
     planOf(...asked).steps.some(({ effect }) => effect !== 'none');
   expect(changes({ finish: true })).toBe(false);
@@ -112,13 +112,13 @@ it('takes no lock if there is nothing to finish', () => {
     expect(changes({ finish: true }, given)).toBe(true);
 });
 
-it('runs beside an unfinished order only as a repair, and never beside a destruction', () => {
+it('a rotation runs during an unfinished restore only as a repair, and never during a destruction', () => {
   const destroying = { ...cluster, lifecycle: 'destroying' } as const;
   const cases: Given[] = [{}, { needsRepair: true }, { needsRepair: true, cluster: destroying }];
   expect(cases.map((given) => planOf({}, given).unfinished)).toEqual([undefined, 'judged', undefined]);
 });
 
-it('says in its title when it takes the cluster from the holder of the key', () => {
+it('the title says so if a new CA is created without the old key', () => {
   const plans = [planOf({ authority: true }, lost), planOf({ authority: true }), planOf({}, lost)];
   expect(plans.map(({ title }) => title.endsWith('without its key'))).toEqual([true, false, false]);
 });
@@ -131,7 +131,7 @@ it.for<[boolean, Given]>([
   expect(titlesOf({ authority: true }, given).includes("Fetch the nodes' certificates")).toBe(fetches);
 });
 
-it('shows a renewal before the new CA only after expiry, and no step of an order that it refuses', () => {
+it('the preview of a new CA shows a renewal first only after expiry, and a refused request shows no step', () => {
   const hasSecondRound = (given: Given) =>
     previewStepsOf(planOf({ authority: true }, given)).includes('replace the CA');
   expect([{}, { isExpired: true }].map(hasSecondRound)).toEqual([false, true]);

@@ -18,7 +18,7 @@ function planOf(change: TrustChange, given: Partial<Parameters<typeof trustChang
   return trustChange.plan({ clusterId: cluster.clusterId, change }, facts);
 }
 
-it('shows what it does, and needs no majority', () => {
+it('the preview shows the steps and warnings of the change, which needs no majority', () => {
   const plan = planOf(revocation);
   expect(previewOfPlan(plan)).toMatchObject({
     runs: [...meaning.runs, 'The nodes apply the change without a restart.'],
@@ -33,7 +33,7 @@ it("is refused without the authority's key", () => {
   expect([remedy('none'), remedy('withoutKey')]).toMatchObject([{ kind: 'applyPlan' }, { kind: 'exportKeys' }]);
 });
 
-it('remembers who was left out, unless the nodes tell each other', () => {
+it('records the skipped nodes for a removed CA, but not for a revocation, which the nodes pass on', () => {
   const notes = (change: TrustChange) => planOf(change).steps.some(({ title }) => title.includes('left out'));
   expect([notes({ kind: 'clientCaRemove', fingerprint: 'ab' }), notes(revocation)]).toEqual([true, false]);
 });

@@ -72,7 +72,7 @@ describe('the plan of a file is not carried out', () => {
     expect(obstacle(factsOf([], { newHosts }))?.kind).toBe('refused');
   });
 
-  it('with refusals', async () => {
+  it('if it has refusals, all of which the failure lists', async () => {
     const remedies = [{ kind: 'importCa', ca: 'corp' }] as const;
     const facts = factsOf([step({})], { objections: [{ refusals: ['No.'], remedies }, { refusals: ['Never.'] }] });
     await expect(apply(facts, fleetContext())).rejects.toMatchObject({
@@ -93,7 +93,7 @@ it.for([
   ['incomplete', { state: 'failed', failure: { kind: 'hostsLeft' } }],
   ['provisioned', { state: 'succeeded' }],
 ] as const)(
-  'a host that the first step leaves out counts if the last leaves the cluster %s',
+  'a host that the first step skips fails the apply only if the cluster stays incomplete (it is %s)',
   async ([lifecycle, end]) => {
     const context = fleetContext();
     const { operations } = context;

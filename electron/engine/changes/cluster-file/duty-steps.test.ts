@@ -58,7 +58,7 @@ const mail = (entries: string) =>
 const s3 = (entries: string) => `backups: {encrypt-to: [], s3-access-key: id, ${entries}}\n`;
 
 it.each(['alerts:\n#  after: 1m\nbackups:', 'alerts: ~\nbackups: null', mail('smtp: smtp://mail.test, user: ops')])(
-  'changes nothing for %j',
+  'plans no step for the empty or unchanged sections %j',
   async (sections) => expect((await plan(sections)).titles).toEqual([]),
 );
 
@@ -70,7 +70,9 @@ it.each([
   ['backups: {}', 'write "encrypt-to: []"'],
   ['backups: {to: off, encrypt-to: }', '"encrypt-to" has no value'],
   ['backups: {encrypt-to: []}', 'write "to: off"'],
-])('takes no protection away for %j', (sections, says) => expect(plan(sections)).rejects.toThrow(says));
+])('refuses %j, which would remove a protection without saying so', (sections, says) =>
+  expect(plan(sections)).rejects.toThrow(says),
+);
 
 it('prunes no backups because the line that keeps them was lost', async () => {
   const stored = { ...cluster, duties: { revision: 1, backups: { keep: { hours: 1, days: 1, weeks: 52 } } } };
@@ -89,7 +91,7 @@ it('sets server-side encryption, and ends it only when the file says so', async 
   expect((await plan(withEntries('s3-sse: off'), stored)).titles).toEqual([expect.not.stringContaining('server-side')]);
 });
 
-it('takes it away when the file says so', async () => {
+it('removes receivers, encryption and the backup destination if the file says so explicitly', async () => {
   const { titles } = await plan('alerts: {receivers: []}\nbackups: {encrypt-to: [], to: off}');
   expect(titles).toEqual([
     'Alerts: remove mail and remove webhook',
@@ -141,7 +143,7 @@ it.for([
   ['off', ['Proxy: none']],
   ['http://other.test', ['Proxy: http://other.test']],
   ['{url: http://a.test, except: ".b, ::1/64"}', ['Proxy: http://a.test, except for .b, ::1/64']],
-] as const)('plans the proxy %s', async ([entry, titles]) =>
+] as const)('plans a step for the proxy %s only if it differs from the stored proxy', async ([entry, titles]) =>
   expect((await plan(`proxy: ${entry}`)).titles).toEqual(titles),
 );
 

@@ -60,10 +60,10 @@ async function move(generation: number) {
   return store.cluster(clusterId);
 }
 
-it('is held to the consent of the plan that was shown', async () => {
+it('a host change from a file is refused if the consent of its preview is outdated', async () => {
   await expect(move(2)).rejects.toMatchObject({ failure: { kind: 'consentOutdated' } });
 });
 
-it('leaves the cluster unfinished until it has followed', async () => {
+it('a host change from a file leaves the cluster incomplete until the cluster is updated', async () => {
   expect(await move(1)).toMatchObject({ lifecycle: 'incomplete', wasProvisioned: true });
 });

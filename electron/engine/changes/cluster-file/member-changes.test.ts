@@ -40,7 +40,7 @@ it('changes nothing for the same hosts in any order', () => {
   expect(plan(['a', 'b', 'c'], ['c', { host: 'a', peerPort: 2380 }, 'b'])).toEqual([]);
 });
 
-it('pairs nodes that go with hosts that come, those that do not work first', () => {
+it('replaces leaving nodes with new hosts, beginning with the nodes that do not work', () => {
   expect(plan(['a', 'b', dead('c')], ['d', 'e', 'f', 'g'])).toEqual([
     'replace n3 d',
     'replace n1 e',
@@ -54,7 +54,7 @@ it('pairs nodes that go with hosts that come, those that do not work first', () 
   ]);
 });
 
-it('stops nodes for new ports and folders while the cluster is largest', () => {
+it('changes ports and directories while the cluster has the most nodes', () => {
   const wanted = [
     { host: 'a', clientPort: 1 },
     { host: 'b', dataFolder: '/x' },
@@ -63,7 +63,7 @@ it('stops nodes for new ports and folders while the cluster is largest', () => {
   expect(plan(['a'], wanted)).toEqual(['add b:/x', 'replace n1 a']);
 });
 
-it('continues what was interrupted, or takes it back', () => {
+it('continues an interrupted membership change if the file still wants it, and reverts it otherwise', () => {
   const learner = { host: 'd', standing: 'learner', dataFolder: '/x' } as const;
   const wanted = ['a', 'b', 'e', { host: 'd', dataFolder: '/y' }];
   expect(plan(['a', 'b', 'c', learner], wanted)).toEqual(['replace n3 d:/x', 'add e', 'move n4 /y']);
@@ -74,7 +74,7 @@ it('continues what was interrupted, or takes it back', () => {
   expect(plan([{ host: 'a', moving: { to: '/x' } }], ['a'])).toEqual(['move n1 /x', 'move n1 standard']);
 });
 
-it('cleans hosts that answer, and never deletes a former member that is only left out', () => {
+it('deletes removed nodes on reachable hosts, and never a former member that the file only omits', () => {
   const gone = [
     { host: 'b', standing: 'removed' },
     { ...dead('c'), standing: 'removed' },

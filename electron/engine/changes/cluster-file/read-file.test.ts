@@ -25,7 +25,7 @@ it('gives the defaults of a new cluster for what is left out', () => {
   });
 });
 
-it('reads words as people write them, with anchors and merges', () => {
+it('reads keys in any case and spelling, and YAML anchors and merges', () => {
   const file = read(`Name: orders
 Place: System
 data_dir: /srv/synod/
@@ -86,7 +86,7 @@ it.each([
   ['name: a\nhosts: a\nsettings:\n  quota: 1,5 GiB', 'line 4: "quota": a comma may mark decimals'],
   ['name: a\nhosts: a\nsettings:\n  heartbeat: 1s', 'line 4: "heartbeat": the election timeout (300 ms) must be'],
   ['name: a\nhosts: a\n---\nname: b', 'line 3: a file can contain only one cluster.'],
-])('names line and cause: %j', (text, message) => expect(refusal(text)).toContain(`f.yaml, ${message}`));
+])('refuses %j with the line and the cause', (text, message) => expect(refusal(text)).toContain(`f.yaml, ${message}`));
 
 it('refuses a password without repeating it', () => {
   const message = refusal('name: a\nhosts:\n  - name: a\n    password: hunter2');

@@ -8,7 +8,7 @@ import { backupSettingsChange, checkBackupSettingsChange, withBackupSettings } f
 const store = { kind: 's3', url: 'https://s3.test/bucket', region: 'eu', accessKey: 'id' } as const;
 const before = withBackupSettings({ duties: {}, secrets: { 'alerts/ops': 'token' } }, { store, secretKey: 'hush' });
 
-it('keeps the secret key apart, and only for its endpoint and access key', () => {
+it('stores the secret key separately, and keeps it only while the endpoint and access key stay', () => {
   expect(before).toEqual({ duties: { backups: { store } }, secrets: { 'alerts/ops': 'token', 'backups/s3': 'hush' } });
   expect(withBackupSettings(before, { store: { ...store, url: `${store.url}/prefix` } }).secrets).toEqual(
     before.secrets,
@@ -30,7 +30,7 @@ it('keeps a session token only with its login and endpoint', () => {
     expect(JSON.stringify(withBackupSettings(temporary, change))).not.toContain('brief');
 });
 
-it('leaves what a change does not name', () => {
+it('keeps the settings that a change does not name', () => {
   const keep = { hours: 0, days: 3, weeks: 1 };
   expect(withBackupSettings(before, { keep, store: undefined })).toEqual({
     ...before,
@@ -38,7 +38,7 @@ it('leaves what a change does not name', () => {
   });
 });
 
-it('reads what to keep', () => {
+it('parses a retention such as "48h, 2W", and rejects malformed ones', () => {
   expect(parseRetention('48h, 2W')).toEqual({ hours: 48, days: 0, weeks: 2 });
   expect(['', ',', '7', '3m', '1001d', '1d,1d'].map(parseRetention)).toEqual([null, null, null, null, null, null]);
 });
@@ -61,14 +61,14 @@ it('says where backups go, and what is missing until one is taken', () => {
   expect(outcomeOf({}, { lastApplied })).toContain('until you apply');
 });
 
-it('says that a store which is given up keeps what it has', () => {
+it('the outcome says that files stay in a store that is no longer used', () => {
   for (const change of [folder('/mnt/b'), { store: null }])
     expect(outcomeOf(change)).toContain(`Files already sent to ${store.url} stay there`);
   expect(outcomeOf({ store })).not.toContain('stay there');
 });
 
 it.for([{ sessionToken: 'brief' }, { store: { ...store, url: 'https://bucket.s3.test' }, secretKey: 'hush' }])(
-  'accepts %j',
+  'accepts the valid change %j',
   (change) => {
     expect(() => outcomeOf(change)).not.toThrow();
   },
@@ -79,7 +79,7 @@ it.for([
   ['home', '/var/lib/synod-backups', true],
   ['home', '/home/backups', true],
   ['system', '/home/backups', false],
-] as const)('in the place %s, takes the folder %s: %s', async ([place, path, takes]) => {
+] as const)('in the place %s, the backup directory %s is accepted: %s', async ([place, path, takes]) => {
   const [{ status }] = await Promise.allSettled([checkBackupSettingsChange({ place }, folder(path))]);
   expect(status === 'fulfilled').toBe(takes);
 });

@@ -47,7 +47,7 @@ function setUp(stored: SeedFile | null = null) {
   return { deps, seeds, begin };
 }
 
-it('continues the cluster that the same order has left unfinished', async () => {
+it('a restore as a new cluster continues the cluster that the same request left unfinished', async () => {
   const { deps, seeds, begin } = setUp(seed);
   deps.store.putCluster({ ...storedExample, lifecycle: 'incomplete' });
   await restoreAsNewCalls.begin(deps, { order: request });
@@ -64,11 +64,14 @@ it.for<{ cluster?: Partial<StoredCluster>; stored?: Partial<SeedFile> | null; gi
   { given: { revisionBump: 10 } },
   { given: { name: 'other' } },
   { given: { hostIds: ['h1', 'h3'] } },
-])('continues nothing with %j', async ({ cluster, stored = {}, given }) => {
-  const { deps } = setUp(stored && { ...seed, ...stored });
-  deps.store.putCluster({ ...storedExample, lifecycle: 'incomplete', ...cluster });
-  await expect(restoreAsNewClusterChange.observe(deps, { ...order, ...given })).rejects.toThrow('It exists.');
-});
+])(
+  'a restore as a new cluster refuses an existing cluster that differs by %j',
+  async ({ cluster, stored = {}, given }) => {
+    const { deps } = setUp(stored && { ...seed, ...stored });
+    deps.store.putCluster({ ...storedExample, lifecycle: 'incomplete', ...cluster });
+    await expect(restoreAsNewClusterChange.observe(deps, { ...order, ...given })).rejects.toThrow('It exists.');
+  },
+);
 
 it("refuses further restores at the same time before they can write the first one's snapshot", async () => {
   const { deps, seeds } = setUp();

@@ -65,7 +65,7 @@ describe('an apply', () => {
       ['update', 'restart'],
       ['update', 'restart', 'check'],
     ],
-  ] as const)('that is held to the changes %j shows only their steps', ([changes, verbs]) => {
+  ] as const)('that is limited to the changes %j shows only their steps', ([changes, verbs]) => {
     const pending = [{ steps: changes.map((change) => ({ change })) }] as StoredPlan['hosts'];
     const runs = previewStepsOf(planApply({ agreed: { ...agreed, hosts: pending } }, factsOf()));
     expect(runs.map((line) => line.split(' ')[0])).toEqual(verbs);
@@ -99,7 +99,7 @@ describe('an apply', () => {
   it.for([
     [true, 'ends'],
     [false, undefined],
-  ] as const)('finishes a stored order only if its generation has served: %s', ([hasServed, unfinished]) => {
+  ] as const)('ends a stored restore or recovery only if its generation has served: %s', ([hasServed, unfinished]) => {
     const generation = { number: 2, startedAtUnixMs: NOW };
     const begun = { generation, order: { generation, command: { kind: 'recover' } }, beginnings: [{ hasServed }] };
     expect(planApply({}, factsOf(begun as Partial<StoredCluster>)).unfinished).toBe(unfinished);
@@ -109,12 +109,15 @@ describe('an apply', () => {
     ['provisioned', false, { lifecycle: 'provisioned', releaseVersion: 'earlier' }],
     ['provisioned', true, { lifecycle: 'incomplete', releaseVersion: 'now' }],
     ['provisioning', false, { lifecycle: 'incomplete' }],
-  ] as const)('that fails on a cluster that was %s, with the lock: %s', ([lifecycle, isTaken, left]) => {
-    const plan = planApply({}, factsOf({ lifecycle }));
-    const { store, work } = workOn(plan.cluster, { isTaken });
-    expect(plan.onFailure?.(work, error)).toBe(error);
-    expect(store.stored).toMatchObject(left);
-  });
+  ] as const)(
+    'that fails on a %s cluster restores its state only if it had no lock (locked: %s)',
+    ([lifecycle, isTaken, left]) => {
+      const plan = planApply({}, factsOf({ lifecycle }));
+      const { store, work } = workOn(plan.cluster, { isTaken });
+      expect(plan.onFailure?.(work, error)).toBe(error);
+      expect(store.stored).toMatchObject(left);
+    },
+  );
 
   it('starts stopped nodes, unless it only follows a host', () => {
     const leaves = 'Leave nodes alone that were stopped on purpose';
@@ -134,7 +137,7 @@ describe('a creation', () => {
   it.for([
     [true, 'abcd'],
     [false, null],
-  ] as const)('is held to an earlier plan only if that was agreed: %s', ([isAgreed, hash]) => {
+  ] as const)('must match an earlier plan only if that plan was agreed: %s', ([isAgreed, hash]) => {
     expect(createClusterChange.plan({ planned: agreed, isAgreed }, facts).audit?.plan).toBe(hash);
   });
 
@@ -164,7 +167,7 @@ describe('a destruction', () => {
     [{ lifecycle: 'provisioned' }, 'provisioned'],
     [{ lifecycle: 'destroying', beforeDestroy: 'incomplete' }, 'incomplete'],
     [{ lifecycle: 'destroying' }, undefined],
-  ] as const)('of %o keeps the way back to %s', ([before, beforeDestroy]) => {
+  ] as const)('of %o stores the lifecycle %s to return to', ([before, beforeDestroy]) => {
     expect(planOf(before).cluster).toMatchObject({ lifecycle: 'destroying', beforeDestroy });
   });
 
@@ -222,14 +225,17 @@ describe('a destruction', () => {
   it.for([
     ['provisioned', 'provisioned'],
     [undefined, 'incomplete'],
-  ] as const)('that began at %s is abandoned to %s', async ([beforeDestroy, lifecycle]) => {
-    const context = fleetContext() as unknown as ProvisioningDeps;
-    const cluster = { ...orders, lifecycle: 'destroying', beforeDestroy } as const;
-    context.store.putCluster(cluster);
-    const given = unfinishedWorkOf({ ...clusterStatusOf(observedExample({ voters: 3 })), cluster });
-    await abandonChanges(context, { clusterId, given }, {} as OperationRun);
-    expect(context.store.cluster(clusterId)).toEqual({ ...orders, lifecycle });
-  });
+  ] as const)(
+    'that began in the lifecycle %s leaves the cluster %s when it is abandoned',
+    async ([beforeDestroy, lifecycle]) => {
+      const context = fleetContext() as unknown as ProvisioningDeps;
+      const cluster = { ...orders, lifecycle: 'destroying', beforeDestroy } as const;
+      context.store.putCluster(cluster);
+      const given = unfinishedWorkOf({ ...clusterStatusOf(observedExample({ voters: 3 })), cluster });
+      await abandonChanges(context, { clusterId, given }, {} as OperationRun);
+      expect(context.store.cluster(clusterId)).toEqual({ ...orders, lifecycle });
+    },
+  );
 });
 
 it('a restart makes its checks before it stops a node, under the lock of a majority', () => {

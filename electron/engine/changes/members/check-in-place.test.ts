@@ -23,19 +23,19 @@ describe.skipIf(process.platform !== 'linux')('the test of the disks before a re
   });
   afterEach(() => rmSync(root, { recursive: true, force: true }));
 
-  it('counts the space that the old data give back, and leaves nothing', () => {
+  it('the probe counts the space that the old data frees, and leaves no files', () => {
     const found = probed(null);
     expect(found).toMatchObject({ hanging: null, isNewWritable: true });
     expect(found.freedBytes).toBeGreaterThan(0);
     expect([readdirSync(at('old')), readdirSync(at('new'))]).toEqual([['data'], []]);
   });
 
-  it('minds failing writes only on the new disk', () => {
+  it('the probe reports failing writes only on the new disk', () => {
     expect(probed('case $1 in */old/*) false ;; esac').isNewWritable).toBe(true);
     expect(probed('case $1 in */new/*) false ;; esac').isNewWritable).toBe(false);
   });
 
-  it('ends while a write still hangs', () => {
+  it('the probe returns while a write still hangs, and names that disk', () => {
     expect(probed('while [ -e "$1" ]; do sleep 0.1; done', 0.2).hanging).toBe('old');
   });
 });

@@ -93,7 +93,7 @@ const failureOf = (work: Promise<void>) =>
     (error: unknown) => (error instanceof FailureError ? error.failure : null),
   );
 
-it('keeps a host whose node a cluster counts on, and says how the cluster does without it', async () => {
+it('a host with an active member cannot be forgotten, and the remedies say how to free it', async () => {
   const failure = await failureOf(forget(2));
   expect(failure).toMatchObject({ kind: 'hostInUse' });
   // The remedies must first name what makes the refused call work.
@@ -106,7 +106,7 @@ it('keeps a host whose node a cluster counts on, and says how the cluster does w
   expect(failure?.nextStep).not.toContain('destroy');
 });
 
-it('forgets one whose node was replaced, and the cluster goes on', async () => {
+it('a silent host whose node was replaced is forgotten once its name is typed, and the cluster stays', async () => {
   putNode(2, true);
   expect(await failureOf(forget(2, null))).toMatchObject({ kind: 'notConfirmed' });
   answering.add(hostOf(2).hostId);
@@ -117,7 +117,7 @@ it('forgets one whose node was replaced, and the cluster goes on', async () => {
   expect(forgotten).toEqual([]);
 });
 
-it('keeps a former member while the recovery can be abandoned', async () => {
+it('the host of a former member cannot be forgotten while the recovery can be abandoned', async () => {
   putNode(2, true);
   const order = {
     command: { kind: 'recover', without: [] },
@@ -138,7 +138,7 @@ it('forgets a cluster that was being destroyed with the last of its hosts', asyn
   expect(forgotten).toEqual([cluster.clusterId]);
 });
 
-it('knows the nodes again of a host that comes back, to take them off it', async () => {
+it('a forgotten host that returns gets its nodes back as leaving, so that they can be deleted', async () => {
   putNode(2, true);
   await forget(2);
   store.removeHost(hostOf(2).hostId);
@@ -150,7 +150,7 @@ it('knows the nodes again of a host that comes back, to take them off it', async
   expect(restoreOrphanedNodes(store, returned)).toEqual([]);
 });
 
-it('knows them by the path of the home if its inode has changed', async () => {
+it('a returned host is recognised by the path of its home if the inode has changed', async () => {
   const withHome = (home: string, homeInode: string): StoredHost => ({
     ...hostOf(2),
     place: { machineId: 'machine-2', bootId: 'b', homeDevice: '1', homeInode },
@@ -165,7 +165,7 @@ it('knows them by the path of the home if its inode has changed', async () => {
   expect(store.listLeaving(cluster.clusterId)).toMatchObject([{ name: 'node-2' }]);
 });
 
-it('knows a cluster again that was destroyed without the host, under a name that is free', async () => {
+it('a cluster that was destroyed without the host is restored under a free name when the host returns', async () => {
   store.putCluster({ ...cluster, lifecycle: 'destroying' });
   await forget(2);
   store.removeCluster(cluster.clusterId);
@@ -178,10 +178,13 @@ it('knows a cluster again that was destroyed without the host, under a name that
 it.for([
   ['/state/lab', []],
   ['/state/la', [cluster.clusterId]],
-] as const)('recalls no cluster from a home that was deleted: %s', ([deleted, recalled]) => {
-  const host = { ...hostOf(2), facts: { home: '/state/lab/host-2' } as StoredHost['facts'] };
-  rememberOrphanedNodes(store, host, store.listMembersOnHost(host.hostId));
-  store.removeCluster(cluster.clusterId);
-  forgetOrphanedNodesIn(store, deleted);
-  expect(restoreOrphanedNodes(store, host)).toEqual(recalled);
-});
+] as const)(
+  'a returned host restores its cluster only if its home was not in the deleted directory %s',
+  ([deleted, recalled]) => {
+    const host = { ...hostOf(2), facts: { home: '/state/lab/host-2' } as StoredHost['facts'] };
+    rememberOrphanedNodes(store, host, store.listMembersOnHost(host.hostId));
+    store.removeCluster(cluster.clusterId);
+    forgetOrphanedNodesIn(store, deleted);
+    expect(restoreOrphanedNodes(store, host)).toEqual(recalled);
+  },
+);

@@ -139,19 +139,19 @@ describe('the steps', () => {
   });
 });
 
-describe('what the operator accepts', () => {
-  it('includes the name of a node whose data are deleted', () => {
+describe('the consent and the risks', () => {
+  it('include the name of a node whose data is deleted', () => {
     const names = [add, remove(2), replace(3, 9), move('/srv')].map(
       (change) => planOf(change).risks?.find(({ kind }) => kind === 'deletion')?.subject,
     );
     expect(names).toEqual([undefined, 'node-2', 'node-3', undefined]);
   });
 
-  it('rests on the other nodes', () => {
+  it('name the other nodes as those that must keep serving', () => {
     expect(planOf(remove(2)).consent).toMatchObject({ serving: [nodeIdOf(1), nodeIdOf(3)], outage: false });
   });
 
-  it('is an outage only if the quorum needs the node that moves', () => {
+  it('include an outage only if the quorum needs the node that moves', () => {
     expect(planOf(move('/srv')).consent).toMatchObject({ outage: false });
     expect(planOf(move('/srv'), { voters: 3, change: { 3: down } }).consent).toMatchObject({ outage: true });
     expect(previewOf(move('/srv')).risks).toBeUndefined();
@@ -215,20 +215,20 @@ describe('beside a host in maintenance', () => {
   const removing = (slot: number, { voters, change }: Example) =>
     previewOf(remove(slot), { voters, change: { 1: { sample: { maintenance } }, ...change } });
 
-  it('writes must not come to depend on that host', () => {
+  it('a removal is refused if writes would then depend on that host', () => {
     expect(removing(3, { voters: 3 })).toMatchObject({
       refusals: [expect.stringContaining('Writes would depend on node-2')],
       remedies: [{ kind: 'endMaintenance' }],
     });
   });
 
-  it('not even in the middle of a replacement', () => {
+  it('a replacement is refused if writes would depend on that host during it', () => {
     expect(refusalsOf(replace(3, 9), { voters: 3, change: { 1: { sample: { maintenance } } } })).toContain(
       'would depend',
     );
   });
 
-  it('its node, a dead one or a spare one may leave', () => {
+  it("that host's node, a dead node or a spare node can be removed", () => {
     expect(removing(2, { voters: 3 }).refusals).toEqual([]);
     expect(removing(3, { voters: 3, change: { 3: down } }).refusals).toEqual([]);
     expect(removing(3, { voters: 5 }).refusals).toEqual([]);
@@ -254,7 +254,7 @@ describe('the preview', () => {
     ],
     [move('/srv'), { voters: 4 }, [tight]],
     [move('/srv'), degraded, ['Writes stop while node-1 is down']],
-  ])('warns of what the change means for the quorum: %#', (change, example, warnings) => {
+  ])('warns exactly when the change lowers or wastes fault tolerance (%#)', (change, example, warnings) => {
     expect(previewOf(change, example).warnings).toEqual(warnings.map((text) => expect.stringContaining(text)));
   });
 

@@ -36,7 +36,7 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
   });
   afterEach(() => rmSync(root, { recursive: true, force: true }));
 
-  it('copies, compares, and leaves nothing to start on in the old place', () => {
+  it('a move copies and verifies the data, and leaves no data directory in the old place', () => {
     expect(run(freeSpaceScript(folders()))).toMatch(/MiB free/);
     expect(run(copyDataFolderScript(folders()))).toMatch(/1 files, verified/);
     expect(segment(folders().new)).toBe('votes');
@@ -46,7 +46,7 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
     expect(existsSync(at('node'))).toBe(true);
   });
 
-  it('takes what was renamed for the truth, whatever a refused start left in the old place', () => {
+  it('a repeated copy uses the renamed original, whatever a refused start left in the old place', () => {
     run(copyDataFolderScript(folders()));
     mkdirSync(folders().old);
     writeFileSync(join(folders().old, 'lock'), '');
@@ -115,7 +115,7 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
     expect(said).toContain(`synced ${at('node')} with []`);
   });
 
-  it('says how much room is needed', () => {
+  it('the space check says how much space is needed', () => {
     const disk = `du() { echo 16384; }\ndf() { printf '\\nd 0 0 37888\\n'; }\n`;
     expect(() => run(disk + freeSpaceScript(folders()))).toThrow(
       expect.objectContaining({
@@ -125,7 +125,7 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
     );
   });
 
-  it('touches nothing that is in the new place, and puts the old one back where it cannot go on', () => {
+  it('a move does not touch existing files in the target, and restores the old directory if it cannot continue', () => {
     mkdirSync(folders().new, { recursive: true });
     writeFileSync(join(folders().new, 'theirs'), 'x');
     for (const script of [freeSpaceScript(folders()), copyDataFolderScript(folders())])

@@ -52,7 +52,7 @@ it('waits while the node loads or fetches, and shows how far it is', async () =>
   expect(shown).toContain('node-2 has applied 450 of 500 slots');
 });
 
-it('follows the others after a long copy, and says if it can never reach them', async () => {
+it('chases the other nodes after a long copy, and reports a node that can never reach them', async () => {
   const chasing = (slots: number[]) =>
     awaitCatchUp(
       goingThrough(
@@ -95,7 +95,7 @@ it('does not take the old process for the new one', async () => {
   expect(await after([at(500), at(501, { pid: 8 })], { exceptPid: 7 })).toMatchObject({ appliedUpTo: 501 });
 });
 
-it('ends at once where waiting is pointless', async () => {
+it('ends at once if the caller says that waiting is pointless', async () => {
   expect(await after([at(100), at(500)], { isPointless: () => true })).toEqual({ kind: 'pointless', appliedUpTo: 100 });
 });
 

@@ -8,7 +8,7 @@ const NEW = { ageMs: 50 };
 const statusWith = (change: Record<number, Change>) => clusterStatusOf(observedExample({ voters: 3, change }));
 const isHeard = (change: Record<number, Change>) => hasReportsSince(statusWith(change), NOW - 100);
 
-test('a node that did not work when it was last seen is looked at once more, one that works or is silent is not waited for', () => {
+test('waits for another sample of a node that did not work, but not of a working or silent node', () => {
   const withThird = (change: Change) => isHeard({ 1: NEW, 2: NEW, 3: { ...OLD, ...change } });
   const justStarted = { believedLeader: 0, quorumConnected: false };
   expect(withThird({})).toBe(true);
@@ -19,7 +19,7 @@ test('a node that did not work when it was last seen is looked at once more, one
   expect(withThird({ never: true })).toBe(false);
 });
 
-test('a leader whose last sample had not heard a follower yet is looked at once more', () => {
+test('waits for another sample of a leader that had not heard a follower yet', () => {
   const peers = statusWith({}).members[0]?.sample?.peers ?? [];
   const sample = { peers: peers.map((peer) => (peer.memberSlot === 3 ? { ...peer, heardMsAgo: null } : peer)) };
   const stale = { 1: { sample, ...OLD }, 2: NEW, 3: NEW };

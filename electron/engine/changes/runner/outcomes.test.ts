@@ -12,7 +12,7 @@ it('several outcomes are unknown if one of them is', () => {
   expect(stepResultOf(joinChangeOutcomes(['One.', 'Two.']))).toEqual({ state: 'succeeded', detail: 'One. Two.' });
 });
 
-it('a failure stays as it is if no way on is known', () => {
+it('a failure stays unchanged if no next action is known', () => {
   const error = new Error('No.');
   expect(withPartialProgress(error, 'One is done.', null)).toBe(error);
 });

@@ -140,7 +140,7 @@ describe('steps', () => {
     expect(cluster.happened.join()).toBe(happened);
   });
 
-  it('ask for as many hosts as the plan says', async () => {
+  it('lock as many hosts as the plan requires', async () => {
     await run({ lock: 'some' });
     expect(claims).toMatchObject([{ needs: 'some', title: 'Change orders', endsOrder: false }]);
   });
@@ -177,7 +177,7 @@ describe('steps', () => {
 });
 
 describe('the call fails, and nothing happens,', () => {
-  it('with the refusals and their remedies', async () => {
+  it('if the plan has refusals, which the failure lists with their remedies', async () => {
     const remedy = { kind: 'showStatus', cluster: 'orders' } as const;
     expect(await refusal({ refusals: ['No.', advice('Never.', remedy)] })).toMatchObject({
       kind: 'refused',
@@ -186,7 +186,7 @@ describe('the call fails, and nothing happens,', () => {
     });
   });
 
-  it('with a refusal of its own kind, which the preview shows too', async () => {
+  it('if a refusal has its own failure kind, which the preview shows too', async () => {
     const { plan } = await planChange(deps, change, { order: { refusals: [failure('noAuthorityKey')] } });
     expect(previewOfPlan(plan)).toMatchObject({
       refusals: ['It is noAuthorityKey. Look.'],
@@ -225,7 +225,7 @@ describe('the call fails, and nothing happens,', () => {
     expect(await refusal({ consent }, { consent })).toBeNull();
   });
 
-  it('beside another operation on the cluster', async () => {
+  it('during a conflicting operation on the cluster', async () => {
     const { operationId } = other();
     expect(await refusal({})).toMatchObject({
       kind: 'busy',
@@ -243,18 +243,18 @@ describe('the call fails, and nothing happens,', () => {
     expect(await refusal({})).toBeNull();
   });
 
-  it('beside an unfinished order, unless the plan has judged that', async () => {
+  it('during an unfinished destruction, unless the plan has checked that itself', async () => {
     lifecycle = 'destroying';
     expect(await refusal({})).toMatchObject({ kind: 'unfinishedChange', nextStep: expect.stringContaining('Destroy') });
     expect(await refusal({ unfinished: 'judged' })).toBeNull();
   });
 
-  it('but a cluster that is not stored yet has no unfinished order', async () => {
+  it('but not for a cluster that is not stored yet, which has no unfinished change', async () => {
     lifecycle = 'destroying';
     expect(await refusal({ cluster: { ...stored, clusterId: 'c-00000009' } })).toBeNull();
   });
 
-  it('for the second of two orders that come at once', async () => {
+  it('for the second of two simultaneous requests', async () => {
     const ends = await Promise.allSettled([run({}), run({})]);
     expect(ends).toMatchObject([{ status: 'fulfilled' }, { reason: { failure: { kind: 'busy' } } }]);
   });
@@ -305,7 +305,7 @@ describe('the consent is checked again', () => {
     expect(cluster.happened.join()).toBe('a,locks,b,holds,c,records It is consentOutdated.');
   });
 
-  it('by the nodes, whose lock covers the step that stops one', async () => {
+  it('by the nodes, which grant the maintenance lock around a step that stops one', async () => {
     await run({ steps: [stops()] });
     expect(cluster.happened.join()).toBe('locks,takeTurn,stops,releaseTurn,records Done.');
   });
@@ -330,7 +330,7 @@ describe('a failure', () => {
   const nextAction = advice('Run it again.', { kind: 'applyPlan', cluster: 'orders' });
   const saysRouteOn: Part = { onFailure: (_, error, done) => withPartialProgress(error, done, nextAction) };
 
-  it('says what was done last and how to go on, on the hosts and in the audit log too', async () => {
+  it('says what was done last and how to continue, also on the hosts and in the audit log', async () => {
     const first = [step('a', 'none', { done: 'One is done.' }), step('b', 'none', { done: () => 'Two are done.' })];
     const steps = [...first, step('c', 'none'), fails(failure('noQuorum')), step('d', 'none')];
     const message = 'It is noQuorum. Two are done.';
@@ -346,13 +346,13 @@ describe('a failure', () => {
     ]);
   });
 
-  it('claims nothing before anything was done', async () => {
+  it('gives no advice on continuing if no step was done', async () => {
     expect((await run({ steps: [fails(failure('noQuorum'))], ...saysRouteOn })).failure).toMatchObject({
       nextStep: 'Look.',
     });
   });
 
-  it('by a stop is unknown, with the way on', async () => {
+  it('caused by stopping the operation ends as unknown, and says how to continue', async () => {
     const stops = step('a', 'none', {
       done: 'One is done.',
       run: (work) => void deps.operations.stop(work.run.operationId),
@@ -363,13 +363,13 @@ describe('a failure', () => {
     });
   });
 
-  it("is the plan's to word, while the lock is still held", async () => {
+  it("can be replaced by the plan's onFailure, which runs while the lock is held", async () => {
     const onFailure = () => (cluster.happened.push('cleans up'), failure('lockedByOther'));
     await run({ steps: [fails(failure('noQuorum'))], onFailure });
     expect(cluster.happened.join()).toBe('locks,cleans up,records It is lockedByOther.');
   });
 
-  it('after the lock was lost names that', async () => {
+  it('is reported as lockLost if the lock was lost', async () => {
     loss = failure('lockLost');
     expect((await run({ steps: [fails(failure('noQuorum'))] })).failure?.kind).toBe('lockLost');
   });
@@ -381,7 +381,7 @@ it('an unknown outcome stays unknown in the audit log', async () => {
   expect(deps.audit.list({ limit: 5 })).toMatchObject([{ result: 'unknown', outcome: 'Perhaps.' }]);
 });
 
-it('only the success of the change that ends a stored order clears it', async () => {
+it('a stored restore is cleared only by the success of a change that ends it', async () => {
   const orders: unknown[] = [];
   const order = { command: 'restore' };
   deps.store.cluster = () => ({ ...stored, order }) as unknown as StoredCluster;
@@ -393,7 +393,7 @@ it('only the success of the change that ends a stored order clears it', async ()
   expect([orders, claims.at(-1)?.endsOrder]).toEqual([[undefined], true]);
 });
 
-it('a success that cannot be recorded on the hosts is a failure, and the plan is told', async () => {
+it("a success that cannot be recorded on the hosts is a failure, and the plan's onFailure runs", async () => {
   const succeed = () => Promise.reject(failure('lockLost'));
   deps = { ...deps, newClaim: (_, at) => ({ ...lockFor(at.run), succeed }) };
   const ended = await run({ onFailure: (_, error) => (cluster.happened.push('is told'), error) });

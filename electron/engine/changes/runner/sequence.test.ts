@@ -95,7 +95,7 @@ function setUp() {
   return { deps, happened, sequence, writes: () => note('writes') };
 }
 
-it('gives its lock and its reason to each part, and releases the lock after the last', async () => {
+it('a sequence gives its lock and its reason to each part, and releases the lock after the last', async () => {
   const { deps, happened, sequence, writes } = setUp();
   expect(await sequence({ cluster, steps: [part(writes), part(writes)] })).toMatchObject({ state: 'succeeded' });
   expect(happened.join()).toBe('shares the lock,writes,shares the lock,writes,releases');
@@ -120,7 +120,7 @@ it.for([
   },
 );
 
-it('keeps other changes out until it ends, also of a cluster that a part has created', async () => {
+it('a sequence keeps other changes out until it ends, also from a cluster that a part has created', async () => {
   const { happened, sequence } = setUp();
   const busy = { failure: { kind: 'busy', message: 'orders is busy with another operation: All.' } };
   expect(await sequence({ cluster, steps: [intruder] })).toMatchObject(busy);
@@ -129,13 +129,13 @@ it('keeps other changes out until it ends, also of a cluster that a part has cre
   expect(await sequence({ steps: [intruder] })).toMatchObject({ state: 'succeeded' });
 });
 
-it('is no conflict for a change that is nested in a part', async () => {
+it('a sequence is no conflict for a change that is nested in one of its parts', async () => {
   const { happened, sequence, writes } = setUp();
   await sequence({ cluster, steps: [part((work) => runNestedChange(work, change, { order: [writes] }))] });
   expect(happened).toContain('writes');
 });
 
-it('is refused beside another operation on its cluster', async () => {
+it('a sequence is refused during another operation on its cluster', async () => {
   const { deps, sequence } = setUp();
   const { promise, resolve } = Promise.withResolvers<string>();
   deps.operations.begin({ kind: 'clusterBackup', title: 'Back up', clusterId: cluster.clusterId }, () => promise);
@@ -144,7 +144,7 @@ it('is refused beside another operation on its cluster', async () => {
   });
 });
 
-it('stops its part when it is stopped', async () => {
+it('stopping a sequence stops its running part', async () => {
   const { deps, happened, sequence, writes } = setUp();
   const stopsWhole: Actions[0] = ({ run }) =>
     new Promise((resolve) => {
@@ -155,7 +155,7 @@ it('stops its part when it is stopped', async () => {
   expect(happened.join()).toBe('shares the lock,releases');
 });
 
-it('does not begin with refusals', async () => {
+it('a sequence with refusals does not begin', async () => {
   const { happened, sequence, writes } = setUp();
   const plan = { cluster, steps: [part(writes)] };
   const obstacle = new FailureError({ kind: 'notConfirmed', message: 'No.', nextStep: 'Type it.' });
@@ -164,7 +164,7 @@ it('does not begin with refusals', async () => {
   expect(happened).toEqual([]);
 });
 
-it('stops a part that begins after it was stopped', async () => {
+it('a part that begins after its sequence was stopped is stopped too', async () => {
   const { deps, sequence } = setUp();
   const stops: ChangeStep<ChangeStepContext<Deps, null>> = {
     id: 'stop',

@@ -34,12 +34,12 @@ const learning = { sample: { configuration: { configId: 2, voters: [1, 3, 4], le
 it.each<[string, Example]>([
   ['a learner', { voters: 4, change: { 1: learning, 2: learning, 3: learning, 4: stopped } }],
   ['a node of a cluster that is down anyway', { voters: 3, leader: 2, change: { 1: stopped, 3: stopped } }],
-])('stops %s without a turn or a wait', async (_, example) => {
+])('stops %s without the maintenance lock or a wait', async (_, example) => {
   const cluster = new ScriptedCluster(example);
   expect([await stop(cluster), cluster.happened]).toEqual([null, []]);
 });
 
-it('asks for the turn although an outage is accepted, but does not depend on it', async () => {
+it('with an accepted outage, asks for the maintenance lock but stops the node without it', async () => {
   const cluster = answering(refusal);
   expect([await stop(cluster, true), cluster.happened]).toEqual([null, ['takeTurn']]);
 });
@@ -84,7 +84,7 @@ it('asks another node that works, and releases only its own turn', async () => {
   ]);
 });
 
-it('names the way back to a quorum that can spare the node', async () => {
+it('a refused stop advises how to regain a quorum that can spare the node', async () => {
   const routesOf = async (example: Example) =>
     (await stop(new ScriptedCluster(example)))?.remedies?.map(({ kind }) => kind);
   expect(await routesOf(withoutThird)).toEqual(['startNode']);

@@ -92,7 +92,7 @@ it('reads back each kind of permission as it was given', async () => {
   expect((await state()).roles).toEqual([{ name: 'app', permissions: [] }]);
 });
 
-it('says who would be refused, and what it does not know, without changing anything', async () => {
+it('a preview lists the clients that would be refused and its own gaps, and changes nothing', async () => {
   await addUser('writer', [below('app/', 'readwrite')]);
   await addUser('reader', [below('app/', 'read'), below('other/', 'write')]);
   await addUser('idle', []);
@@ -206,7 +206,7 @@ it.each<[AccessChange, RegExp]>([
   expect(await state()).toEqual(before);
 });
 
-it('reads a step back that got no answer, and says which steps were made when one is lost', async () => {
+it('a step without a response is read back, and a lost step fails with the steps that were done', async () => {
   const propose = node.propose.bind(node);
   const timeout = new NodeUnavailableError('timeout', true);
   vi.spyOn(node, 'propose')
@@ -234,6 +234,6 @@ it.each<[AccessChange, RegExp]>([
     { kind: 'roleGrant', role: 'app', permission: { right: 'read', scope: { kind: 'key', key: 'app/' } } },
     /^This matches a single key/,
   ],
-])('warns of a change that will not do what was meant %#', async (change, warning) => {
+])('a preview warns of a change that will not do what was meant (%#)', async (change, warning) => {
   expect((await preview(change)).warnings.join('\n')).toMatch(warning);
 });

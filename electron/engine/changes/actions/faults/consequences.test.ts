@@ -34,7 +34,7 @@ function holding(fault: Fault, slots: readonly number[]): ObservedCluster {
   };
 }
 
-it('counts a node that is stopped already: only faults that slow down leave the quorum', () => {
+it('with one node stopped, only the faults that slow a second node down keep the quorum', () => {
   const { harmless, stopping } = Object.groupBy(faultKinds, (kind) =>
     reported(oneStopped, faultFields(kind, {})).after.writable ? 'harmless' : 'stopping',
   );
@@ -44,7 +44,7 @@ it('counts a node that is stopped already: only faults that slow down leave the 
 });
 
 it.each<Fault>([{ kind: 'stalledDisk' }, { kind: 'failingDisk' }, { kind: 'crashLoop', upMs: 1000 }])(
-  'does not count on a node that answers but holds $kind, until that is healed',
+  'a node that responds but has the fault $kind counts as working only after healing',
   (fault) => {
     expect(reported(holding(fault, [3]), { kind: 'nodeStop' }).after).toMatchObject({ working: 1, writable: false });
     expect(reported(holding(fault, [3]), { kind: 'healAll' }).after.working).toBe(3);
@@ -58,14 +58,14 @@ it('says that writes have stopped where the disks of a quorum stall', () => {
   });
 });
 
-it('doubts the quorum where delays add up to the election timeout, or most heartbeats are lost', () => {
+it('the quorum is unknown if delays add up to the election timeout, or most heartbeats are lost', () => {
   const slow: Fault = { kind: 'slowLinks', links: allLinks, delayMs: 100, jitterMs: 0 };
   expect(reported(whole, slow).after.writable).toBe(true);
   expect(reported(holding(slow, [1, 2, 3]), slow).after.writable).toBe(null);
   expect(reported(whole, { kind: 'lossyLinks', links: allLinks, lossRatio: 0.5 }).after.writable).toBe(null);
 });
 
-it('refuses nodes that cannot take the fault', () => {
+it('a fault is refused on nodes that cannot apply it', () => {
   expect(reported(oneStopped, { kind: 'kill', nodeIds: [nodeIdOf(3)] }).refusals).toEqual([
     'node-3 is stopped, so the fault cannot be injected there.',
   ]);
@@ -74,13 +74,13 @@ it('refuses nodes that cannot take the fault', () => {
   );
 });
 
-it('leaves a stopped node out of a power cut, and says what is not lost', () => {
+it('a power cut skips a stopped node, and warns of its limits without root', () => {
   const { runsOnHosts, refusals, warnings } = reported(oneStopped, { kind: 'powerCut' });
   expect([runsOnHosts.map(({ host }) => host), refusals]).toEqual([['host-1', 'host-2'], []]);
   expect(warnings.join()).toContain('without root');
 });
 
-it('doubts the quorum where it needs a disk that takes seconds', () => {
+it('the quorum is unknown if it needs a disk whose syncs take seconds', () => {
   const slow = { kind: 'slowDisk', delayMs: 10_000 };
   expect(reported(whole, slow).after.writable).toBe(true);
   expect(reported(oneStopped, slow).after.writable).toBe(null);
@@ -102,7 +102,7 @@ it.each([
   [whole, { kind: 'resetClients' }, 'inside the node'],
   [withRoot, { kind: 'cutClients', clients: ['DB9'] }, 'db9 is known as 192.0.2.9 and fd00::9.'],
   [withRoot, { kind: 'cutClients', clients: ['lab8'] }, 'usually connect from 127.0.0.1'],
-])('says where a fault of clients acts (%#)', (observed, fields, words) => {
+])('the preview of a client fault says where it acts and on which addresses (%#)', (observed, fields, words) => {
   expect(reported(observed, fields).warnings.join()).toContain(words);
 });
 
@@ -112,7 +112,7 @@ it.each([
   [whole, faultFields('loseClientPackets', {}), 'needs root'],
   [withRoot, { ...faultFields('slowClients', {}), actsIn: 'kernel' }, 'cannot be injected in the kernel'],
   [withRoot, { kind: 'cutClients', clients: ['192.0.2.300'] }, '"192.0.2.300" is neither'],
-])('refuses a fault of the network that cannot act as asked (%#)', (observed, fields, words) => {
+])('a network fault is refused if it cannot act as requested (%#)', (observed, fields, words) => {
   expect(reported(observed, fields).refusals.join()).toContain(words);
 });
 
@@ -121,7 +121,7 @@ it('counts packets that are dropped one way as a cut of both', () => {
   expect([cutLinks.length, after.working]).toEqual([4, 2]);
 });
 
-it('doubts writes where no running node is left for clients', () => {
+it('writes may stop if a client fault leaves no running node for clients', () => {
   const cut = { kind: 'cutClients', nodeIds: [1, 2].map(nodeIdOf) };
   const thirdCut = holding({ kind: 'cutClients', clients: [], networks: ['::/0'], actsIn: 'node' }, [3]);
   expect([whole, oneStopped, thirdCut].map((one) => reported(one, cut).after.writable)).toEqual([true, null, null]);

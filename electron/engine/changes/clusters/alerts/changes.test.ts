@@ -13,7 +13,7 @@ it.for([
     'The silence for alerts of orders about db1 was removed. Still silenced: the whole cluster.',
   ],
   [null, [ofAll, { ...ofHost, untilUnixMs: 1 }], 'The silence for alerts of orders was removed.'],
-] as const)('says what the end of a silence leaves (%#)', ([hostId, silences, says]) => {
+] as const)('the outcome of ending a silence names the silences that remain (%#)', ([hostId, silences, says]) => {
   expect(describeAlertChange({ kind: 'silence', forMs: null, hostId }, { ...context, silences }).outcome).toBe(says);
 });
 

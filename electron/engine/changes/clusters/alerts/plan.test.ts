@@ -29,7 +29,7 @@ it('makes all changes in their order, and removes a receiver with its secrets', 
   expect(Object.keys(after([add('a'), add('b')]).secrets)).toHaveLength(2);
 });
 
-it('refuses a name twice, a receiver too many, and what does not exist', () => {
+it('refuses a duplicate name, too many receivers, and an unknown receiver or host', () => {
   const most = Array.from({ length: MAX_ALERT_RECEIVERS }, (_, at) => add(`r${at}`));
   expect(after(most).receivers).toHaveLength(MAX_ALERT_RECEIVERS);
   expect(() => after([...most, add('a')])).toThrow('which is the maximum');
@@ -38,7 +38,7 @@ it('refuses a name twice, a receiver too many, and what does not exist', () => {
   expect(() => after([{ kind: 'silence', hostId: 'h-other', forMs: 1 }])).toThrow('has no node');
 });
 
-it('keeps the silences of cluster and host apart, and drops those that are over', () => {
+it('keeps the silences of cluster and host apart, and drops expired ones', () => {
   const both = after([
     { kind: 'silence', hostId, forMs: 10 },
     { kind: 'silence', hostId: null, forMs: 20 },

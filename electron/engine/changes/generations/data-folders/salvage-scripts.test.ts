@@ -46,7 +46,7 @@ describe.skipIf(process.platform !== 'linux')('without a runtime (needs Linux)',
     ['superblock', 1, null],
     ['superblock.former', 4, owner],
     ['generation-1.part/superblock', 4, owner],
-  ] as const)('%s with %i intact copies names %o', ([name, copies, named]) => {
+  ] as const)('%s with %i intact copies gives the owner %o', ([name, copies, named]) => {
     expect(hostWith(name, releasedSuperblock(copies)).list().withoutRuntime).toEqual({ owner: named });
   });
 

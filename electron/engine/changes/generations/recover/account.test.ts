@@ -21,7 +21,7 @@ describe('the account of the loss', () => {
     expect(said(facts)?.[2]).toMatch(/^Possibly lost: .* may still be on db2 and db3/);
   });
 
-  it('goes back in time with a log that ends at a lost value', () => {
+  it('dates the loss earlier if the log ends at a lost value', () => {
     const chosen = [{ from: 1, upTo: 50 }];
     expect(recoveryPreviewOf(factsOf([{ chosen }, null, null])).account).toMatchObject({
       chosenUpTo: 50,

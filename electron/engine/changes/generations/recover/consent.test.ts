@@ -17,7 +17,7 @@ const consentOf = ({ generation, away, continues, ...kept }: Facts) =>
 const recoveryChangedSince = (given: Facts, now: Facts) => dataChangeSinceConsent(consentOf(given), consentOf(now));
 const said = (change: Partial<Facts>) => recoveryChangedSince(accepted, { ...accepted, ...change });
 
-it('does not hold for a restore or a change without data, nor theirs for a recovery', () => {
+it("a recovery's consent does not cover a restore or another change, nor the reverse", () => {
   const recovery = consentOf(accepted);
   const restore = { ...recovery, data: { source: 'a', away: ['db3'], continues: false } };
   for (const other of [restore, { ...recovery, data: undefined }])
@@ -25,7 +25,7 @@ it('does not hold for a restore or a change without data, nor theirs for a recov
       expect(change).toBe('the confirmation is for another kind of change');
 });
 
-it('holds while the loss is no greater', () => {
+it("a recovery's consent holds while the loss is no greater", () => {
   expect([said({}), said({ keptUpTo: 83, lostSlots: 0 })]).toEqual([null, null]);
 });
 
@@ -39,11 +39,11 @@ it.each([
   [{ isComplete: false }, 'no longer form a quorum'],
   [{ unused: [2] }, 'logs that are known to differ has changed'],
   [{ continues: true }, 'another recovery has started'],
-])('ends with %j', (change, words) => {
+])("a recovery's consent is outdated by %j", (change, words) => {
   expect(said(change)).toContain(words);
 });
 
-it('holds for the rest of an interrupted recovery, unless it would drop more', () => {
+it("a recovery's consent covers finishing an interrupted recovery, unless that would drop more", () => {
   const continued = { ...accepted, continues: true };
   expect(recoveryChangedSince(continued, { ...continued, generation: 3 })).toBeNull();
   expect(recoveryChangedSince(continued, { ...continued, droppedSlots: 3 })).toContain('cannot be kept');

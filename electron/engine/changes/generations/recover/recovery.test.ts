@@ -62,7 +62,7 @@ describe('the preview of a recovery', () => {
     expect([refusals, warnings.at(-1)]).toEqual([[], expect.stringContaining('Renew them afterwards')]);
   });
 
-  it('asks for more than the name if a generation has served and only its seed is left', () => {
+  it('reports a total loss if a generation has served and only its seed is left', () => {
     const generation = { number: 2, startedAtUnixMs: 5, nextMemberSlot: 4 };
     const seed = { slot: 100, sha256: '', bytes: 1, revisionBump: 0, isPlanted: false };
     const start = { generation: 2, kind: 'restore', beganAtUnixMs: 0, seed, revision: 1, membersBefore: 3 } as const;
@@ -74,7 +74,7 @@ describe('the preview of a recovery', () => {
     expect([losesAll(false), losesAll(true), losesAll(true, {})]).toEqual([false, true, false]);
   });
 
-  it('names the node and the slots of writes behind a damaged record, and asks for more than the name', () => {
+  it('names the node and the slots of writes behind a damaged record, and lists the loss as a risk', () => {
     const chosen = [
       { from: 1, upTo: 50 },
       { from: 52, upTo: 100 },
@@ -104,7 +104,7 @@ describe('the preview of a recovery', () => {
     expect(fencedFor(generationIdOf(facts.cluster))).toMatchObject({ losesAll: false, account: { isComplete: true } });
   });
 
-  it('asks for more than the name if nothing is left', () => {
+  it('reports a total loss only if nothing is left', () => {
     expect(recoveryPreviewOf(factsOf([{}, null, null])).losesAll).toBe(false);
     expect(recoveryPreviewOf(factsOf([{ chosen: [] }, null, null])).losesAll).toBe(true);
   });
@@ -145,7 +145,7 @@ describe('the verdict on a recovery', () => {
     [/partly destroyed/, withCluster({ lifecycle: 'destroying' })],
     [/A restore/, withCluster({ lifecycle: 'incomplete', order: restoring })],
     [/have expired/, { ...two, expired: [nodeIdOf(2)] }],
-  ])('refuses: %s (%#)', (why, facts) => {
+  ])('refuses with the reason %s (%#)', (why, facts) => {
     expect(recoveryPreviewOf(facts)).toMatchObject({
       refusals: [expect.stringMatching(why)],
       warnings: [],
@@ -185,7 +185,7 @@ describe('the verdict on a recovery', () => {
     ['node-1 will be a former member', { ...withFirst(all, {}, { isLeaving: true }), isBegun: true }],
     ['also upgraded', { ...alone, releaseVersion: 'later' }],
     ['tolerates no failure', two],
-  ])('warns: %s', (warning, facts) => {
+  ])('includes the warning "%s" where it applies', (warning, facts) => {
     expect(recoveryPreviewOf(facts).warnings.join()).toContain(warning);
   });
 
@@ -221,7 +221,7 @@ describe('the verdict on a recovery', () => {
 });
 
 describe('logs that differ', () => {
-  it('names the disk that is not used, and does not say that nothing is lost', () => {
+  it('the preview names the unused disk, and does not say that nothing is lost', () => {
     const facts = factsOf([{ differsAt: 40 }, {}, null]);
     const { nodes, warnings, account, consent } = recoveryPreviewOf(facts);
     expect(nodes[0]?.found).toMatch(/not used: its log differs from the majority's$/);
@@ -232,7 +232,7 @@ describe('logs that differ', () => {
     expect(consent?.data?.kept?.unused).toEqual([1]);
   });
 
-  it('refuses while no side is chosen, and goes on as the refusal says', () => {
+  it('the recovery is refused until a side is left out, as the refusal advises', () => {
     const facts = factsOf([{ differsFrom: [2] }, { differsFrom: [1] }, null]);
     expect(recoveryPreviewOf(facts).refusals).toEqual([
       expect.stringMatching(/^The logs of node-1 and node-2 .*--without/),
@@ -320,7 +320,7 @@ describe('the plan of a recovery', () => {
     expect(riskyIn({ ...alone, isBegun: true, nodes: alone.nodes.slice(0, 1) })).toEqual(afterDecision);
   });
 
-  it('has lost its consent when the cluster has a quorum again', async () => {
+  it('fails its consent check once the cluster has a quorum again', async () => {
     const facts = factsOf([{}, {}, {}]);
     const { checkConsent } = planOf(facts).steps.find((step) => step.checkConsent)!;
     const check = (status: RecoveryFacts['status']) => {
@@ -385,7 +385,7 @@ describe('the plan of a recovery', () => {
     await expect(save([{ kind: 'loss' }])).rejects.toMatchObject({ failure: { kind: 'lossNotAccepted' } });
   });
 
-  it('goes on above the revision that a lost node was last seen at', () => {
+  it('continues above the last revision seen on a lost node', () => {
     const facts = factsOf([{}, null, null], { ageMs: 60_000, sample: { revision: 900 } });
     const made = (revision: number) => recoverySeedOf({ slot: 100, sha256: '', bytes: 1, revision }, facts);
     expect(made(70)).toMatchObject({ revision: 1_000_000_900, seed: { revisionBump: 1_000_000_830 } });

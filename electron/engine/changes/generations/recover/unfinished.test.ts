@@ -83,7 +83,7 @@ describe('a recovery beside an interrupted one', () => {
     expect(routesOf({ answer: [1, 2], without: ['n-2'] })).toEqual([[], 'abandonChange']);
   });
 
-  it('is to be abandoned once a lost host answers, or its node serves', () => {
+  it('is refused with the advice to abandon, once a lost host responds or its node serves', () => {
     expect(routesOf({ answer: [1, 2, 3] })).toEqual(['abandonChange']);
     expect(routesOf({ answer: [1, 2], serving: ['node-3'] })).toEqual(['abandonChange']);
   });
@@ -134,7 +134,7 @@ describe('a recovery beside an interrupted one', () => {
     ['was away when the seed was built', { cluster: withAway('n-3') }],
     ['returns with an unreadable disk', { cluster: withAway('n-3'), unreadable: 3 }],
     ['is unreadable, and the seed has no origin', { cluster: stopped, unreadable: 3 }],
-  ])('is to be abandoned if a node that it has stopped %s', (_, situation) => {
+  ])('is refused with the advice to abandon, if a node that the first has stopped %s', (_, situation) => {
     expect(routesOf({ answer: [1, 2, 3], ...situation })).toEqual(['abandonChange']);
   });
 
@@ -142,14 +142,14 @@ describe('a recovery beside an interrupted one', () => {
     expect(routesOf({ answer: [1, 2, 3], hasStoodDown: true })).toBeNull();
   });
 
-  it('doubts only those of its nodes that cannot be read', () => {
+  it("warns of lost writes only for the first recovery's nodes that cannot be read", () => {
     const facts = { cluster: begun as unknown as StoredCluster, nodes: nodesIn({ answer: [1, 3] }) };
     expect(replacedRecoveryWarnings({ ...facts, served: 'no' })).toEqual([
       expect.stringContaining('If node-2 accepted'),
     ]);
   });
 
-  it('waits for data that an abandoned one can still put back', () => {
+  it("is refused while an abandoned recovery can still restore a node's data", () => {
     const cluster = { name: 'orders', lifecycle: 'provisioned', order: { ...order, abandon: 'abandoned' } };
     expect([routesOf({ cluster, answer: [1] }), routesOf({ cluster, answer: [3] })]).toEqual([['abandonChange'], null]);
   });

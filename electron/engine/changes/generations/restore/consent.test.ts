@@ -45,7 +45,7 @@ describe('a restore beside an unfinished one', () => {
     expect(others.map((one) => judged(interrupted(restore, true), one))).toEqual(others.map(() => 'begins'));
   });
 
-  it('does not take up an order that is given up', () => {
+  it('does not continue a request that is being abandoned or was abandoned', () => {
     const givenUp = (abandon: 'abandoning' | 'abandoned') => {
       const cluster = interrupted(undo, false);
       return { ...cluster, order: cluster.order && { ...cluster.order, abandon } };
@@ -54,7 +54,7 @@ describe('a restore beside an unfinished one', () => {
     expect(pendingUndoGeneration(givenUp('abandoned'))).toBeNull();
   });
 
-  it('goes back to the generation that was ordered, and not to what that has set aside', () => {
+  it('rolls back to the requested generation, not to the data that the first run set aside', () => {
     expect([pendingUndoGeneration(interrupted(undo, true)), pendingUndoGeneration(interrupted(restore, true))]).toEqual(
       [1, null],
     );
@@ -91,7 +91,7 @@ describe('the consent to a restore', () => {
     [{ nodeIds: ['n-1', 'n-4'] }, 'members'],
     [{ away: ['db2'] }, 'db2 does not respond'],
     [{ continues: true }, 'interrupted restore'],
-  ])('ends with %j', (change, said) => {
+  ])('is outdated by %j', (change, said) => {
     expect(restoreChangedSince(accepted, { ...accepted, ...change })).toContain(said);
   });
 });

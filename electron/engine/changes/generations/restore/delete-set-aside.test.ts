@@ -24,7 +24,7 @@ function planOf(
   );
 }
 
-it('asks for the name and a majority of the locks', () => {
+it("needs the cluster's name, and the lock on a majority of the hosts", () => {
   expect(planOf([copy])).toMatchObject({
     risks: [{ kind: 'deletion', subject: 'orders' }],
     lock: 'majority',
@@ -51,6 +51,6 @@ it('deletes only at the members that have a copy, and says what is left', async 
   expect(await planOf([]).outcome(work)).toBe('No member of orders has data set aside.');
 });
 
-it('leads to the list if a generation was not shown', () => {
+it('advises listing the data again if a generation was not shown', () => {
   expect(callFailure(planOf([copy], [1]))?.remedies).toEqual([{ kind: 'showSetAside', cluster: 'orders' }]);
 });

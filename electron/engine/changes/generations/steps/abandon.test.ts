@@ -17,7 +17,7 @@ function planOf({ kind = 'restore', hasServed, away = [] }: { kind?: string; has
   return abandonGenerationChange.plan({ clusterId: 'c-1', order, signal }, { cluster, members, nodes: [], away });
 }
 
-it('needs the disks of all nodes, and names a way on without them', () => {
+it('abandoning is refused while a host is away, with advice on how to continue without it', () => {
   const routesOf = (kind: string, away: string[]) =>
     callFailure(planOf({ kind, hasServed: false, away }))?.remedies?.map((remedy) => remedy.kind);
   expect(routesOf('restore', [])).toBeUndefined();
@@ -45,7 +45,7 @@ it('is refused before its first change once the generation has served', async ()
   await expect(inspect()).rejects.toMatchObject({ failure: { kind: 'refused' } });
 });
 
-it('neither refuses nor starts the generation again while no write was seen', () => {
+it('neither refuses nor restarts the new generation while no write was seen', () => {
   const { steps, cluster } = planOf({ hasServed: false });
   const guarded = steps.filter(({ title }) => /^(Refuse|Leave out|Install)/.test(title));
   expect(guarded.map(({ applies }) => applies?.({ cluster } as ClusterStepContext))).toEqual([

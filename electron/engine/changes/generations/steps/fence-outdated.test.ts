@@ -9,7 +9,7 @@ function stops(at: { begun: number; served: number; hasStoodDown?: boolean; runs
   return isNodeGenerationOutdated(outdated, runs === undefined ? null : { generation: runs });
 }
 
-it('stops nobody for a generation that has not served', () => {
+it('stops no node for a generation that has not served', () => {
   expect(stops({ begun: 2, served: 1, hasStoodDown: false, runs: 1 })).toBe(false);
   expect(stops({ begun: 3, served: 2, hasStoodDown: false, runs: 1 })).toBe(false);
 });

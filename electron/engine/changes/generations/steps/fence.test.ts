@@ -62,7 +62,7 @@ function nodeWithData() {
 }
 
 describe.skipIf(process.platform !== 'linux')('the fence of a data folder (needs Linux)', () => {
-  it('leaves the note and no superblock, and is taken back without a trace', () => {
+  it('a fence leaves a note and no superblock, and its rollback restores all files', () => {
     const { node, run, files } = nodeWithData();
     const before = files();
     run(fenceScript({ ...at, node }));
@@ -72,7 +72,7 @@ describe.skipIf(process.platform !== 'linux')('the fence of a data folder (needs
     expect(files()).toEqual(before);
   });
 
-  it('is also removed if an earlier attempt at the same request has set it', () => {
+  it('a rollback also removes the fence of an earlier attempt at the same request', () => {
     const { node, run, files } = nodeWithData();
     const before = files();
     run(fenceScript({ ...at, node }));
@@ -81,7 +81,7 @@ describe.skipIf(process.platform !== 'linux')('the fence of a data folder (needs
     expect(files()).toEqual(before);
   });
 
-  it('stays if it is of another generation, or of a member that had stood down before', () => {
+  it('a rollback keeps the fence of another generation, or of a member that had stood down before', () => {
     const { node, run, files } = nodeWithData();
     run(fenceScript({ ...at, node }));
     const fenced = files();
@@ -90,7 +90,7 @@ describe.skipIf(process.platform !== 'linux')('the fence of a data folder (needs
     expect(files()).toEqual(fenced);
   });
 
-  it('gives the data from before back, wherever taking it back is cut off', () => {
+  it('a repeated rollback restores the previous data, wherever the first was interrupted', () => {
     for (let allowed = 0; ; allowed++) {
       const { node, run, files, beginGeneration, env } = nodeWithData();
       const before = files();

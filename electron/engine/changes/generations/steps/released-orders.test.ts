@@ -43,7 +43,7 @@ it.for([
   ['restore', 'abandoning', ['abandonChange'], abandoning],
   ['undoRestore', 'served', ['continueChange', 'applyPlan'], served],
   ['recover', 'begun', ['continueChange', 'abandonChange'], recovering],
-] as const)('%s at the stage %s offers %j', ([kind, stage, offers, row]) => {
+] as const)('a stored %s at the stage %s offers the remedies %j', ([kind, stage, offers, row]) => {
   const { cluster } = open(row);
   expect(unfinishedReseed(cluster)).toMatchObject({ kind, stage });
   expect(remediesOf([describeUnfinishedReseed(cluster)]).remedies?.map((one) => one.kind)).toEqual(offers);
@@ -62,12 +62,12 @@ it('an abandoned recovery returns to the restore that it has replaced', () => {
   expect(withAbandonEnded(cluster, cluster.order!, []).order?.command.kind).toBe('restore');
 });
 
-it('a destruction that has deleted nothing knows what to go back to', () => {
+it('a stored destruction that has deleted nothing has the lifecycle to return to', () => {
   expect(open(destroying).cluster).toMatchObject({ lifecycle: 'destroying', beforeDestroy: 'provisioned' });
 });
 
 it.for(captured('00276c64-unfinished.jsonl').trimEnd().split('\n'))(
-  'reads unfinished change %# of 0.4.0 whole',
+  'unfinished change %# of 0.4.0 is read without losing a field',
   (row) => {
     const { store, cluster } = open(served);
     const written = JSON.parse(row) as { done: string[] }[];

@@ -90,7 +90,7 @@ test.for([
   ['192.0.2.1', ['192.0.2.1', '127.0.0.1'], 0],
   ['10.1.0.1', ['192.0.2.1', '10.1.0.1'], 1],
   ['0.0.0.0', ['192.0.2.1', '127.0.0.1'], 1],
-] as const)('a move to %s with listeners on %j finds %i in the way', ([to, taken, count]) => {
+] as const)('a move to %s with listeners on %j has %i port conflicts', ([to, taken, count]) => {
   const listeners: GatheredHostFacts['listeners'] = taken.map((address) => ({ address, port: 2379 }));
   const [was, is] = [{ ownAddress: usable('192.0.2.1') }, { ownAddress: usable(to), listeners }];
   expect(portConflicts(memberOn(plain), { was, is })).toHaveLength(count);
@@ -102,13 +102,13 @@ test.for([
   [{ address: '10.1.0.1', listenPeer: '127.0.0.1' }, ['fail']],
   [{ address: '10.1.0.1', listenClient: '127.0.0.1' }, ['pass', 'pass']],
   [{ address: '10.1.0.1', clientAddress: 'fd00::1', listenClient: '0.0.0.0' }, ['pass', 'fail']],
-] as const)('%j is judged %j, though it can be bound', ([node, verdicts]) => {
+] as const)('the addresses %j get the verdicts %j, although they can be bound', ([node, verdicts]) => {
   const { peer, client } = listenAddressesOf(node);
   const findings = addressFindings(node, { ownAddress: usable(peer), ownClientAddress: usable(client) });
   expect(findings.map(({ verdict }) => verdict)).toEqual(verdicts);
 });
 
-test('what is told must be one address that can be connected to', () => {
+test('an advertised address is refused unless it is one address that can be connected to', () => {
   const texts = ['0.0.0.0', '::', '0::0', 'a,b', 'db1:2380', 'https://db1', 'fe80::1%eth0', '1:2:3', '10.1', '$(id)'];
   expect(texts.filter((peerAddress) => hostNetworkChangeSchema.safeParse({ peerAddress }).success)).toEqual([]);
   expect(hostNetworkChangeSchema.parse({ listenPeer: '[::]' })).toEqual({ listenPeer: '::' });

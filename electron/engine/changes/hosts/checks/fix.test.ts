@@ -28,18 +28,18 @@ function outcomeOf(kind: SshErrorKind, after: HostCheckResult | undefined) {
   return runHostFix(run, { request, host: 'alpha', deeds: { poll, execute } });
 }
 
-it('reads back what became of commands whose end was not seen', async () => {
+it('a fix whose commands have an unknown outcome takes its result from a new check', async () => {
   expect(await outcomeOf('outcomeUnknown', swap('pass', 'hardly used'))).toBe('swap on alpha: hardly used.');
   await expect(outcomeOf('outcomeUnknown', swap('warn', 'used'))).rejects.toThrow(
     'The result of the commands is unknown, but the result for swap is still warn: used.',
   );
 });
 
-it('has no known end where the host cannot be looked at either', async () => {
+it('a fix ends as unknown if its commands and the new check both have no result', async () => {
   expect(await outcomeOf('outcomeUnknown', undefined)).toMatchObject({ state: 'unknown' });
   expect(await outcomeOf('outcomeUnknown', swap('unknown', 'no answer'))).toMatchObject({ state: 'unknown' });
 });
 
-it('fails with commands that are known to have failed', async () => {
+it('a fix fails if its commands have failed, even if the check passes', async () => {
   await expect(outcomeOf('commandFailed', swap('pass', 'hardly used'))).rejects.toThrow('cut off');
 });

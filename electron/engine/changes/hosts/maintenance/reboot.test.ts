@@ -72,7 +72,7 @@ function fleet(second: Partial<MachineIdentity> & { isOfLab?: boolean; isInMaint
 const whole = (...names: string[]) =>
   names.flatMap((name) => ['take', 'run', 'take', 'reboot', 'release'].map((verb) => `${verb} ${name}`));
 
-test('one host after another, the one in maintenance first, and all of them again the next time', async () => {
+test('hosts are rebooted one by one, the one in maintenance first, and all of them again by the next request', async () => {
   const { state, reboot } = fleet({ isInMaintenance: true });
   await reboot();
   await reboot();
@@ -91,7 +91,7 @@ test.each([
 });
 
 test.each(['take b', 'run b', 'reboot b', 'release b'])(
-  'it stops when "%s" fails, and continues without doing anything twice',
+  'a reboot stops when "%s" fails, and resumes without repeating a step',
   async (failing) => {
     const { state, reboot } = fleet();
     state.fails = (act) => act === failing;

@@ -40,7 +40,7 @@ async function deliver(change: Record<number, Change>, errors: Record<number, Fa
   return { outcome: await plan.outcome(work), details };
 }
 
-it('counts a node that is down as served', async () => {
+it('a delivery succeeds if a stopped node has the files, which it loads when it starts', async () => {
   expect(await deliver({ 1: loaded, 2: loaded, 3: down('stopped') })).toEqual({
     outcome: 'Done.',
     details: [
@@ -52,7 +52,7 @@ it('counts a node that is down as served', async () => {
 });
 
 it.for<Change>([{ sample: { dutiesRevision: 7 } }, { sample: false }])(
-  'leaves out a node that does not report them (%#)',
+  'a delivery names a node that does not confirm loading the settings (%#)',
   async (third) => {
     const { outcome, details } = await deliver({ 1: loaded, 2: loaded, 3: third });
     expect(outcome).toBe("Done. The change is not in effect on node-3 until the cluster's plan is applied.");
@@ -60,7 +60,7 @@ it.for<Change>([{ sample: { dutiesRevision: 7 } }, { sample: false }])(
   },
 );
 
-it('goes on with one host, but not with none, and not without the lock', async () => {
+it('a delivery succeeds with one reachable host, and fails with none or after losing the lock', async () => {
   const [all, away] = [{ 1: loaded, 2: loaded, 3: loaded }, failing('unreachable')];
   expect((await deliver(all, { 1: away, 2: away })).outcome).toContain('not in effect on node-1 and node-2');
   await expect(deliver(all, { 1: away, 2: away, 3: away })).rejects.toMatchObject({ failure: { kind: 'hostsLeft' } });

@@ -16,7 +16,7 @@ it.each([
   ['below the data', 64, 8, 1],
   ['that holds the data', 64, 10, 0],
   ['that is reached already', 8, 8, 0],
-])('judges a quota %s', (_, quotaBytes, wanted, refusals) => {
+])('a quota %s is refused only if it newly stops puts', (_, quotaBytes, wanted, refusals) => {
   const status = statusWith({ store: { bytes: 10, quotaBytes } });
   expect(settingRefusals(status, changed({}, { quotaBytes: wanted }))).toHaveLength(refusals);
 });
@@ -24,7 +24,7 @@ it.each([
 it.each([
   [99, 1],
   [100, 0],
-])('holds a limit of %i against 100 connections', (maxConnections, refusals) => {
+])('a limit of %i with 100 open connections has %i refusals', (maxConnections, refusals) => {
   const status = statusWith({ clients: { connections: 100, top: [] } });
   expect(settingRefusals(status, changed({}, { maxConnections }))).toHaveLength(refusals);
 });
@@ -32,7 +32,7 @@ it.each([
 it.each([
   [150, 1],
   [161, 0],
-])('holds an election timeout of %i ms against the nearest quorum', (timeoutMs, refusals) => {
+])('an election timeout of %i ms with a quorum round trip of 80 ms has %i refusals', (timeoutMs, refusals) => {
   const status = statusWith({ peers: [{ roundTripMs: 80 }, { roundTripMs: 300 }] });
   expect(settingRefusals(status, changed({}, {}, timeoutMs))).toHaveLength(refusals);
 });
@@ -48,7 +48,7 @@ it.each<[ClusterSettings, ClusterSettings]>([
   [{}, { maxConnections: 64 }],
   [{ backupEveryMs: 60_000 }, {}],
   [{ tlsSans: ['a', 'b'] }, { tlsSans: ['a'] }],
-])('names a loss from %j to %j, and none the other way', (more, less) => {
+])('a change from %j to %j warns of a loss, and the reverse does not', (more, less) => {
   const routes = [changed(more, less), changed(less, more), changed(more, more)];
   expect(routes.map((route) => settingLossWarnings(route).length)).toEqual([1, 0, 0]);
 });

@@ -54,7 +54,7 @@ it.for([
   expect((await previewOf({ voters })).risks?.map(({ kind }) => kind)).toEqual(kinds);
 });
 
-it('is not refused for a missing supervisor, and calls only a stopped node not running', () => {
+it('a restart is not refused for a missing supervisor, and reports only a stopped node as not running', () => {
   const check = (step: object, mustStart = false) => {
     const desired = { member: { name: 'node-2' }, host: { name: 'db2' } };
     const hosts = [{ desired, mustStart, inspected: { steps: [{ change: 'start', ...step }] } }];

@@ -39,11 +39,11 @@ async function restartOfFirst(example: Example, away: number[] = []): Promise<st
   return happened.flatMap((what) => (what.endsWith('Turn') ? [] : what.replace(' 1', '')));
 }
 
-it.for([1, 2])('does not wait where all of %i voters are needed', async (voters) => {
+it.for([1, 2])('a restart does not wait for a spare voter if the quorum needs all %i', async (voters) => {
   expect(await restartOfFirst({ voters })).toEqual(['restarts']);
 });
 
-it('is refused at once where the missing node is stopped, or its host was found not to answer', async () => {
+it('a restart is refused at once if the missing node is stopped, or its host does not respond', async () => {
   expect(await restartOfFirst({ voters: 3, change: { 3: down('stopped') } })).toEqual(['wouldLoseQuorum']);
   expect(await restartOfFirst({ voters: 3, change: { 3: { never: true } } }, [3])).toEqual(['wouldLoseQuorum']);
 });
@@ -52,7 +52,7 @@ it.for([down('restarting'), { never: true }])('waits for a node that may still c
   expect(await restartOfFirst({ voters: 3, change: { 3: missing } })).toEqual(['waits', 'wouldLoseQuorum']);
 });
 
-it('waits once for a leader, and not at all where too few nodes run', async () => {
+it('a restart waits once for a leader, and not at all if too few nodes run', async () => {
   const apart = { 1: leaderless, 2: leaderless, 3: down('stopped') };
   expect(await restartOfFirst({ voters: 3, change: apart })).toEqual(['waits', 'restarts']);
   expect(await restartOfFirst({ voters: 3, change: { ...apart, 2: down('stopped') } })).toEqual(['restarts']);

@@ -17,7 +17,7 @@ function afterBeginnings(beginnings: ReseededCluster['beginnings']): Promise<boo
   return hasStoppedWriting(port, observed.cluster.clusterId, new AbortController().signal);
 }
 
-it('counts a cluster whose restore was interrupted as one that has stopped, and a new one not', async () => {
+it('a cluster with an interrupted restore counts as having stopped writes, and a new cluster does not', async () => {
   expect(await afterBeginnings([{ kind: 'restore', beganAtUnixMs: NOW, hasServed: false }])).toBe(true);
   expect(await afterBeginnings([])).toBe(false);
 });

@@ -41,7 +41,7 @@ describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
   it.for([
     ['fe80::1%2 192.0.2.11 192.0.2.12', '192.0.2.11', []],
     ['fe80::1%2 fe80::2%3', 'fe80::1%2', ['db1']],
-  ] as const)('is link-local only if there is no other among %s', ([results, resolved, bad]) => {
+  ] as const)('resolves to a link-local address only if there is no other among %s', ([results, resolved, bad]) => {
     const resolver = `timeout() { printf '%s STREAM db1\\n' ${results}; }\n`;
     expect(parseOwnAddressCheck(shell(resolver + ownAddressCheckScript('db1'), [])).resolved).toBe(resolved);
     expect(parseUnusableHostNames(shell(resolver + resolvePeersScript(['db1']), [])).map(({ name }) => name)).toEqual(
@@ -67,7 +67,7 @@ describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
     });
   });
 
-  it("and its peers' names are bad if they are unknown or lead back to the host", () => {
+  it('is bad for a peer if its name is unknown or resolves to the peer itself', () => {
     const lines = resolvePeersScript(['0x7f000101', '0xc000020c', 'a..b', '127.0.0.1', '2001:db8::1']);
     expect(parseUnusableHostNames(shell(lines, ['timeout', 'getent']))).toEqual([
       { name: '0x7f000101', resolved: '127.0.1.1' },

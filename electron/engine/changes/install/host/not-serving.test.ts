@@ -11,8 +11,11 @@ it.for([
   ['another CA', notSent('UNABLE_TO_VERIFY_LEAF_SIGNATURE'), 'replaceAuthority', false],
   ['a full disk', new EtcdCallError('refused', '', { refusal: 'noSpace' }), 'readRunbook', false],
   ['no leader', new EtcdCallError('unavailable', ''), 'showStatus', false],
-] as const)('advises by the cause: %s', ([, error, remedy, namesFirewall]) => {
-  const { remedies, nextStep } = notServingError(member, error, { kind: 'replaceAuthority' }).failure;
-  expect(remedies?.map(({ kind }) => kind)).toEqual([remedy]);
-  expect(nextStep.includes('firewall')).toBe(namesFirewall);
-});
+] as const)(
+  'the failure of a node that does not serve gives the advice for its cause: %s',
+  ([, error, remedy, namesFirewall]) => {
+    const { remedies, nextStep } = notServingError(member, error, { kind: 'replaceAuthority' }).failure;
+    expect(remedies?.map(({ kind }) => kind)).toEqual([remedy]);
+    expect(nextStep.includes('firewall')).toBe(namesFirewall);
+  },
+);

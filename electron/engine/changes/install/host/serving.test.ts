@@ -22,12 +22,12 @@ async function quorumOf(example: Example, including?: number): Promise<string> {
   return result.detail ?? '';
 }
 
-it('has one when enough nodes follow one leader now', async () => {
+it('there is a quorum if enough nodes follow one leader now', async () => {
   expect(await quorumOf({ voters: 3 })).toBe('node-1 is the leader');
   expect(await quorumOf({ voters: 3, change: { 3: stale } }, 2)).toBe('node-1 is the leader');
 });
 
-it('has none on claims of the past, nor without the node that was asked for', async () => {
+it('there is no quorum on stale samples, or without the required node', async () => {
   const most = await quorumOf({ voters: 3, change: { 2: stale, 3: stale } });
   expect(most).toContain('node-1 follows node-1 and reaches 2 of 2 peers; node-2 does not respond');
   expect(await quorumOf({ voters: 3, change: { 3: stale } }, 3)).toContain('node-3 does not respond');

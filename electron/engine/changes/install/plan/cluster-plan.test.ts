@@ -80,7 +80,7 @@ const plan = (hosts: PlannedHost[], changed: Partial<ClusterPlanInput> = {}) =>
 const having = (changed: Partial<typeof gathered>) => ({ gathered: { ...gathered, ...changed } });
 
 describe('the plan of a cluster', () => {
-  it('names members, ports and everything that is put', () => {
+  it('lists the members, their ports and everything that is installed', () => {
     const planned = plan([host(1), host(2), host(3)]);
     expect(planned).toMatchObject({ refusals: [], warnings: [] });
     expect(planned.members.map((member) => member.nodeName)).toEqual(['node-1', 'node-2', 'node-3']);
@@ -134,7 +134,7 @@ describe('the plan of a cluster', () => {
     expect(plan([host(1)], { takenNames: ['orders'] }).refusals).toEqual([expect.stringMatching(/already exists/)]);
   });
 
-  it('warns of copies of one image, of sizes that gain nothing, and of clocks', () => {
+  it('warns of cloned hosts, of cluster sizes that add no tolerance, and of clock offsets', () => {
     const copy = host(2, { place: { machineId: 'm1', bootId: 'b2', homeDevice: '1', homeInode: '7' } });
     expect(plan([host(1), copy, host(3)])).toMatchObject({
       refusals: [],

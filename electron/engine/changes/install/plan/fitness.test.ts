@@ -82,12 +82,12 @@ test.for<[string, Partial<HostFitnessInput>, ...string[]]>([
   ["another cluster's port", { memberPorts: [{ port: 2380, cluster: 'old' }] }, 'port 2380 pass portInUse'],
   ['a low port', { ports: [1023, 1024] }, 'port 1023 warn portInUse'],
   ['a low port for root', { ports: [80, 81], ...system({ privilege: 'root' }) }],
-])('%s', ([, changed, ...expected]) => {
+])('only the expected checks warn, fail or refuse for %s', ([, changed, ...expected]) => {
   const notable = judged(changed).filter(({ verdict, refusal }) => verdict !== 'pass' || refusal !== undefined);
   expect(notable.map(({ check, verdict, refusal = '' }) => `${check} ${verdict} ${refusal}`.trim())).toEqual(expected);
 });
 
-test('a plan is refused by what prevents the node, and warns of what else fails', () => {
+test('findings that prevent the node refuse the plan, and other failed checks only warn', () => {
   expect(objectionsToHost('db1', judged(home({ type: 'tmpfs', freeBytes: 64 * MIB, freeInodes: 5 })))).toMatchObject({
     refusals: [{ text: expect.stringMatching(/^db1: \/home\/ops has 64 MiB free; 512 MiB are needed\. Free space/) }],
     warnings: [{ text: 'db1: tmpfs at /: in memory, lost at a reboot. Choose a directory on a disk.' }],

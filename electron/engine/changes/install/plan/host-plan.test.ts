@@ -30,7 +30,7 @@ function gone(
 
 describe.each(places)('a plan in the %s place', (place) => {
   it.each(dataFolders)(
-    'brings an empty host to what is wanted, and then to nothing to do (data in %s)',
+    'installs everything on an empty host, and then has no steps left (data in %s)',
     (dataFolder) => {
       const host = new HostUnderTest();
       host.entry('/etc/needrestart/conf.d', 'folder');
@@ -42,7 +42,7 @@ describe.each(places)('a plan in the %s place', (place) => {
     },
   );
 
-  it('goes on from wherever the last run was cut short', () => {
+  it('continues from wherever the last run was interrupted', () => {
     const wanted = desired(place);
     const all = planHost(wanted, new HostUnderTest());
     for (let done = 0; done <= all.length; done++) {
@@ -53,7 +53,7 @@ describe.each(places)('a plan in the %s place', (place) => {
     }
   });
 
-  it.each(dataFolders)('takes all of it off again, from wherever that was cut short (data in %s)', (dataFolder) => {
+  it.each(dataFolders)('removes everything again, wherever the removal was interrupted (data in %s)', (dataFolder) => {
     const full = new HostUnderTest();
     full.carryOut(planHost(desired(place, { dataFolder }), full));
     const at = { dataFolders: dataFolder === null ? [] : [dataFolder] };
@@ -71,7 +71,7 @@ describe.each(places)('a plan in the %s place', (place) => {
     }
   });
 
-  it('takes off what a move has left in the folder that it came from and in the one that it went to', () => {
+  it('removes what a move has left in its source and target directories', () => {
     const host = new HostUnderTest();
     host.carryOut(planHost(desired(place, { dataFolder: '/srv/old' }), host));
     const left = [`/srv/old/synod/${nodeId}/data.moved`, `/srv/new/synod/${nodeId}/data.part`];
@@ -165,7 +165,7 @@ function clusterOf() {
   };
 }
 
-it('goes back by files and links only, and to what they were', () => {
+it('is undone by restoring only files and links to their previous state', () => {
   const host = new HostUnderTest();
   host.carryOut(planHost(desired('system'), host));
   const before = desired('system');
@@ -194,7 +194,7 @@ describe('the hash of a plan', () => {
   };
   const text = (host: HostUnderTest) => canonicalJson({ name: 'orders', draft: null, hosts: [planned(host)] });
 
-  it('is the same for the same, at another time and with other figures beside', () => {
+  it('is equal for equal steps, regardless of the time and of unrelated files', () => {
     const [host, later] = [new HostUnderTest(), new HostUnderTest()];
     host.carryOut(planHost(desired('system'), host).slice(0, 5));
     later.now = 5000;
@@ -203,7 +203,7 @@ describe('the hash of a plan', () => {
     expect(text(later)).toBe(text(host));
   });
 
-  it('is another when anything changed that the plan is about, which is named', () => {
+  it('differs if anything that the plan concerns has changed, and the difference is named', () => {
     const [before, after] = [new HostUnderTest(), new HostUnderTest()];
     after.entry('/etc/synod', 'folder');
     expect(text(after)).not.toBe(text(before));
@@ -213,7 +213,7 @@ describe('the hash of a plan', () => {
   });
 });
 
-it('names what a step is about', () => {
+it("a step's target is the resource that it changes", () => {
   const steps = planHost(desired('system'), new HostUnderTest());
   expect(targetOfStep(steps[0] ?? fail())).toBe('user synod');
 });

@@ -26,7 +26,7 @@ test.for<[string, Partial<MetricsPortInput>, string]>([
     'in use',
   ],
   ['one address for all nodes of a lab', { sharesNetwork: true, cluster: onLoopback }, 'shared by all nodes'],
-])('%s', ([, given, expected]) => {
+])('a metrics port is accepted or refused with its reason: %s', ([, given, expected]) => {
   const host = {
     listeners: [],
     memberPorts: [{ port: 2381, cluster: 'orders' }],

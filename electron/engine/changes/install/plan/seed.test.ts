@@ -32,14 +32,14 @@ describe.each(['home', 'system'] as const)('a restored cluster in the %s place',
     return nodeConfigSchema.parse(JSON.parse((config?.kind === 'file' && config.content) || '')).seed;
   };
 
-  it('has its seed beside the node until the node has run', () => {
+  it('a node has the seed file until it has run', () => {
     const { stateDir, birth } = place.node('n-aaaaaaaa');
     expect(seedIn(seed)).toMatchObject({ path: `${stateDir}/seed.snapshot`, until: birth, digest: seed.sha256 });
     expect(seedIn({ ...seed, isPlanted: true })).toBeUndefined();
     expect(seedIn(null)).toBeUndefined();
   });
 
-  it('is bound to its seed for good', () => {
+  it("a node's configuration names its seed, also after the node has run", () => {
     for (const isPlanted of [false, true])
       expect(configuredIn({ ...seed, isPlanted })).toMatchObject({ slot: 12, sha256: seed.sha256 });
     expect(configuredIn(null)).toBeUndefined();

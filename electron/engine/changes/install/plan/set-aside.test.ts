@@ -58,14 +58,14 @@ describe.each(['home', 'system'] as const)('a new generation in the %s place', (
     expect(setAsideTo(new HostUnderTest(), 2)).toEqual([]);
   });
 
-  it('is not stopped by a damaged configuration, which stops any other plan', () => {
+  it('a new generation is not blocked by a damaged configuration, which blocks any other plan', () => {
     const host = run(new HostUnderTest(), 1);
     host.contents.set(node.config, '{"damaged');
     expect(obstacle(host, 1)?.kind).toBe('foreignData');
     expect(obstacle(host, 2)).toBeNull();
   });
 
-  it('is not undone by a console that knows only an earlier one', () => {
+  it('a console that knows only an earlier generation is refused', () => {
     expect(obstacle(run(run(new HostUnderTest(), 1), 3), 2)?.message).toContain('in generation 3');
   });
 });

@@ -15,13 +15,13 @@ function settings(text: string, name: string): string[] {
   return text.split('\n').flatMap((line) => (line.startsWith(`${name}=`) ? [line.slice(name.length + 1)] : []));
 }
 
-it('starts what the links of the node lead to', () => {
+it('the unit starts the node through its runtime and release links', () => {
   const dir = `/opt/synod/nodes/${nodeId}`;
   const command = `${dir}/runtime/node ${dir}/release/synod-node.cjs run --config /etc/synod/nodes/${nodeId}/config.json`;
   expect(settings(nodeUnitText(systemNode()), 'ExecStart')).toEqual([command]);
 });
 
-it('leaves a node down that says that starting it again cannot help', () => {
+it('the unit does not restart a node whose exit status says that a restart cannot help', () => {
   expect(settings(nodeUnitText(systemNode()), 'RestartPreventExitStatus')).toEqual(['2 5 8 14 16']);
 });
 
@@ -41,7 +41,7 @@ it('gives the one capability that low ports need, and only where they are asked 
   expect(settings(low, 'AmbientCapabilities')).toEqual(['CAP_NET_BIND_SERVICE']);
 });
 
-it('names paths so that systemd leaves them as they are', () => {
+it('the unit escapes paths so that systemd does not expand them', () => {
   const place = hostPaths('home', '/home/50% $off "x"').node(nodeId);
   const [command] = settings(nodeUnitText(systemNode({ place })), 'ExecStart');
   expect(command).toContain(`/usr/bin/env "/home/50%% $$off \\"x\\"/.synod/nodes/${nodeId}/runtime/node"`);

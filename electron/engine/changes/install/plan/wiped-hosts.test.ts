@@ -37,17 +37,17 @@ const begun = (hasServed: boolean) =>
     beginnings: [{ hasServed } as GenerationStart],
   }) satisfies Partial<StoredCluster>;
 
-it('refuses to install a majority again, also after a change that failed', () => {
+it('refuses to reinstall a majority of emptied hosts, also after a failed change', () => {
   for (const letters of ['dee', '?ee', 'eee', 'e']) expect(remedies(letters)).toEqual(['recoverCluster']);
   expect(remedies('dee', { lifecycle: 'incomplete' })).toEqual(['recoverCluster']);
   expect(remedies('?ee', { lifecycle: 'incomplete' })).toEqual(['recoverCluster']);
 });
 
-it('counts the founders, since an empty node knows no other members', () => {
+it('refuses an emptied founder by counting only the founders, since an empty node knows no other members', () => {
   expect(remedies('ejj', { founders: [1] })).toEqual(['replaceNode']);
 });
 
-it('refuses the first of the hosts that are emptied in turn', () => {
+it('refuses a single emptied host, so that hosts cannot be emptied one after another', () => {
   for (const letters of ['dde', 'd?e', 'die']) expect(remedies(letters)).toEqual(['replaceNode']);
   expect(remedies('mde', { lifecycle: 'incomplete' })).toEqual(['replaceNode']);
   expect(remedies('dde', { lifecycle: 'incomplete', wasProvisioned: true })).toEqual(['replaceNode']);
@@ -63,7 +63,7 @@ it('refuses if one of the empty hosts had a node, although a creation has not re
   expect(remedies('mdeed', { lifecycle: 'incomplete' })).toEqual(['replaceNode', 'replaceNode']);
 });
 
-it('allows a node that joins, and half of a creation', () => {
+it('allows a joining node and a half-finished creation', () => {
   expect(remedies('dddn')).toBeNull();
   expect(remedies('ddee', { lifecycle: 'incomplete' })).toBeNull();
 });

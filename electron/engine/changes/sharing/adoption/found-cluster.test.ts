@@ -11,12 +11,12 @@ function trusted(signer: string, ...files: string[]): string[] {
   return trustedAuthorities(found as unknown as HostScanResult[], clusterId, signer);
 }
 
-it('takes over an authority that most nodes trust, and none that fewer do', () => {
+it('an adoption trusts a CA only if at least half of the nodes trust it', () => {
   expect(trusted(old, old, old + next, old + next)).toEqual([old, next]);
   expect(trusted(old, old + next, old, old)).toEqual([old]);
   expect(trusted(old, old + next, old)).toEqual([old]);
 });
 
-it('keeps the newest authority last', () => {
+it('an adoption lists the newest CA last', () => {
   expect(trusted(next, next, old + next, old + next)).toEqual([old, next]);
 });

@@ -73,7 +73,7 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
     writeFileSync(lockFile(), text.replace(new RegExp(`"${field}": [^,]*,`), `"${field}": ${value},`));
   };
 
-  it('is given to exactly one of many that come at once', async () => {
+  it('the lock is granted to exactly one of many simultaneous requests', async () => {
     const answers = await Promise.all(Array.from({ length: 12 }, (_, at) => take(`k-${at}/a`, `o-${at}`)));
     const winners = answers.flatMap((answer, at) => (answer.includes('taken') ? [at] : []));
     expect(winners).toHaveLength(1);
@@ -83,7 +83,7 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
     });
   });
 
-  it('is kept by renewing, and given back with the folders that it needed', async () => {
+  it('the lock is extended by a renewal, and its release removes the directories that it created', async () => {
     const beganSeconds = Math.floor(uptime());
     expect(await take('k-1/a', 'o-1')).toContain(`made\t${home}/.synod\n`);
     const [state, leftSeconds] = (await stateFor('k-2/b')) ?? [];
@@ -102,7 +102,7 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
     expect(readdirSync(home)).toEqual([]);
   });
 
-  it('goes to another only once it has expired by the boot clock, and at once to its own console', async () => {
+  it('the lock goes to another console only after it has expired by the boot clock, and to its own console at once', async () => {
     await take('k-1/a', 'o-1');
     expect(await take('k-2/b', 'o-2')).not.toContain('taken');
     expect(await take('k-1/other-computer', 'o-2')).not.toContain('taken');
@@ -113,7 +113,7 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
     expect(await shell(renewLockScript(at('k-1/a', 'o-3'), lockOf('k-1/a', 'o-3')))).toMatch(/lock\theld/);
   });
 
-  it('holds for its time after a restart of the host, whose clock begins anew', async () => {
+  it('the lock keeps its TTL after a reboot of the host resets the boot clock', async () => {
     await take('k-1/a', 'o-1', 1_000_000_000);
     editLock('bootId', '"another-boot"');
     editLock('expiresUptimeSeconds', '1');
@@ -122,7 +122,7 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
     expect(await stateFor('k-2/b')).toEqual(['expired', expect.anything()]);
   });
 
-  it('is not taken where something else is in its place', async () => {
+  it('the lock is not taken if a foreign file or a symbolic link is in its place', async () => {
     mkdirSync(join(home, '.synod/locks'), { recursive: true });
     writeFileSync(lockFile(), 'notes of somebody');
     expect(await take('k-1/a', 'o-1')).toMatch(/lock\tforeign/);
@@ -134,7 +134,7 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
     expect(readdirSync(join(home, 'elsewhere'))).toEqual([]);
   });
 
-  it('lets only its holder write the record, and only upwards', async () => {
+  it("only the lock's holder can write the record, and only with a higher sequence number", async () => {
     expect(await put('o-1', 3)).not.toContain('written');
     await take('k-1/a', 'o-1');
     expect(await put('o-2', 3)).not.toContain('written');
@@ -147,7 +147,7 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
     expect(await put('o-1', 5)).not.toContain('written');
   });
 
-  it('keeps the scripts of an operation that has lost it from changing the host', async () => {
+  it('the scripts of an operation that has lost the lock cannot change the host', async () => {
     const lockOf = ({ place, clusterId }: ReturnType<typeof at>) => place.operationLock(clusterId);
     const fenced = (token: string, mayVanish = false) =>
       shell(`${lockFenceScript({ path: lockOf(at('k-1/a', token)), token, mayVanish })}\necho changed`);

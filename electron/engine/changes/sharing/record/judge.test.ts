@@ -71,7 +71,7 @@ function record(sequence: number, operation: Partial<ClusterRecordOperation> = {
   };
 }
 
-describe('what hosts show to a console', () => {
+describe('the cluster record on the hosts', () => {
   let authority: KeyPair;
   let other: KeyPair;
   beforeAll(async () => {
@@ -101,7 +101,7 @@ describe('what hosts show to a console', () => {
     }
   };
 
-  it('goes on beside another record of the same number only after an adoption has passed it over', () => {
+  it('is refused if it is a rival with the same number, unless an adoption has dismissed it', () => {
     const [own = '', rival = '', unseen = ''] = ['a', 'b', 'c'].map((who) =>
       signClusterRecord(record(4, { who }), authority),
     );
@@ -116,7 +116,7 @@ describe('what hosts show to a console', () => {
     expect(beside(unseen)).toThrow('Another console changed');
   });
 
-  it('is believed as it was signed, and in no other form', () => {
+  it('is verified in any field order, and rejected if its content was altered', () => {
     const text = signClusterRecord(record(3), authority);
     expect(verifyClusterRecord(text, [other.certificate, authority.certificate])).toEqual({
       record: record(3),
@@ -144,7 +144,7 @@ describe('what hosts show to a console', () => {
     [2, 'clusterRestore', 'inProgress', 'incomplete'],
     [3, 'clusterRestart', 'failed', 'provisioned'],
   ] as const)(
-    'is read from format %i without progress, after %s has %s',
+    'of format %i gets its progress from the last operation (%s, %s)',
     ([formatVersion, kind, result, lifecycle]) => {
       const { progress: _, ...rest } = record(3, { kind, result });
       const text = signClusterRecord({ ...rest, formatVersion } as ClusterRecord, authority);
@@ -161,7 +161,7 @@ describe('what hosts show to a console', () => {
     expect(verifyClusterRecord(text, [authority.certificate]).record).toEqual(record(3));
   });
 
-  it('may be older than what the console knows, or missing', () => {
+  it("is accepted if it is older than the console's, or missing", () => {
     const known = signClusterRecord(record(5), authority);
     const older = signClusterRecord(record(4, { title: 'Apply to orders' }), authority);
     expect(refusal([on('db1', older), on('db2', null), on('db3', known)], judging(known))).toBeNull();
@@ -172,7 +172,7 @@ describe('what hosts show to a console', () => {
     expect(areClusterRecordsInSync([on('db1', begun)], judging(begun))).toBe(false);
   });
 
-  it('keeps a console that is behind from changing anything, also where another one wrote the same number', () => {
+  it('refuses a console that is behind, also if another console wrote the same number', () => {
     const known = signClusterRecord(record(5), authority);
     const newer = signClusterRecord(record(6, { who: 'else@where' }), authority);
     const twin = signClusterRecord(record(5, { who: 'else@where' }), authority);

@@ -34,7 +34,7 @@ function plan(...disks: SalvagedDisk[]) {
 }
 
 describe('the log that a recovery makes of several disks', () => {
-  it('begins with the newest snapshot, and mends one disk from another', () => {
+  it('begins with the newest snapshot, and fills the gaps of one disk from another', () => {
     const damaged = disk(1, '11..14,16..20', { snapshot: { slot: 10, file: '' }, isWhole: false });
     expect(plan(damaged, disk(2, '1..17'))).toMatchObject({
       base: 1,
@@ -98,13 +98,13 @@ describe('logs that are known to differ', () => {
   const unusedIn = ({ unused }: Pick<ReturnType<typeof plan>, 'unused'>) =>
     unused.map((one) => `${one.disk.memberSlot} ${one.why}`);
 
-  it('leave out the odd one, and are never complete', () => {
+  it('are used without the one that differs from the majority, and the result is never complete', () => {
     const made = plan(odd, disk(2, '1..5'), disk(3, '1..5'));
     expect(made).toMatchObject({ takes: ['1..5', ''], upTo: 5, isComplete: false });
     expect(unusedIn(made)).toEqual(['1 odd']);
   });
 
-  it('give the odd one, and only it, if no other has data', () => {
+  it('yield only the differing log, if no other disk has usable data', () => {
     expect(plan(odd, disk(2, '8..12'))).toMatchObject({ takes: ['1..9'], upTo: 9, isComplete: false });
     const seed = disk(0, '', { snapshot: { slot: 2, file: '' } });
     expect(planSalvage([odd, seed], configurationOf([1, 2, 3]), { seedSlot: 2 }).upTo).toBe(9);

@@ -65,7 +65,7 @@ test.for<[string, string, string]>([
   ],
   ["the interface's zone", standard(both) + zone('internal (active)', '  interfaces: eth1'), shut],
   ["another interface's zone", standard(both) + zone('internal (active)', '  interfaces: eth2'), open],
-])('firewalld with %s', ([, zones, expected]) => {
+])('the ports are reported open or closed as firewalld decides with %s', ([, zones, expected]) => {
   const { verdict, found } = judged(zones);
   expect(`${verdict}: ${found}`).toBe(expected);
 });

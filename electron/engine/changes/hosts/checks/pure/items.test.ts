@@ -87,21 +87,21 @@ it('names SELinux and fapolicyd only where they are in the way', () => {
 describe('judging a disk', () => {
   it('passes a good one', () => expect(verdictsOf(disk({}))).toEqual({}));
 
-  it('warns of platters', () => {
+  it('warns of a rotating disk, unless it is virtual', () => {
     expect(verdictsOf(disk({ isRotational: true }))).toEqual({ disk: 'warn' });
     // Virtual disks report that they rotate, whatever they are.
     expect(verdictsOf(disk({ isRotational: true, disk: 'vda', model: null }))).toEqual({});
     expect(verdictsOf(disk({ isRotational: true, disk: 'sda', model: 'QEMU HARDDISK' }))).toEqual({});
   });
 
-  it('holds syncs against the timeouts', () => {
+  it('warns or fails if syncs are slow compared with the timeouts', () => {
     expect(diskSyncLimitsMs(limits)).toEqual({ good: 25, bearable: 100 });
     const of = (p99Ms: number) => verdictsOf(hostDiskChecks(good, { p50Ms: 1, p99Ms, count: 95 }, limits));
     expect([of(25), of(26), of(101)]).toEqual([{}, { 'disk sync': 'warn' }, { 'disk sync': 'fail' }]);
     expect(verdictsOf(hostDiskChecks(good, null, limits))).toEqual({ 'disk sync': 'unknown' });
   });
 
-  it('reads SMART: failing, wearing out, and not to be had', () => {
+  it('reports a failing or worn drive from SMART, and unknown without SMART data', () => {
     const table = [{ id: 197, name: 'Current_Pending_Sector', raw: { value: 8 } }];
     const worn = { smart_status: { passed: true }, nvme_smart_health_information_log: { percentage_used: 97 } };
     expect(verdictsOf(disk({}, { drives: [drive({ smart_status: { passed: false } })] }))).toEqual({
@@ -118,7 +118,7 @@ describe('judging a disk', () => {
 describe('judging a system', () => {
   it('passes a good one', () => expect(verdictsOf(system({}))).toEqual({}));
 
-  it('offers what can be put right, with the lines that run', () => {
+  it('offers a fix, with its commands, for each finding that has one', () => {
     const items = system({
       swapBytes: GIB,
       hugePages: 'always',
@@ -136,7 +136,7 @@ describe('judging a system', () => {
     expect(fixes.map((fix) => fix.undo.length)).toEqual([2, 2, 1]);
   });
 
-  it('fails on memory that is short or lies', () => {
+  it('fails if memory is short or has uncorrected errors', () => {
     expect(verdictsOf(system({ memoryAvailableBytes: 100 * 2 ** 20 }))).toEqual({ memory: 'fail' });
     expect(verdictsOf(system({ memoryErrors: { corrected: 3, uncorrected: 0 } }))).toEqual({ 'memory errors': 'warn' });
     expect(verdictsOf(system({ memoryErrors: { corrected: 3, uncorrected: 1 } }))).toEqual({ 'memory errors': 'fail' });
@@ -155,7 +155,7 @@ describe('judging clocks', () => {
     expect(wrong).toMatchObject({ verdict: 'fail', found: '-10 min from the median of 3 hosts' });
   });
 
-  it("two hosts are held against this computer's clock", () => {
+  it("compares two hosts with this computer's clock", () => {
     const median = medianClockOffset([600_000, 0]);
     expect(hostClockChecks({ ...median, offsetMs: 600_000 }, good)[0]).toMatchObject({ verdict: 'fail' });
   });
@@ -182,7 +182,7 @@ describe('judging calls', () => {
     roundTripMs,
   });
 
-  it('tells open, slow, dropped, rejected and translated', () => {
+  it('distinguishes open, slow, dropped, rejected and translated connections', () => {
     const of = (one: ReturnType<typeof call>) => linkCheck({ ...link, listener: 'listening', call: one });
     expect(of(call('open', [0.3, 0.2, 9]))).toMatchObject({ verdict: 'pass', roundTripMs: 0.3 });
     expect(of(call('open', [80, 81, 82]))).toMatchObject({ verdict: 'warn', roundTripMs: 81 });
@@ -194,7 +194,7 @@ describe('judging calls', () => {
     });
   });
 
-  it('suspects the name before the firewall, if a host is known by one', () => {
+  it('blames name resolution before the firewall, if the host is addressed by name', () => {
     const named = { ...link, listener: 'listening', named: { name: 'db2', bound: '127.0.1.1' } } as const;
     expect(linkCheck({ ...named, call: call('refused') })).toMatchObject({
       verdict: 'fail',

@@ -69,7 +69,7 @@ test.for<[RestoreTarget, unknown[]]>([
   [time(9), ['newGeneration', 70, 1030]],
   [revision(1041), ['afterLast', 1040, undefined]],
   [time(12), ['afterLast', 1040, undefined]],
-])('%j leads to %j', ([target, expected]) => {
+])('the replay plan for the target %j is %j', ([target, expected]) => {
   expect(route(target)).toEqual(expected);
 });
 
@@ -97,7 +97,7 @@ test.for<[RestoreTarget, unknown[]]>([
   [revision(35), ['backup at 2.5', 30, 40]],
   [time(3.5), ['backup at 2.5', 30, 40]],
   [time(5), ['backup at 1', 20, 33]],
-])('after a fork, %j leads to %j', ([target, expected]) => {
+])('after a fork, the replay plan for the target %j is %j', ([target, expected]) => {
   expect(route(target, forkedStore({ isShared: true }))).toEqual(expected);
 });
 

@@ -32,7 +32,7 @@ it.each<[string, Partial<RehearsalEvidence>, Partial<RehearsalClusterFacts>, str
   ['segments on one host', { seen: [{ ...host, segments: [] }, host] }, {}, ['notShared']],
   ['different backups on each host', { seen: [host, { ...host, backups: ['c'] }] }, {}, ['notShared']],
   ['a segment that has just arrived', { seen: [host, { ...host, segments: ['s', 't'] }] }, {}, []],
-])('judges %s', (_, evidence, facts, kinds) => {
+])('a rehearsal reports exactly the expected problems for %s', (_, evidence, facts, kinds) => {
   const { problems } = rehearsalVerdictOf({ ...usual, ...evidence, cluster: { ...cluster, ...facts } });
   expect(problems.map(({ kind }) => kind)).toEqual(kinds);
 });
