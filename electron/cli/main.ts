@@ -2,17 +2,10 @@
 import { CommanderError } from 'commander';
 import { installValidationMessages } from '../../cluster-node/shared/contract/common/validation-messages.ts';
 import { withActualCommandName } from './printing/rerun-command.ts';
-import {
-  CommandFailure,
-  Declined,
-  toCliFailure,
-  type GlobalOptions,
-  Interrupted,
-  printNote,
-  printFailure,
-  planExitCodes,
-  UsageError,
-} from './starting/context.ts';
+import { CommandFailure, Declined, Interrupted, planExitCodes, UsageError } from './printing/errors.ts';
+import { toCliFailure, printFailure } from './printing/failure.ts';
+import { printNote } from './printing/result.ts';
+import type { GlobalOptions } from './starting/global-options.ts';
 import { commandPathOf, normalizeCommand } from './parsing/spellings.ts';
 import { commandLineSuggestion } from './parsing/suggestions.ts';
 import { connectToLauncher, detachIfEngineShared, waitUntilResumed } from './starting/launcher.ts';

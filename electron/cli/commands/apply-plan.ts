@@ -4,7 +4,7 @@ import type { ClusterView, Operation } from '../../contract/model/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { type ChangeOptions, makeChange } from '../running/change.ts';
 import { flagsAccepting } from '../running/risks.ts';
-import { printResult } from '../starting/context.ts';
+import { printResult } from '../printing/result.ts';
 import { remedyHintsFor } from '../printing/hints.ts';
 import type { Report } from '../printing/report.ts';
 import { formatSynodCommand } from '../printing/rerun-command.ts';

@@ -1,14 +1,13 @@
 import { tmpdir } from 'node:os';
 import { expect, it, vi } from 'vitest';
-import { printNote } from '../starting/context.ts';
+import { printNote } from '../printing/result.ts';
 import { createCliProgram } from '../program.ts';
 
 const clusters = ['orders', 'users'].map((name, at) => ({ clusterId: `c-${at}`, name }));
 
-vi.mock('../starting/context.ts', async (real) => ({
+vi.mock('../printing/result.ts');
+vi.mock('../starting/with-engine.ts', async (real) => ({
   ...(await real<object>()),
-  printResult: () => {},
-  printNote: vi.fn(),
   withReadOnlyEngine: (_: unknown, work: (client: object) => unknown) =>
     work({ audit: { list: () => [] }, fleet: { get: () => ({ clusters, fromMemory: ['c-1'] }) } }),
 }));

@@ -34,7 +34,8 @@ import {
 import { clusterSettingOptions } from '../parsing/cluster-options.ts';
 import { type CommandArgs, defineCommand, defineCommandGroup, type OptionValues } from '../parsing/command.ts';
 import { makeChange } from '../running/change.ts';
-import { printNote, printResult, UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
+import { printNote, printResult } from '../printing/result.ts';
 import { findCluster, findNodeOrFormerMember, fetchStoredCluster } from '../parsing/find.ts';
 import { followAndPrintOperation, printOperationOutcome } from '../running/follow.ts';
 import { verbatim } from '../printing/lines.ts';

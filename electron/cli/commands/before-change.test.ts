@@ -6,7 +6,7 @@ import { askNodes } from '../../engine/keys/kv/ask-nodes.ts';
 import { EtcdCallError } from '../../engine/hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../engine/hosts/etcd/client.ts';
 import type { MemberRoute } from '../../engine/hosts/registry/client-routes.ts';
-import { printFailure, toCliFailure } from '../starting/context.ts';
+import { printFailure, toCliFailure } from '../printing/failure.ts';
 import { createCliProgram } from '../program.ts';
 
 const screen = vi.hoisted(() => [] as string[]);
@@ -43,7 +43,7 @@ const client = {
   operations: { watch: () => [{ state: 'succeeded', outcome: 'Done.', steps: [] }] },
 };
 
-vi.mock('../starting/context.ts', async (real) => ({
+vi.mock('../starting/with-engine.ts', async (real) => ({
   ...(await real<object>()),
   withEngine: (_: unknown, work: (client: object) => unknown) => work(client),
 }));

@@ -5,7 +5,8 @@ import { describeSettingChanges, describeSettings } from '../../contract/model/s
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import type { CommandArgs } from '../parsing/command.ts';
 import { previewChange } from '../../contract/change-kinds.ts';
-import { printNote, UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
+import { printNote } from '../printing/result.ts';
 import { auditReasonOption, downgradeOption, outageOption } from '../parsing/options.ts';
 import { isShortForm } from '../printing/output.ts';
 import { withWaitIndicator } from '../running/progress.ts';

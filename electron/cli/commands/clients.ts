@@ -22,7 +22,8 @@ import {
 import { formatZonedTime } from '../../shared/times.ts';
 import { defineCommand } from '../parsing/command.ts';
 import { makeAndPrintChange } from '../running/change.ts';
-import { CommandFailure, printResult, UsageError } from '../starting/context.ts';
+import { CommandFailure, UsageError } from '../printing/errors.ts';
+import { printResult } from '../printing/result.ts';
 import { findNode } from '../parsing/find.ts';
 import { previewChange } from '../../contract/change-kinds.ts';
 import { type OutputLines, joinParagraphs } from '../printing/lines.ts';

@@ -1,7 +1,7 @@
 /** A file adds its host while another command adds one of its own. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { rememberSudoPassword } from '../starting/context.ts';
+import { rememberSudoPassword } from '../starting/with-engine.ts';
 import { addHostsFromClusterFile } from './cluster-file.ts';
 
 beforeAll(() => rememberSudoPassword('secret'));

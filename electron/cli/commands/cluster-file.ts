@@ -15,16 +15,14 @@ import { formatSynodCommand, optionToArgv } from '../printing/rerun-command.ts';
 import { defineCommand, type CommandArgs } from '../parsing/command.ts';
 import { confirmChange, makeChange } from '../running/change.ts';
 import { deletedNames, flagsAccepting } from '../running/risks.ts';
+import { CommandFailure, planExitCodes, UsageError } from '../printing/errors.ts';
+import { printResult } from '../printing/result.ts';
 import {
-  CommandFailure,
-  planExitCodes,
-  printResult,
   provideSudoPassword,
-  UsageError,
   withEngine,
   withEngineCreatingStateDir,
   withReadOnlyEngine,
-} from '../starting/context.ts';
+} from '../starting/with-engine.ts';
 import { fetchStoredCluster } from '../parsing/find.ts';
 import { printOperationOutcome } from '../running/follow.ts';
 import { withWaitIndicator } from '../running/progress.ts';

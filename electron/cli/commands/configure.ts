@@ -11,7 +11,8 @@ import { describeSettings, pendingSettingsOf } from '../../contract/model/settin
 import { clusterSettingOptions, settingsChangeOf } from '../parsing/cluster-options.ts';
 import { defineCommand, type OptionValues } from '../parsing/command.ts';
 import { makeAndPrintChange } from '../running/change.ts';
-import { printResult, UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
+import { printResult } from '../printing/result.ts';
 import { fetchStoredCluster } from '../parsing/find.ts';
 import { appendCommaListOption, millisecondsParser } from '../parsing/options.ts';
 import { secretFromStdin } from '../parsing/text-input.ts';

@@ -13,7 +13,7 @@ import type { AuditEntry } from '../../contract/state/audit.ts';
 import type { Failure } from '../../contract/model/model.ts';
 import { kvHandlers, leaseHandlers } from '../../engine/keys/kv/kv-calls.ts';
 import type { KvDeps } from '../../engine/keys/kv/nodes-to-ask.ts';
-import { toCliFailure } from '../starting/context.ts';
+import { toCliFailure } from '../printing/failure.ts';
 import { print, printJson } from '../printing/output.ts';
 import { createCliProgram } from '../program.ts';
 

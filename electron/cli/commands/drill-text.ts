@@ -15,7 +15,8 @@ import { JUNIT_HEAD, toJunitXml, type SkippedDrill } from '../../engine/drills/r
 import { errorReason } from '../../engine/state/computer/error-text.ts';
 import { writeWholeFileSync } from '../../engine/state/computer/whole-file.ts';
 import { withActualCommandName } from '../printing/rerun-command.ts';
-import { CommandFailure, printNote } from '../starting/context.ts';
+import { CommandFailure } from '../printing/errors.ts';
+import { printNote } from '../printing/result.ts';
 import { remedyHintsFor } from '../printing/hints.ts';
 import { indented, type OutputLines, labelledLines, joinParagraphs } from '../printing/lines.ts';
 import { resolveLocalPath } from '../starting/local-path.ts';

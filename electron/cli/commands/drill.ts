@@ -1,7 +1,8 @@
 /** Keeps, checks, runs and simulates drills, and shows their reports. */
 import { MAX_SIMULATED_NODES, seedOfRepetition } from '../../contract/drills/drills.ts';
 import { defineCommand, defineCommandGroup } from '../parsing/command.ts';
-import { printNote, printResult, UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
+import { printNote, printResult } from '../printing/result.ts';
 import { fetchStoredCluster } from '../parsing/find.ts';
 import { verbatim } from '../printing/lines.ts';
 import { withWaitIndicator } from '../running/progress.ts';

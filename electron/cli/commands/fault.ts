@@ -37,7 +37,9 @@ import { formatZonedTime } from '../../shared/times.ts';
 import { makeAndPrintChange } from '../running/change.ts';
 import { runActions } from '../running/pauses.ts';
 import { defineCommand, defineCommandGroup, type OptionValues } from '../parsing/command.ts';
-import { type GlobalOptions, printResult, UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
+import { printResult } from '../printing/result.ts';
+import type { GlobalOptions } from '../starting/global-options.ts';
 import type { OutputLines } from '../printing/lines.ts';
 import { awaitObservedCluster, awaitObservedClusters } from '../running/observed.ts';
 import {

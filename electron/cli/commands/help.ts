@@ -7,7 +7,8 @@ import { bashCompletion } from '../completion/bash.ts';
 import { fishCompletion } from '../completion/fish.ts';
 import { commandCompletionsOf } from '../completion/words.ts';
 import { zshCompletion } from '../completion/zsh.ts';
-import { printResult, UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
+import { printResult } from '../printing/result.ts';
 import { splitLines, verbatim } from '../printing/lines.ts';
 import { helpTopics } from '../parsing/topics.ts';
 

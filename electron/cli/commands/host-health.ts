@@ -17,14 +17,10 @@ import {
 import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { defineCommand } from '../parsing/command.ts';
-import {
-  type GlobalOptions,
-  printNote,
-  printResult,
-  UsageError,
-  withEngine,
-  withReadOnlyEngine,
-} from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
+import { printNote, printResult } from '../printing/result.ts';
+import type { GlobalOptions } from '../starting/global-options.ts';
+import { withEngine, withReadOnlyEngine } from '../starting/with-engine.ts';
 import { findHost } from '../parsing/find.ts';
 import { type OutputLines, labelledLines, joinParagraphs } from '../printing/lines.ts';
 import { awaitObservedFleet, awaitObservedHosts } from '../running/observed.ts';

@@ -19,7 +19,9 @@ import {
 } from '../../shared/host-import.ts';
 import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../printing/rerun-command.ts';
 import { defineCommand, type CommandArgs } from '../parsing/command.ts';
-import { toCliFailure, printNote, printResult, UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
+import { toCliFailure } from '../printing/failure.ts';
+import { printNote, printResult } from '../printing/result.ts';
 import { parseNewName } from '../parsing/find.ts';
 import { type OutputLines, labelledLines } from '../printing/lines.ts';
 import { resolveLocalPath } from '../starting/local-path.ts';

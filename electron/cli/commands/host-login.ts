@@ -18,15 +18,10 @@ import { formatRerunCommand, type OptionOverrides } from '../printing/rerun-comm
 import { defineCommand, type OptionValues } from '../parsing/command.ts';
 import { previewChange } from '../../contract/change-kinds.ts';
 import { startChange } from '../running/change.ts';
-import {
-  CommandFailure,
-  toCliFailure,
-  type GlobalOptions,
-  printNote,
-  planExitCodes,
-  printResult,
-  UsageError,
-} from '../starting/context.ts';
+import { CommandFailure, planExitCodes, UsageError } from '../printing/errors.ts';
+import { toCliFailure } from '../printing/failure.ts';
+import { printNote, printResult } from '../printing/result.ts';
+import type { GlobalOptions } from '../starting/global-options.ts';
 import { findHost, parseNewName } from '../parsing/find.ts';
 import { followOperation } from '../running/follow.ts';
 import { remedyHintsFor } from '../printing/hints.ts';

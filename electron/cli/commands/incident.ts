@@ -18,13 +18,10 @@ import type { EngineClient } from '../../serve/engine-socket.ts';
 import { describeIncidentDuration, postMortemMarkdown } from '../../shared/post-mortem.ts';
 import { formatZonedTime } from '../../shared/times.ts';
 import { defineCommand, defineCommandGroup } from '../parsing/command.ts';
-import {
-  type GlobalOptions,
-  printResult,
-  UsageError,
-  withEngineCreatingStateDir,
-  withReadOnlyEngine,
-} from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
+import { printResult } from '../printing/result.ts';
+import type { GlobalOptions } from '../starting/global-options.ts';
+import { withEngineCreatingStateDir, withReadOnlyEngine } from '../starting/with-engine.ts';
 import { remedyHintsFor } from '../printing/hints.ts';
 import { joinParagraphs } from '../printing/lines.ts';
 import { awaitObservedCluster, awaitObservedClusters } from '../running/observed.ts';

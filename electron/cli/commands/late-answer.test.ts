@@ -18,9 +18,9 @@ function preview({ kind }: ChangeRequest) {
   return { ...shown, consent: { ...consent, generation: now.generation } };
 }
 
-vi.mock('../starting/context.ts', async (real) => ({
+vi.mock('../printing/result.ts');
+vi.mock('../starting/with-engine.ts', async (real) => ({
   ...(await real<object>()),
-  printResult: () => {},
   withEngine: (_: unknown, work: (client: object) => unknown) =>
     work({ changes: { preview, run }, fleet: { get: () => ({ clusters: [cluster] }) } }),
 }));

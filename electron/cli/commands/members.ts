@@ -9,7 +9,7 @@ import { parseDataDirOption } from '../parsing/cluster-options.ts';
 import { defineCommand, type CommandArgs, type OptionValues } from '../parsing/command.ts';
 import { makeChange } from '../running/change.ts';
 import { checkConfirmedName } from '../running/consent.ts';
-import { UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
 import { findHost } from '../parsing/find.ts';
 import { printOperationOutcome } from '../running/follow.ts';
 import { awaitObservedCluster } from '../running/observed.ts';

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { Action } from '../../contract/changes/actions.ts';
 import { makeAndPrintChange } from '../running/change.ts';
 import { defineCommand, defineCommandGroup } from '../parsing/command.ts';
-import { printResult } from '../starting/context.ts';
+import { printResult } from '../printing/result.ts';
 import { findNode } from '../parsing/find.ts';
 import { verbatim } from '../printing/lines.ts';
 import { awaitObservedCluster } from '../running/observed.ts';

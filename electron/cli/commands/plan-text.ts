@@ -12,7 +12,7 @@ import { describeToleratedLosses } from '../../contract/model/survival.ts';
 import { formatSynodCommand } from '../printing/rerun-command.ts';
 import { throwIfRefused, numberedLines } from '../running/consent.ts';
 import { deletedNames, flagsAccepting } from '../running/risks.ts';
-import { printNote } from '../starting/context.ts';
+import { printNote } from '../printing/result.ts';
 import { remedyHintsFor } from '../printing/hints.ts';
 import { indented, type OutputLines, labelledLines } from '../printing/lines.ts';
 import type { Report } from '../printing/report.ts';

@@ -13,7 +13,9 @@ import {
 } from '../parsing/cluster-options.ts';
 import { defineCommand, type CommandArgs } from '../parsing/command.ts';
 import { type ChangeOptions, makeChange } from '../running/change.ts';
-import { printNote, planExitCodes, printResult, UsageError, withEngine } from '../starting/context.ts';
+import { planExitCodes, UsageError } from '../printing/errors.ts';
+import { printNote, printResult } from '../printing/result.ts';
+import { withEngine } from '../starting/with-engine.ts';
 import { parseNewName, fetchStoredCluster } from '../parsing/find.ts';
 import { remedyHintsFor } from '../printing/hints.ts';
 import { awaitObservedCluster } from '../running/observed.ts';

@@ -12,7 +12,8 @@ import { loadClusterRequest, newClusterOptions, checkOptionsMatchCluster } from 
 import { defineCommand, type CommandArgs, type OptionValues } from '../parsing/command.ts';
 import { makeAndPrintChange, makeChange, startChange } from '../running/change.ts';
 import { hasConsent, checkConfirmedName } from '../running/consent.ts';
-import { printNote, printResult, UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
+import { printNote, printResult } from '../printing/result.ts';
 import { findNodeOrFormerMember, parseNewName, fetchStoredCluster } from '../parsing/find.ts';
 import { followOperation, printOperationOutcome } from '../running/follow.ts';
 import { withWaitIndicator } from '../running/progress.ts';

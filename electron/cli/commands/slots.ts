@@ -8,7 +8,8 @@ import type {
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { SlotCell, SlotDetail, SlotRows } from '../../contract/monitoring/slots.ts';
 import { defineCommand } from '../parsing/command.ts';
-import { printResult, UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
+import { printResult } from '../printing/result.ts';
 import type { OutputLines } from '../printing/lines.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
 import { clusterOption, integerParser } from '../parsing/options.ts';

@@ -6,7 +6,7 @@
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { isolateMember } from '../../shared/partitions.ts';
 import { makeChange } from '../running/change.ts';
-import { printNote } from '../starting/context.ts';
+import { printNote } from '../printing/result.ts';
 import { DemoCluster, type DemoNode, retryUntil } from './endpoints.ts';
 import { DemoWriter } from './writer.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { HostView } from '../../contract/model/model.ts';
 import { type NewClusterOptionValues, checkOptionsMatchCluster, clusterRequestOf } from './cluster-options.ts';
-import { UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
 
 const fleet = { hosts: ['a', 'b', 'c'].map((name) => ({ hostId: `h-${name}`, name }) as HostView) };
 const foldersFor = (...dataDir: string[]) => clusterRequestOf(fleet, 'orders', { hosts: 'a,b', dataDir }).dataFolders;

@@ -5,15 +5,10 @@
  */
 import { Argument, type Command, Option } from 'commander';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import {
-  type GlobalOptions,
-  printNote,
-  OnlyShown,
-  planExitCodes,
-  withEngine,
-  withEngineCreatingStateDir,
-  withReadOnlyEngine,
-} from '../starting/context.ts';
+import { OnlyShown, planExitCodes } from '../printing/errors.ts';
+import { printNote } from '../printing/result.ts';
+import type { GlobalOptions } from '../starting/global-options.ts';
+import { withEngine, withEngineCreatingStateDir, withReadOnlyEngine } from '../starting/with-engine.ts';
 import { fetchStoredCluster } from './find.ts';
 import { makeClusterArgumentOptional } from './cluster-argument.ts';
 import type { ReadOnlyClient } from '../starting/reading-client.ts';

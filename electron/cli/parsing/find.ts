@@ -1,7 +1,8 @@
 /** Finds hosts, clusters and nodes by name or id. Each function throws UsageError, which lists the existing names. */
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import { type ClusterView, type HostView, type NodeView, nameSchema } from '../../contract/model/model.ts';
-import { printNote, UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
+import { printNote } from '../printing/result.ts';
 import { parseOrThrow } from './options.ts';
 import type { ReadOnlyClient } from '../starting/reading-client.ts';
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { FileSource } from '../../contract/basics/text-file.ts';
 import { FileNotRead, fileTooLargeError } from '../../engine/state/computer/small-file.ts';
-import { UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
 
 /** `maxBytes` limits a pipe, whose size is not known in advance. Throws UsageError. */
 export async function openLargeInput(path: string, maxBytes: number): Promise<FileSource & AsyncDisposable> {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { Command } from 'commander';
 import { expect, it, test } from 'vitest';
-import { UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
 import {
   checkOptionValues,
   collectOptionValues,

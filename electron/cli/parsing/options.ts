@@ -5,7 +5,8 @@ import { parseSshFingerprint } from '../../contract/basics/fingerprint.ts';
 import { type Period, historyRangeNotice } from '../../contract/basics/period.ts';
 import { type QuantityBounds, parseDurationInput, type ParseFailure } from '../../contract/basics/quantities.ts';
 import { parsePeriodEnd, parseTimeInput } from '../../shared/times.ts';
-import { printNote, UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
+import { printNote } from '../printing/result.ts';
 
 export const clusterOption = { '--cluster <cluster>': 'cluster to use; optional if there is only one cluster' };
 export const auditReasonOption = { '--why <text>': 'reason to record in the audit log' };

@@ -4,7 +4,7 @@ import { decodeText, MAX_SECRET_FILE_BYTES } from '../../contract/basics/text-fi
 import { readCertificates } from '../../engine/state/certificates/ca-files.ts';
 import { readSmallFile, readSmallStream } from '../../engine/state/computer/small-file.ts';
 import { failureOf } from '../../engine/state/failures/failure.ts';
-import { UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
 import { resolveLocalPath } from '../starting/local-path.ts';
 import { askUser, withPromptLock, isAtTerminal } from '../starting/terminal.ts';
 

@@ -1,5 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { printNote, printFailure, printResult } from '../starting/context.ts';
+import { printFailure } from './failure.ts';
+import { printNote, printResult } from './result.ts';
 import { createEngineLogger } from './log.ts';
 import { clearProgressLines, printRawData, redrawScreen, showProgressLines, tolerateClosedOutput } from './output.ts';
 import { printPromptLines } from '../starting/terminal.ts';

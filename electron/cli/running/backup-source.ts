@@ -4,7 +4,7 @@ import { parseBackupName } from '../../../cluster-node/shared/contract/services/
 import { type S3Login, s3LoginSchema } from '../../contract/model/scheduled-backups.ts';
 import { isLocalPath } from '../../shared/local-paths.ts';
 import type { OptionValues } from '../parsing/command.ts';
-import { UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
 import { withWaitIndicator } from './progress.ts';
 import { resolveLocalPath } from '../starting/local-path.ts';
 import { parseOrThrow } from '../parsing/options.ts';

@@ -13,7 +13,7 @@ import { remedyHintsFor } from '../printing/hints.ts';
 import type { OutputLines } from '../printing/lines.ts';
 import { isShortForm } from '../printing/output.ts';
 import { addNotes, withdrawNotes } from '../printing/report.ts';
-import { printNote } from '../starting/context.ts';
+import { printNote } from '../printing/result.ts';
 import { hasConsent, numberedLines, printPreview, throwIfRefused, titledRefusal } from './consent.ts';
 import { followOperation, printOperationOutcome } from './follow.ts';
 import { withWaitIndicator } from './progress.ts';

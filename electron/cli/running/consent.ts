@@ -2,14 +2,9 @@
 import type { Failure } from '../../contract/model/model.ts';
 import type { ChangePreview } from '../../contract/changes/preview.ts';
 import { formatRerunCommand, type OptionOverrides } from '../printing/rerun-command.ts';
-import {
-  CommandFailure,
-  Declined,
-  type GlobalOptions,
-  OnlyShown,
-  printResult,
-  UsageError,
-} from '../starting/context.ts';
+import { CommandFailure, Declined, OnlyShown, UsageError } from '../printing/errors.ts';
+import { printResult } from '../printing/result.ts';
+import type { GlobalOptions } from '../starting/global-options.ts';
 import { remedyHintsFor } from '../printing/hints.ts';
 import type { OutputLines } from '../printing/lines.ts';
 import { isTerminal } from '../printing/output.ts';

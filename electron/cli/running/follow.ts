@@ -1,14 +1,10 @@
 import type { Operation, OperationStep } from '../../contract/model/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatRerunCommand, formatSynodCommand } from '../printing/rerun-command.ts';
-import {
-  CommandFailure,
-  type GlobalOptions,
-  Interrupted,
-  printNote,
-  printResult,
-  engineStopFunctionOf,
-} from '../starting/context.ts';
+import { CommandFailure, Interrupted } from '../printing/errors.ts';
+import { printNote, printResult } from '../printing/result.ts';
+import type { GlobalOptions } from '../starting/global-options.ts';
+import { engineStopFunctionOf } from '../starting/with-engine.ts';
 import { remedyHintsFor } from '../printing/hints.ts';
 import { renderLines } from '../printing/lines.ts';
 import { isShortForm, columnsOf } from '../printing/output.ts';

@@ -4,7 +4,7 @@ import { formatDuration } from '../../../cluster-node/shared/contract/common/wor
 import { fromJsonDiffs } from '../../contract/basics/json-diff.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import type { ClusterView, FaultView, HostView, NodeView } from '../../contract/model/model.ts';
-import { printNote } from '../starting/context.ts';
+import { printNote } from '../printing/result.ts';
 import { clusterIdsContaining, findCluster, findHost, fetchRefreshedFleet, noteIfBehind } from '../parsing/find.ts';
 import { remedyHintsFor } from '../printing/hints.ts';
 import { labelledLines } from '../printing/lines.ts';

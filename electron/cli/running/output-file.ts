@@ -2,7 +2,7 @@
 import { errorReason } from '../../engine/state/computer/error-text.ts';
 import { type WholeFileOptions, writeWholeFile } from '../../engine/state/computer/whole-file.ts';
 import { raceWithAbort } from '../../shared/or-aborted.ts';
-import { CommandFailure, Interrupted, UsageError } from '../starting/context.ts';
+import { CommandFailure, Interrupted, UsageError } from '../printing/errors.ts';
 import { resolveLocalPath } from '../starting/local-path.ts';
 import { printRawData } from '../printing/output.ts';
 import { formatRerunCommand } from '../printing/rerun-command.ts';

@@ -1,6 +1,6 @@
 /** What a command shows while it waits. A terminal gets lines that are redrawn in place, and removed at the end. */
 import type { Operation, OperationStep } from '../../contract/model/model.ts';
-import { printNote } from '../starting/context.ts';
+import { printNote } from '../printing/result.ts';
 import { splitLines } from '../printing/lines.ts';
 import { clearProgressLines, isTerminal, showProgressLines } from '../printing/output.ts';
 import { isPromptOpen } from '../starting/terminal.ts';

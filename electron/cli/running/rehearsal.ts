@@ -6,7 +6,7 @@ import { describeRehearsal, type LastRehearsals } from '../../contract/changes/r
 import { isLocalPath } from '../../shared/local-paths.ts';
 import { resolveBackupLocation, readBackupSecrets, type backupSourceOptions } from './backup-source.ts';
 import type { CommandArgs } from '../parsing/command.ts';
-import { printResult } from '../starting/context.ts';
+import { printResult } from '../printing/result.ts';
 import { followReplay } from './restore-point.ts';
 import { awaitObservedCluster, awaitObservedFleet } from './observed.ts';
 import type { ReadOnlyClient } from '../starting/reading-client.ts';

@@ -14,7 +14,7 @@ import type { EngineClient } from '../../serve/engine-socket.ts';
 import type { OptionOverrides } from '../printing/rerun-command.ts';
 import { resolveBackupLocation, readBackupSecrets, type backupSourceOptions } from './backup-source.ts';
 import type { OptionValues } from '../parsing/command.ts';
-import { Interrupted, UsageError } from '../starting/context.ts';
+import { Interrupted, UsageError } from '../printing/errors.ts';
 import { withWaitIndicator } from './progress.ts';
 import { parseTimeOption, integerParser } from '../parsing/options.ts';
 import { markCommandInterrupted, onFirstInterrupt } from '../starting/signals.ts';

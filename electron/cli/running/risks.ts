@@ -3,7 +3,8 @@ import { faultKinds } from '../../../cluster-node/shared/contract/faults/fault-k
 import type { ChangeKind } from '../../contract/change-kinds.ts';
 import type { Risk } from '../../contract/changes/risks.ts';
 import { formatRerunCommand, type OptionOverrides } from '../printing/rerun-command.ts';
-import { Declined, OnlyShown, printNote, UsageError } from '../starting/context.ts';
+import { Declined, OnlyShown, UsageError } from '../printing/errors.ts';
+import { printNote } from '../printing/result.ts';
 import { canAsk, consentingOption, type ConsentOptions, type ConsentRequest, hasConsent, saysYes } from './consent.ts';
 
 /** The option that accepts each risk in a script. null: the command's confirmation, such as `--yes`, accepts it. */

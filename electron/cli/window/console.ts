@@ -13,7 +13,10 @@ import {
 } from '../../serve/serve.ts';
 import { openEngineSocket } from '../../serve/socket-server.ts';
 import { formatSynodCommand } from '../printing/rerun-command.ts';
-import { type GlobalOptions, printNote, printNewStateDirNotice, printResult, UsageError } from '../starting/context.ts';
+import { UsageError } from '../printing/errors.ts';
+import { printNote, printResult } from '../printing/result.ts';
+import type { GlobalOptions } from '../starting/global-options.ts';
+import { printNewStateDirNotice } from '../starting/with-engine.ts';
 import { openElectronWindow } from './electron-window.ts';
 import { distDir, openEngine, shareEngineUntilClosed } from '../starting/engine.ts';
 import { splitLines } from '../printing/lines.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cacheDir } from '../../engine/state/computer/folders.ts';
 import { makePrivateFolder } from '../../engine/state/computer/private-files.ts';
-import { printNote } from '../starting/context.ts';
+import { printNote } from '../printing/result.ts';
 import { WINDOW_LATE_AFTER_MS } from './electron-line.ts';
 import { showProgress } from '../running/progress.ts';
 import { wasSignalled } from '../starting/signals.ts';

@@ -7,7 +7,7 @@ import type { Readable } from 'node:stream';
 import { installedPackage } from '../../build/installed.js';
 import { desktopExecutablePath } from '../../engine/state/computer/programs.ts';
 import { desktopConventions } from '../../engine/state/computer/system.ts';
-import { printNote } from '../starting/context.ts';
+import { printNote } from '../printing/result.ts';
 import { downloadElectron } from './electron-download.ts';
 import {
   WINDOW_LATE_AFTER_MS,

@@ -1,33 +1,20 @@
-/**
- * Shared by all commands: global options, engine and output. Results go to stdout (as JSON with `--json`), everything
- * else to stderr. Exit codes: 0 done, 1 failed, 2 wrong use. `cluster plan` and `cluster apply` have their own.
- */
+/** Gives a command its engine for as long as it works, and answers the engine's prompts meanwhile. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ORPCError } from '@orpc/client';
 import { optionalWhySchema } from '../../contract/model/call.ts';
-import { type Failure, failureSchema, type HostView } from '../../contract/model/model.ts';
-import { type FailureFacts, failureOf } from '../../engine/state/failures/failure.ts';
+import type { HostView } from '../../contract/model/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { formatRerunCommand, withActualCommandName, type OptionOverrides } from '../printing/rerun-command.ts';
+import { CommandFailure, OnlyShown, UsageError } from '../printing/errors.ts';
+import { formatRerunCommand, type OptionOverrides } from '../printing/rerun-command.ts';
+import { printNote } from '../printing/result.ts';
 import type { EngineHandle } from './engine.ts';
-import { nextStepWithHints } from '../printing/hints.ts';
-import { type OutputLines, labelledLines, verbatim } from '../printing/lines.ts';
-import { printJson, isShortForm } from '../printing/output.ts';
+import type { GlobalOptions } from './global-options.ts';
 import { answerPrompts } from './prompts.ts';
 import type { ReadOnlyClient } from './reading-client.ts';
-import { printProse, printReport, type Report, withdrawNotesStatedIn } from '../printing/report.ts';
 import { wasInterrupted } from './signals.ts';
 import { isGivenStateDirMissing, resolveStateDir } from './state-dir.ts';
 import { isAtTerminal } from './terminal.ts';
-
-export interface GlobalOptions {
-  readonly state?: string;
-  readonly json?: boolean;
-  readonly verbose?: boolean;
-  readonly sudoPasswordStdin?: boolean;
-}
 
 interface EngineUse extends GlobalOptions {
   readonly cluster?: string | undefined;
@@ -36,48 +23,6 @@ interface EngineUse extends GlobalOptions {
   readonly isOnDemand?: boolean | undefined;
   /** The command changes nothing, so it is retried if the engine exits meanwhile. */
   readonly isRepeatable?: boolean | undefined;
-}
-
-/** Exit codes of `cluster plan` and `cluster apply`. Their 2 does not mean wrong use. */
-export const planExitCodes = { nothingToDo: 0, pending: 2, refused: 3, wrongUse: 64 } as const;
-
-/** Wrong use of a command: exit code 2. */
-export class UsageError extends Error {
-  override readonly name = 'UsageError';
-  /** Further lines below the message. */
-  readonly details: readonly string[];
-  constructor(message: string, details: readonly string[] = []) {
-    super(message);
-    this.details = details;
-  }
-}
-
-/** The person answered no, or an outage was not accepted: exit code 2 for every command, because the change is pending. */
-export class Declined extends UsageError {
-  constructor(message = 'Nothing was changed.') {
-    super(message);
-  }
-}
-
-/** A change was previewed but not confirmed: exit code 2. The preview is the command's result, so this is not a failure. */
-export class OnlyShown extends Error {}
-
-/** The command failed: exit code 1. */
-export class CommandFailure extends Error {
-  override readonly name = 'CommandFailure';
-  readonly failure: Failure;
-  constructor({ kind, message, ...rest }: FailureFacts) {
-    super(message);
-    // Scripts read the same fields of every error.
-    this.failure = { kind, message, host: null, step: null, command: null, exitCode: null, stderr: null, ...rest };
-  }
-}
-
-/** Ctrl-C was pressed while an operation ran. The failure says in what state it is. */
-export class Interrupted extends CommandFailure {
-  constructor(message: string, nextStep: string, facts: Partial<Failure> = {}) {
-    super({ ...facts, kind: 'interrupted', message, nextStep });
-  }
 }
 
 /** How Ctrl-C stops an operation, by engine client. */
@@ -212,51 +157,4 @@ function engineEnded(isOfCommand: boolean, options: OptionOverrides): CommandFai
       : 'The console that this command was using has stopped.',
     nextStep: `Run the command again. It does not need the ${isOfCommand ? 'other command' : 'console'}: ${formatRerunCommand(options)}`,
   });
-}
-
-/** A result is `ok` unless it says otherwise. Then the exit code is 1. */
-export function printResult(options: GlobalOptions, result: object, report: () => Report | OutputLines): void {
-  const whole = { ok: true, ...result };
-  if (!whole.ok) process.exitCode = 1;
-  if (options.json) printJson(whole);
-  else printReport(report());
-}
-
-export function printNote(...lines: string[]): void {
-  printProse(
-    lines.map((line) => withActualCommandName(line)),
-    'stderr',
-  );
-}
-
-/** Turns any error into a failure. Commands in its next step can be copied and run. */
-export function toCliFailure(error: unknown): Failure {
-  const failure = thrownFailure(error);
-  return { ...failure, nextStep: nextStepWithHints({ ...failure, nextStep: withActualCommandName(failure.nextStep) }) };
-}
-
-function thrownFailure(error: unknown): Failure {
-  if (error instanceof CommandFailure) return error.failure;
-  if (error instanceof ORPCError) {
-    const parsed = failureSchema.safeParse(error.data);
-    if (parsed.success) return parsed.data;
-  }
-  return failureOf(error);
-}
-
-export function printFailure({ nodeErrors, host, step, command, exitCode, stderr, nextStep, ...full }: Failure): void {
-  const message = nodeErrors && isShortForm('stderr') ? full.message.replace(` ${nodeErrors}`, '') : full.message;
-  const where = fieldLines({ host, step });
-  const remote = verbatim(fieldLines({ command, 'exit code': exitCode, stderr: stderr?.trim() }));
-  const next = fieldLines({ next: nextStep });
-  const details = isShortForm('stderr') ? [where, next, remote] : [where, remote, next];
-  withdrawNotesStatedIn([message, where]);
-  printProse([labelledLines('synod: ', withActualCommandName(message)), details], 'stderr');
-  if (message !== full.message) printNote("To see each node's error, add --verbose.");
-}
-
-function fieldLines(fields: Readonly<Record<string, string | number | null | undefined>>): string[] {
-  return Object.entries(fields).flatMap(([name, text]) =>
-    text == null ? [] : labelledLines(`  ${name}:`.padEnd(13), String(text)),
-  );
 }
