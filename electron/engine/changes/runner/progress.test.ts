@@ -13,6 +13,7 @@ const { clusterId } = cluster;
 
 interface Order {
   readonly title?: string;
+  readonly node?: string;
   readonly ids?: readonly string[];
   /** Begins the title and the line of each step. */
   readonly verb?: string;
@@ -23,14 +24,14 @@ interface Order {
 const change: Change<Order, null, ChangeRunnerContext> = {
   name: 'example',
   observe: () => null,
-  plan({ title = 'Restart orders', ids = ['first', 'second', 'third'], verb = 'Act', endsAt }) {
+  plan({ title = 'Restart orders', node, ids = ['first', 'second', 'third'], verb = 'Act', endsAt }) {
     const ran: number[] = [];
     return {
       kind: 'clusterRestart',
       title,
       cluster,
       lock: 'majority',
-      resume: { order: { kind: 'restartCluster', cluster: 'orders' }, skipsDone: true },
+      resume: { order: { kind: 'restartCluster', cluster: 'orders', node }, skipsDone: true },
       steps: ids.map((id, at) => ({
         id,
         title: verb,
@@ -66,14 +67,14 @@ it('a repeated request previews and runs only the remaining steps, and all steps
   const { run, preview } = setUp();
   await run({ endsAt: 2 });
   expect(await preview()).toEqual(['Act 2', 'Act 3']);
-  expect(await preview({ title: 'Another change' })).toHaveLength(3);
+  expect(await preview({ node: 'node-2' })).toHaveLength(3);
   expect([await run(), await run()]).toEqual(['2,3', '1,2,3']);
 });
 
-it('a completed step is still skipped after its title and its lines were reworded', async () => {
+it('a completed step is still skipped after it and its change were reworded', async () => {
   const { run } = setUp();
   await run({ endsAt: 2 });
-  expect(await run({ verb: 'Work' })).toBe('2,3');
+  expect(await run({ title: 'Reworded', verb: 'Work' })).toBe('2,3');
 });
 
 it('a step with the wording of a completed step runs if its id is new', async () => {

@@ -31,9 +31,10 @@ export function withoutDoneSteps(
   { store, nodes }: ReadOnlyChangeContext<ChangeRunnerContext>,
   plan: AnyChangePlan,
 ): AnyChangePlan {
-  const { cluster, resume, title, steps, warnings = [] } = plan;
+  const { cluster, resume, steps, warnings = [] } = plan;
   if (!cluster || !resume || !(resume.skipsDone || steps.some(({ isDone }) => isDone === 'ifStored'))) return plan;
-  const isSame = (one: UnfinishedChange) => one.title === title && one.order?.folder === resume.order?.folder;
+  const isSame = ({ order }: UnfinishedChange) =>
+    (['kind', 'node', 'host', 'folder'] as const).every((field) => order?.[field] === resume.order?.[field]);
   const { done = [], consent } = unfinishedChangesOf(store, cluster.clusterId, nodes.clock()).find(isSame) ?? {};
   if (done.length === 0) return plan;
   const unmatched = [...done];
