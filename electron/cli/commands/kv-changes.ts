@@ -16,6 +16,7 @@ import {
   describePutsAndDeletes,
   formatKeyCount,
   NO_MATCHING_CHANGES_MESSAGE,
+  throughLastSecond,
 } from '../../contract/keys/change-list.ts';
 import {
   skippedKeyCount,
@@ -33,15 +34,10 @@ import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '..
 import { runBatches, withBatchProgress } from '../running/batches.ts';
 import { defineCommand, type OptionValues } from '../parsing/command.ts';
 import { confirmPreview } from '../running/consent.ts';
-import {
-  CommandFailure,
-  toCliFailure,
-  Interrupted,
-  printNote,
-  printResult,
-  setRerunOptions,
-  UsageError,
-} from '../starting/context.ts';
+import { CommandFailure, Interrupted, UsageError } from '../printing/errors.ts';
+import { toCliFailure } from '../printing/failure.ts';
+import { printNote, printResult } from '../printing/result.ts';
+import { setRerunOptions } from '../starting/with-engine.ts';
 import { fetchStoredCluster } from '../parsing/find.ts';
 import {
   periodFromOptions,
@@ -92,14 +88,14 @@ export const keyChangeCommands = [
       const period = from === undefined ? null : periodFromOptions({ from, to: to ?? 'now' });
       const toUnixMs = to === undefined ? null : (period?.toUnixMs ?? parseTimeOption('--to', to));
       const fromUnixMs = period?.fromUnixMs ?? null;
-      // The list shows whole seconds. Include all of the last second, so that a time copied from a line includes that line.
-      const end = toUnixMs !== null && toUnixMs % 1000 === 0 ? toUnixMs + 999 : toUnixMs;
+      const end = toUnixMs === null ? null : throughLastSecond(toUnixMs);
       return { prefix: parseKvKey(prefix), match: parsePatterns(match), fromUnixMs, toUnixMs: end, by, onlyDeletions };
     },
     async run(given, client, filter) {
       const { revision: upTo, ...where } = await resolveKvReadTarget(client, given);
       const order = { ...where, ...filter, upTo, limit: given.count };
-      const ask = (archive?: ArchiveAccess) => readClusterWithAdvice(client, client.keys.changes, { ...order, archive });
+      const ask = (archive?: ArchiveAccess) =>
+        readClusterWithAdvice(client, client.keys.changes, { ...order, archive });
       // A plain listing of the latest changes skips the archived log at first, so that it does not wait for a replay.
       const isPlain = [given.from, given.to, given.revision, given.identity].every((one) => one === undefined);
       let list = await ask(isPlain ? undefined : where.archive);

@@ -69,6 +69,9 @@ export const keyChangeListCalls = {
 export const NO_MATCHING_CHANGES_MESSAGE = 'Nothing matches in the history that could be read.';
 export const NOT_RECORDED_LABEL = 'not recorded';
 
+/** Lists show whole seconds. Extends the end of a period through its second, so that a time copied from a row includes that row. */
+export const throughLastSecond = (toUnixMs: number): number => (toUnixMs % 1000 === 0 ? toUnixMs + 999 : toUnixMs);
+
 /** "1 key", "3,000 keys". */
 export const formatKeyCount = (count: number): string => pluralizeWithCommas(count, 'key');
 

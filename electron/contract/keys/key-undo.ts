@@ -5,6 +5,7 @@ import {
   MAX_INSPECTION_PAGE_BYTES,
 } from '../../../cluster-node/shared/contract/clients/inspection.ts';
 import {
+  type KeyChangeFilter,
   keyChangeFilterSchema,
   type UndoOutcome,
   skippedUndoOutcomes,
@@ -38,14 +39,27 @@ const undoPreviewRequestSchema = z.object({
   target: z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('revisions'), spans: revisionSpansSchema.min(1) }),
     /** The matching changes after this time, up to the revision `seen`. */
-    keyChangeFilterSchema
-      .pick({ by: true, onlyDeletions: true })
-      .extend({ kind: z.literal('since'), atUnixMs: z.number().min(0).max(8e15) }),
+    keyChangeFilterSchema.pick({ by: true, onlyDeletions: true }).extend({
+      kind: z.literal('since'),
+      atUnixMs: z.number().min(0).max(8e15),
+      /** The end of the period, inclusive. Later changes are kept. Missing or null: now. */
+      untilUnixMs: z.number().min(0).max(8e15).nullish(),
+    }),
   ]),
   /** The revision of an earlier preview, to go on with that undo. null: now. */
   seen: revisionSchema.nullable(),
 });
 export type KeyUndoPreviewRequest = z.infer<typeof undoPreviewRequestSchema>;
+
+/** Selects exactly the changes that a list with this filter shows. */
+export function undoOfListedChanges(
+  filter: KeyChangeFilter & { fromUnixMs: number },
+): Pick<KeyUndoPreviewRequest, 'prefix' | 'match' | 'target'> {
+  const { fromUnixMs, toUnixMs, by, onlyDeletions, prefix, match } = filter;
+  // A list includes the changes at its start time, but an undo goes back to the state at its time.
+  const atUnixMs = Math.max(fromUnixMs - 1, 0);
+  return { prefix, match, target: { kind: 'since', atUnixMs, untilUnixMs: toUnixMs, by, onlyDeletions } };
+}
 
 /**
  * The plan that the operator confirms. A key is skipped if it was modified after its changes in `spans`. No span ends

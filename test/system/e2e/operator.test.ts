@@ -156,10 +156,10 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.button('Done').click();
 
     await here.button('Undo to a time…').click();
-    await here.dialog.getByRole('textbox', { name: 'Since' }).fill('2h ago');
+    await here.dialog.getByRole('textbox', { name: 'From' }).fill('2h ago');
     await here.shown(here.dialog, /The earliest timestamp that orders has recorded is/);
     const [, earliest = ''] = /has recorded is (.*?),/.exec(await here.dialog.innerText()) ?? [];
-    await here.dialog.getByRole('textbox', { name: 'Since' }).fill(earliest);
+    await here.dialog.getByRole('textbox', { name: 'From' }).fill(earliest);
     await here.shown(here.dialog, /1 to delete[^]*motd[^]*Type orders to confirm/);
     await here.page.keyboard.press('Escape');
   });

@@ -92,6 +92,19 @@ it('keeps later writes and leased keys, whether they are in the archive, on the 
   ]);
 });
 
+it('keeps the writes after the end of a period, whether they are in the archive or on the nodes', async () => {
+  const store = await afterDeletion();
+  const untilUnixMs = store.later();
+  store.put('shop/0', 'archived');
+  store.compactAll();
+  await store.ship();
+  store.put('shop/1', 'live');
+  const { plan, tallies } = await store.preview({ target: { ...store.target, by: '', untilUnixMs } });
+  expect(tallies.writtenSince.keys).toEqual(['shop/0', 'shop/1']);
+  await store.undo(plan);
+  expect(store.shop().map(([, value]) => value)).toEqual(['archived', 'live', 'shop/2', 'shop/3', 'shop/4']);
+});
+
 it('undoes many keys although a compaction overtakes the replay', async () => {
   const store = await afterDeletion({ keys: 6000 });
   store.hooks.onPause = async () => void (await store.ship());

@@ -85,23 +85,29 @@ export async function keyChangeAtRevision(
 /** Throws FailureError `noSuchRevision`. */
 export async function revisionAt(nodesFor: NodeSelector, asked: RevisionAtTimeRequest) {
   const { atUnixMs: unixMs } = asked;
-  const time = formatZonedTime(unixMs);
   if (unixMs > Date.now() + AHEAD_MS)
     throw new FailureError({
       kind: 'noSuchRevision',
-      message: `${time} is in the future: it is ${formatZonedTime(Date.now())} now.`,
+      message: `${formatZonedTime(unixMs)} is in the future: it is ${formatZonedTime(Date.now())} now.`,
       nextStep: 'Choose an earlier time.',
     });
   const nodes = await nodesFor(asked);
-  const { value, member } = await askNodes(nodes, async (client) => {
-    const serializable = asked.asKnownBy !== null;
-    const at = await client.inspect('RevisionAt', { unixMs, serializable });
-    if (at.kind === 'known') return at.revision;
-    const newest = { prefix: '', fromUnixMs: null, toUnixMs: null, by: '', onlyDeletions: false, upTo: null, limit: 1 };
-    const { oldest } = await client.inspect('Changes', { ...newest, serializable });
-    throw unknownAt(at, { cluster: nodes.cluster, time, oldest });
-  });
+  const { value, member } = await askNodes(nodes, (client) =>
+    revisionOnNodeAt(client, { cluster: nodes.cluster, unixMs, serializable: asked.asKnownBy !== null }),
+  );
   return { ...answeringNodeFields(member), revision: value };
+}
+
+/** For a time in the future, this is the node's present revision. Throws FailureError `noSuchRevision`. */
+export async function revisionOnNodeAt(
+  client: EtcdClient,
+  { cluster, unixMs, serializable }: { cluster: string; unixMs: number; serializable: boolean },
+): Promise<number> {
+  const at = await client.inspect('RevisionAt', { unixMs, serializable });
+  if (at.kind === 'known') return at.revision;
+  const newest = { prefix: '', ...EMPTY_CHANGE_FILTER, upTo: null, limit: 1 };
+  const { oldest } = await client.inspect('Changes', { ...newest, serializable });
+  throw unknownAt(at, { cluster, time: formatZonedTime(unixMs), oldest });
 }
 
 function unknownAt(

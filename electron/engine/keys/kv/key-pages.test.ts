@@ -39,7 +39,7 @@ it('lists a page with one request, and the same folders by ranges if a compactio
   const before = here.node.machine.revision;
   for (const key of ['a/3/gone', 'a/1/1']) await remove(key);
   const pagesAt = async (revision: number | null, from: string | null = null): Promise<unknown[]> => {
-    const { entries, keys, next } = await here.keys.list({
+    const { entries, keys, next } = await here.kv.list({
       ...now,
       revision,
       prefix: 'a/',
@@ -65,8 +65,8 @@ it('exports in pages that follow the speed of the line, and tells how far it is'
   let nowMs = 0;
   vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
   const progressAt = async (msPerKey: number) => {
-    const read = async (request: Parameters<typeof here.keys.export>[0]) => {
-      const page = await here.keys.export(request);
+    const read = async (request: Parameters<typeof here.kv.export>[0]) => {
+      const page = await here.kv.export(request);
       nowMs += page.pairs.length * msPerKey;
       return page;
     };
@@ -82,7 +82,7 @@ it('exports in pages that follow the speed of the line, and tells how far it is'
 it('goes on with an export after the line was lost for a moment', async () => {
   for (const key of ['a', 'b']) await write(key, 'v');
   const asked = { ...now, prefix: '', pageBytes: 1 };
-  const { revision, next: from } = await here.keys.export({ ...asked, from: null });
+  const { revision, next: from } = await here.kv.export({ ...asked, from: null });
   vi.spyOn(EtcdClient.prototype, 'inspect').mockRejectedValueOnce(new EtcdCallError('notSent', 'no route'));
-  expect((await here.keys.export({ ...asked, revision, from })).pairs).toMatchObject([{ key: 'b' }]);
+  expect((await here.kv.export({ ...asked, revision, from })).pairs).toMatchObject([{ key: 'b' }]);
 });

@@ -43,11 +43,11 @@ const remove = (key: string) =>
 const compact = (revision: number) =>
   here.node.propose({ kind: 'compact', request: { revision: BigInt(revision), physical: false } });
 const grant = (ID: bigint) => here.node.propose({ kind: 'leaseGrant', request: { ID, TTL: 30n } });
-const found = async (asked: Partial<Parameters<typeof here.keys.find>[0]>) =>
-  (await here.keys.find({ ...search, ...asked })).found.map(({ key }) => key);
+const found = async (asked: Partial<Parameters<typeof here.kv.find>[0]>) =>
+  (await here.kv.find({ ...search, ...asked })).found.map(({ key }) => key);
 
 async function valueOf(key: string): Promise<string | null> {
-  const read = await here.keys.get({ ...now, key, valueBytesUpTo: 1000 });
+  const read = await here.kv.get({ ...now, key, valueBytesUpTo: 1000 });
   return read.found && Buffer.from(read.found.value, 'base64').toString();
 }
 
@@ -75,9 +75,9 @@ describe('search', () => {
   it('bounds the work of one answer, and goes on without a gap', async () => {
     for (let at = 0; at < 150; at++) await write(`large/${at + 100}`, Buffer.alloc(512 * 1024));
     await write('z', 'needle');
-    const first = await here.keys.find({ ...search, text: 'needle', inValues: true });
+    const first = await here.kv.find({ ...search, text: 'needle', inValues: true });
     expect(first).toMatchObject({ found: [], looked: 100 });
-    const second = await here.keys.find({ ...search, text: 'needle', inValues: true, from: first.next });
+    const second = await here.kv.find({ ...search, text: 'needle', inValues: true, from: first.next });
     expect(second).toMatchObject({ found: [{ key: 'z' }], looked: 51, next: null });
   });
 });
@@ -89,7 +89,7 @@ it('adds up sizes by folder, across answers and beyond the listed folders', asyn
   await write('p/gone/k', 'x'.repeat(500));
   await remove('p/gone/k');
   await write('q', 'elsewhere');
-  const sizes = await here.keys.sizes({ ...now, prefix: 'p/', delimiter: '/' });
+  const sizes = await here.kv.sizes({ ...now, prefix: 'p/', delimiter: '/' });
   expect(sizes.folders).toHaveLength(200);
   expect(sizes.folders[0]).toEqual({ prefix: 'p/9999/', keys: 2, bytes: 109 });
   expect(sizes).toMatchObject({
@@ -101,7 +101,7 @@ it('adds up sizes by folder, across answers and beyond the listed folders', asyn
 
 describe('versions', () => {
   const versions = async () =>
-    (await here.keys.versions({ ...now, key: 'k', limit: 10 })).versions.map(({ revision, readAt, version }) => [
+    (await here.kv.versions({ ...now, key: 'k', limit: 10 })).versions.map(({ revision, readAt, version }) => [
       revision,
       readAt,
       version,
@@ -129,12 +129,12 @@ describe('versions', () => {
     await write('k', 'secret');
     await remove('k');
     const order = { clusterId, key: 'k', revision: 2, seenRevision: 0, why: null };
-    await here.keys.restore(order);
+    await here.kv.restore(order);
     expect(await valueOf('k')).toBe('secret');
     expect(here.audit).toMatchObject([{ kind: 'keyRestore', title: 'Restore k as of revision 2' }]);
     expect(JSON.stringify(here.audit)).not.toContain('secret');
-    await expect(here.keys.restore(order)).rejects.toMatchObject({ failure: { kind: 'changedSince' } });
-    await expect(here.keys.restore({ ...order, revision: 3 })).rejects.toMatchObject({ failure: { kind: 'notFound' } });
+    await expect(here.kv.restore(order)).rejects.toMatchObject({ failure: { kind: 'changedSince' } });
+    await expect(here.kv.restore({ ...order, revision: 3 })).rejects.toMatchObject({ failure: { kind: 'notFound' } });
   });
 
   it.each([
@@ -147,14 +147,14 @@ describe('versions', () => {
   ])('shows the difference of %j and %j', async (before, after, form, changed) => {
     await write('k', before);
     await write('k', after);
-    const diff = await here.keys.diff({ ...now, key: 'k', from: 2, to: 3 });
+    const diff = await here.kv.diff({ ...now, key: 'k', from: 2, to: 3 });
     expect(diff.form).toBe(form);
     expect(diff.lines.filter(({ kind }) => kind !== 'same').map(({ text }) => text)).toEqual(changed);
   });
 
   it('shows a change at the end of a line that is too long', async () => {
     for (const end of 'ab') await write('k', 'x'.repeat(1500) + end);
-    const { lines } = await here.keys.diff({ ...now, key: 'k', from: 2, to: 3 });
+    const { lines } = await here.kv.diff({ ...now, key: 'k', from: 2, to: 3 });
     expect(lines.map(({ text }) => text)).toEqual(['a', 'b'].map((end) => `…${'x'.repeat(40)}${end}`));
   });
 
@@ -162,22 +162,22 @@ describe('versions', () => {
     await write('k', '');
     await remove('k');
     const range = { ...now, from: 2, to: 3 };
-    expect(await here.keys.diff({ ...range, key: 'k' })).toMatchObject({ lines: [], missingAt: 3 });
-    await expect(here.keys.diff({ ...range, key: 'mistyped' })).rejects.toMatchObject({ failure: { kind: 'notFound' } });
+    expect(await here.kv.diff({ ...range, key: 'k' })).toMatchObject({ lines: [], missingAt: 3 });
+    await expect(here.kv.diff({ ...range, key: 'mistyped' })).rejects.toMatchObject({ failure: { kind: 'notFound' } });
   });
 
   it('tells a compacted revision from a missing key, and points to backups', async () => {
     for (const value of '123') await write('k', value);
     await compact(4);
-    await expect(here.keys.versions({ ...now, key: 'k', revision: 2, limit: 9 })).rejects.toMatchObject({
+    await expect(here.kv.versions({ ...now, key: 'k', revision: 2, limit: 9 })).rejects.toMatchObject({
       failure: { kind: 'noSuchRevision', remedies: [{ runbook: 'keys-deleted' }] },
     });
-    expect((await here.keys.versions({ ...now, key: 'other', revision: 4, limit: 9 })).versions).toEqual([]);
+    expect((await here.kv.versions({ ...now, key: 'other', revision: 4, limit: 9 })).versions).toEqual([]);
   });
 
   it('cuts a large difference, and says so', async () => {
     for (const mark of 'ab') await write('k', Array.from({ length: 5000 }, (_, at) => mark + at).join('\n'));
-    const { lines, isCut } = await here.keys.diff({ ...now, key: 'k', from: 2, to: 3 });
+    const { lines, isCut } = await here.kv.diff({ ...now, key: 'k', from: 2, to: 3 });
     expect([isCut, lines.length, lines[0]?.kind, lines.at(-1)?.kind]).toEqual([true, 1000, 'removed', 'added']);
   });
 });
@@ -188,13 +188,13 @@ describe('export and import', () => {
   const validated = (file: Uint8Array) =>
     validateKeyFile({ size: file.length, read: async (at, length) => file.subarray(at, at + length) });
   const plan = async (file: Uint8Array, withLeased = false) =>
-    previewKeyImport((batch) => here.keys.previewImport(batch), { clusterId, file: await validated(file), withLeased });
+    previewKeyImport((batch) => here.kv.previewImport(batch), { clusterId, file: await validated(file), withLeased });
   const numbered = (length: number) =>
     fileOf(Array.from({ length }, (_, at) => ({ key: `k${at + 1000}`, value: 'v' })));
 
   async function exported(): Promise<Buffer> {
     let text = '';
-    for await (const part of exportKeyChunks((page) => here.keys.export(page), {
+    for await (const part of exportKeyChunks((page) => here.kv.export(page), {
       ...now,
       cluster: 'orders',
       prefix: '',
@@ -207,7 +207,7 @@ describe('export and import', () => {
 
   async function run(planned: Awaited<ReturnType<typeof plan>>, overwrite = false): Promise<string | undefined> {
     let outcome: string | undefined;
-    for await (const done of runKeyImport((batch) => here.keys.import(batch), planned, { ...about, overwrite }))
+    for await (const done of runKeyImport((batch) => here.kv.import(batch), planned, { ...about, overwrite }))
       ({ outcome } = done);
     return outcome;
   }
@@ -250,7 +250,7 @@ describe('export and import', () => {
     await here.close();
     here = await start(MAX_REQUEST_BYTES);
     await run(await plan(file));
-    const { found } = await here.keys.get({ ...now, key: 'large', valueBytesUpTo: MAX_STORED_VALUE_BYTES });
+    const { found } = await here.kv.get({ ...now, key: 'large', valueBytesUpTo: MAX_STORED_VALUE_BYTES });
     expect(found?.value === value.toString('base64')).toBe(true);
   });
 
@@ -364,7 +364,7 @@ describe('leases and locks', () => {
 it('explains why a value as large as the request size limit is refused', async () => {
   const limited = await start(65_536);
   const value = Buffer.alloc(65_536).toString('base64');
-  const failure = await limited.keys
+  const failure = await limited.kv
     .put({ clusterId, key: 'big', value, seenRevision: 0, why: null })
     .catch(failureOf)
     .finally(limited.close);

@@ -29,7 +29,7 @@ import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { askNodes } from './ask-nodes.ts';
-import { keyChangeAtRevision, revisionAt } from './change-list.ts';
+import { keyChangeAtRevision, revisionAt, revisionOnNodeAt } from './change-list.ts';
 import { toRawKey, rawKeyToText, rawPrefixToText } from './key-forms.ts';
 import type { KvDeps } from './nodes-to-ask.ts';
 import { toRawKeySelection } from './selection.ts';
@@ -52,6 +52,7 @@ export async function previewKeyUndo(
   const { target } = asked;
   const timeQuery = target.kind === 'since' && { ...asked, ...target, asKnownBy: null };
   const after = timeQuery ? (await revisionAt(nodesFor, timeQuery)).revision : 0;
+  const untilUnixMs = target.kind === 'since' ? (target.untilUnixMs ?? null) : null;
   const nodes = await nodesFor(asked);
   const { cluster, maxRequestBytes: requestBytes } = nodes;
   // A revision that the operator names is undone whole, even if it is one of Synod's own tests.
@@ -60,10 +61,14 @@ export async function previewKeyUndo(
     const { header } = await client.range({ key: Uint8Array.of(0), countOnly: true });
     const now = Number(header?.revision);
     const seen = asked.seen ?? now;
+    const end =
+      untilUnixMs === null
+        ? seen
+        : Math.min(seen, await revisionOnNodeAt(client, { cluster, unixMs: untilUnixMs, serializable: false }));
     const { spans, hasUnrecorded, authors } =
       target.kind === 'revisions'
         ? { spans: target.spans, hasUnrecorded: false, authors: [] }
-        : await spansSince(client, target, { keys, after, seen });
+        : await spansSince(client, target, { keys, after, end });
     const last = spans.at(-1)?.[1] ?? 0;
     refuseFuture(Math.max(seen, last), { cluster, now });
     if (seen < last)
@@ -82,7 +87,7 @@ export async function previewKeyUndo(
   const { seen, spans, authors, hasUnrecorded, change, tallies, common, bytes } = value;
   const title = titleOf(asked);
   const total = undoWriteCount(tallies);
-  const period = target.kind === 'since' && { fromUnixMs: target.atUnixMs, toUnixMs: Infinity };
+  const period = target.kind === 'since' && { fromUnixMs: target.atUnixMs, toUnixMs: untilUnixMs ?? Infinity };
   const earlier = period && total > 0 && asked.seen === null ? audit.during({ cluster, ...period, limit: 1000 }) : [];
   const covered = earlier.find(({ kind }) => kind === KEY_UNDO_AUDIT_KIND);
   const prefix = common === null ? asked.prefix : rawPrefixToText(common);
@@ -121,19 +126,19 @@ export async function previewKeyUndo(
   };
 }
 
-/** The revisions after `after` and up to `seen` that the target selects. */
+/** The revisions after `after` and up to `end` that the target selects. */
 async function spansSince(
   client: EtcdClient,
   { atUnixMs, by, onlyDeletions }: Since,
-  { keys, after, seen }: { keys: KeySelection; after: number; seen: number },
+  { keys, after, end }: { keys: KeySelection; after: number; end: number },
 ): Promise<{ spans: RevisionSpans; hasUnrecorded: boolean; authors: NonNullable<KeyUndoPreview['authors']> }> {
   if (by === '' && !onlyDeletions)
-    return { spans: after < seen ? [[after + 1, seen]] : [], hasUnrecorded: false, authors: [] };
+    return { spans: after < end ? [[after + 1, end]] : [], hasUnrecorded: false, authors: [] };
   const filter = { ...keys, by, onlyDeletions, fromUnixMs: atUnixMs, toUnixMs: null, serializable: false };
   const picked: RevisionSpans = [];
   const counts = new Map<string, number>();
   let hasUnrecorded = false;
-  for (let upTo: number | null = seen; upTo !== null && upTo > after; ) {
+  for (let upTo: number | null = end; upTo !== null && upTo > after; ) {
     const page: InspectionAnswer<'Changes'> = await client.inspect('Changes', { ...filter, upTo, limit: 1000 });
     if (page.oldest.revision > after + 1) throw compacted(after + 1);
     for (const { revision, stamp } of page.changes.filter((change) => change.revision > after)) {
@@ -190,7 +195,10 @@ function titleOf({ target, prefix, match = [] }: KeyUndoPreviewRequest): string 
   const keys = match.length === 0 ? prefix : `${prefix || 'keys'} matching ${patterns}`;
   if (target.kind === 'since') {
     const what = `the ${target.onlyDeletions ? 'deletions of' : 'changes to'} ${keys || 'all keys'}`;
-    return `Undo ${what}${target.by === '' ? '' : ` by ${target.by}`} since ${formatZonedTime(target.atUnixMs)}`;
+    // The first change that is undone can be one millisecond after `atUnixMs`.
+    const [start, until] = [formatZonedTime(target.atUnixMs + 1), target.untilUnixMs ?? null];
+    const period = until === null ? `since ${start}` : `from ${start} to ${formatZonedTime(until)}`;
+    return `Undo ${what}${target.by === '' ? '' : ` by ${target.by}`} ${period}`;
   }
   const { spans } = target;
   const list = formatRevisionSpans(spans.slice(0, TITLED_SPANS)) + (spans.length > TITLED_SPANS ? ' and more' : '');

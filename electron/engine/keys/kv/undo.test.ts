@@ -1,7 +1,7 @@
 /** Undoing changes, against a real store behind its real API. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
-import type { UndoCounts } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type { KeyChangeFilter, UndoCounts } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import type { RevisionSpans } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import { BEGAN_UNIX_MS, keyHistory } from '../../../../test/fixtures/key-history.ts';
 import {
@@ -9,9 +9,12 @@ import {
   type KeyUndoPlan,
   type KeyUndoProgress,
   type KeyUndoPreviewRequest,
+  undoOfListedChanges,
 } from '../../../contract/keys/key-undo.ts';
+import { formatZonedTime } from '../../../shared/times.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
+import { EMPTY_CHANGE_FILTER } from './selection.ts';
 
 const clusterId = 'c-aaaaaaaa';
 type Store = Awaited<ReturnType<typeof keyHistory>>;
@@ -77,7 +80,7 @@ describe('an undo of one revision', () => {
     expect((await preview(store, revision)).plan.total).toBe(0);
   });
 
-  it('needs no stamps, and takes any bytes', async () => {
+  it('restores binary keys and values on a cluster that records no stamps', async () => {
     const store = await keyHistory({ isRecorded: false });
     for (const key of ['\xff\x00', '\xff\xc3', '\xff\\']) store.put(key, '\x00\xfe');
     const before = store.content();
@@ -101,7 +104,7 @@ describe('an undo of one revision', () => {
     expect(store.content()).toEqual({});
   });
 
-  it('is refused for a revision that is compacted, or still to come', async () => {
+  it('is refused for a revision that is compacted or does not exist yet', async () => {
     const { store, revision } = await deleted(2);
     store.compact(revision - 1);
     expect((await preview(store, revision)).plan.total).toBe(2);
@@ -125,7 +128,7 @@ describe('an undo of one revision', () => {
   });
 });
 
-it('takes a prefix back to a time, but takes no lock from its holder', async () => {
+it('an undo to a time reverts the keys under a prefix, but skips a held lock', async () => {
   const store = await keyHistory();
   for (const key of ['c/changed', 'c/deleted', 'c/back', 'c/untouched', 'other']) store.put(key, 'good');
   store.clock.unixMs += 2000;
@@ -156,7 +159,7 @@ it('takes a prefix back to a time, but takes no lock from its holder', async () 
 });
 
 it.each([{ by: 'cleaner' }, { onlyDeletions: true }])(
-  'takes back only the changes since a time with %o',
+  'an undo to a time with %o reverts only the matching changes',
   async (pick) => {
     const store = await keyHistory();
     const keys = Array.from({ length: 1200 }, (_, at) => `c/${at}`);
@@ -173,6 +176,49 @@ it.each([{ by: 'cleaner' }, { onlyDeletions: true }])(
     expect(store.content()).toEqual({ ...before, 'c/7': 'c/1199' });
   },
 );
+
+describe('an undo of the listed changes', () => {
+  const [fromUnixMs, toUnixMs] = [BEGAN_UNIX_MS + 2000, BEGAN_UNIX_MS + 3999];
+
+  /** The bad writes are in the first and the last millisecond of the period, and the others just outside it. */
+  async function badPeriod() {
+    const store = await keyHistory();
+    store.clock.unixMs = fromUnixMs - 1;
+    for (const key of ['u/a', 'u/first', 'u/last', 'u/later']) store.put(key, '1');
+    store.clock.unixMs = fromUnixMs;
+    for (const key of ['u/a', 'u/first']) store.put(key, 'bad');
+    store.clock.unixMs = toUnixMs;
+    store.put('u/last', 'bad');
+    store.clock.unixMs = toUnixMs + 1;
+    for (const key of ['u/a', 'u/later']) store.put(key, 'good');
+    return store;
+  }
+  const previewListed = (store: Store, filter: Partial<Omit<KeyChangeFilter, 'fromUnixMs'>>) =>
+    preview(store, [], undoOfListedChanges({ ...EMPTY_CHANGE_FILTER, prefix: 'u/', fromUnixMs, toUnixMs, ...filter }));
+
+  it.each([{}, { by: 'api' }])('with %o reverts the whole period, and keeps the writes after it', async (filter) => {
+    const store = await badPeriod();
+    const shown = await previewListed(store, filter);
+    expect(keysOf(shown)).toEqual({ changes: ['u/first', 'u/last'], writtenSince: ['u/a'] });
+    expect(shown.title).toContain(`from ${formatZonedTime(fromUnixMs)} to ${formatZonedTime(toUnixMs)}`);
+    await run(store, shown.plan);
+    expect(store.content()).toEqual({ 'u/a': 'good', 'u/first': '1', 'u/last': '1', 'u/later': 'good' });
+  });
+
+  it('covers all changes up to now if the period ends in the future', async () => {
+    const shown = await previewListed(await badPeriod(), { toUnixMs: Date.now() + 3_600_000 });
+    expect(keysOf(shown)).toEqual({ changes: ['u/a', 'u/first', 'u/last', 'u/later'] });
+  });
+
+  it('is refused if the cluster recorded no times at the end of the period', async () => {
+    const store = await badPeriod();
+    store.node.recordChanges = false;
+    store.put('u/last', 'at an unknown time');
+    await expect(previewListed(store, { toUnixMs: toUnixMs + 5000 })).rejects.toMatchObject({
+      failure: { kind: 'noSuchRevision' },
+    });
+  });
+});
 
 describe.each([
   ['after the preview', (write: () => unknown) => void write()],
@@ -209,7 +255,7 @@ describe.each([
   });
 });
 
-it('leaves keys with a live lease to their holder, and lists them', async () => {
+it('an undo skips keys with an active lease, and lists them', async () => {
   const store = await keyHistory();
   for (const lease of [1n, 2n, 3n]) store.grant(lease);
   for (const key of ['s/config', 's/taken']) store.put(key, 'good');
@@ -229,7 +275,7 @@ it('leaves keys with a live lease to their holder, and lists them', async () => 
   expect(store.content()).toEqual({ ...before, 's/config': 'good' });
 });
 
-it('says so if it reaches only followers', async () => {
+it('an undo that reaches only followers fails and names the missing leader', async () => {
   const { store, revision } = await deleted(2);
   store.node.hasLeader = false;
   await expect(undo(store, revision)).rejects.toThrow('the leader of orders');

@@ -2,6 +2,7 @@
 import { Undo2 } from 'lucide-react';
 import { useState } from 'react';
 import type { KeyChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import { throughLastSecond } from '../../../../../electron/contract/keys/change-list.ts';
 import { urlWithQuery, goToQuery } from '../../../../route/router.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { CheckboxField } from '../../../../ui/check-field.tsx';
@@ -88,8 +89,7 @@ function TimeField(props: { name: 'from' | 'to'; label: string; placeholder: str
     if (typed === null) return;
     const time = typed.trim() === '' ? null : parseTypedTime(typed);
     if (time !== null && typeof time !== 'number') return setProblem(time.message);
-    // The list shows whole seconds. Extend the end through its second, so that a time copied from a row includes that row.
-    const instant = time !== null && props.name === 'to' && time % 1000 === 0 ? time + 999 : time;
+    const instant = time !== null && props.name === 'to' ? throughLastSecond(time) : time;
     goToQuery({ [props.name]: instant === null ? null : new Date(instant).toISOString() });
     setTyped(null);
   };

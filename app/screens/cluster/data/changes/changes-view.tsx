@@ -8,7 +8,7 @@ import { type KeyChangeList, NO_MATCHING_CHANGES_MESSAGE } from '../../../../../
 import type { ClusterView } from '../../../../../electron/contract/model/model.ts';
 import type { Period } from '../../../../../electron/contract/basics/period.ts';
 import { ClusterDialogButton } from '../../../../dialogs/cluster-dialog-button.tsx';
-import { goToQuery, useRouteQuery } from '../../../../route/router.ts';
+import { currentRouteQuery, goToQuery, useRouteQuery } from '../../../../route/router.ts';
 import { engineCalls } from '../../../../state/calls.ts';
 import { toEngineTime } from '../../../../state/clock.ts';
 import { BusyIndicator } from '../../../../ui/busy.tsx';
@@ -77,9 +77,11 @@ export function KeyChangesView(source: KeyReadSource) {
     asKnownBy === null ? (revision: number) => setUndoing({ prefix, match, spans: [[revision, revision]] }) : null;
   const scope = { clusterId, prefix, match, onUndo: undo };
   const isPartial = filter.onlyDeletions || filter.by !== '' || filter.toUnixMs !== null;
+  // Not the debounced `filter`: the click itself submits a time that was just typed.
+  const undoListed = () => setUndoing(parseChangeFilter(currentRouteQuery()));
   return (
     <>
-      <KeyChangesToolbar filter={parseChangeFilter(query)} mayUndo={undo !== null} onUndo={() => setUndoing(filter)} />
+      <KeyChangesToolbar filter={parseChangeFilter(query)} mayUndo={undo !== null} onUndo={undoListed} />
       <div className="surface flex min-h-0 flex-1 flex-col overflow-hidden" data-testid="key-changes">
         <ReadSourceNotices {...source} error={list.error} onAgain={refetchKeyData} />
         <NotRecording cluster={cluster} />

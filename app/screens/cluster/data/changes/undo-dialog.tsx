@@ -1,4 +1,4 @@
-/** Undoes some revisions, or all changes of a prefix since a time. If stopped, it reports how far it got. */
+/** Undoes some revisions, or the changes that match a filter. If stopped, it reports how far it got. */
 import { useState } from 'react';
 import {
   type UndoCounts,
@@ -80,7 +80,7 @@ export function UndoKeyChangesDialog(props: {
             question?.prefix === '' &&
             plan.total > 0 && { name: cluster.clusterName, that: 'the undo can affect any key in the cluster' },
         }),
-        render: (preview) => <Preview {...{ preview, clusterId }} />,
+        render: (preview) => <Preview {...{ preview, clusterId }} showsTitle={form !== null} />,
       }}
       run={(_, { shown, why }) => write(shown.plan, why)}
       progress={<Standing total={total} last={last} failure={null} />}
@@ -120,11 +120,17 @@ const groups = {
   goes: { title: 'to delete', effect: 'did not exist before' },
 };
 
-function Preview({ preview, clusterId }: { preview: KeyUndoPreview; clusterId: string }) {
+function Preview(props: { preview: KeyUndoPreview; clusterId: string; showsTitle: boolean }) {
+  const { preview, clusterId } = props;
   const { change, tallies, warnings, plan } = preview;
   const same = tallies.same.count;
   return (
     <>
+      {props.showsTitle && (
+        <p className="[overflow-wrap:anywhere]" data-testid="undo-scope">
+          {preview.title}.
+        </p>
+      )}
       {change && (
         <p>
           <KeyChangeSummary change={change} />
