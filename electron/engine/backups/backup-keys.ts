@@ -32,11 +32,16 @@ const digestOf = (value: Uint8Array) => hash('sha1', value, 'base64');
 /** `content`: what `readBackup` has found in the file. */
 export async function keysOfBackup(path: string, content: BackupContent): Promise<RestoredContent> {
   if ('format' in content && content.format === 'etcd') return keysOfDatabase(path, content.snapshotBytes);
-  const keys: KeyDigests = new Map();
-  const reader = new SnapshotKeyReader((key, value) => keys.set(textOf(key), digestOf(value)));
   // Read the snapshot without verifying it again: the file has just been verified, and hashing would dominate the cost.
   const start = 'format' in content ? 0 : BACKUP_MAGIC_BYTES.length;
-  const chunks = createReadStream(path, { start, end: start + content.snapshotBytes - 1, highWaterMark: 1 << 20 });
+  return keysOfSnapshot(path, { start, end: start + content.snapshotBytes - 1 });
+}
+
+/** `range`: the first and the last byte of the snapshot, if the file has more. */
+export async function keysOfSnapshot(path: string, range?: { start: number; end: number }): Promise<RestoredContent> {
+  const keys: KeyDigests = new Map();
+  const reader = new SnapshotKeyReader((key, value) => keys.set(textOf(key), digestOf(value)));
+  const chunks = createReadStream(path, { ...range, highWaterMark: 1 << 20 });
   for await (const bytes of chunks as AsyncIterable<Buffer>) reader.add(bytes);
   return { keys, isAuthEnabled: reader.isAuthEnabled };
 }

@@ -1,11 +1,10 @@
 /** Reads what a restore in place depends on: its source, the hosts that answer, and any unfinished request. */
 
-import type { ClusterKeysView } from '../../../../contract/model/certificates.ts';
 import type { KeyChangeCounts, InPlaceRestoreRequest } from '../../../../contract/changes/restore.ts';
 import { blockingReseedAdvice } from '../../../monitoring/status/unfinished.ts';
 import { describeUnfinishedReseed } from '../../../monitoring/status/unfinished-order.ts';
 import { unfinishedReseed, nodesAwaitingDataRollback } from '../../../state/store/pure/reseed-states.ts';
-import { FailureError } from '../../../state/failures/failure.ts';
+import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import type { Advice } from '../../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster, type StoredHost, type StoredMember } from '../../../state/store/records.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
@@ -37,9 +36,11 @@ export interface RestoreFacts {
   readonly stopped: readonly string[];
   /** One of the cluster's certificates has expired. */
   readonly isExpired: boolean;
-  readonly certificates?: ClusterKeysView | null;
   readonly source: ResolvedRestoreSource;
+  /** null: the keys were not compared, or could not be. */
   readonly keys: KeyChangeCounts | null;
+  /** Why the keys could not be compared, in sentences. */
+  readonly whyUncounted?: string;
   /** Whether authentication is on. null: unknown. */
   readonly auth: Readonly<Record<'now' | 'after', boolean | null>>;
   /** The release that this console installs. */
@@ -132,13 +133,15 @@ async function circumstancesOf({ store, audit, hosts, dates, clock, port }: Clus
     away,
     stopped: members.filter(({ nodeId }) => stopped.has(nodeId)).map(({ name }) => name),
     isExpired,
-    certificates: dates.keysState(cluster.clusterId),
   };
 }
 
 async function compare(deps: ClusterContext, cluster: StoredCluster, source: ResolvedRestoreSource) {
-  const [wanted, nodes] = await Promise.all([source.keys(), answeringNodes(deps, cluster)]);
-  const present = wanted && (await fetchRestoreImpact(nodes, wanted));
-  const auth = { now: present?.isAuthEnabled ?? null, after: wanted?.isAuthEnabled ?? null };
-  return { keys: present?.changes ?? null, auth };
+  const [wanted, nodes] = await Promise.all([source.keys().catch(failureOf), answeringNodes(deps, cluster)]);
+  if ('message' in wanted) return { ...NOT_COMPARED, whyUncounted: wanted.message };
+  const present = await fetchRestoreImpact(nodes, wanted);
+  const auth = { now: present?.isAuthEnabled ?? null, after: wanted.isAuthEnabled };
+  return present === null
+    ? { keys: null, auth, whyUncounted: 'No node responds with its current keys.' }
+    : { keys: present.changes, auth };
 }

@@ -33,7 +33,7 @@ export async function restoreSourceFromBackup(
     ageMs: null,
     backup: null,
     warnings: [],
-    keys: () => Promise.resolve(null),
+    keys: async () => keysOfBackup(file.path, await readBackup(file.path)),
     makeSeed: () => Promise.reject(new Error('the seed of a begun generation is not made again')),
   };
   if (stage === 'begun') return ordered;

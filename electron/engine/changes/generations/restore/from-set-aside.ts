@@ -7,10 +7,17 @@ import {
   roundDuration,
 } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { OldGenerationData } from '../../../../contract/changes/restore.ts';
+import { keysOfSnapshot } from '../../../backups/backup-keys.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { type RemoteReadOptions, connectToNodeHost, surveyDataFolder } from '../data-folders/read-folder.ts';
-import { type SurveyedDisk, firstConfigurationOf, nodeNameOf, writeSalvagedSnapshot } from '../data-folders/salvage.ts';
+import {
+  type SurveyedDisk,
+  firstConfigurationOf,
+  nodeNameOf,
+  withSalvagedSnapshot,
+  writeSalvagedSnapshot,
+} from '../data-folders/salvage.ts';
 import { nextSeedPath } from '../steps/phases.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 import { describeUnusedDisk } from '../data-folders/pure/compatible-disks.ts';
@@ -29,9 +36,10 @@ export async function restoreSourceFromOldGeneration(
   const found = all.generations.find((one) => (wanted === null ? one.hasServed : one.generation === wanted));
   if (found === undefined) throw nothingSetAside(cluster, all, wanted);
   const { generation, untilUnixMs, copies } = found;
-  // Errors are ignored here, because building the seed reads the disks again and reports them.
-  const disks = await disksOf(deps, { ...found, cluster }, { signal: new AbortController().signal }).catch(() => []);
-  const { unused } = oneSideOf(deps, { cluster, generation }, disks);
+  const { signal } = new AbortController();
+  const surveyed = disksOf(deps, { ...found, cluster }, { signal });
+  // Errors are ignored here, because reading the keys and building the seed report them.
+  const { unused } = oneSideOf(deps, { cluster, generation }, await surveyed.catch(() => []));
   const ageMs = untilUnixMs === null ? null : Math.max(0, deps.clock() - untilUnixMs);
   const since = ageMs === null ? '' : ` ${formatDuration(Math.max(1000, roundDuration(ageMs)))} ago`;
   return {
@@ -45,7 +53,13 @@ export async function restoreSourceFromOldGeneration(
       ...doubtsAbout(found, cluster),
       ...unused.map(({ disk, why }) => `The disk of ${nodeNameOf(disk)} is not used: ${describeUnusedDisk(why)}.`),
     ],
-    keys: () => Promise.resolve(null),
+    async keys() {
+      const plan = oneSideOf(deps, { cluster, generation }, await surveyed);
+      refuseGaps(plan, { cluster, generation });
+      return withSalvagedSnapshot(deps, { cluster, plan, signal, report: { progress: () => {} } }, (path) =>
+        keysOfSnapshot(path),
+      );
+    },
     async makeSeed(rollout, given) {
       const at = { ...given, signal: rollout.run.signal };
       const plan = oneSideOf(deps, { cluster, generation }, await disksOf(deps, { ...found, cluster }, at));

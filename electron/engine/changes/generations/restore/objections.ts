@@ -6,7 +6,7 @@ import { settingLossWarnings } from '../../install/cluster/new-settings.ts';
 import { releaseChangeWarnings } from '../../runner/downgrade.ts';
 import type { RestoreFacts } from './facts.ts';
 
-export function restoreRefusals({ cluster, members, away, isExpired, certificates, behind }: RestoreFacts): Advice[] {
+export function restoreRefusals({ cluster, members, away, isExpired, behind }: RestoreFacts): Advice[] {
   const { name, lifecycle } = cluster;
   const refusals = members.flatMap(({ name: node, moving }) =>
     moving === null
@@ -43,11 +43,11 @@ export function restoreRefusals({ cluster, members, away, isExpired, certificate
 function describeAuth({ now, after }: RestoreFacts['auth']): string[] {
   if (after === true && now !== true)
     return [
-      `Authentication is on in the backup${now === null ? '' : ', but is currently off'}. After the restore, clients that do not match a user in the backup are refused.`,
+      `Authentication is on in the restored data${now === null ? '' : ', but is currently off'}. After the restore, clients that do not match a user in that data are refused.`,
     ];
   return after === false && now === true
     ? [
-        'Authentication is off in the backup, but is currently on. After the restore, every client with a certificate has full access.',
+        'Authentication is off in the restored data, but is currently on. After the restore, every client with a certificate has full access.',
       ]
     : [];
 }

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { fromRestoreConsent } from '../../../../contract/changes/consent.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
 import { foundingMemberFields, type StoredCluster } from '../../../state/store/records.ts';
 import { type ClusterStepContext, type Rollout } from '../../install/cluster/rollout.ts';
@@ -22,7 +21,7 @@ const source: ResolvedRestoreSource = {
   ageMs: 1,
   backup,
   warnings: [],
-  keys: () => Promise.resolve(null),
+  keys: () => Promise.resolve({ keys: new Map(), isAuthEnabled: false }),
   makeSeed: () => Promise.resolve({ seed, revision: 7 }),
 };
 const facts: RestoreFacts = {
@@ -46,7 +45,10 @@ it('counts every key that would change, and says so if that is unknown', () => {
   expect(preview({}).facts[1]).toBe(
     '6 keys would change: 3 added back, 2 with a different value, 1 removed; 40 unchanged.',
   );
-  expect(preview({ keys: null }).facts[1]).toContain('unknown');
+  expect(preview({ source: { ...source, backup: null } }).facts[1]).toMatch(/^6 keys would change/);
+  expect(preview({ keys: null, whyUncounted: 'No node responds.' }).facts[1]).toBe(
+    'The number of keys that would change is unknown. No node responds.',
+  );
 });
 
 it('goes on without a minority of the hosts, but not without a majority, which could serve the old data', () => {
@@ -71,8 +73,7 @@ it('says that the nodes are upgraded on the way', () => {
 });
 
 it('refuses to stop nodes that could not form a quorum again with their certificates', () => {
-  const paused = { authorityKey: 'copied', replacement: 'paused' } as const;
-  expect(preview({ isExpired: true, certificates: paused }).remedies).toMatchObject([{ kind: 'replaceAuthority' }]);
+  expect(preview({ isExpired: true }).remedies).toMatchObject([{ kind: 'rotateCertificates' }]);
   expect(preview({ isExpired: true })).toMatchObject({
     refusals: { length: 1 },
     remedies: [{ kind: 'rotateCertificates' }],
@@ -80,8 +81,8 @@ it('refuses to stop nodes that could not form a quorum again with their certific
 });
 
 it.for([
-  [false, true, /clients that do not match a user in the backup are refused/],
-  [null, true, /^Authentication is on in the backup\./],
+  [false, true, /clients that do not match a user in that data are refused/],
+  [null, true, /^Authentication is on in the restored data\./],
   [true, false, /has full access/],
   [true, true, /^$/],
   [true, null, /^$/],
@@ -108,7 +109,7 @@ describe('the plan of a restore', () => {
   it('asks for the name, locks a majority, and ends the stored order', () => {
     expect(planOf({})).toMatchObject({
       refusals: [],
-      confirms: { name: 'orders' },
+      risks: [{ kind: 'deletion', subject: 'orders' }],
       lock: 'majority',
       unfinished: 'ends',
       touches: DATA_REPLACEMENT_SCOPE,
@@ -122,8 +123,7 @@ describe('the plan of a restore', () => {
   });
 
   it('stops if the facts are not those of the preview, or the data was replaced while the source was read', () => {
-    const shown = preview({}).consent;
-    const consent = shown && fromRestoreConsent(cluster.clusterId, shown);
+    const { consent } = preview({});
     const failures = [
       callFailure(planOf({}), consent),
       callFailure(planOf({ away: ['db3'] }), consent),
@@ -137,12 +137,12 @@ describe('the plan of a restore', () => {
       ...source,
       command: (revisionBump) => ({ kind: 'undoRestore', generation: 4, revisionBump }),
     };
-    expect(preview({}).consent).toMatchObject({ source: 'a', nodeIds: ['n-1', 'n-2', 'n-3'] });
-    expect(preview({ source: undo }).consent).toMatchObject({ source: '4' });
+    expect(preview({}).consent).toMatchObject({ data: { source: 'a' }, members: ['n-1', 'n-2', 'n-3'] });
+    expect(preview({ source: undo }).consent).toMatchObject({ data: { source: '4' } });
   });
 
   it('checks before the stop that no quorum would keep the old data', async () => {
-    const check = async (risk: string, stopped: number[]) => {
+    const check = async (effect: string, stopped: number[]) => {
       const deps = {
         nodes: { status: () => ({ voters: [1, 2, 3], quorumSize: 2 }) },
         store: { listMembers: () => stopped.map((memberSlot) => ({ ...foundingMemberFields, memberSlot })) },
@@ -153,7 +153,7 @@ describe('the plan of a restore', () => {
       const work = { deps, cluster, claim: {} } as unknown as ClusterStepContext;
       const [open, ...steps] = planOf({}).steps;
       await open?.run(work);
-      for (const step of steps) if (step.risk === risk) step.checkConsent?.(work);
+      for (const step of steps) if (step.effect === effect) step.checkConsent?.(work);
     };
     await expect(check('stopsVoter', [1])).rejects.toThrow('2 voters cannot be stopped');
     await expect(check('stopsVoter', [1, 2])).resolves.toBeUndefined();
@@ -168,7 +168,7 @@ describe('the plan of a restore', () => {
     expect(preview(again)).toMatchObject({
       title: 'Finish: Restore',
       runs: { length: 1 },
-      consent: { continues: true },
+      consent: { data: { continues: true } },
     });
   });
 });

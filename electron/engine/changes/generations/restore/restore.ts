@@ -5,7 +5,7 @@
 import { pluralize } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { formatKeyCount } from '../../../../contract/keys/change-list.ts';
 import { consentToDataLoss, type DataLossConsent } from '../../../../contract/changes/consent.ts';
-import type { KeyChangeCounts, RestorePreview } from '../../../../contract/changes/restore.ts';
+import type { RestorePreview } from '../../../../contract/changes/restore.ts';
 import { generationOf, type StoredMember } from '../../../state/store/records.ts';
 import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { snapshotRevisions } from '../data-folders/salvage-scripts.ts';
@@ -77,7 +77,7 @@ export function restorePreviewOf(order: RestoreInput, facts: RestoreFacts): Rest
   const { title, ...planned } = previewOfPlan(restoreChange.plan(order, facts));
   const consent = consentOf(order, facts);
   const effects = [
-    ...(backup === null ? [] : [describeKeys(keys)]),
+    ...describeKeys(facts),
     'Users and roles are restored too. The name, endpoints, certificates and settings do not change.',
     LEASES_END_WARNING,
   ];
@@ -192,11 +192,14 @@ function refuseOthersLeft({ deps, cluster, hosts, away }: Rollout, accepted: Dat
   if (change !== null) throw outdatedPreviewError('restore', cluster.name, change);
 }
 
-function describeKeys(keys: KeyChangeCounts | null): string {
-  if (keys === null) return 'The number of keys that would change is unknown: no node responds.';
+/** Says nothing if the restore was refused before the keys were compared. */
+function describeKeys({ keys, whyUncounted }: RestoreFacts): string[] {
+  if (keys === null) return whyUncounted ? [`The number of keys that would change is unknown. ${whyUncounted}`] : [];
   const { added, changed, removed, unchanged } = keys;
   const figure = (count: number) => count.toLocaleString('en-US');
-  return `${formatKeyCount(added + changed + removed)} would change: ${figure(added)} added back, ${figure(changed)} with a different value, ${figure(removed)} removed; ${figure(unchanged)} unchanged.`;
+  return [
+    `${formatKeyCount(added + changed + removed)} would change: ${figure(added)} added back, ${figure(changed)} with a different value, ${figure(removed)} removed; ${figure(unchanged)} unchanged.`,
+  ];
 }
 
 function outcomeOf(rollout: Rollout, source: ResolvedRestoreSource): string {

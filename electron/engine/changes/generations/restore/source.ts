@@ -19,8 +19,8 @@ export interface ResolvedRestoreSource {
   readonly ageMs: number | null;
   readonly backup: BackupContent | null;
   readonly warnings: readonly Advice[];
-  /** null: the keys are unknown until the seed is built. */
-  readonly keys: () => Promise<RestoredContent | null>;
+  /** Reads all of the data, so only a preview calls it. Changes no host. Throws if the data cannot be read. */
+  readonly keys: () => Promise<RestoredContent>;
   /** Writes the seed to `nextSeedPath`. Its revision is not raised yet. */
   readonly makeSeed: (
     rollout: Rollout,
