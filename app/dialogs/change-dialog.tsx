@@ -1,26 +1,25 @@
 /**
- * The dialog of every change: a form builds a request, the engine previews it, the operator agrees, and it runs. `run`
- * gets the preview that is on the screen, so the consent that it sends is the one that the operator has read.
+ * The frame of every dialog that changes something: a form builds an order, the engine previews it, the operator agrees,
+ * and it runs. `run` gets the preview that is on the screen. A change to a cluster or a host uses `RequestDialog`.
  */
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ComponentProps, type ReactNode, useLayoutEffect, useId, useReducer, useState } from 'react';
 import type { Failure } from '../../electron/contract/model/model.ts';
-import type { ChangePreview } from '../../electron/contract/changes/preview.ts';
 import { isOperationRunning, useOperation } from '../live/operations.ts';
 import { debouncedQuery } from '../state/calls.ts';
 import { failureOf } from '../state/failure.ts';
 import { BusyIndicator } from '../ui/busy.tsx';
 import type { Button } from '../ui/button.tsx';
-import { CheckboxField } from '../ui/check-field.tsx';
 import { Dialog, type DialogButton } from '../ui/dialog.tsx';
 import { FailureNote } from '../ui/failure-note.tsx';
 import { TextField } from '../ui/field.tsx';
 import { type FormFields, useForm } from '../ui/use-form.ts';
 import { type ChangeLabel, useChangeMutation } from './background-failures.ts';
 import { setReported, StartedOperationView } from './operation-progress.tsx';
+import { type Answers, areAnswered, type Questions, useAnswers } from './questions.tsx';
 
 /** What the operator is asked. A preview may override each of these. */
-interface Terms {
+interface Terms extends Questions {
   readonly title: string;
   /** Default: the cluster's name. */
   readonly description?: ReactNode;
@@ -32,24 +31,11 @@ interface Terms {
   readonly note?: string;
   /** false keeps the change from running. A preview's `refusals` do so too. */
   readonly mayRun?: boolean;
-  /** Each of these must be ticked, and so must a preview's `losses` and `downgrade`. */
-  readonly accept?: readonly (false | { label: string; hint?: string })[];
-  /**
-   * The operator must type `name`. The label is "Type NAME to confirm that THAT"; `called` replaces NAME if the name
-   * must not be shown.
-   */
-  readonly confirm?: false | { name: string; that?: string; called?: string };
   /** The audit keeps a reason for this change. */
   readonly asksWhy?: boolean;
 }
 
-/** The dialog itself acts on these fields of a preview. */
-type AnyPreview =
-  | (object &
-      Partial<Pick<ChangePreview, 'losses' | 'downgrade'>> & {
-        refusals?: Readonly<ChangePreview['refusals']> | undefined;
-      })
-  | undefined;
+type AnyPreview = (object & { readonly refusals?: readonly string[] | undefined }) | undefined;
 
 export interface ChangePreviewConfig<Order, Shown> {
   readonly ask: (order: Order, options: { signal: AbortSignal }) => Promise<Shown>;
@@ -62,9 +48,8 @@ export interface ChangePreviewConfig<Order, Shown> {
   readonly follows?: 'typing' | 'cluster';
 }
 
-interface Agreed<Shown> {
+interface Agreed<Shown> extends Answers {
   readonly shown: Shown;
-  readonly confirmName: string;
   readonly why: string | null;
 }
 
@@ -74,7 +59,7 @@ export interface TargetCluster {
   readonly clusterName: string;
 }
 
-interface Props<Order, Shown, Result> extends Terms {
+export interface ChangeDialogProps<Order, Shown, Result> extends Terms {
   readonly onClose: () => void;
   readonly cluster?: TargetCluster;
   readonly closeLabel?: string | undefined;
@@ -115,9 +100,9 @@ interface Props<Order, Shown, Result> extends Terms {
 const TYPING_MS = 250;
 const AGAIN_MS = 2000;
 
-export const ACCEPT_OUTAGE_LABEL = 'Accept that writes may stop during the change';
-
-export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined>(props: Props<Order, Shown, Result>) {
+export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined>(
+  props: ChangeDialogProps<Order, Shown, Result>,
+) {
   const { order, preview, cluster, onClose, onStop, isDone = () => true } = props;
   const formId = useId();
   const why = useForm({ why: '' }).field('why');
@@ -150,22 +135,14 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
   const asked = usePreviewOf(isFormOnly ? null : order, preview, { subject, enabled: isOpenToChange });
   const shown = isOpenToChange ? asked.shown : sending.variables?.shown;
   const terms: Terms = { ...props, ...(shown !== undefined && preview?.terms?.(shown)) };
-  const losses = shown?.losses ?? [];
-  const ofLosses = losses.length > 0 && {
-    label: 'Accept these consequences for clients or data',
-    hint: losses.join(' '),
-  };
-  const ofDowngrade = shown?.downgrade !== undefined && {
-    label: `Downgrade the nodes from Synod ${shown.downgrade.from} to ${shown.downgrade.to}`,
-    hint: 'To keep their release, upgrade this console instead.',
-  };
-  const consent = useConsent({ ...terms, accept: [...(terms.accept ?? []), ofLosses, ofDowngrade] }, subject);
+  const { answers, fields } = useAnswers(terms, subject);
   const isPossible = preview === undefined || (shown !== undefined && !isRefused(shown));
-  const mayRun = isOpenToChange && isPossible && !asked.isOutdated && terms.mayRun !== false && consent.isGiven;
+  const mayRun =
+    isOpenToChange && isPossible && !asked.isOutdated && terms.mayRun !== false && areAnswered(terms, answers);
 
   const run = () => {
     if (!mayRun || order === null) return;
-    const agreed = { shown: shown as Shown, confirmName: consent.typed, why: why.value.trim() || null };
+    const agreed = { ...answers, shown: shown as Shown, why: why.value.trim() || null };
     sending.mutate({ ...agreed, order, title: terms.title, clusterName: cluster?.clusterName });
   };
   const startOver = () => {
@@ -240,7 +217,7 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
       onClose={stop ?? onClose}
       size={terms.size}
       note={stop ? 'The operation stops if you close or reload the window.' : isPending ? CONTINUES : terms.note}
-      aboveButtons={isPossible && consent.fields}
+      aboveButtons={isPossible && fields}
       buttons={[
         hasLeftForm ? back : props.formButton && { disabled: isPending, ...props.formButton, isAside: true },
         stop ? { label: 'Stop', onClick: stop } : close(isPending || sending.isError ? 'Close' : 'Cancel'),
@@ -313,40 +290,6 @@ function usePreviewOf<Order, Shown>(
   );
   const shown = isWanted && error === null ? data?.shown : undefined;
   return { shown, error, isOutdated: isPlaceholderData, isBusy: enabled && isWanted && !error && shown === undefined };
-}
-
-/** The ticks and the typed name. They count only for the `subject` and the terms for which they were given. */
-function useConsent({ accept = [], confirm }: Terms, subject: string) {
-  const blank = { subject, typed: '', ticked: [] as string[] };
-  const [given, setGiven] = useState(blank);
-  if (given.subject !== subject) setGiven(blank);
-  const { typed, ticked } = given;
-  const boxes = accept.filter((box) => box !== false);
-  const tick = (box: string, isOn: boolean) =>
-    setGiven({ ...given, ticked: isOn ? [...ticked, box] : ticked.filter((one) => one !== box) });
-  const isTicked = (box: object) => ticked.includes(JSON.stringify(box));
-  const fields = (
-    <>
-      {boxes.map((box) => (
-        <CheckboxField
-          key={box.label}
-          {...box}
-          checked={isTicked(box)}
-          onChange={(isOn) => tick(JSON.stringify(box), isOn)}
-        />
-      ))}
-      {confirm && (
-        <TextField
-          label={`Type ${confirm.called ?? confirm.name} to confirm${confirm.that ? ` that ${confirm.that}` : ''}`}
-          className="max-w-md"
-          problem={confirm.name.startsWith(typed) ? null : 'The text you typed does not match.'}
-          value={typed}
-          onChange={(event) => setGiven({ ...given, typed: event.target.value })}
-        />
-      )}
-    </>
-  );
-  return { typed, fields, isGiven: boxes.every(isTicked) && (!confirm || typed === confirm.name) };
 }
 
 function WhyField(field: ReturnType<FormFields<{ why: string }>['field']> & { form: string }) {

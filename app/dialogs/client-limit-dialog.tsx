@@ -16,7 +16,7 @@ import { TextField } from '../ui/field.tsx';
 import { RefusalsAndWarnings } from '../ui/objections.tsx';
 import { useForm } from '../ui/use-form.ts';
 import { formatCount } from '../words/format.ts';
-import { ChangeDialog } from './change-dialog.tsx';
+import { RequestDialog } from './request-dialog.tsx';
 import type { DialogRequest } from './requests.ts';
 
 const REFRESH_MS = 3000;
@@ -65,21 +65,18 @@ export function ClientLimitDialog({
   if (form.values.rate === undefined && present !== null)
     form.set({ rate: String(Math.max(1, Math.round(present / 2))) });
   return (
-    <ChangeDialog
+    <RequestDialog
       onClose={onClose}
       cluster={{ clusterId, clusterName }}
       title="Limit a client"
       verb="Limit the client"
       testId="limit-run"
-      asksWhy
-      order={form.order}
+      request={form.order}
       preview={{
-        ask: engineCalls.actions.preview.call,
         follows: 'typing',
         render: (preview) => <RefusalsAndWarnings {...preview} />,
         terms: ({ words }) => ({ verb: words.run }),
       }}
-      run={(order, { shown, why }) => engineCalls.actions.run.call({ ...order, why, consent: shown.consent })}
     >
       <div className="grid grid-cols-2 gap-3">
         <TextField
@@ -96,6 +93,6 @@ export function ClientLimitDialog({
         />
         <TextField label="Expires after" hint="For example 15m or 2h." {...form.field('ttl')} />
       </div>
-    </ChangeDialog>
+    </RequestDialog>
   );
 }

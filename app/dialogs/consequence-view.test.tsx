@@ -9,7 +9,7 @@ it('says where to find the remedy of a refusal', () => {
     refusals: ['node-2 does not run.'],
     remedies: [{ kind: 'startNode', node: 'node-2' }],
     warnings: [],
-    runs: [],
+    runsOnHosts: [],
     before: availability,
     after: availability,
     expectedUnavailabilityMs: 0,

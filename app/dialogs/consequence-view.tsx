@@ -95,7 +95,7 @@ export function ActionConsequenceView(props: {
         </span>
         {consequence.undo}
       </p>
-      {!props.compact && consequence.runs.length > 0 && <Runs runs={consequence.runs} />}
+      {!props.compact && consequence.runsOnHosts.length > 0 && <Runs runs={consequence.runsOnHosts} />}
     </div>
   );
 }
@@ -120,7 +120,7 @@ function Fact({ term, children }: { term: string; children: ReactNode }) {
   );
 }
 
-function Runs({ runs }: { runs: ActionConsequence['runs'] }) {
+function Runs({ runs }: { runs: ActionConsequence['runsOnHosts'] }) {
   return (
     <Collapsible title="Commands and hosts">
       <ul className="overflow-hidden rounded-lg border border-line bg-bg font-mono text-xs">

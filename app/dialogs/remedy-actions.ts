@@ -6,7 +6,7 @@ import { settingTexts } from '../../electron/contract/model/settings.ts';
 import { linkToRevokeClientLeases } from '../route/data-places.ts';
 import { navDestinationOf, opensDialog } from '../route/destinations.ts';
 import { goToRoute } from '../route/router.ts';
-import { goToNavDestination, openActionDialog, openClientLimitDialog } from './requests.ts';
+import { goToNavDestination, openChangeDialog, openClientLimitDialog } from './requests.ts';
 
 /** A label that ends in "…" opens a dialog. Nothing is changed before the operator agrees there. */
 export interface RemedyAction {
@@ -61,7 +61,7 @@ function actionOf(
   const interrupted = actionSchema.safeParse(action).data;
   const ofCluster: Partial<Record<Remedy['kind'], RemedyAction | undefined>> = {
     ...(command && { continueChange: toContinue[command.kind] }),
-    ...(interrupted && { continueChange: { label: 'Continue…', run: () => openActionDialog(interrupted) } }),
+    ...(interrupted && { continueChange: { label: 'Continue…', run: () => openChangeDialog(interrupted) } }),
     ...(client && {
       limitClient: {
         label: `${rate === 0 ? 'Block' : 'Limit'} ${client}…`,
@@ -69,19 +69,19 @@ function actionOf(
       },
       unlimitClient: {
         label: `Remove the limit on ${client}…`,
-        run: () => openActionDialog({ kind: 'clientUnlimit', clusterId, client }),
+        run: () => openChangeDialog({ kind: 'clientUnlimit', clusterId, client }),
       },
       revokeLeases: {
         label: `Revoke the leases of ${client}…`,
         run: () => location.assign(linkToRevokeClientLeases(clusterId, client)),
       },
     }),
-    healFaults: { label: 'Heal everything…', run: () => openActionDialog({ kind: 'healAll', clusterId }) },
-    disarmAlarms: { label: 'Disarm the alarm…', run: () => openActionDialog({ kind: 'alarmsDisarm', clusterId }) },
-    abandonChange: { label: 'Abandon the change…', run: () => openActionDialog({ kind: 'abandon', clusterId }) },
+    healFaults: { label: 'Heal everything…', run: () => openChangeDialog({ kind: 'healAll', clusterId }) },
+    disarmAlarms: { label: 'Disarm the alarm…', run: () => openChangeDialog({ kind: 'alarmsDisarm', clusterId }) },
+    abandonChange: { label: 'Abandon the change…', run: () => openChangeDialog({ kind: 'abandon', clusterId }) },
     destroyCluster: {
       label: 'Destroy the cluster…',
-      run: () => openActionDialog({ kind: 'clusterDestroy', clusterId, confirmName: '' }),
+      run: () => openChangeDialog({ kind: 'clusterDestroy', clusterId }, 'Destroy'),
     },
     ...(setting && { raiseSetting: toJob(kind, `Raise “${settingTexts[setting].label}”`) }),
     restartCluster: toJob(kind, 'Continue the restart'),
@@ -93,8 +93,8 @@ function actionOf(
   const node = [...nodes, ...leaving].find((one) => one.name === name);
   const { nodeId = '', hostId = '' } = node ?? {};
   const ofNode: typeof ofCluster = {
-    startNode: { label: `Start ${name}…`, run: () => openActionDialog({ kind: 'nodeStart', clusterId, nodeId }) },
-    restartNode: { label: `Restart ${name}…`, run: () => openActionDialog({ kind: 'nodeRestart', clusterId, nodeId }) },
+    startNode: { label: `Start ${name}…`, run: () => openChangeDialog({ kind: 'nodeStart', clusterId, nodeId }) },
+    restartNode: { label: `Restart ${name}…`, run: () => openChangeDialog({ kind: 'nodeRestart', clusterId, nodeId }) },
     moveNode: toJob(kind, `Move ${name}`, nodeId),
     replaceNode: toJob(kind, `Replace ${name}`, nodeId),
     replaceWithOtherPorts: toJob(kind, `Replace ${name}`, nodeId),

@@ -1,5 +1,5 @@
-/** Which dialog is open: the preview of an action, an operation, or a dialog of a screen. */
-import type { Action } from '../../electron/contract/changes/actions.ts';
+/** Which dialog is open: the preview of a change, an operation, or a dialog of a screen. */
+import type { ChangeRequest } from '../../electron/contract/change-kinds.ts';
 import type { MembershipChange } from '../../electron/contract/changes/members.ts';
 import type { ClusterView } from '../../electron/contract/model/model.ts';
 import {
@@ -15,8 +15,13 @@ import { createStore, useStore } from '../state/store.ts';
 import type { DialogButton } from '../ui/dialog.tsx';
 
 export type DialogRequest =
-  /** `opening` distinguishes repeated requests of the same action. */
-  | { readonly kind: 'action'; readonly action: Action; readonly opening: number }
+  /** `opening` distinguishes repeated requests of the same change. */
+  | {
+      readonly kind: 'change';
+      readonly change: ChangeRequest;
+      readonly verb: string | undefined;
+      readonly opening: number;
+    }
   | {
       readonly kind: 'clientLimit';
       readonly clusterId: string;
@@ -48,10 +53,13 @@ export function useCurrentDialog(): [DialogRequest | null, () => void] {
   return [request, close];
 }
 
-/** Opens the preview of an action. The action is copied, so what runs is exactly what was shown. */
-export function openActionDialog(action: Action): void {
+/**
+ * Opens the preview of any change that needs no form. The request is copied, so what runs is exactly what was shown.
+ * `verb`: the button's label. An action's preview has its own.
+ */
+export function openChangeDialog(change: ChangeRequest, verb?: string): void {
   openings += 1;
-  openDialog({ kind: 'action', action: structuredClone(action), opening: openings });
+  openDialog({ kind: 'change', change: structuredClone(change), verb, opening: openings });
 }
 
 let openings = 0;
@@ -95,7 +103,7 @@ function shownSubject(): string {
 /** Closes the dialog of a screen that was left. It would otherwise open again, empty, at the next visit. */
 export function closeStaleDialog(): void {
   const request = opened.get();
-  if (request === null || ['action', 'operation', 'recover'].includes(request.kind)) return;
+  if (request === null || ['change', 'operation', 'recover'].includes(request.kind)) return;
   if (shownSubject() !== ('clusterId' in request ? request.clusterId : 'fleet')) opened.set(null);
 }
 

@@ -1,6 +1,6 @@
 import { CSPProvider } from '@base-ui/react/csp-provider';
 import { lazy, memo, Suspense, useEffect, useState } from 'react';
-import { GlobalDialogs } from '../dialogs/action-dialog.tsx';
+import { GlobalDialogs } from '../dialogs/global-dialogs.tsx';
 import { closeStaleDialog } from '../dialogs/requests.ts';
 import { fleetStore } from '../live/fleet.ts';
 import { type Route } from '../route/route.ts';

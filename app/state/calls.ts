@@ -4,7 +4,9 @@ import { createTanstackQueryUtils } from '@orpc/tanstack-query';
 import { notifyManager, QueryClient, type QueryFunctionContext } from '@tanstack/react-query';
 import { engineConnectionStore, type EngineClient, engineLink } from './connection.ts';
 
-export const engineCalls = createTanstackQueryUtils(createORPCClient<EngineClient>({ call }));
+/** Calls whichever engine is connected at the time. */
+export const engine = createORPCClient<EngineClient>({ call });
+export const engineCalls = createTanstackQueryUtils(engine);
 
 /** If the connection ends during a call, the transport's own error says nothing that an operator understands. */
 async function call(...asked: Parameters<ReturnType<typeof engineLink>['call']>): Promise<unknown> {

@@ -14,7 +14,7 @@ import { cn } from '../../ui/class-names.ts';
 import { Table } from '../../ui/table.tsx';
 import { formatDateTime } from '../../words/format.ts';
 import { StepStateIcon } from '../operation-progress.tsx';
-import { openActionDialog } from '../requests.ts';
+import { openChangeDialog } from '../requests.ts';
 import { undoActionFor } from '../undo.ts';
 import { AuditDetails } from './audit-details.tsx';
 
@@ -106,7 +106,7 @@ function UndoButton({ operation }: { operation: Operation }) {
   const undo = undoActionFor(operation, useCluster(operation.clusterId ?? ''));
   return (
     undo && (
-      <Button needsEngine size="sm" onClick={() => openActionDialog(undo.action)}>
+      <Button needsEngine size="sm" onClick={() => openChangeDialog(undo.action)}>
         {undo.label}…
       </Button>
     )

@@ -20,10 +20,10 @@ import { Collapsible } from '../../ui/collapsible.tsx';
 import { RefusalsAndWarnings } from '../../ui/objections.tsx';
 import { Paragraphs } from '../../ui/prose.tsx';
 import { saveFile } from '../../ui/save-file.ts';
-import { ACCEPT_OUTAGE_LABEL, ChangeDialog, type ChangePreviewConfig } from '../change-dialog.tsx';
 import { AddedHostStatus } from '../hosts/host-answer.tsx';
 import { ChangeStepList } from '../ordered-steps.tsx';
-import { QuorumTable } from '../members/members-preview.tsx';
+import { QuorumTable } from '../members/quorum-table.tsx';
+import { type PreviewOptions, RequestDialog } from '../request-dialog.tsx';
 import { PLAN_REMAINING_LABEL } from '../rollout/apply.tsx';
 import { PlanView } from '../rollout/plan-view.tsx';
 
@@ -51,7 +51,7 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
   };
   const isEmpty = file.text.trim() === '';
   return (
-    <ChangeDialog
+    <RequestDialog
       onClose={onClose}
       size="lg"
       title={cluster === null ? 'Open a cluster file' : `Cluster file for ${cluster.name}`}
@@ -63,19 +63,10 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
         disabled: isEmpty,
         onClick: () => saveFile(file.source, file.text, 'text/yaml'),
       }}
-      order={isEmpty ? null : file}
+      request={isEmpty ? null : { kind: 'clusterFileApply', ...file }}
       preview={filePreview}
-      run={async (order, { shown: { newHosts, hash, deletes, stopsWrites, downgrade }, why }) =>
-        newHosts.length > 0
-          ? engineCalls.clusterFiles.addHosts.call(order)
-          : engineCalls.clusterFiles.apply.call({
-              ...order,
-              plan: hash ?? '',
-              confirmNames: deletes,
-              acceptOutage: stopsWrites,
-              acceptDowngrade: downgrade,
-              why,
-            })
+      run={async (send, request, { newHosts, hash }) =>
+        newHosts.length > 0 ? engineCalls.clusterFiles.addHosts.call(request) : send({ ...request, plan: hash ?? '' })
       }
       isDone={(done) => !('waiting' in done) || done.waiting.length > 0}
       renderResult={(done) => {
@@ -102,29 +93,21 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
         value={file.text}
         onChange={(event) => setChanged({ ...file, text: event.target.value })}
       />
-    </ChangeDialog>
+    </RequestDialog>
   );
 }
 
 /** If the file names new hosts, they are first added to the fleet. Then the file is planned again. */
-const filePreview: ChangePreviewConfig<ClusterFileInput, ClusterFilePlan> = {
+const filePreview: PreviewOptions<ClusterFilePlan> = {
   button: { label: 'Show the plan' },
-  ask: engineCalls.clusterFiles.plan.call,
   render: (plan) => <FilePlanView plan={plan} />,
   terms: (plan) => {
-    const { newHosts, deletes, stopsWrites } = plan;
     const frame = { title: `Plan for ${plan.name}`, size: 'xl' } as const;
-    if (isClusterFilePlanEmpty(plan)) return { ...frame, mayRun: false };
-    if (newHosts.length > 0)
-      return { ...frame, verb: `Add ${pluralizeWithCommas(newHosts.length, 'host')} to the fleet` };
-    const that = `${deletes.length === 1 ? 'its' : 'their'} data will be deleted`;
-    return {
-      ...frame,
-      variant: stopsWrites ? 'dangerSolid' : deletes.length > 0 ? 'danger' : 'primary',
-      accept: [stopsWrites && { label: ACCEPT_OUTAGE_LABEL }],
-      confirm: deletes.length > 0 && { name: deletes.join(', '), that },
-      asksWhy: true,
-    };
+    if (isClusterFilePlanEmpty(plan)) return { ...frame, mayRun: false, asksWhy: false };
+    if (plan.newHosts.length === 0) return frame;
+    // Adding hosts has none of the plan's risks. The next plan asks about them.
+    const verb = `Add ${pluralizeWithCommas(plan.newHosts.length, 'host')} to the fleet`;
+    return { ...frame, verb, variant: 'primary', accept: [], confirm: false, asksWhy: false };
   },
 };
 

@@ -1,9 +1,10 @@
 import { useMutation } from '@tanstack/react-query';
 import { Check, CircleHelp, TriangleAlert, X } from 'lucide-react';
 import { useEffect } from 'react';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { type HostCheckFix, type HostCheckResult, hostCheckTitle } from '../../../electron/contract/changes/checks.ts';
 import { useOperation } from '../../live/operations.ts';
-import { engineCalls } from '../../state/calls.ts';
+import { engine } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { Collapsible } from '../../ui/collapsible.tsx';
@@ -53,13 +54,15 @@ export function HostCheckResults(props: { hostId: string; items: readonly HostCh
 function CheckFixView(props: { hostId: string; check: string; fix: HostCheckFix; onFixed: () => void }) {
   const { hostId, check, fix, onFixed } = props;
 
-  const fixing = useMutation(engineCalls.hosts.fix.mutationOptions());
+  const fixing = useMutation({
+    mutationFn: () => runChange(engine, { kind: 'hostFix', hostId, check, fixId: fix.fixId, commands: fix.commands }),
+  });
   const operation = useOperation(fixing.data?.operationId ?? null);
   const state = operation?.state;
   useEffect(() => {
     if (state === 'succeeded') onFixed();
   }, [state, onFixed]);
-  const run = () => fixing.mutate({ hostId, check, fixId: fix.fixId, commands: fix.commands });
+  const run = () => fixing.mutate();
   return (
     <Collapsible title={fix.title}>
       <div className="grid gap-2 rounded-md border border-line bg-bg p-2.5">

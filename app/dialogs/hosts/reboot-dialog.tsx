@@ -4,12 +4,10 @@ import { maintenanceTtlBounds } from '../../../cluster-node/shared/contract/serv
 import { rebootWaitBounds } from '../../../electron/contract/changes/maintenance.ts';
 import type { HostView } from '../../../electron/contract/model/model.ts';
 import { parseDurationInput } from '../../../electron/contract/basics/quantities.ts';
-import { engineCalls } from '../../state/calls.ts';
 import { CheckboxField } from '../../ui/check-field.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { useForm } from '../../ui/use-form.ts';
-import { ChangeDialog } from '../change-dialog.tsx';
-import { stepsPreviewConfig } from '../steps-preview.tsx';
+import { formPreview, RequestDialog } from '../request-dialog.tsx';
 
 /** `children`: a choice of the hosts. */
 export function HostRebootDialog(props: { hosts: readonly HostView[]; onClose: () => void; children?: ReactNode }) {
@@ -23,18 +21,17 @@ export function HostRebootDialog(props: { hosts: readonly HostView[]; onClose: (
   });
   const names = formatList(hosts.map(({ name }) => name));
   const localNames = hosts.filter(({ origin }) => origin === 'lab').map(({ name }) => name);
+  const hostIds = hosts.map(({ hostId }) => hostId);
+  const mayReboot = hosts.length > 0 && localNames.length === 0;
   return (
-    <ChangeDialog
+    <RequestDialog
       onClose={props.onClose}
       title={children ? 'Reboot hosts one at a time' : `Reboot ${names}`}
       verb={`Reboot ${hosts.length === 1 ? names : pluralizeWithCommas(hosts.length, 'host')}`}
       variant="danger"
       size={children ? 'lg' : 'md'}
-      mayRun={hosts.length > 0 && localNames.length === 0}
-      asksWhy
-      order={form.order && { kind: 'reboot' as const, hostIds: hosts.map(({ hostId }) => hostId), ...form.order }}
-      preview={stepsPreviewConfig}
-      run={(order, { why }) => engineCalls.maintenance.reboot.call({ ...order, why })}
+      request={mayReboot ? form.order && { kind: 'hostReboot', hostIds, ...form.order } : null}
+      preview={formPreview}
     >
       <p>
         Before each reboot, Synod waits until every cluster can keep its quorum without that host. Synod then runs any
@@ -70,6 +67,6 @@ export function HostRebootDialog(props: { hosts: readonly HostView[]; onClose: (
         hint="Reboots a host even if another node is down, as long as a quorum remains."
         {...form.check('allowsDegraded')}
       />
-    </ChangeDialog>
+    </RequestDialog>
   );
 }

@@ -1,15 +1,17 @@
 /** A change of a cluster's members: form, preview, then progress. */
 import type { ClusterView } from '../../../electron/contract/model/model.ts';
-import { engineCalls } from '../../state/calls.ts';
-import { ACCEPT_OUTAGE_LABEL, ChangeDialog } from '../change-dialog.tsx';
+import { describeToleratedLosses } from '../../../electron/contract/model/survival.ts';
+import { Paragraphs } from '../../ui/prose.tsx';
+import { PreviewView } from '../preview-view.tsx';
+import { RequestDialog } from '../request-dialog.tsx';
 import { MembersFormView, type MembersChangeKind, useMembersForm } from './members-form.tsx';
-import { MembersPreviewView } from './members-preview.tsx';
+import { QuorumTable } from './quorum-table.tsx';
 
-const words: Record<MembersChangeKind, { title: string; run: string; deletes: boolean }> = {
-  add: { title: 'Add a node to', run: 'Add the node', deletes: false },
-  remove: { title: 'Remove a node from', run: 'Remove the node and its data', deletes: true },
-  replace: { title: 'Replace a node of', run: 'Replace the node', deletes: true },
-  move: { title: 'Move a node of', run: 'Move the data', deletes: false },
+const words: Record<MembersChangeKind, { title: string; run: string }> = {
+  add: { title: 'Add a node to', run: 'Add the node' },
+  remove: { title: 'Remove a node from', run: 'Remove the node and its data' },
+  replace: { title: 'Replace a node of', run: 'Replace the node' },
+  move: { title: 'Move a node of', run: 'Move the data' },
 };
 
 /** `nodeId`: the node that is selected at first. */
@@ -21,47 +23,28 @@ export function MembersChangeDialog(props: {
 }) {
   const { cluster, kind, nodeId = '', onClose } = props;
   const form = useMembersForm(kind, cluster, nodeId);
-  const { run, title, deletes } = words[kind];
-  // Includes nodes that are being removed, so that their names stay known.
-  const name = [...cluster.nodes, ...cluster.leaving].find((node) => node.nodeId === form.values.nodeId)?.name ?? '';
+  const { run, title } = words[kind];
   return (
-    <ChangeDialog
+    <RequestDialog
       onClose={onClose}
       cluster={{ clusterId: cluster.clusterId, clusterName: cluster.name }}
       size="lg"
       title={`${title} ${cluster.name}`}
       verb={run}
-      variant={deletes ? 'danger' : 'primary'}
       testId="members-run"
-      asksWhy
-      confirm={deletes && { name, that: 'its data will be deleted' }}
-      order={form.order}
+      request={form.order && { kind: 'membersChange', change: form.order }}
       preview={{
         button: { label: 'Show the consequences', testId: 'members-show' },
-        ask: engineCalls.clusters.previewMembers.call,
-        render: (preview) => <MembersPreviewView preview={preview} />,
-        terms: ({ title, stopsWrites }) => ({
-          title,
-          accept: [
-            stopsWrites && {
-              label: ACCEPT_OUTAGE_LABEL,
-              hint: 'Without this node, the cluster has no quorum and cannot accept writes.',
-            },
-          ],
-          ...(stopsWrites && { verb: `${run} and stop writes`, variant: 'dangerSolid' }),
-        }),
+        render: (preview) => (
+          <PreviewView preview={preview} testId="members-preview">
+            <QuorumTable quorums={preview.quorums} />
+            <Paragraphs texts={describeToleratedLosses(preview)} className="text-dim" />
+          </PreviewView>
+        ),
+        terms: (preview) => ({ title: preview.title }),
       }}
-      run={(change, { shown: { consent, stopsWrites: acceptOutage }, confirmName, why }) =>
-        engineCalls.clusters.changeMembers.call({
-          change,
-          confirmName: confirmName || null,
-          acceptOutage,
-          consent,
-          why,
-        })
-      }
     >
       <MembersFormView form={form} cluster={cluster} />
-    </ChangeDialog>
+    </RequestDialog>
   );
 }

@@ -5,7 +5,7 @@ import { type ClusterView, mayBeActiveFault, type Operation } from '../../../ele
 import type { Remedy } from '../../../electron/contract/model/remedies.ts';
 import { goToRoute } from '../../route/router.ts';
 import { type RemedyAction, remedyActionsOf } from '../remedy-actions.ts';
-import { openActionDialog } from '../requests.ts';
+import { openChangeDialog } from '../requests.ts';
 import { isTrialClusterDown } from './restart-trial.tsx';
 
 type MarkedAction = RemedyAction & { readonly testId: string };
@@ -140,7 +140,7 @@ function marked(remedies: readonly Remedy[], cluster: ClusterView): MarkedAction
     cluster,
   ).map(({ kind, ...action }) =>
     kind === 'startNode' && toStart.length > 1
-      ? { label, run: () => openActionDialog({ kind: 'nodesStart', clusterId, nodeIds }), testId: 'outage-end' }
+      ? { label, run: () => openChangeDialog({ kind: 'nodesStart', clusterId, nodeIds }), testId: 'outage-end' }
       : { ...action, testId: TEST_IDS[kind] ?? 'remedy' },
   );
 }

@@ -3,15 +3,12 @@ import { useState } from 'react';
 import type { DataLossReport, RecoveredNode } from '../../../electron/contract/changes/recovery.ts';
 import { recoveredNodeColumns } from '../../../electron/shared/tables.ts';
 import { useCluster } from '../../live/fleet.ts';
-import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
-import { CheckboxField } from '../../ui/check-field.tsx';
-import { RefusalsAndWarnings } from '../../ui/objections.tsx';
 import { Paragraphs } from '../../ui/prose.tsx';
 import { Table } from '../../ui/table.tsx';
 import { TermList, type TermRow } from '../../ui/term-list.tsx';
-import { ChangeDialog } from '../change-dialog.tsx';
-import { ChangeStepList } from '../ordered-steps.tsx';
+import { PreviewView } from '../preview-view.tsx';
+import { RequestDialog } from '../request-dialog.tsx';
 import { type ClusterDialogProps } from '../requests.ts';
 
 export function RecoverClusterDialog({ clusterId, onClose }: { clusterId: string; onClose: () => void }) {
@@ -22,60 +19,28 @@ export function RecoverClusterDialog({ clusterId, onClose }: { clusterId: string
 function RecoveryOf({ cluster: { clusterId, name, remedies }, onClose }: ClusterDialogProps) {
   const unfinished = remedies?.find(({ command }) => command)?.command;
   const [without, setWithout] = useState(unfinished?.kind === 'recover' ? unfinished.without : []);
-  const [disksSuffice, setDisksSuffice] = useState(false);
   return (
-    <ChangeDialog
+    <RequestDialog
       onClose={onClose}
       size="lg"
       title={`Recover ${name}`}
       description="Use recovery when a majority of the nodes is permanently lost. If you can bring the lost nodes back, do that instead."
       verb="Recover"
       variant="dangerSolid"
-      confirm={{ name }}
-      asksWhy
-      order={{ clusterId, without }}
+      request={{ kind: 'clusterRecover', clusterId, without }}
       preview={{
-        ask: engineCalls.recoveries.preview.call,
         busy: 'Reading the disks without making changes…',
-        terms: ({ title, losesAll, needsAcceptLoss }) => ({
-          title,
-          accept: needsAcceptLoss
-            ? [{ label: `Accept the loss of ${losesAll ? 'the current data' : 'the writes that are not kept'}` }]
-            : [],
-        }),
+        terms: ({ title }) => ({ title }),
         render: (found) => (
-          <div className="grid gap-3" data-testid="recovery-preview">
+          <PreviewView preview={found} testId="recovery-preview">
             <NodesLeft nodes={found.nodes} without={without} onWithout={setWithout} />
             {found.account !== null && <AccountView account={found.account} />}
-            <RefusalsAndWarnings {...found} />
-            {found.refusals.length === 0 && <ChangeStepList runs={found.runs} />}
-            {found.refusals.length === 0 && found.savesMemory && (
-              <CheckboxField
-                label="Continue even if writes that exist only in memory cannot be saved"
-                hint="A running node holds writes that are on none of the remaining disks. Synod tries to save them first, and by default stops the recovery if it cannot. If you continue instead, those writes are lost."
-                checked={disksSuffice}
-                onChange={setDisksSuffice}
-              />
-            )}
-          </div>
+          </PreviewView>
         ),
       }}
-      run={(
-        order,
-        { shown: { nodes, consent, needsAcceptLoss, savesMemory, downgrade: acceptDowngrade }, confirmName, why },
-      ) => {
-        const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
-        return engineCalls.recoveries.run.call({
-          ...order,
-          survivors,
-          acceptLoss: needsAcceptLoss,
-          acceptMemoryLoss: savesMemory && disksSuffice,
-          acceptDowngrade,
-          consent,
-          confirmName,
-          why,
-        });
-      }}
+      run={(send, request, { nodes }) =>
+        send({ ...request, survivors: nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId) })
+      }
     />
   );
 }

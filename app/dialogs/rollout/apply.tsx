@@ -1,33 +1,23 @@
 /** Applies exactly the plan that was shown, by its hash. If hosts have changed since, the engine refuses. */
-import type { ClusterPlan, NewClusterRequest } from '../../../electron/contract/changes/clusters.ts';
-import type { Consent } from '../../../electron/contract/changes/consent.ts';
-import { engineCalls } from '../../state/calls.ts';
-import { ACCEPT_OUTAGE_LABEL, type ChangePreviewConfig } from '../change-dialog.tsx';
+import type { ClusterPlan } from '../../../electron/contract/changes/clusters.ts';
 import { ClusterDialogButton } from '../cluster-dialog-button.tsx';
+import type { PreviewOptions, SendRequest } from '../request-dialog.tsx';
 import { PlanView } from './plan-view.tsx';
 
-export const planPreviewConfig: ChangePreviewConfig<NewClusterRequest | { clusterId: string }, ClusterPlan> = {
-  ask: engineCalls.clusters.plan.call,
+export const planPreview = {
   busy: 'Checking the hosts without making changes…',
   render: (plan) => <PlanView plan={plan} />,
-  terms: ({ hash, stopsWrites = false, upgradesFrom, warnings }) => ({
+  terms: ({ hash, upgradesFrom }) => ({
     size: 'xl',
-    accept: [
-      stopsWrites &&
-        (upgradesFrom
-          ? { label: 'Accept that writes stop during the upgrade', hint: warnings.join(' ') }
-          : { label: ACCEPT_OUTAGE_LABEL }),
-    ],
-    ...(upgradesFrom && { verb: 'Stop all nodes and upgrade', variant: 'dangerSolid' }),
+    ...(upgradesFrom && { verb: 'Stop all nodes and upgrade' }),
     mayRun: hash !== null,
   }),
-};
+} satisfies PreviewOptions<ClusterPlan>;
 
-export function applyPlan({ name, hash, downgrade, upgradesFrom }: ClusterPlan, why: string | null, consent?: Consent) {
+export function applyPlan(send: SendRequest, _previewed: unknown, { name, hash }: ClusterPlan) {
   // Without a hash, the engine would do whatever is necessary now.
   if (hash === null) throw new Error('a refused plan cannot be applied');
-  const accepted = { consent, acceptDowngrade: downgrade, acceptUpgradeOutage: upgradesFrom !== undefined };
-  return engineCalls.clusters.apply.call({ name, plan: hash, why, ...accepted });
+  return send({ kind: 'clusterApply', cluster: name, plan: hash });
 }
 
 export const PLAN_REMAINING_LABEL = 'Plan the remaining steps';

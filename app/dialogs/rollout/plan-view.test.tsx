@@ -34,20 +34,3 @@ it.each([[[]], [['A port is in use.']]])(
     expect(renderToStaticMarkup(<PlanView plan={plan as ClusterPlan} />).match(/To check hosts/g)).toHaveLength(1);
   },
 );
-
-it.each([
-  [2, true],
-  [3, false],
-])('with %i nodes, says that a restart stops writes: %s', (count, stops) => {
-  const members = Array.from({ length: count }, (_, at) => ({ hostId: `h-${at}` })) as ClusterPlan['members'];
-  const plan: Partial<ClusterPlan> = {
-    hash: 'a',
-    hosts: [],
-    members,
-    puts: [],
-    changes: 1,
-    warnings: [],
-    refusals: [],
-  };
-  expect(renderToStaticMarkup(<PlanView plan={plan as ClusterPlan} />).includes('writes stop')).toBe(stops);
-});

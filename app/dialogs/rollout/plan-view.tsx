@@ -32,9 +32,6 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
               : `${pluralizeWithCommas(plan.changes, 'change')} on ${pluralizeWithCommas(plan.hosts.filter((host) => host.steps.length > 0).length, 'host')}.`}
           </b>{' '}
           <span className="text-dim">
-            {plan.changes > 0 &&
-              plan.members.length < 3 &&
-              'With fewer than three nodes, writes stop while a node restarts. '}
             Plan <code className="font-mono text-xs">{plan.hash}</code>
           </span>
         </p>

@@ -1,7 +1,6 @@
 import { pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView, NodeView } from '../../../electron/contract/model/model.ts';
 import { inRestartOrder } from '../../../electron/shared/restart-order.ts';
-import { MessageList } from '../../ui/message-list.tsx';
 import { NodeColourSwatch } from '../../ui/swatch.tsx';
 
 /** The conditions in which a node counts as not working. A node whose host does not answer is not restarted at all. */
@@ -15,15 +14,8 @@ export function RollingRestartNotice({ cluster }: { cluster: ClusterView }) {
     leads: nodeId === leader?.nodeId,
   }));
   const left = quorum.working - 1 - quorum.size;
-  const warning =
-    quorum.voters - 1 < quorum.size
-      ? `The cluster has only ${pluralizeWithCommas(quorum.voters, 'voter')}, so writes stop while a node restarts.`
-      : left < 0
-        ? `With only ${quorum.working} of ${quorum.voters} nodes working, a restart would leave no quorum. Synod therefore refuses to restart the nodes.`
-        : null;
   return (
     <>
-      <MessageList items={warning === null ? [] : [warning]} tone="warning" />
       <ol className="flex flex-wrap gap-x-2 gap-y-1 rounded-lg border border-line bg-bg px-3 py-2" aria-label="Order">
         {order.map((node, at) => (
           <li key={node.nodeId} className="flex items-center gap-1.5">
@@ -42,7 +34,7 @@ export function RollingRestartNotice({ cluster }: { cluster: ClusterView }) {
       </ol>
       <p className="text-dim">
         Each node must catch up before the next one restarts.{' '}
-        {warning === null &&
+        {left >= 0 &&
           (left === 0
             ? 'During each restart, the cluster keeps running but cannot tolerate a node failure. '
             : `During each restart, the cluster keeps running and tolerates ${pluralizeWithCommas(left, 'node failure')}. `)}

@@ -2,11 +2,9 @@ import { useState } from 'react';
 import { maintenanceTtlBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { HostView } from '../../../electron/contract/model/model.ts';
 import { parseDurationInput } from '../../../electron/contract/basics/quantities.ts';
-import { ChangeDialog } from '../../dialogs/change-dialog.tsx';
 import { HostRebootDialog } from '../../dialogs/hosts/reboot-dialog.tsx';
-import { stepsPreviewConfig } from '../../dialogs/steps-preview.tsx';
+import { formPreview, RequestDialog } from '../../dialogs/request-dialog.tsx';
 import { useMaintenanceTimeLeft } from '../../live/maintenance.tsx';
-import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { CheckboxField } from '../../ui/check-field.tsx';
 import { TextField } from '../../ui/field.tsx';
@@ -49,18 +47,16 @@ function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
   const form = useForm({ duration: '1h' }, ({ duration }, reject) => {
     const forMs = parseDurationInput(duration, { ...maintenanceTtlBounds, step: 1 });
     return typeof forMs === 'number'
-      ? { kind: 'enterMaintenance' as const, hostId, forMs }
+      ? { kind: 'maintenanceEnter' as const, hostId, forMs }
       : reject('duration', forMs.message);
   });
   return (
-    <ChangeDialog
+    <RequestDialog
       onClose={onClose}
       title={`Put ${name} into maintenance`}
       verb="Enter maintenance"
-      asksWhy
-      order={form.order}
-      preview={stepsPreviewConfig}
-      run={(order, { why }) => engineCalls.maintenance.enter.call({ ...order, why })}
+      request={form.order}
+      preview={formPreview}
     >
       <p>
         The nodes on this host keep running, but any leader among them transfers its leadership. You can then shut down
@@ -76,20 +72,19 @@ function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
         className="max-w-md"
         {...form.field('duration')}
       />
-    </ChangeDialog>
+    </RequestDialog>
   );
 }
 
 function ExitDialog({ host: { hostId, name }, onClose }: DialogProps) {
   const [isForced, setIsForced] = useState(false);
   return (
-    <ChangeDialog
+    <RequestDialog
       onClose={onClose}
       title={`End the maintenance of ${name}`}
       verb="End maintenance"
-      order={{ kind: 'endMaintenance' as const, hostId, isForced }}
-      preview={stepsPreviewConfig}
-      run={(order) => engineCalls.maintenance.exit.call(order)}
+      request={{ kind: 'maintenanceExit', hostId, isForced }}
+      preview={formPreview}
     >
       <p>
         Synod waits up to a minute for the host's nodes to catch up, and ends the maintenance only if they do. Until the
@@ -101,6 +96,6 @@ function ExitDialog({ host: { hostId, name }, onClose }: DialogProps) {
         checked={isForced}
         onChange={setIsForced}
       />
-    </ChangeDialog>
+    </RequestDialog>
   );
 }

@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest';
-import type { AvailableAction } from '../../../electron/contract/changes/actions.ts';
+import type { ChangeOffer } from '../../../electron/contract/change-kinds.ts';
 import type { ClusterView, HostView } from '../../../electron/contract/model/model.ts';
 import { paletteEntries } from './entries.ts';
 import { fuzzySearch } from './search.ts';
 
 const cluster = { clusterId: 'c-1', name: 'orders' } as ClusterView;
 const offers = [
-  { title: 'Make node-2 the leader', alias: 'failover promote', targetId: 'n-2', action: { kind: 'failover' } },
-  { title: 'Restart node-1', alias: 'reboot bounce', targetId: 'n-1', action: { kind: 'nodeRestart' } },
-  { title: 'Restart node-2', alias: 'reboot bounce', targetId: 'n-2', action: { kind: 'nodeRestart' } },
-  { title: 'Destroy orders', alias: 'delete remove', targetId: 'c-1', action: { kind: 'clusterDestroy' } },
-] as AvailableAction[];
+  { title: 'Make node-2 the leader', alias: 'failover promote', targetId: 'n-2', request: { kind: 'failover' } },
+  { title: 'Restart node-1', alias: 'reboot bounce', targetId: 'n-1', request: { kind: 'nodeRestart' } },
+  { title: 'Restart node-2', alias: 'reboot bounce', targetId: 'n-2', request: { kind: 'nodeRestart' } },
+  { title: 'Destroy orders', alias: 'delete remove', targetId: 'c-1', request: { kind: 'clusterDestroy' } },
+] as ChangeOffer[];
 const host = { hostId: 'h-1', name: 'db-1', address: '10.0.0.1' } as HostView;
 const titles = (query: string) =>
   fuzzySearch(

@@ -1,9 +1,9 @@
 /** The entries of the command palette. Actions open their usual dialog; nothing runs immediately. */
 import { type Runbook, runbookSchema, runbookTitles } from '../../../cluster-node/shared/contract/common/runbooks.ts';
-import type { AvailableAction } from '../../../electron/contract/changes/actions.ts';
+import type { ChangeOffer } from '../../../electron/contract/change-kinds.ts';
 import type { FleetSnapshot } from '../../../electron/contract/fleet.ts';
 import type { ClusterView, HostView } from '../../../electron/contract/model/model.ts';
-import { goToNavDestination, openActionDialog } from '../../dialogs/requests.ts';
+import { goToNavDestination, openChangeDialog } from '../../dialogs/requests.ts';
 import { type NavDestination, navDestinations, opensDialog } from '../../route/destinations.ts';
 import {
   type ClusterTab,
@@ -43,12 +43,12 @@ const tabAliases: Record<ClusterTab, string> = {
 
 const listed = navDestinations.filter(({ words }) => words !== undefined);
 
-/** Actions that the engine offers for a cluster now. */
-type AvailableActionsLookup = (clusterId: string) => readonly AvailableAction[];
+/** The changes that the engine offers for a cluster now. */
+type OffersLookup = (clusterId: string) => readonly ChangeOffer[];
 
 export function paletteEntries(
   { clusters, hosts }: Pick<FleetSnapshot, 'clusters' | 'hosts'>,
-  offersOf: AvailableActionsLookup,
+  offersOf: OffersLookup,
 ): readonly PaletteEntry[] {
   return [
     go({ screen: 'fleet' }, 'Fleet', 'clusters and hosts', 'home start servers machines'),
@@ -95,7 +95,7 @@ export function paletteEntries(
   ];
 }
 
-function ofCluster({ clusterId, name, needsUpgrade }: ClusterView, offers: readonly AvailableAction[]): PaletteEntry[] {
+function ofCluster({ clusterId, name, needsUpgrade }: ClusterView, offers: readonly ChangeOffer[]): PaletteEntry[] {
   const jobs = listed
     .filter((one) => one.tab !== undefined)
     .filter(({ dialog }) => !needsUpgrade || dialog === 'apply')
@@ -139,19 +139,19 @@ function go(route: Route, title: string, about: string, alias = ''): PaletteEntr
   return { id: formatRoute(route), kind: 'go', title, about, alias, run: () => goToRoute(route) };
 }
 
-function act({ action, title, targetId, alias }: AvailableAction, about: string): PaletteEntry {
+function act({ request, title, run, targetId, alias }: ChangeOffer, about: string): PaletteEntry {
   // Actions are never listed for an empty query, even if recently used: the operator must search for Stop and Kill.
   const strictly =
-    action.kind === 'clusterDestroy'
+    request.kind === 'clusterDestroy'
       ? { onlyFor: /\b(destroy|delete cluster)\b/i, alias: 'delete cluster' }
       : { onlyFor: /\S/ };
   return {
-    id: `${action.kind} ${targetId}`,
+    id: `${request.kind} ${targetId}`,
     kind: 'act',
     title,
     about,
     alias,
-    run: () => openActionDialog(action),
+    run: () => openChangeDialog(request, run),
     ...strictly,
   };
 }

@@ -4,7 +4,7 @@ import { Autocomplete } from '@base-ui/react/autocomplete';
 import { Dialog } from '@base-ui/react/dialog';
 import { ArrowRight, Search, Zap } from 'lucide-react';
 import { useEffect, useMemo, useState } from 'react';
-import type { AvailableAction } from '../../../electron/contract/changes/actions.ts';
+import type { ChangeOffer } from '../../../electron/contract/change-kinds.ts';
 import { fleetStore } from '../../live/fleet.ts';
 import { engineClient } from '../../state/connection.ts';
 import { persistedStore } from '../../state/preferences.ts';
@@ -97,10 +97,10 @@ function useEntryGroups(): readonly (readonly PaletteEntry[])[] {
   const [fleet] = useState(() => fleetStore.get() ?? { clusters: [], hosts: [] });
   const [groups, setGroups] = useState(() => [paletteEntries(fleet, () => [])]);
   useEffect(() => {
-    const offers = new Map<string, readonly AvailableAction[]>();
+    const offers = new Map<string, readonly ChangeOffer[]>();
     const lateAtMs = performance.now() + LATE_AFTER_MS;
     const requests = fleet.clusters.map(async ({ clusterId }) => {
-      offers.set(clusterId, await engineClient().actions.offers({ clusterId }));
+      offers.set(clusterId, await engineClient().changes.offers({ clusterId }));
       const all = paletteEntries(fleet, (id) => offers.get(id) ?? []);
       if (performance.now() < lateAtMs) return setGroups([all]);
       setGroups(([early = []]) => {

@@ -29,7 +29,7 @@ test.runIf(hasReleased() && hasChromium)('the console upgrades a cluster of 0.6.
   await page.getByRole('button', { name: 'Upgrade the cluster…' }).click();
   const run = page.getByRole('button', { name: 'Stop all nodes and upgrade' });
   expect(await run.isDisabled()).toBe(true);
-  await page.getByText('Accept that writes stop during the upgrade').click();
+  await page.getByLabel(/^Accept the outage/).check();
   await run.click();
   await page.getByTestId('operation-state').getByText('succeeded').waitFor();
   await page.getByTestId('health-headline').getByText('Ready for writes').waitFor();

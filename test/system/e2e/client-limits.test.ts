@@ -2,9 +2,11 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { root } from '../../fixtures/cli/synod.ts';
 import { hasChromium, launchBrowser } from '../../fixtures/e2e/browser.ts';
 import { ConsoleInBrowser } from '../../fixtures/e2e/consoles-in-browser.ts';
+import { acceptAndRun } from '../../fixtures/engine/changes.ts';
 import { buildResources, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
 import { Consoles } from '../../fixtures/engine/two-consoles.ts';
 
@@ -18,10 +20,10 @@ it('does not remove a block that was set after the preview', { timeout: 120_000 
   await consoles.up(resources, 1);
   const { engine, client, hosts } = await consoles.start(resources, ['db1']);
   const order = { name: 'orders', hostIds: hosts.map(({ hostId }) => hostId), peerPort: 17_786, clientPort: 17_785 };
-  const { clusterId, operationId } = await client.clusters.create(order);
+  const { clusterId, operationId } = await runChange(client, { kind: 'clusterCreate', ...order });
   await succeeded(client, operationId);
   const limit = async (rate: number) => {
-    const started = await client.actions.run({
+    const started = await acceptAndRun(client, {
       kind: 'clientLimit',
       clusterId,
       client: 'shop',

@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { root } from '../../fixtures/cli/synod.ts';
 import { hasChromium, launchBrowser } from '../../fixtures/e2e/browser.ts';
 import { ConsoleInBrowser } from '../../fixtures/e2e/consoles-in-browser.ts';
@@ -23,12 +24,12 @@ it('names the missing revisions, and deletes the data only when their loss is ac
   const desk = await consoles.start(resources, ['db1']);
   const { client, hosts } = desk;
   const wish = { name: 'orders', hostIds: hosts.map(({ hostId }) => hostId), peerPort: null, clientPort: null };
-  const { clusterId, operationId } = await client.clusters.create(wish);
+  const { clusterId, operationId } = await runChange(client, { kind: 'clusterCreate', ...wish });
   await succeeded(client, operationId);
   const path = mkdtempSync(join(tmpdir(), 'sy-share-'));
   await succeeded(
     client,
-    (await client.backups.configure({ clusterId, store: { kind: 'folder', path }, why: null })).operationId,
+    (await runChange(client, { kind: 'backupSettings', clusterId, store: { kind: 'folder', path } })).operationId,
   );
   await succeeded(client, (await client.backups.test({ clusterId })).operationId);
   rmSync(path, { recursive: true });
@@ -60,7 +61,7 @@ it('names the missing revisions, and deletes the data only when their loss is ac
   await run();
   await shown.shown(dialog, new RegExp(`${revision} may be unarchived[^]*Nothing was deleted`));
   await shown.button('Try again…').click();
-  await dialog.getByLabel(/^Delete the data even if/).check();
+  await dialog.getByLabel(/^Accept the loss if it occurs/).check();
   await run();
   await shown.succeeds(dialog);
   expect((await client.fleet.get()).clusters).toEqual([]);

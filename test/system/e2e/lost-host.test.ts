@@ -7,6 +7,7 @@ import { hostPaths } from '../../../cluster-node/shared/contract/host/host-layou
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { labLayout } from '../../../electron/engine/hosts/lab/lab-state.ts';
 import { isBuilt } from '../../fixtures/cli/synod.ts';
+import { acceptAndRun } from '../../fixtures/engine/changes.ts';
 import {
   buildResources,
   cleanUp,
@@ -95,10 +96,10 @@ describe.skipIf(!runs)('a host that moves and is lost', { timeout: 240_000 }, ()
   it('is recovered from the outage band after one of the two nodes that are left has lost its disk', async () => {
     const [cluster] = (await under.client.fleet.get()).clusters;
     const at = { clusterId: cluster?.clusterId ?? '', nodeId: cluster?.nodes[1]?.nodeId ?? '' };
-    await succeeded(under.client, (await under.client.actions.run({ kind: 'nodeStop', ...at })).operationId);
+    await succeeded(under.client, (await acceptAndRun(under.client, { kind: 'nodeStop', ...at })).operationId);
     const home = labLayout(labRootFor(stateDir)).home('host-2');
     rmSync(hostPaths('home', home).node(at.nodeId).dataDir, { recursive: true });
-    await ended(under.client, (await under.client.actions.run({ kind: 'nodeStart', ...at })).operationId);
+    await ended(under.client, (await acceptAndRun(under.client, { kind: 'nodeStart', ...at })).operationId);
     await here.at('outage-recover').first().click(PATIENCE);
     await here.shown(here.at('recovery-preview'), /node-2\s+host-2\s+no data\s+serves[^]*Certainly chosen/);
     expect(await here.axeFinds()).toEqual([]);

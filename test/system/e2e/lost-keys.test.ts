@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { root } from '../../fixtures/cli/synod.ts';
 import { admitted, copyClientFiles } from '../../fixtures/engine/client-files.ts';
 import { buildResources, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
@@ -24,7 +25,7 @@ it('leads from a missing key to an exported one', { timeout: 240_000 }, async ({
     peerPort: 17_760,
     clientPort: 17_759,
   };
-  const { clusterId, operationId } = await lost.client.clusters.create(wish);
+  const { clusterId, operationId } = await runChange(lost.client, { kind: 'clusterCreate', ...wish });
   await succeeded(lost.client, operationId);
   const old = await copyClientFiles(lost.client, clusterId);
   await consoles.close(lost.stateDir);
@@ -53,7 +54,10 @@ it('leads from a missing key to an exported one', { timeout: 240_000 }, async ({
 
   await shown.tab('Access');
   await shown.at('maintain-rotate').click();
-  await dialog.getByLabel(/All clients have their new files/).check();
+  const lockout = dialog.getByLabel(/^Accept that clients are locked out/);
+  await lockout.waitFor();
+  expect(await shown.at('work-run').isDisabled()).toBe(true);
+  await lockout.check();
   await shown.at('work-run').click();
   await shown.succeeds(dialog);
   await shown.closeDialog();

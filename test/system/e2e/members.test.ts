@@ -7,6 +7,7 @@ import { copyFileSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { isBuilt } from '../../fixtures/cli/synod.ts';
 import { buildResources, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
 import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
@@ -18,7 +19,7 @@ import { ConsoleInBrowser } from '../../fixtures/e2e/consoles-in-browser.ts';
 const runs = isBuilt && hasChromium && hasSsh && process.platform === 'linux';
 const passphrase = 'correct horse battery staple';
 
-describe.skipIf(!runs)('hosts that ask, members that change', { timeout: 120_000 }, () => {
+describe.skipIf(!runs)('host prompts and changes of members in the console', { timeout: 120_000 }, () => {
   const consoles = new Consoles();
   let console: Console;
   let browser: Browser;
@@ -31,7 +32,7 @@ describe.skipIf(!runs)('hosts that ask, members that change', { timeout: 120_000
     console = await consoles.start(resources, ['db-1', 'db-2', 'db-3']);
     const hostIds = console.hosts.map((host) => host.hostId);
     const request = { name: 'orders', hostIds, peerPort: 17_880, clientPort: 17_879, place: 'home' as const };
-    const created = await console.client.clusters.create(request);
+    const created = await runChange(console.client, { kind: 'clusterCreate', ...request });
     await succeeded(console.client, created.operationId);
     clusterId = created.clusterId;
     browser = await launchBrowser();
@@ -45,7 +46,7 @@ describe.skipIf(!runs)('hosts that ask, members that change', { timeout: 120_000
 
   const clusterNow = async () => (await console.client.fleet.get()).clusters.find((one) => one.clusterId === clusterId);
 
-  it('asks for the passphrase of a locked key while a host is added, waits with what was put off, and asks again after a wrong one', async () => {
+  it('adding a host with a locked key asks for the passphrase, keeps a postponed prompt, and asks again after a wrong answer', async () => {
     const { page } = here;
     const locked = join(consoles.dist, 'locked');
     copyFileSync(consoles.lab.clientKeyPath, locked);
@@ -103,7 +104,7 @@ describe.skipIf(!runs)('hosts that ask, members that change', { timeout: 120_000
     await here.dialog.getByRole('button', { name: 'Cancel' }).click();
   });
 
-  it('adds a node after it has told what that means for the quorum', async () => {
+  it('adding a node first shows the effect on the quorum', async () => {
     const { page } = here;
     await page
       .getByRole('link', { name: /orders\b/ })

@@ -114,7 +114,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await shown(page.getByRole('dialog'), /Kill node-4/);
     await page.getByTestId('preview-run').waitFor(PATIENCE);
     await closePopup();
-    expect(engine.refused).not.toContain('actions.run');
+    expect(engine.refused).not.toContain('changes.run');
   });
 
   it('finds an action that a slow engine lists after the palette has opened', async () => {

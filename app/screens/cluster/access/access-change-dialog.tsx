@@ -11,13 +11,13 @@ import {
 } from '../../../../electron/contract/keys/users.ts';
 import { callerVerdictLabels } from '../../../../electron/contract/keys/user-words.ts';
 import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
-import { ChangeDialog, type TargetCluster } from '../../../dialogs/change-dialog.tsx';
-import { ChangeStepList } from '../../../dialogs/ordered-steps.tsx';
+import type { TargetCluster } from '../../../dialogs/change-dialog.tsx';
+import { PreviewView } from '../../../dialogs/preview-view.tsx';
+import { RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import { engineCalls, refreshQueries } from '../../../state/calls.ts';
 import { CheckboxField } from '../../../ui/check-field.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { TextField } from '../../../ui/field.tsx';
-import { RefusalsAndWarnings } from '../../../ui/objections.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 import { formatCount } from '../../../words/format.ts';
@@ -194,16 +194,14 @@ function PreviewedChange(
   const hasPassword = change !== null && needsPassword(change);
   const isTurnedOn = change?.kind === 'authEnable';
   return (
-    <ChangeDialog
+    <RequestDialog
       {...dialog}
       size={isTurnedOn ? 'lg' : 'md'}
       variant={isDangerous ? 'dangerSolid' : 'primary'}
       testId="key-change"
-      asksWhy
       note={isTurnedOn ? 'This console, its backups and its drills keep working with authentication on.' : ''}
-      order={change && { clusterId: props.cluster.clusterId, change }}
+      request={change && { kind: 'usersChange', clusterId: props.cluster.clusterId, change }}
       preview={{
-        ask: engineCalls.access.preview.call,
         follows: 'typing',
         terms: ({ callers, runs }) => {
           const refused = callers.filter(({ verdict }) => verdict === 'refused' || verdict === 'partlyRefused').length;
@@ -211,29 +209,29 @@ function PreviewedChange(
             mayRun: runs.length > 0 && (!hasPassword || password !== null),
             ...(refused > 0 && {
               verb: `${props.verb}, refusing ${pluralizeWithCommas(refused, 'client')}`,
-              variant: 'dangerSolid',
             }),
           };
         },
-        render: ({ runs, callers, ...objections }) => (
-          <div className="grid grid-cols-[minmax(0,1fr)] gap-3" data-testid="access-preview">
-            {objections.refusals.length === 0 &&
-              (runs.length > 0 ? <ChangeStepList runs={runs} /> : <p className="text-dim">This changes nothing.</p>)}
-            {callers.length > 0 && <Callers callers={callers} />}
-            {isTurnedOn && runs.length > 0 && objections.refusals.length + callers.length === 0 && (
-              <p>
-                Synod has no record of client requests in the last hour, so it cannot tell which clients would be
-                refused. Once authentication is on, every client must authenticate as a user.
-              </p>
-            )}
-            <RefusalsAndWarnings {...objections} />
-          </div>
-        ),
+        render: (preview) => {
+          const { runs, callers, refusals } = preview;
+          return (
+            <PreviewView preview={preview} testId="access-preview">
+              {refusals.length + runs.length === 0 && <p className="text-dim">This changes nothing.</p>}
+              {callers.length > 0 && <Callers callers={callers} />}
+              {isTurnedOn && runs.length > 0 && refusals.length + callers.length === 0 && (
+                <p>
+                  Synod has no record of client requests in the last hour, so it cannot tell which clients would be
+                  refused. Once authentication is on, every client must authenticate as a user.
+                </p>
+              )}
+            </PreviewView>
+          );
+        },
       }}
-      run={(order, { why }) =>
-        engineCalls.access.change
-          .call({ ...order, password: hasPassword ? password : null, why })
-          .finally(() => refreshQueries(engineCalls.users.get))
+      run={(send, request) =>
+        send({ ...request, ...(hasPassword && password !== null && { password }) }).finally(() =>
+          refreshQueries(engineCalls.users.get),
+        )
       }
     />
   );

@@ -1,12 +1,9 @@
 import { type ReactNode, useState } from 'react';
 import type { CertificateRotationRequest } from '../../../../electron/contract/model/certificates.ts';
-import { consentToRestarts } from '../../../../electron/contract/changes/consent.ts';
 import { CaChoice } from '../../../dialogs/cas/ca-choice.tsx';
-import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import { formPreview, RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
-import { stepsPreviewConfig } from '../../../dialogs/steps-preview.tsx';
 import { clusterUrl } from '../../../route/route.ts';
-import { engineCalls } from '../../../state/calls.ts';
 import { CheckboxField } from '../../../ui/check-field.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
 import { Link } from '../../../ui/link.tsx';
@@ -15,23 +12,25 @@ import { useForm } from '../../../ui/use-form.ts';
 
 /** Replaces certificates. What it offers depends on the state of the keys when it opens. */
 export function RotateCertificatesDialog(props: ClusterDialogProps) {
-  const [keys] = useState(props.cluster.keys);
+  const [{ keys, remedies }] = useState(props.cluster);
   if (keys?.authorityKey === 'missing') return <ReplaceLost {...props} />;
-  if (keys?.replacement === 'paused' || keys?.replacement === 'keepsFormer')
-    return <Finish {...props} isHeld={keys.replacement === 'paused'} />;
+  if (keys?.replacement === 'paused' || keys?.replacement === 'keepsFormer') return <Finish {...props} mayPause />;
+  // A replacement that was interrupted after its pause can only be finished.
+  if (keys?.replacement === 'interrupted' && remedies?.some(({ kind }) => kind === 'finishAuthority'))
+    return <Finish {...props} mayPause={false} />;
   return <Renew {...props} />;
 }
 
 function Renew(props: ClusterDialogProps) {
   const isContinued = props.cluster.remedies?.some(({ kind }) => kind === 'continueAuthority') ?? false;
-  const form = useForm({ clients: false, authority: isContinued, hold: false });
-  const { clients, authority, hold } = form.values;
+  const form = useForm({ clients: false, authority: isContinued });
+  const { clients, authority } = form.values;
   return (
     <Rotation
       {...props}
       title={`Replace the certificates of ${props.cluster.name}`}
-      verb={hold ? 'Replace, then pause' : 'Replace'}
-      order={{ authority, hold, clients }}
+      verb={authority ? 'Replace, then pause' : 'Replace'}
+      rotation={{ authority, clients }}
     >
       <p>
         Synod gives the nodes new keys and certificates. The nodes load them without restarting. The replacement needs
@@ -47,29 +46,21 @@ function Renew(props: ClusterDialogProps) {
       />
       <CheckboxField
         label="Replace the CA too"
-        hint="Certificates issued by the old CA are refused afterwards, so clients need new certificate files."
-        checked={authority}
-        onChange={(checked) => form.set({ authority: checked, hold: checked })}
-      />
-      <CheckboxField
-        label="Pause while the old and new CAs are both trusted"
-        hint="Distribute the new certificate files to clients during the pause. Then finish the replacement here."
-        disabled={!authority}
-        {...form.check('hold')}
+        hint="Synod pauses once the nodes trust both CAs. Give clients their new certificate files during the pause, then finish the replacement here."
+        {...form.check('authority')}
       />
     </Rotation>
   );
 }
 
-/** `isHeld`: the CA replacement was started with a request to pause. Without that request it runs to completion. */
-function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) {
-  const [finish, setFinish] = useState(false);
+function Finish({ mayPause, ...props }: ClusterDialogProps & { mayPause: boolean }) {
+  const [keepsPause, setKeepsPause] = useState(false);
   return (
     <Rotation
       {...props}
       title={`Finish replacing the CA of ${props.cluster.name}`}
-      verb={finish ? 'Finish' : 'Update the hosts only'}
-      order={{ authority: isHeld, hold: isHeld && !finish, finish }}
+      verb={keepsPause ? 'Update the hosts' : 'Finish'}
+      rotation={{ authority: false, finish: !keepsPause }}
     >
       <p>
         The nodes trust the old and the new CA, so clients can use either their old or their new certificate files. The
@@ -80,10 +71,11 @@ function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) 
         .
       </p>
       <CheckboxField
-        label="All clients have their new files: stop trusting the old CA"
-        hint="With this option, clients that still use old certificates are refused. Without it, the old CA stays trusted, and Synod only installs the new certificates on hosts that still lack them."
-        checked={finish}
-        onChange={setFinish}
+        label="Do not finish yet: only update the hosts"
+        hint="The old CA stays trusted. Synod renews the nodes' certificates, also on hosts that have missed the replacement."
+        disabled={!mayPause}
+        checked={keepsPause}
+        onChange={setKeepsPause}
       />
     </Rotation>
   );
@@ -92,13 +84,7 @@ function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) 
 function ReplaceLost(props: ClusterDialogProps) {
   const { name } = props.cluster;
   return (
-    <Rotation
-      {...props}
-      title={`Create a new CA for ${name}`}
-      verb="Install a new CA"
-      confirm={{ name }}
-      order={{ authority: true, hold: false }}
-    >
+    <Rotation {...props} title={`Create a new CA for ${name}`} verb="Install a new CA" rotation={{ authority: true }}>
       <p>
         The CA key is not on this computer. If the key exists on another console or in an exported file, import the key
         instead. If you install a new CA, the nodes still trust the old CA, so clients keep working with their existing
@@ -118,30 +104,18 @@ function Rotation(
   props: ClusterDialogProps & {
     title: string;
     verb: string;
-    confirm?: { name: string };
-    order: Omit<CertificateRotationRequest, 'why'>;
+    rotation: CertificateRotationRequest;
     children: ReactNode;
   },
 ) {
-  const { cluster, order, children, ...dialog } = props;
+  const { cluster, rotation, children, ...dialog } = props;
   const { clusterId } = cluster;
   const [ca, setCa] = useState<CertificateRotationRequest['ca']>();
   return (
-    <ChangeDialog
+    <RequestDialog
       {...dialog}
-      asksWhy
-      order={{
-        ...order,
-        kind: 'rotation' as const,
-        confirmName: dialog.confirm?.name,
-        ca,
-        clusterId,
-        consent: consentToRestarts(cluster),
-      }}
-      preview={stepsPreviewConfig}
-      run={({ confirmName: _onlyForThePreview, ...order }, { confirmName, why }) =>
-        engineCalls.clusters.rotateCertificates.call({ ...order, why, ...(confirmName !== '' && { confirmName }) })
-      }
+      request={{ kind: 'certificatesRotate', clusterId, ...rotation, ca }}
+      preview={formPreview}
     >
       {children}
       <Collapsible title="Company CA" testId="ca-of-rotation">
@@ -151,6 +125,6 @@ function Rotation(
           replacement. Then give every client its new certificate files.
         </p>
       </Collapsible>
-    </ChangeDialog>
+    </RequestDialog>
   );
 }

@@ -4,14 +4,13 @@ import { type ReactNode, useState } from 'react';
 import type { ClusterTrust, TrustChange } from '../../../../electron/contract/changes/cas.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { CertificateFilesField } from '../../../dialogs/cas/certificate-files-field.tsx';
-import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { ChangeStepList } from '../../../dialogs/ordered-steps.tsx';
+import { PreviewView } from '../../../dialogs/preview-view.tsx';
+import { RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
-import { RefusalsAndWarnings } from '../../../ui/objections.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 import { formatDate } from '../../../words/format.ts';
@@ -139,24 +138,19 @@ function TrustDialog({ cluster, request, onClose }: ClusterDialogProps & { reque
   const change = changeOf(request, { files, serial: serial.trim() });
   const [title, verb] = words[typeof request === 'string' ? request : request.kind];
   return (
-    <ChangeDialog
+    <RequestDialog
       {...{ onClose, title, verb }}
       description={`Changes which client certificates ${cluster.name} accepts. The change needs no node restart and no quorum.`}
       variant={request === 'addClientCa' ? 'primary' : 'danger'}
-      asksWhy
-      order={change && { clusterId, change }}
+      request={change && { kind: 'trustChange', clusterId, change }}
       preview={{
-        ask: engineCalls.cas.preview.call,
         follows: 'typing',
         render: (preview) => (
-          <div className="grid gap-2 [overflow-wrap:anywhere]" data-testid="trust-preview">
-            <p className="font-medium">{preview.title}</p>
-            <ChangeStepList runs={preview.runs} />
-            <RefusalsAndWarnings {...preview} />
-          </div>
+          <PreviewView preview={preview}>
+            <p className="font-medium [overflow-wrap:anywhere]">{preview.title}</p>
+          </PreviewView>
         ),
       }}
-      run={(order, { why }) => engineCalls.cas.change.call({ ...order, why })}
     >
       {request === 'addClientCa' && (
         <CertificateFilesField
@@ -181,7 +175,7 @@ function TrustDialog({ cluster, request, onClose }: ClusterDialogProps & { reque
           />
         </>
       )}
-    </ChangeDialog>
+    </RequestDialog>
   );
 }
 

@@ -15,12 +15,10 @@ import {
   type RestoreKind,
 } from '../../../dialogs/backup/restore-point-picker.tsx';
 import { useRestorePoint } from '../../../dialogs/backup/use-restore-point.ts';
-import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { ChangeStepList } from '../../../dialogs/ordered-steps.tsx';
+import { PreviewView } from '../../../dialogs/preview-view.tsx';
+import { RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
-import { engineCalls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
-import { RefusalsAndWarnings } from '../../../ui/objections.tsx';
 import { formatCount, formatDateTime } from '../../../words/format.ts';
 import { useAllBackups } from './use-backups.ts';
 
@@ -119,25 +117,20 @@ function RestoreDialog(
 ) {
   const { cluster, source, ...dialog } = props;
   return (
-    <ChangeDialog
+    <RequestDialog
       {...dialog}
       size="lg"
       description="The cluster keeps its hosts, ports and certificates. Its current data is set aside on the hosts, so you can roll back to it later."
       variant="dangerSolid"
-      confirm={{ name: cluster.name, that: 'its data will be replaced' }}
-      asksWhy
-      order={source && { clusterId: cluster.clusterId, source }}
-      preview={{ ask: engineCalls.restores.preview.call, render: (preview) => <PreviewView preview={preview} /> }}
-      run={(order, { shown: { consent, downgrade }, confirmName, why }) =>
-        engineCalls.restores.run.call({ ...order, consent, acceptDowngrade: downgrade, confirmName, why })
-      }
+      request={source && { kind: 'clusterRestore', clusterId: cluster.clusterId, source }}
+      preview={{ render: (preview) => <RestorePreviewView preview={preview} /> }}
     />
   );
 }
 
-function PreviewView({ preview }: { preview: RestorePreview }) {
+function RestorePreviewView({ preview }: { preview: RestorePreview }) {
   return (
-    <div className="grid gap-3" data-testid="restore-preview">
+    <PreviewView preview={preview} testId="restore-preview">
       <ul className="grid gap-1 rounded-lg border border-line bg-bg px-3 py-2 [overflow-wrap:anywhere]">
         {preview.facts.map((fact) => (
           <li key={fact} className="not-last:font-medium last:text-dim">
@@ -145,8 +138,6 @@ function PreviewView({ preview }: { preview: RestorePreview }) {
           </li>
         ))}
       </ul>
-      <RefusalsAndWarnings refusals={preview.refusals} warnings={preview.warnings} remedies={preview.remedies} />
-      <ChangeStepList runs={preview.runs} />
-    </div>
+    </PreviewView>
   );
 }

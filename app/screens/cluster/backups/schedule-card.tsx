@@ -22,11 +22,10 @@ import {
   type S3LoginForm,
   s3LoginFromForm,
 } from '../../../dialogs/backup/s3-fields.tsx';
-import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { ClusterDialogButton } from '../../../dialogs/cluster-dialog-button.tsx';
+import { formPreview, RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import { type ClusterDialogProps, openClusterDialog } from '../../../dialogs/requests.ts';
 import { PendingSettingsNotice } from '../../../dialogs/rollout/apply.tsx';
-import { stepsPreviewConfig } from '../../../dialogs/steps-preview.tsx';
 import { engineCalls } from '../../../state/calls.ts';
 import { Card } from '../../../ui/card.tsx';
 import { TextField } from '../../../ui/field.tsx';
@@ -83,19 +82,20 @@ export function BackupScheduleDialog({ cluster, onClose, turnsOn }: ClusterDialo
   const changesKeep = form.values.keep !== before.keep;
   const showPlan = () => openClusterDialog('apply', clusterId);
   return (
-    <ChangeDialog
+    <RequestDialog
       onClose={onClose}
       title={`Backup schedule of ${cluster.name}`}
       description="The nodes take these backups even when no console is running."
       verb={isOff && changesInterval ? 'Turn on backups' : 'Save'}
       asksWhy={changesKeep}
       mayRun={changesInterval || changesKeep}
-      order={form.order && { kind: 'backupSettings' as const, clusterId, ...form.order }}
-      {...(changesKeep && { preview: stepsPreviewConfig })}
-      run={async ({ interval, keep }, { why }) => {
+      request={form.order && { kind: 'backupSettings', clusterId, keep: form.order.keep }}
+      preview={changesKeep && formPreview}
+      run={async (send, request) => {
+        const settings = form.order?.interval;
         if (changesInterval)
-          await engineCalls.clusters.configure.call({ clusterId, heartbeatMs, electionTimeoutMs, settings: interval });
-        return changesKeep ? engineCalls.backups.configure.call({ clusterId, keep, why }) : null;
+          await engineCalls.clusters.configure.call({ clusterId, heartbeatMs, electionTimeoutMs, settings });
+        return changesKeep ? send(request) : null;
       }}
       onDone={(operation) => operation === null && showPlan()}
       resultButtons={() => [changesInterval && { label: 'Apply the interval…', variant: 'primary', onClick: showPlan }]}
@@ -106,7 +106,7 @@ export function BackupScheduleDialog({ cluster, onClose, turnsOn }: ClusterDialo
         hint="24h,7d,4w keeps 24 hourly, 7 daily and 4 weekly backups, and the three newest."
         {...form.field('keep')}
       />
-    </ChangeDialog>
+    </RequestDialog>
   );
 }
 
@@ -137,16 +137,14 @@ export function BackupDestinationDialog({ cluster, onClose }: ClusterDialogProps
     },
   );
   return (
-    <ChangeDialog
+    <RequestDialog
       onClose={onClose}
       size="lg"
       title={`Backup destination of ${cluster.name}`}
       description="The nodes do not restart. After saving, test the backups."
       verb="Save"
-      asksWhy
-      order={form.order && { kind: 'backupSettings' as const, clusterId: cluster.clusterId, ...form.order }}
-      preview={stepsPreviewConfig}
-      run={(order, { why }) => engineCalls.backups.configure.call({ ...order, why })}
+      request={form.order && { kind: 'backupSettings', clusterId: cluster.clusterId, ...form.order }}
+      preview={formPreview}
     >
       <TextField
         label="Backup destination"
@@ -162,6 +160,6 @@ export function BackupDestinationDialog({ cluster, onClose }: ClusterDialogProps
         />
       )}
       <AgeRecipientsField {...form.field('keys')} />
-    </ChangeDialog>
+    </RequestDialog>
   );
 }

@@ -3,8 +3,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { formatBytes, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
-import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { stepsPreviewConfig } from '../../../dialogs/steps-preview.tsx';
+import { RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import { isOperationRunning, useOperations } from '../../../live/operations.ts';
 import { engineCalls, refetchOnChange } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
@@ -77,17 +76,13 @@ function DeleteDialog(props: { cluster: ClusterView; generations: number[]; onCl
   // The generations that were listed when the dialog opened.
   const [generations] = useState(props.generations);
   return (
-    <ChangeDialog
+    <RequestDialog
       onClose={props.onClose}
       title={`Delete the data that was set aside in ${name}`}
       description="The current data is kept, and the cluster keeps running. You cannot roll back to the deleted data. Data on former members is not deleted."
       verb="Delete"
       variant="dangerSolid"
-      confirm={{ name, that: 'the data kept for rollback will be deleted' }}
-      asksWhy
-      order={{ kind: 'deleteSetAside' as const, clusterId, generations }}
-      preview={stepsPreviewConfig}
-      run={(order, { confirmName, why }) => engineCalls.restores.deleteSetAside.call({ ...order, confirmName, why })}
+      request={{ kind: 'setAsideDelete', clusterId, generations }}
     />
   );
 }

@@ -21,7 +21,7 @@ import {
   trafficRankingNames,
   trafficTables,
 } from '../../../../electron/shared/client-tables.ts';
-import { openActionDialog, openClientLimitDialog } from '../../../dialogs/requests.ts';
+import { openChangeDialog, openClientLimitDialog } from '../../../dialogs/requests.ts';
 import { parsePeriodChoice } from '../../../live/period-choice.ts';
 import { useRouteQuery } from '../../../route/router.ts';
 import { engineCalls } from '../../../state/calls.ts';
@@ -272,7 +272,7 @@ function ActiveLimits({ cluster: { clusterId, nodes, wayOut } }: { cluster: Clus
       <Button
         needsEngine
         size="sm"
-        onClick={() => openActionDialog({ kind: 'clientUnlimit', clusterId, client: limit.client })}
+        onClick={() => openChangeDialog({ kind: 'clientUnlimit', clusterId, client: limit.client })}
       >
         Remove the limit…
       </Button>

@@ -116,7 +116,7 @@ function DrillDialog({
           accept: [
             commandsOf(preview).length > 0 && {
               label: 'Allow these commands',
-              hint: 'Commands on this computer run under your account, and commands on a host run as its SSH user. Synod cannot check what they do.',
+              text: 'Commands on this computer run under your account, and commands on a host run as its SSH user. Synod cannot check what they do.',
             },
             preview.stopsWrites !== null && { label: 'Accept that writes stop' },
           ],

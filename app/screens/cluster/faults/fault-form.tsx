@@ -30,7 +30,7 @@ import {
 } from '../../../../electron/shared/fault-forms.ts';
 import { isolateMember, namedPartition } from '../../../../electron/shared/partitions.ts';
 import { findTargetNodesIn, nodeLabelSelectors } from '../../../../electron/shared/targets.ts';
-import { openActionDialog } from '../../../dialogs/requests.ts';
+import { openChangeDialog } from '../../../dialogs/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { CheckboxField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
@@ -173,7 +173,7 @@ function LinkTargets({ cluster, form }: FormProps) {
           variant="primary"
           data-testid="inject"
           disabled={linkAction === null}
-          onClick={() => linkAction && openActionDialog(linkAction)}
+          onClick={() => linkAction && openChangeDialog(linkAction)}
         >
           Inject…
         </Button>
@@ -197,7 +197,7 @@ function NodeShortcuts({ cluster: { clusterId }, form, node: { nodeId, name } }:
       key={kind}
       needsEngine
       label={`${faultTitle(kind)} ${name}…`}
-      onClick={() => openActionDialog(actionSchema.parse({ ...faultFields(kind, {}), ...target }))}
+      onClick={() => openChangeDialog(actionSchema.parse({ ...faultFields(kind, {}), ...target }))}
     />
   ));
 }
@@ -249,7 +249,7 @@ function TargetButtons(props: {
             needsEngine
             aria-label={`${faultTitle(kind)} ${target}…`}
             disabled={action === null}
-            onClick={() => action && openActionDialog(action)}
+            onClick={() => action && openChangeDialog(action)}
           >
             {target}…
           </Button>

@@ -1,6 +1,6 @@
 /** The faults of a cluster. Active ones show a countdown and how many messages each node has dropped. The status band heals all of them. */
 import { type ClusterView, type FaultView, mayBeActiveFault } from '../../../../electron/contract/model/model.ts';
-import { openActionDialog } from '../../../dialogs/requests.ts';
+import { openChangeDialog } from '../../../dialogs/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
@@ -56,7 +56,7 @@ function Fault({ fault, cluster }: { fault: FaultView; cluster: ClusterView }) {
                 variant="fault"
                 size="sm"
                 disabled={fault.state === 'healing'}
-                onClick={() => openActionDialog({ kind: 'heal', clusterId: cluster.clusterId, faultId: fault.faultId })}
+                onClick={() => openChangeDialog({ kind: 'heal', clusterId: cluster.clusterId, faultId: fault.faultId })}
               >
                 Heal this fault…
               </Button>

@@ -1,8 +1,9 @@
 /** Injects faults. While links are selected, the graph and the consequences show what the fault would do. */
-import { skipToken, useQuery } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
+import { previewChange } from '../../../../electron/contract/change-kinds.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { ActionConsequenceView } from '../../../dialogs/consequence-view.tsx';
-import { debouncedQuery, engineCalls } from '../../../state/calls.ts';
+import { debouncedQuery, engine, engineCalls } from '../../../state/calls.ts';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
@@ -19,10 +20,13 @@ export function FaultsTab({ cluster }: { cluster: ClusterView }) {
   const form = useFaultForm(cluster);
   // This call makes the engine include the commands of other consoles' drills in the cluster's faults.
   useQuery(engineCalls.drills.findCommands.queryOptions());
-  const preview = engineCalls.actions.preview.queryOptions({
-    input: form.linkAction ?? skipToken,
+  const action = form.linkAction;
+  const preview = {
+    queryKey: ['draftFault', action],
+    queryFn: ({ signal }: { signal: AbortSignal }) => action && previewChange(engine, action, { signal }),
+    enabled: action !== null,
     refetchInterval: REFRESH_MS,
-  });
+  };
   const { data = null, error: failure } = useQuery(debouncedQuery(PREVIEW_DELAY_MS, preview));
   const consequence = failure === null ? data : null;
   const shown = useLastNonNull(consequence);

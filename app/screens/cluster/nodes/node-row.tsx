@@ -9,7 +9,7 @@ import {
   type NodeSample,
   type NodeView,
 } from '../../../../electron/contract/model/model.ts';
-import { openActionDialog, openDialog } from '../../../dialogs/requests.ts';
+import { openChangeDialog, openDialog } from '../../../dialogs/requests.ts';
 import { fleetStore, useHosts } from '../../../live/fleet.ts';
 import { lastKnownNodeState } from '../../../live/last-known.ts';
 import { nodeRowBackground, useNodeDisplayState } from '../../../live/node-state.ts';
@@ -136,7 +136,7 @@ function NodeActions({ node, cluster }: { node: NodeView; cluster: ClusterView }
     onClick,
   });
   const request = (kind: 'nodeStart' | 'nodeStop' | 'nodeRestart' | 'nodeKill') => () =>
-    openActionDialog({ kind, clusterId, nodeId });
+    openChangeDialog({ kind, clusterId, nodeId });
   const members = (change: 'replace' | 'move' | 'remove') =>
     item(change, () => openDialog({ kind: 'members', clusterId, change, nodeId }));
   const start = request('nodeStart');
@@ -155,7 +155,7 @@ function NodeActions({ node, cluster }: { node: NodeView; cluster: ClusterView }
         }
       >
         <MenuItem
-          {...item('failover', () => openActionDialog({ kind: 'failover', clusterId, target: nodeId }))}
+          {...item('failover', () => openChangeDialog({ kind: 'failover', clusterId, target: nodeId }))}
           disabled={node.condition !== 'follower'}
         >
           Fail over to {name}…
@@ -165,14 +165,14 @@ function NodeActions({ node, cluster }: { node: NodeView; cluster: ClusterView }
         {!stopped && (
           <MenuItem
             {...item('pause', () =>
-              openActionDialog({ kind: 'pause', clusterId, nodeId, ttlMs: DEFAULT_NODE_PAUSE_MS }),
+              openChangeDialog({ kind: 'pause', clusterId, nodeId, ttlMs: DEFAULT_NODE_PAUSE_MS }),
             )}
           >
             Pause…
           </MenuItem>
         )}
         {nodes.length > 1 && (
-          <MenuItem {...item('isolate', () => openActionDialog(isolateAction(node, cluster)))}>Isolate…</MenuItem>
+          <MenuItem {...item('isolate', () => openChangeDialog(isolateAction(node, cluster)))}>Isolate…</MenuItem>
         )}
         <MenuItem
           onClick={() => goToRoute({ screen: 'cluster', clusterId, tab: 'journal', nodeId })}

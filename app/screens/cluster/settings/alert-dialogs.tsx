@@ -21,10 +21,8 @@ import {
   newProxySchema,
 } from '../../../../electron/contract/basics/proxy.ts';
 import { parseDurationInput } from '../../../../electron/contract/basics/quantities.ts';
-import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import { formPreview, RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
-import { stepsPreviewConfig } from '../../../dialogs/steps-preview.tsx';
-import { engineCalls } from '../../../state/calls.ts';
 import { TextAreaField, SelectField, TextField } from '../../../ui/field.tsx';
 import { SegmentedControl } from '../../../ui/segmented.tsx';
 import { type RejectField, useForm } from '../../../ui/use-form.ts';
@@ -35,13 +33,11 @@ export function AlertChangeDialog(
 ) {
   const { cluster, change, ...dialog } = props;
   return (
-    <ChangeDialog
+    <RequestDialog
       {...dialog}
       description="The nodes apply this change without restarting."
-      asksWhy
-      order={change && { kind: 'alertSettings' as const, clusterId: cluster.clusterId, changes: [change] }}
-      preview={stepsPreviewConfig}
-      run={(order, { why }) => engineCalls.alerts.change.call({ ...order, why })}
+      request={change && { kind: 'alertSettings', clusterId: cluster.clusterId, changes: [change] }}
+      preview={formPreview}
     />
   );
 }

@@ -2,12 +2,12 @@
 import { type ReactNode, useState } from 'react';
 import { paxosTimingBounds } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import type { ConfigureClusterRequest } from '../../../../electron/contract/changes/clusters.ts';
-import { consentToRestarts } from '../../../../electron/contract/changes/consent.ts';
 import { parseDurationInput } from '../../../../electron/contract/basics/quantities.ts';
 import { pendingSettingsOf } from '../../../../electron/contract/model/settings.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import { RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import { type ClusterDialogProps, openClusterDialog } from '../../../dialogs/requests.ts';
-import { applyPlan, PLAN_REMAINING_LABEL, planPreviewConfig } from '../../../dialogs/rollout/apply.tsx';
+import { applyPlan, PLAN_REMAINING_LABEL, planPreview } from '../../../dialogs/rollout/apply.tsx';
 import { settingsChangeFromForm, SettingsFields, type SettingsForm } from '../../../dialogs/settings-fields.tsx';
 import { engineCalls } from '../../../state/calls.ts';
 import { TextField } from '../../../ui/field.tsx';
@@ -62,17 +62,16 @@ function SaveThenApply(
 export function ApplySettingsDialog({ cluster, onClose }: ClusterDialogProps) {
   const waiting = pendingSettingsOf(cluster).join(', ');
   return (
-    <ChangeDialog
+    <RequestDialog
       onClose={onClose}
       size="xl"
       title={`Apply the plan for ${cluster.name}`}
       verb="Apply this plan"
       closeLabel="Close"
       retry={PLAN_REMAINING_LABEL}
-      asksWhy
-      order={{ clusterId: cluster.clusterId }}
-      preview={planPreviewConfig}
-      run={(_, { shown, why }) => applyPlan(shown, why, consentToRestarts(cluster, shown))}
+      request={{ kind: 'clusterApply', cluster: cluster.clusterId }}
+      preview={planPreview}
+      run={applyPlan}
     >
       {cluster.hasUnrecordedMembers && (
         <p>
@@ -82,7 +81,7 @@ export function ApplySettingsDialog({ cluster, onClose }: ClusterDialogProps) {
         </p>
       )}
       {waiting !== '' && <MessageList tone="warning" items={[`Saved, but not applied: ${waiting}.`]} />}
-    </ChangeDialog>
+    </RequestDialog>
   );
 }
 

@@ -3,7 +3,7 @@ import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { describeProxy } from '../../../../electron/contract/basics/proxy.ts';
 import { pendingSettingsOf, settingTexts } from '../../../../electron/contract/model/settings.ts';
 import { ClusterDialogButton } from '../../../dialogs/cluster-dialog-button.tsx';
-import { openActionDialog, openClusterDialog } from '../../../dialogs/requests.ts';
+import { openChangeDialog, openClusterDialog } from '../../../dialogs/requests.ts';
 import { PendingSettingsNotice } from '../../../dialogs/rollout/apply.tsx';
 import { fleetStore } from '../../../live/fleet.ts';
 import { useStore } from '../../../state/store.ts';
@@ -50,7 +50,7 @@ export function SettingsTab({ cluster }: { cluster: ClusterView }) {
               verb="Abandon"
               said={<span className="font-medium text-warn">{cluster.unfinished.join(' ')}</span>}
               testId="maintain-abandon"
-              onClick={() => openActionDialog({ kind: 'abandon', clusterId })}
+              onClick={() => openChangeDialog({ kind: 'abandon', clusterId })}
             />
           )}
           <ValueActionRow

@@ -2,7 +2,7 @@
 import { ChevronDown } from 'lucide-react';
 import type { Action } from '../../../../electron/contract/changes/actions.ts';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model/model.ts';
-import { openActionDialog } from '../../../dialogs/requests.ts';
+import { openChangeDialog } from '../../../dialogs/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { NodeCondition } from '../../../ui/condition.tsx';
 import { Menu, MenuItem } from '../../../ui/menu.tsx';
@@ -13,7 +13,7 @@ import { isolateAction } from '../isolate-action.ts';
 export function ClusterMenu({ cluster }: { cluster: ClusterView }) {
   const { clusterId, name, nodes, quorum } = cluster;
   const item = (verb: string, node: NodeView, action: Action) => (
-    <MenuItem needsEngine key={node.nodeId} onClick={() => openActionDialog(action)}>
+    <MenuItem needsEngine key={node.nodeId} onClick={() => openChangeDialog(action)}>
       <NodeColourSwatch memberSlot={node.memberSlot} />
       {verb} {node.name}…
       <NodeCondition condition={node.condition} className="ml-auto pl-4" />
@@ -36,11 +36,7 @@ export function ClusterMenu({ cluster }: { cluster: ClusterView }) {
       {nodes.length > 1 && nodes.map((node) => item('Isolate', node, isolateAction(node, cluster)))}
       <hr className="my-1 first:hidden [hr+&]:hidden" />
       <MenuItem onClick={() => openedRunbook.set('no-quorum')}>Runbooks…</MenuItem>
-      <MenuItem
-        needsEngine
-        danger
-        onClick={() => openActionDialog({ kind: 'clusterDestroy', clusterId, confirmName: '' })}
-      >
+      <MenuItem needsEngine danger onClick={() => openChangeDialog({ kind: 'clusterDestroy', clusterId }, 'Destroy')}>
         Destroy the cluster…
       </MenuItem>
     </Menu>

@@ -1,8 +1,8 @@
 /** Creates a cluster: form, plan with all steps on each host, then progress. */
 import { useState } from 'react';
-import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import { RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import { openClusterButton } from '../../../dialogs/requests.ts';
-import { applyPlan, PLAN_REMAINING_LABEL, planPreviewConfig } from '../../../dialogs/rollout/apply.tsx';
+import { applyPlan, PLAN_REMAINING_LABEL, planPreview } from '../../../dialogs/rollout/apply.tsx';
 import { useHosts } from '../../../live/fleet.ts';
 import { defaultVoters } from '../host-choice.tsx';
 import { ClusterFormView, useClusterForm } from './cluster-form-view.tsx';
@@ -15,7 +15,7 @@ export function CreateClusterDialog({ chosen, onClose }: { chosen: readonly stri
   const [clusterId, setClusterId] = useState<string | null>(null);
   const button = clusterId === null ? { label: 'Show the plan', testId: 'plan-cluster' } : undefined;
   return (
-    <ChangeDialog
+    <RequestDialog
       onClose={onClose}
       size="lg"
       title="Create a cluster"
@@ -23,18 +23,21 @@ export function CreateClusterDialog({ chosen, onClose }: { chosen: readonly stri
       verb="Apply this plan"
       testId="create-run"
       retry={PLAN_REMAINING_LABEL}
-      asksWhy
-      order={clusterId === null ? form.order : { clusterId }}
+      request={
+        clusterId === null
+          ? form.order && { kind: 'clusterCreate', ...form.order }
+          : { kind: 'clusterApply', cluster: clusterId }
+      }
       preview={{
-        ...planPreviewConfig,
+        ...planPreview,
         button,
-        terms: (plan) => ({ ...planPreviewConfig.terms?.(plan), title: `Create ${plan.name}` }),
+        terms: (plan) => ({ ...planPreview.terms(plan), title: `Create ${plan.name}` }),
       }}
-      run={(_, { shown, why }) => applyPlan(shown, why)}
+      run={applyPlan}
       onDone={(begun) => setClusterId(begun.clusterId)}
       resultButtons={(begun) => [openClusterButton(begun.clusterId, onClose)]}
     >
       <ClusterFormView form={form} hosts={hosts} />
-    </ChangeDialog>
+    </RequestDialog>
   );
 }

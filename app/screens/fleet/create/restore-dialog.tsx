@@ -9,11 +9,10 @@ import {
 } from '../../../dialogs/backup/restore-point-picker.tsx';
 import { useRestorePoint } from '../../../dialogs/backup/use-restore-point.ts';
 import { useVerifiedBackup, VerifiedBackupView } from '../../../dialogs/backup/verified-view.tsx';
-import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { planPreviewConfig } from '../../../dialogs/rollout/apply.tsx';
+import { RequestDialog } from '../../../dialogs/request-dialog.tsx';
+import { planPreview } from '../../../dialogs/rollout/apply.tsx';
 import { PlanView } from '../../../dialogs/rollout/plan-view.tsx';
 import { useHosts } from '../../../live/fleet.ts';
-import { engineCalls } from '../../../state/calls.ts';
 import { CheckboxField } from '../../../ui/check-field.tsx';
 import { Dialog } from '../../../ui/dialog.tsx';
 import { ClusterFormView, useClusterForm } from './cluster-form-view.tsx';
@@ -63,16 +62,17 @@ export function RestoreNewClusterDialog({ onClose }: { onClose: () => void }) {
         </div>
       </Dialog>
     );
+  const revisionBump = raises ? DEFAULT_REVISION_BUMP : 0;
   return (
-    <ChangeDialog
+    <RequestDialog
       {...frame}
       title="Restore into a new cluster"
       verb="Restore"
       testId="restore-run"
       formButton={{ label: 'Back', onClick: () => setHasFile(false) }}
-      order={form.order}
+      request={form.order && { kind: 'clusterRestoreAsNew', ...form.order, path, revisionBump }}
       preview={{
-        ...planPreviewConfig,
+        ...planPreview,
         button: { label: 'Show the plan', testId: 'restore-next' },
         render: (plan) => (
           <>
@@ -85,11 +85,8 @@ export function RestoreNewClusterDialog({ onClose }: { onClose: () => void }) {
           </>
         ),
       }}
-      run={(order) =>
-        engineCalls.backups.restore.call({ ...order, path, revisionBump: raises ? DEFAULT_REVISION_BUMP : 0 })
-      }
     >
       <ClusterFormView form={form} hosts={hosts} />
-    </ChangeDialog>
+    </RequestDialog>
   );
 }

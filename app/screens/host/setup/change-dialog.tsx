@@ -1,16 +1,14 @@
 /** Changes the name, address or login of a host: form, preview, then progress. */
 import { useState } from 'react';
+import type { ResultOf } from '../../../../electron/contract/change-kinds.ts';
 import type { HostView } from '../../../../electron/contract/model/model.ts';
-import { ACCEPT_OUTAGE_LABEL, ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { HostLoginFields } from '../../../dialogs/hosts/login-fields.tsx';
 import { hostChangeFromForm, hostLoginFormOf } from '../../../dialogs/hosts/login-form.ts';
-import { ChangeStepList } from '../../../dialogs/ordered-steps.tsx';
 import { StartedOperationView } from '../../../dialogs/operation-progress.tsx';
+import { RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import { useOperation } from '../../../live/operations.ts';
-import { engineCalls } from '../../../state/calls.ts';
 import { TextField } from '../../../ui/field.tsx';
 import { remedyHints } from '../../../ui/hints.tsx';
-import { RefusalsAndWarnings } from '../../../ui/objections.tsx';
 import { MessageList } from '../../../ui/message-list.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 
@@ -22,36 +20,20 @@ export function EditHostDialog({ host, onClose }: { host: HostView; onClose: () 
   );
   const fingerprint = form.values.fingerprint.trim();
   return (
-    <ChangeDialog
+    <RequestDialog
       onClose={onClose}
       size="lg"
       title={`Change the connection to ${before.name}`}
       description="Synod tests the new SSH settings first, and refuses them if they lead to a different machine."
       verb="Change"
       testId="host-change-run"
-      order={form.order && { ...form.order, ...(fingerprint !== '' && { fingerprint }) }}
+      request={form.order && { kind: 'hostChange', ...form.order, ...(fingerprint !== '' && { fingerprint }) }}
       preview={{
         button: { label: 'Show the consequences', testId: 'host-change-show' },
-        ask: engineCalls.hosts.previewChange.call,
         busy: 'Testing the login without making changes…',
-        render: (found) => (
-          <>
-            <RefusalsAndWarnings {...found} />
-            {found.refusals.length === 0 && <ChangeStepList runs={found.runs} />}
-          </>
-        ),
-        terms: ({ title, stopsWrites }) => ({
-          title,
-          accept: [
-            stopsWrites && {
-              label: ACCEPT_OUTAGE_LABEL,
-              hint: 'This change restarts nodes. During each restart, the cluster has too few voters to accept writes.',
-            },
-          ],
-          ...(stopsWrites && { verb: 'Change and stop writes', variant: 'dangerSolid' }),
-        }),
+        terms: ({ title }) => ({ title }),
       }}
-      run={(change, { shown }) => engineCalls.hosts.change.call({ ...change, consents: shown.consents })}
+      run={(send, request, { consents }) => send({ ...request, consents })}
       renderResult={(done) => <HostChangeResult name={form.values.name} done={done} />}
     >
       <HostLoginFields form={form} />
@@ -61,14 +43,11 @@ export function EditHostDialog({ host, onClose }: { host: HostView; onClose: () 
         hint="Normally left empty. If Synod reports an unknown host key, enter the key's fingerprint here to trust it."
         {...form.field('fingerprint')}
       />
-    </ChangeDialog>
+    </RequestDialog>
   );
 }
 
-type HostChanged = Pick<
-  Awaited<ReturnType<typeof engineCalls.hosts.change.call>>,
-  'operationIds' | 'waiting' | 'remedies'
->;
+type HostChanged = Omit<ResultOf<'hostChange'>, 'host'>;
 
 /** Each cluster with nodes on the host is updated by its own operation. */
 export function HostChangeResult({ name, done }: { name: string; done: HostChanged }) {

@@ -164,6 +164,9 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
     await confirm();
     await here.at('auth-switch').click();
     await shown(here.at('access-callers'), /operator at [\d.]+\s+\d+\s+refused/);
+    await dialog()
+      .getByLabel(/^Accept that clients are locked out/)
+      .check();
     await confirm();
     await shown(here.at('auth-state'), /is on/);
     expect(await axeFinds(page)).toEqual([]);

@@ -1,17 +1,16 @@
-/** The dialogs of actions and of operations. They belong to no screen. */
+/** The dialogs that belong to no screen: of any change without a form, and of operations. */
 import { useState } from 'react';
-import type { Action } from '../../electron/contract/changes/actions.ts';
+import type { ChangeRequest } from '../../electron/contract/change-kinds.ts';
+import { type Action, actionSchema } from '../../electron/contract/changes/actions.ts';
 import { useCluster } from '../live/fleet.ts';
 import { useOperation } from '../live/operations.ts';
-import { engineCalls } from '../state/calls.ts';
-import { CheckboxField } from '../ui/check-field.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { confirmButtonOf } from './action-button.ts';
-import { ChangeDialog } from './change-dialog.tsx';
 import { ClientLimitDialog } from './client-limit-dialog.tsx';
 import { ActionConsequenceView } from './consequence-view.tsx';
 import { OperationProgress } from './operation-progress.tsx';
 import { RecoverClusterDialog } from './recovery/recovery-dialog.tsx';
+import { RequestDialog } from './request-dialog.tsx';
 import { useCurrentDialog } from './requests.ts';
 import { rememberLeaderForUndo } from './undo.ts';
 
@@ -22,35 +21,46 @@ export function GlobalDialogs() {
   if (request?.kind === 'recover') return <RecoverClusterDialog clusterId={request.clusterId} onClose={onClose} />;
   if (request?.kind === 'clientLimit')
     return <ClientLimitDialog key={request.opening} request={request} onClose={onClose} />;
-  if (request?.kind !== 'action') return null;
-  const { action, opening } = request;
-  return <ActionDialog key={opening} action={action} onClose={onClose} />;
+  if (request?.kind !== 'change') return null;
+  const { change, verb, opening } = request;
+  const action = actionSchema.safeParse(change).data;
+  if (action !== undefined) return <ActionDialog key={opening} action={action} onClose={onClose} />;
+  return <PlainChangeDialog key={opening} {...{ change, verb, onClose }} />;
+}
+
+/** Knows nothing about the kind of its change, so a new kind needs no dialog of its own. */
+function PlainChangeDialog(props: { change: ChangeRequest; verb: string | undefined; onClose: () => void }) {
+  const { change, verb, onClose } = props;
+  const current = useCluster('clusterId' in change ? change.clusterId : '');
+  // The cluster from when the dialog was opened, because a destroyed cluster is no longer in the fleet.
+  const [cluster] = useState(current);
+  return (
+    <RequestDialog
+      onClose={onClose}
+      {...(cluster && { cluster: { clusterId: cluster.clusterId, clusterName: cluster.name } })}
+      size="lg"
+      title="Preview of the change"
+      verb={verb ?? 'Run'}
+      testId="preview-run"
+      retry="Try again…"
+      request={change}
+      preview={{ terms: ({ title }) => ({ title }) }}
+    />
+  );
 }
 
 function ActionDialog({ action, onClose }: { action: Action; onClose: () => void }) {
   const cluster = useCluster(action.clusterId);
-  // The name from when the dialog was opened, because a destroyed cluster is no longer in the fleet.
-  const [name] = useState(() => cluster?.name ?? 'cluster');
-  const destroys = action.kind === 'clusterDestroy';
-  const [hasArchive] = useState(
-    () => destroys && cluster?.backups.settings.store !== undefined && cluster.settings?.recordChanges === true,
-  );
-  const [acceptLoss, setAcceptLoss] = useState(false);
   return (
-    <ChangeDialog
+    <RequestDialog
       onClose={onClose}
-      cluster={{ clusterId: action.clusterId, clusterName: name }}
+      cluster={{ clusterId: action.clusterId, clusterName: cluster?.name ?? 'cluster' }}
       title="Preview of the action"
       verb="Run"
       testId="preview-run"
-      asksWhy
       closesOnSuccess={['failover', 'heal', 'healAll'].includes(action.kind) || 'ttlMs' in action}
-      confirm={destroys && { name }}
-      {...(hasArchive && { retry: 'Try again…' })}
-      // Fill in the name. Otherwise the preview would be refused until the name is typed.
-      order={destroys ? { ...action, confirmName: name, acceptLoss } : action}
+      request={action}
       preview={{
-        ask: engineCalls.actions.preview.call,
         // Do not refresh this preview: the consent would then cover a limit that another operator has set meanwhile.
         ...(action.kind !== 'clientUnlimit' && { follows: 'cluster' }),
         busy: 'Computing the consequences…',
@@ -60,21 +70,12 @@ function ActionDialog({ action, onClose }: { action: Action; onClose: () => void
           return { title: consequence.words.title, verb, variant };
         },
       }}
-      run={async (order, { shown, why }) => {
-        const begun = await engineCalls.actions.run.call({ ...order, why, consent: shown.consent });
+      run={async (send, request) => {
+        const begun = await send(request);
         if (action.kind === 'failover') rememberLeaderForUndo(begun.operationId, cluster?.leader?.nodeId);
         return begun;
       }}
-    >
-      {hasArchive && (
-        <CheckboxField
-          label="Delete the data even if the last writes are missing from the archive"
-          hint="Otherwise, nothing is deleted until Synod has read the last revision back from the backup destination."
-          checked={acceptLoss}
-          onChange={setAcceptLoss}
-        />
-      )}
-    </ChangeDialog>
+    />
   );
 }
 
