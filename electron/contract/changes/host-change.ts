@@ -8,16 +8,16 @@ import { hostAddressSchema, hostIdSchema, hostViewSchema, operationIdSchema } fr
 import { changePreviewSchema } from './preview.ts';
 import { remediesSchema } from '../model/remedies.ts';
 
-const { name, port, user } = hostAddressSchema.shape;
+const fields = hostAddressSchema.shape;
 
 /** The change is refused unless the new settings lead to the same machine. */
 export const hostChangeSchema = z.object({
   hostId: hostIdSchema,
   /** Omitted fields stay as they are. */
-  name: name.optional(),
+  name: fields.name.optional(),
   address: addressInputSchema.optional(),
-  port: port.optional(),
-  user: user.optional(),
+  port: fields.port.optional(),
+  user: fields.user.optional(),
   auth: hostAuthSchema.optional(),
   alias: z.string().min(1).max(253).nullable().optional(),
   via: jumpHostsInputSchema.nullable().optional(),
