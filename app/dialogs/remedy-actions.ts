@@ -1,5 +1,4 @@
 /** What a click does for each of the engine's remedies: it opens a preview, a dialog or a screen. */
-import { actionSchema } from '../../electron/contract/changes/actions.ts';
 import type { ClusterView } from '../../electron/contract/model/model.ts';
 import type { Remedy } from '../../electron/contract/model/remedies.ts';
 import { settingTexts } from '../../electron/contract/model/settings.ts';
@@ -37,7 +36,7 @@ export function upgradeActionsOf(cluster: ClusterView): RemedyAction[] {
 }
 
 function actionOf(
-  { kind, node: name, host, client, command, action, rate, setting }: Remedy,
+  { kind, node: name, host, client, command, rate, setting }: Remedy,
   { clusterId, nodes, maintenance, leaving = [] }: Cluster,
 ): RemedyAction | undefined {
   if (kind === 'endMaintenance' && maintenance)
@@ -58,10 +57,8 @@ function actionOf(
     undoRestore: toJob('undoRestore', 'Continue under “Data set aside”'),
     recover: toJob('recoverCluster', 'Continue the recovery'),
   };
-  const interrupted = actionSchema.safeParse(action).data;
   const ofCluster: Partial<Record<Remedy['kind'], RemedyAction | undefined>> = {
     ...(command && { continueChange: toContinue[command.kind] }),
-    ...(interrupted && { continueChange: { label: 'Continue…', run: () => openChangeDialog(interrupted) } }),
     ...(client && {
       limitClient: {
         label: `${rate === 0 ? 'Block' : 'Limit'} ${client}…`,

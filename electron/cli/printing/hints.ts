@@ -225,9 +225,7 @@ function isTyped([, command]: Hint, typed: readonly string[] = process.argv.slic
 
 /** One line for each remedy, without repetitions. */
 export function remedyHintsFor({ remedies = [] }: Pick<Failure, 'remedies'>, typed?: readonly string[]): string[] {
-  // The text of an unfinished action already says to repeat the command that began it.
-  const needed = remedies.filter(({ action }) => action === undefined);
-  const lines = needed.map((remedy) => {
+  const lines = remedies.map((remedy) => {
     const { kind, cluster = NO_CLUSTER, node = 'NODE', host = 'HOST' } = remedy;
     const client = remedy.client && typableClientSelector(remedy.client);
     return lineOf(byRemedy[kind]({ ...remedy, cluster, node, host, client }), typed);

@@ -109,8 +109,6 @@ export const remedySchema = z.object({
   runbook: runbookSchema.optional(),
   /** The restore or recovery that is to be continued. */
   command: reseedCommandSchema.optional(),
-  /** The action that is to be continued, for `actionSchema`. */
-  action: z.unknown().optional(),
 });
 export type Remedy = z.infer<typeof remedySchema>;
 

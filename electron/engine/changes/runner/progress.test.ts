@@ -120,9 +120,9 @@ it('an interrupted change is forgotten after an hour, and runs all its steps', a
   expect(await run()).toBe('1,2,3');
 });
 
-it('a change resumes from the progress document that 0.3.0 stored', async () => {
-  const { deps, nodes, run } = setUp();
+it('the progress document that 0.3.0 stored opens, with ids for its steps', () => {
+  const { deps, nodes } = setUp();
   const done = ['["Delete the old node","host-2: delete it"]'];
   deps.store.putDocument('actionProgress', clusterId, { title: 'Restart orders', done, atUnixMs: nodes.nowUnixMs });
-  expect(await run({ ids: ['deleteOldNode', 'second'] })).toBe('2');
+  expect(unfinishedChangesOf(deps.store, clusterId, nodes.nowUnixMs)).toMatchObject([{ done: ['deleteOldNode'] }]);
 });
