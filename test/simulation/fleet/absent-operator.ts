@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ORPCError } from '@orpc/server';
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
-import type { Action } from '../../../electron/contract/changes/actions.ts';
+import { type ChangeRequest, previewChange } from '../../../electron/contract/change-kinds.ts';
 import { type ClusterView, failureSchema } from '../../../electron/contract/model/model.ts';
 import { unverifiedRecordSequence } from '../../../electron/engine/changes/sharing/record/cluster-record.ts';
 import { splitPemCertificates } from '../../../electron/engine/state/certificates/certificates.ts';
@@ -205,15 +205,14 @@ function statusOf({ health, nodes, quorum, backups, ...cluster }: ClusterView) {
 
 async function previewsOf({ calls, hosts }: Seat, { clusterId, nodes }: ClusterView) {
   const [{ nodeId = '' } = {}, { hostId = '' } = {}] = [nodes[0], hosts.at(-1)];
-  const refusalsOf = async (preview: Promise<{ refusals: readonly string[] }>) => (await preview).refusals;
-  const act = (action: Action) => refusalsOf(calls.actions.preview(action));
+  const refusalsOf = async (request: ChangeRequest) => (await calls.changes.preview(request)).refusals;
   const place = { clusterId, hostId, dataFolder: null, peerPort: null, clientPort: null };
   const [plan, stop, abandon, remove, add] = await Promise.all([
-    calls.clusters.plan({ clusterId }),
-    act({ kind: 'nodeStop', clusterId, nodeId }),
-    act({ kind: 'abandon', clusterId }),
-    refusalsOf(calls.clusters.previewMembers({ kind: 'remove', clusterId, nodeId })),
-    refusalsOf(calls.clusters.previewMembers({ kind: 'add', ...place })),
+    previewChange(calls, { kind: 'clusterApply', cluster: clusterId }),
+    refusalsOf({ kind: 'nodeStop', clusterId, nodeId }),
+    refusalsOf({ kind: 'abandon', clusterId }),
+    refusalsOf({ kind: 'membersChange', change: { kind: 'remove', clusterId, nodeId } }),
+    refusalsOf({ kind: 'membersChange', change: { kind: 'add', ...place } }),
   ]);
   return { plan: plan.puts, apply: [plan.refusals, plan.changes], stop, abandon, remove, add };
 }

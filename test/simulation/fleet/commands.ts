@@ -1,6 +1,6 @@
 /** What operators choose from. Actions are drawn from the console's offers. Any other change is one row here. */
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
-import type { AvailableAction } from '../../../electron/contract/changes/actions.ts';
+import type { ChangeOffer } from '../../../electron/contract/change-kinds.ts';
 import { type Backup, deleteSetAside, recover, restore, undoRestore } from './data-orders.ts';
 import { FIRST_FRESH_SEED } from './fleet-seeds.ts';
 import { interruptedRecovery } from './interrupted-recovery.ts';
@@ -45,7 +45,7 @@ export interface Choice {
   readonly otherAddress: string;
   readonly backup: Backup;
   readonly slowness: number;
-  readonly offers: readonly AvailableAction[];
+  readonly offers: readonly ChangeOffer[];
 }
 
 type Draw = (choice: Choice) => Order;
@@ -113,8 +113,8 @@ const THEMES: readonly Theme[] = [
     steps: [[1, 4], ANY],
     commands: [
       () => order.rotate({}),
+      () => order.rotate({ authority: true, finish: true }),
       () => order.rotate({ authority: true }),
-      () => order.rotate({ authority: true, hold: true }),
       () => order.apply,
       ({ random }) => setting.revoke(random.integer(0x1000, 0x7fff)),
       () => setting.trustCompanyClients,
@@ -150,7 +150,7 @@ export const interruptsRecovery = (seed: number) => seed >= FIRST_FRESH_SEED && 
 /** Seeds take the themes and the openings in turn. `action`: a kind of action to draw most of the time instead. */
 export function themeOf(seed: number, action?: string): Theme {
   const draw: Draw = (choice) =>
-    drawOffered({ ...choice, offers: choice.offers.filter((one) => one.action.kind === action) });
+    drawOffered({ ...choice, offers: choice.offers.filter((one) => one.request.kind === action) });
   if (action !== undefined) return { ...USUAL, steps: [[1, 4]], commands: [draw] };
   const other = seed % MOMENTS_EVERY === 4 ? restoreToMoments : undefined;
   const usual = seed % OPENING_EVERY === 0 ? OPENINGS.at((seed / OPENING_EVERY) % OPENINGS.length) : other;

@@ -7,9 +7,7 @@ import { pino } from 'pino';
 import { VERSION } from '../../../cluster-node/shared/basics/version.ts';
 import { generationIdOf } from '../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { Operation } from '../../../electron/contract/model/model.ts';
-import { caHandlers } from '../../../electron/engine/changes/certificates/ca-calls.ts';
 import { OPERATION_LOCK_TTL_SECONDS } from '../../../electron/engine/changes/sharing/record/lock-file.ts';
-import { clusterFileHandlers } from '../../../electron/engine/changes/routes.ts';
 import { composeControlPlane } from '../../../electron/engine/control.ts';
 import type { OpenAgentChannel } from '../../../electron/engine/hosts/agents/agent-session.ts';
 import { AgentPool } from '../../../electron/engine/hosts/agents/agents.ts';
@@ -203,20 +201,14 @@ function startEngine({ name, world, watcher, release }: ConsoleDeps, process: Vi
     clock,
   });
   control.start();
-  const handlers = { ...control.handlers, cas: caHandlers(control.shared) };
-  const clusterFiles = clusterFileHandlers({
-    ...control.changing,
-    world: sshConfig,
-    calls: createRouterClient(os.use(control.following).router(handlers)),
-  });
   const calls = createRouterClient(
     os
       .use(failureMiddleware)
       .use(trackCalls(control.shared.background))
       .use(control.following)
-      .router({ ...handlers, clusterFiles }),
+      .router(control.handlers),
   );
-  const { operations, observations, seeds } = control.changing;
+  const { operations, observations, seeds } = control.shared;
   return { calls, store, seeds, fleet: control.fleet, operations, observations, close: control.close, outlived };
 }
 

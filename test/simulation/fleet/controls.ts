@@ -43,6 +43,7 @@ import { NodeProgressMonitor } from '../../../electron/engine/changes/runner/pro
 import { newestServedGeneration } from '../../../electron/engine/monitoring/status/generations.ts';
 import { blockingChangeAdvice } from '../../../electron/engine/monitoring/status/unfinished.ts';
 import { unfinishedReseed } from '../../../electron/engine/state/store/pure/reseed-states.ts';
+import { yes } from './accepting.ts';
 import { exclusive } from './host/script-run.ts';
 import { simulatedScripts } from './host/scripts.ts';
 import { swap, swapProperty } from './virtual/swap.ts';
@@ -100,7 +101,7 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
     swap<typeof beginChange>(beginChange, (real) => (deps, change, request) => {
       const half = deps.store.listClusters().find(({ lifecycle }) => lifecycle === 'destroying');
       if (change.name !== 'apply' || half === undefined) return real(deps, change, request);
-      return real(deps as unknown as ProvisioningDeps, destroyClusterChange, { order: half, confirmName: half.name });
+      return real(deps as unknown as ProvisioningDeps, destroyClusterChange, { order: half, risks: yes(half.name) });
     }),
     swap(blockingChangeAdvice, () => () => null),
   ],

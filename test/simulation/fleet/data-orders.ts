@@ -1,15 +1,25 @@
 /** The commands that save or replace a cluster's data, each with the loss that its preview names. */
+import { previewChange } from '../../../electron/contract/change-kinds.ts';
 import type { BackupManifest } from '../../../electron/contract/changes/backup.ts';
 import {
   type ArchiveReplayRequest,
   type RestoreSource,
   awaitReplayResult,
 } from '../../../electron/contract/changes/restore.ts';
-import { atCluster, differsBy, type Loss, type Order, type Preview, type SeatAtCluster } from './order.ts';
+import { RECOVERY_LOSSES, yes } from './accepting.ts';
+import {
+  accepting,
+  atCluster,
+  differsBy,
+  type Loss,
+  type Order,
+  type Preview,
+  runAccepting,
+  type SeatAtCluster,
+  unseen,
+} from './order.ts';
 import { BEGIN_UNIX_MS } from './virtual/timers.ts';
 import { CLUSTER } from './world.ts';
-
-const confirmed = { confirmName: CLUSTER, why: null };
 
 export interface Backup {
   readonly path: string;
@@ -71,14 +81,11 @@ async function previewRestore(
   source: RestoreSource,
   keeps: (source: string) => Partial<Loss>,
 ): Promise<Preview> {
-  const { refusals, remedies, consent } = await calls.restores.preview({ clusterId, source });
-  return {
-    refusals,
-    remedies,
-    outage: true,
-    loss: consent.continues ? undefined : { upToGeneration: consent.generation, ...keeps(consent.source) },
-    run: () => calls.restores.run({ clusterId, source, consent, ...confirmed }),
-  };
+  const request = { kind: 'clusterRestore', clusterId, source } as const;
+  const preview = await previewChange(calls, request);
+  const { generation = 0, data } = preview.consent ?? {};
+  const loss = data?.continues === false ? { upToGeneration: generation, ...keeps(data.source ?? '') } : undefined;
+  return { ...accepting(calls, request, preview), outage: true, loss };
 }
 
 /** The operator accepts a loss only after the engine has demanded that. */
@@ -90,9 +97,11 @@ function recoverOnce(without: readonly string[], acceptLoss: boolean): Order {
   return {
     title: `recover${without.length === 0 ? '' : ` without ${without.join(', ')}`}${acceptLoss ? ', accepting the loss' : ''}`,
     preview: atCluster(async ({ calls, clusterId }) => {
-      const request = { clusterId, without: [...without] };
+      const request = { kind: 'clusterRecover' as const, clusterId, without: [...without] };
       const previewedAtMs = Date.now() - BEGIN_UNIX_MS;
-      const { refusals, remedies, consent, nodes, account, savesMemory } = await calls.recoveries.preview(request);
+      const { refusals, remedies, consent, nodes, account, risks: shown = [] } = await previewChange(calls, request);
+      const savesMemory = shown.some(({ subject }) => subject === 'memory');
+      const risks = [...yes(CLUSTER), ...(acceptLoss ? RECOVERY_LOSSES : [])];
       const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
       const untilUnixMs = account?.isComplete ? Date.now() : (account?.knownUntilUnixMs ?? null);
       // The report counts on a node's memory, and the consent covers a failure to save that.
@@ -106,7 +115,7 @@ function recoverOnce(without: readonly string[], acceptLoss: boolean): Order {
           acceptsLoss: acceptLoss,
           keepsUntilMs: isDated ? untilUnixMs - BEGIN_UNIX_MS : undefined,
         },
-        run: () => calls.recoveries.run({ ...request, survivors, consent, acceptLoss, ...confirmed }),
+        run: () => runAccepting(calls, { ...request, survivors }, { risks, consent }),
       };
     }),
   };
@@ -116,6 +125,6 @@ export const deleteSetAside: Order = {
   title: 'delete what was set aside',
   preview: atCluster(async ({ calls, clusterId }) => {
     const generations = (await calls.restores.setAside({ clusterId })).generations.map((one) => one.generation);
-    return { run: () => calls.restores.deleteSetAside({ clusterId, generations, ...confirmed }) };
+    return unseen(calls, { kind: 'setAsideDelete', clusterId, generations }, CLUSTER);
   }),
 };

@@ -124,7 +124,7 @@ const moveBesideLostHost: Opening = {
 const rotateBeforeUpgrade: Opening = {
   release: 0,
   async play({ play }) {
-    await play({ ...order.rotate({ authority: true }), release: 1 }, KILLS);
+    await play({ ...order.rotate({ authority: true, finish: true }), release: 1 }, KILLS);
     await play(order.apply, {});
   },
 };
@@ -132,7 +132,10 @@ const rotateBeforeUpgrade: Opening = {
 const newCaDuringRenewal: Opening = {
   async play({ world, operator, play }) {
     await operator.give(order.rotate({}), killAmong(world, 'rotationRound: Enter the phase renew', 3));
-    await play(order.rotate({ authority: true }), killAmong(world, 'rotation: Replace the CA after a renewal', 2));
+    await play(
+      order.rotate({ authority: true, finish: true }),
+      killAmong(world, 'rotation: Replace the CA after a renewal', 2),
+    );
   },
 };
 
@@ -190,7 +193,7 @@ const undoAfterRestore: Opening = {
 const newCaWithoutMajority: Opening = {
   async play({ world, play }) {
     world.loseMajority(0);
-    await play(order.rotate({ authority: true }), {});
+    await play(order.rotate({ authority: true, finish: true }), {});
   },
 };
 

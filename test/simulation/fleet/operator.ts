@@ -280,7 +280,7 @@ export async function shareKey(from: Operator, to: Operator): Promise<void> {
 export async function seatAt(calls: Calls): Promise<Seat> {
   const { hosts, clusters } = await calls.fleet.get();
   const found = clusters.find(({ name }) => name === CLUSTER) ?? null;
-  return { calls, hosts, found, offers: found ? await calls.actions.offers({ clusterId: found.clusterId }) : [] };
+  return { calls, hosts, found, offers: found ? await calls.changes.offers({ clusterId: found.clusterId }) : [] };
 }
 
 function isLast(point: Point, { steps, scripts }: UnderWay): boolean {

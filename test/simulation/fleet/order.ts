@@ -1,7 +1,15 @@
 /** An order is a command with its arguments. It can be given again, and at another console. */
-import type { AvailableAction } from '../../../electron/contract/changes/actions.ts';
+import {
+  type ChangeOffer,
+  type ChangeRequest,
+  previewChange,
+  runChange,
+} from '../../../electron/contract/change-kinds.ts';
+import type { ChangePreview } from '../../../electron/contract/changes/preview.ts';
+import type { Accepted } from '../../../electron/contract/changes/risks.ts';
 import type { ClusterView, HostView } from '../../../electron/contract/model/model.ts';
 import type { Remedy } from '../../../electron/contract/model/remedies.ts';
+import { stopsWrites, yes } from './accepting.ts';
 import type { Calls } from './console.ts';
 
 /** What the operator has in front of them at one console. */
@@ -10,7 +18,7 @@ export interface Seat {
   readonly hosts: readonly HostView[];
   /** null: this console does not know the cluster. */
   readonly found: ClusterView | null;
-  readonly offers: readonly AvailableAction[];
+  readonly offers: readonly ChangeOffer[];
 }
 
 export interface SeatAtCluster extends Seat {
@@ -73,6 +81,34 @@ export interface Order {
 /** The command line ends like this before it asks the engine. */
 export function refused(why: string): Preview {
   return { refusals: [why], run: async () => null };
+}
+
+/** The operator accepts the preview's risks, except for losses and downgrades. */
+export function accepting(calls: Calls, request: ChangeRequest, preview: ChangePreview): Preview {
+  const { refusals, remedies, risks: shown = [], consent } = preview;
+  const risks = shown.filter(({ kind }) => kind !== 'loss' && kind !== 'downgrade');
+  return {
+    refusals,
+    remedies,
+    outage: risks.some(stopsWrites),
+    run: () => runAccepting(calls, request, { risks, consent }),
+  };
+}
+
+export async function previewed(calls: Calls, request: ChangeRequest): Promise<Preview> {
+  return accepting(calls, request, await previewChange(calls, request));
+}
+
+/** As a script that runs the change at once, and confirms these names. It accepts no stop of writes. */
+export function unseen(calls: Calls, request: ChangeRequest, ...names: readonly string[]): Preview {
+  const risks = yes(...names).filter(({ kind }) => kind !== 'interruption');
+  return { run: () => runAccepting(calls, request, { risks }) };
+}
+
+export async function runAccepting(calls: Calls, request: ChangeRequest, accepted: Accepted) {
+  const result = await runChange(calls, request, { accepted });
+  const operationId = 'operationIds' in result ? result.operationIds[0] : 'operationId' in result && result.operationId;
+  return operationId ? { operationId } : null;
 }
 
 export function atCluster(preview: (seat: SeatAtCluster) => Preview | Promise<Preview>): Order['preview'] {

@@ -1,24 +1,37 @@
 /** The operator's commands, each as the command line gives it: the preview's calls, then the call that says yes. */
-import type { Action, AvailableAction } from '../../../electron/contract/changes/actions.ts';
+import { type ChangeOffer, type ChangeRequest, previewChange } from '../../../electron/contract/change-kinds.ts';
 import type { CertificateRotationRequest } from '../../../electron/contract/model/certificates.ts';
-import { consentToRestarts } from '../../../electron/contract/changes/consent.ts';
 import type { MembershipChange } from '../../../electron/contract/changes/members.ts';
 import type { NodeView } from '../../../electron/contract/model/model.ts';
-import { atCluster, differsBy, hostIdOf, type Order, type Preview, type Seat, type SeatAtCluster } from './order.ts';
+import { type AcceptedRisk, CONSEQUENCES } from './accepting.ts';
+import {
+  accepting,
+  atCluster,
+  differsBy,
+  hostIdOf,
+  type Order,
+  type Preview,
+  previewed,
+  runAccepting,
+  type Seat,
+  type SeatAtCluster,
+  unseen,
+} from './order.ts';
 import { CLUSTER } from './world.ts';
 
 export type NamedNode = Pick<NodeView, 'nodeId' | 'name'>;
 
 /** Slow heartbeats make idle time cheap. */
 const TIMEOUTS = { heartbeatMs: 500, electionTimeoutMs: 1500 };
-const why = null;
 
 export function create(hosts: readonly string[]): Order {
   return {
     title: `create on ${hosts.join(', ')}`,
     hasEnded: worksOn(hosts),
     preview: (seat) =>
-      seat.found === null ? { run: () => seat.calls.clusters.create(newCluster(seat, hosts)) } : apply.preview(seat),
+      seat.found === null
+        ? unseen(seat.calls, { kind: 'clusterCreate', ...newCluster(seat, hosts) })
+        : apply.preview(seat),
   };
 }
 
@@ -32,7 +45,7 @@ export function restoreAsNew(hosts: readonly string[], path: string): Order {
       isComplete ||= seat.found?.lifecycle === 'provisioned';
       return isComplete
         ? apply.preview(seat)
-        : { run: () => seat.calls.backups.restore({ ...newCluster(seat, hosts), path }) };
+        : unseen(seat.calls, { kind: 'clusterRestoreAsNew', ...newCluster(seat, hosts), path });
     },
   };
 }
@@ -49,17 +62,22 @@ function worksOn(hosts: readonly string[]): NonNullable<Order['hasEnded']> {
 export const apply: Order = {
   title: 'apply',
   keepsWriting: true,
-  preview: atCluster(async ({ calls, cluster, clusterId }) => {
-    const { refusals, remedies, hash: plan, stopsWrites } = await calls.clusters.plan({ clusterId });
-    const consent = consentToRestarts(cluster, { stopsWrites });
-    return {
-      refusals,
-      remedies,
-      outage: consent?.outage,
-      run: () => calls.clusters.apply({ name: CLUSTER, plan, why, consent }),
-    };
+  preview: atCluster(async ({ calls, clusterId }) => {
+    const preview = await previewChange(calls, { kind: 'clusterApply', cluster: clusterId });
+    return accepting(calls, { kind: 'clusterApply', cluster: CLUSTER, plan: preview.hash }, preview);
   }),
 };
+
+/** Without a preview. The operator accepts an outage only if the status shows that the quorum needs every voter. */
+function onStatus({ calls, cluster }: SeatAtCluster, request: ChangeRequest, others: AcceptedRisk[] = []): Preview {
+  const { clusterId, generationNumber: generation, nodes, quorum } = cluster;
+  const outage = quorum.voters - 1 < quorum.size;
+  const members = nodes.map(({ nodeId }) => nodeId);
+  const consent = generation === undefined ? undefined : { clusterId, generation, members, serving: [], outage };
+  const stops: AcceptedRisk[] = outage ? [{ kind: 'interruption' }, { kind: 'outage' }] : [];
+  const risks: AcceptedRisk[] = [...CONSEQUENCES, ...stops, ...others];
+  return { outage, run: () => runAccepting(calls, request, { risks, consent }) };
+}
 
 export const upgrade: Order = { ...apply, title: 'upgrade', release: 2 };
 
@@ -69,13 +87,13 @@ export function configure(maxTxnOps: number): Order {
     title: `set max-txn-ops to ${maxTxnOps} and apply`,
     keepsWriting: true,
     hasEnded: (now, before) => differsBy({})(now, before) && now?.settings?.maxTxnOps === maxTxnOps,
-    preview: atCluster(({ calls, cluster, clusterId }) => {
-      const consent = consentToRestarts(cluster);
+    preview: atCluster((seat) => {
+      const applying = onStatus(seat, { kind: 'clusterApply', cluster: CLUSTER });
       const run = async () => {
-        await calls.clusters.configure({ clusterId, ...TIMEOUTS, settings: { maxTxnOps } });
-        return calls.clusters.apply({ name: CLUSTER, plan: null, why, consent });
+        await seat.calls.clusters.configure({ clusterId: seat.clusterId, ...TIMEOUTS, settings: { maxTxnOps } });
+        return applying.run();
       };
-      return { outage: consent?.outage, run };
+      return { ...applying, run };
     }),
   };
 }
@@ -95,10 +113,7 @@ export function setQuota(mebibytes: number): Order {
 export const restart: Order = {
   title: 'restart',
   keepsWriting: true,
-  preview: atCluster(({ calls, cluster, clusterId }) => {
-    const consent = consentToRestarts(cluster);
-    return { outage: consent?.outage, run: () => calls.clusters.restart({ clusterId, why, consent }) };
-  }),
+  preview: atCluster((seat) => onStatus(seat, { kind: 'clusterRestart', clusterId: seat.clusterId })),
 };
 
 /** Two CAs are trusted until the operator finishes the replacement. */
@@ -111,20 +126,16 @@ export function rotate(order: Partial<CertificateRotationRequest>): Order {
     renewsClients: true,
     keepsWriting: true,
     hasEnded(now, before) {
-      const holds = order.hold || (order.authority && before?.keys?.authorityKey === 'missing');
-      return (holds ? waitsForClients : differsBy({}))(now, before);
+      const isPaused = !order.finish && (order.authority || before?.keys?.replacement === 'paused');
+      return (isPaused ? waitsForClients : differsBy({}))(now, before);
     },
-    preview: atCluster(({ calls, cluster, clusterId }) => {
-      const consent = consentToRestarts(cluster);
-      const request = { clusterId, authority: false, hold: false, confirmName: CLUSTER, why, consent, ...order };
-      return { outage: consent?.outage, run: () => calls.clusters.rotateCertificates(request) };
-    }),
+    preview: atCluster((seat) =>
+      onStatus(seat, { kind: 'certificatesRotate', clusterId: seat.clusterId, authority: false, ...order }, [
+        { kind: 'deletion', subject: CLUSTER },
+        ...(order.finish ? [{ kind: 'lockout' } as const] : []),
+      ]),
+    ),
   };
-}
-
-async function previewAction({ calls }: SeatAtCluster, action: Action): Promise<Preview> {
-  const { refusals, remedies, consent } = await calls.actions.preview(action);
-  return { refusals, remedies, outage: consent?.outage, run: () => calls.actions.run({ ...action, consent }) };
 }
 
 export function onNode(kind: 'nodeStart' | 'nodeStop' | 'nodeRestart' | 'nodeKill', node: NamedNode): Order {
@@ -133,14 +144,14 @@ export function onNode(kind: 'nodeStart' | 'nodeStop' | 'nodeRestart' | 'nodeKil
     keepsWriting: kind !== 'nodeKill',
     stops: kind === 'nodeStop' ? node.nodeId : undefined,
     hasEnded: differsBy({ down: Number(kind === 'nodeStop') }),
-    preview: atCluster((seat) => previewAction(seat, { kind, clusterId: seat.clusterId, nodeId: node.nodeId })),
+    preview: atCluster((seat) => previewed(seat.calls, { kind, clusterId: seat.clusterId, nodeId: node.nodeId })),
   };
 }
 
 export const startAll: Order = {
   title: 'start all nodes',
   preview: atCluster((seat) =>
-    previewAction(seat, {
+    previewed(seat.calls, {
       kind: 'nodesStart',
       clusterId: seat.clusterId,
       nodeIds: seat.cluster.nodes.map(({ nodeId }) => nodeId),
@@ -152,39 +163,39 @@ export function failover({ name, nodeId: target }: NamedNode): Order {
   return {
     title: `move the leader to ${name}`,
     keepsWriting: true,
-    preview: atCluster((seat) => previewAction(seat, { kind: 'failover', clusterId: seat.clusterId, target })),
+    preview: atCluster((seat) => previewed(seat.calls, { kind: 'failover', clusterId: seat.clusterId, target })),
   };
 }
 
 /** What the console offers needs no order of its own here. Only the action knows how it ends. */
-export function offered({ title, action }: AvailableAction): Order {
+export function offered({ title, request }: ChangeOffer): Order {
   return {
     title,
-    offered: action.kind,
+    offered: request.kind,
     hasEnded: (now) => now?.unfinished.length === 0,
-    preview: atCluster((seat) => previewAction(seat, action)),
+    preview: atCluster(({ calls }) => previewed(calls, request)),
   };
 }
 
 export const abandon: Order = {
   title: 'abandon',
-  preview: atCluster((seat) => previewAction(seat, { kind: 'abandon', clusterId: seat.clusterId })),
+  preview: atCluster((seat) => previewed(seat.calls, { kind: 'abandon', clusterId: seat.clusterId })),
 };
 
 export const destroy: Order = {
   title: 'destroy',
   hasEnded: (now) => now === null,
   preview: atCluster(async (seat) => {
-    const action = { kind: 'clusterDestroy', clusterId: seat.clusterId, confirmName: CLUSTER } as const;
-    return { ...(await previewAction(seat, action)), outage: true, loss: 'cluster' };
+    return {
+      ...(await previewed(seat.calls, { kind: 'clusterDestroy', clusterId: seat.clusterId })),
+      outage: true,
+      loss: 'cluster',
+    };
   }),
 };
 
-async function previewMembers({ calls }: SeatAtCluster, change: MembershipChange, confirmName: string | null) {
-  const { refusals, remedies, consent, stopsWrites } = await calls.clusters.previewMembers(change);
-  const run = () => calls.clusters.changeMembers({ change, confirmName, acceptOutage: stopsWrites, consent, why });
-  return { refusals, remedies, outage: stopsWrites, run };
-}
+const previewMembers = ({ calls }: SeatAtCluster, change: MembershipChange) =>
+  previewed(calls, { kind: 'membersChange', change });
 
 function newNode(seat: SeatAtCluster, host: string) {
   return {
@@ -204,7 +215,7 @@ export function addNode(host: string): Order {
     hasEnded: (now, before) => differsBy({ voters: hadNode ? 0 : 1 })(now, before),
     preview: atCluster((seat) => {
       hadNode ??= seat.cluster.nodes.some(({ hostId }) => hostId === hostIdOf(seat, host));
-      return previewMembers(seat, { kind: 'add', ...newNode(seat, host) }, null);
+      return previewMembers(seat, { kind: 'add', ...newNode(seat, host) });
     }),
   };
 }
@@ -214,7 +225,7 @@ export function removeNode({ name, nodeId }: NamedNode): Order {
     title: `remove ${name}`,
     keepsWriting: true,
     hasEnded: differsBy({ voters: -1 }),
-    preview: atCluster((seat) => previewMembers(seat, { kind: 'remove', clusterId: seat.clusterId, nodeId }, name)),
+    preview: atCluster((seat) => previewMembers(seat, { kind: 'remove', clusterId: seat.clusterId, nodeId })),
   };
 }
 
@@ -222,7 +233,7 @@ export function replaceNode({ name, nodeId }: NamedNode, host: string): Order {
   return {
     title: `replace ${name} on ${host}`,
     keepsWriting: true,
-    preview: atCluster((seat) => previewMembers(seat, { kind: 'replace', nodeId, ...newNode(seat, host) }, name)),
+    preview: atCluster((seat) => previewMembers(seat, { kind: 'replace', nodeId, ...newNode(seat, host) })),
   };
 }
 
@@ -230,9 +241,7 @@ export function moveNode({ name, nodeId }: NamedNode, dataFolder: string | null)
   return {
     title: `move ${name} to ${dataFolder ?? 'its usual folder'}`,
     keepsWriting: true,
-    preview: atCluster((seat) =>
-      previewMembers(seat, { kind: 'move', clusterId: seat.clusterId, nodeId, dataFolder }, null),
-    ),
+    preview: atCluster((seat) => previewMembers(seat, { kind: 'move', clusterId: seat.clusterId, nodeId, dataFolder })),
   };
 }
 
@@ -241,7 +250,7 @@ export const look: Order = {
   preview: atCluster(async ({ calls, clusterId }) => {
     await calls.clusters.shared({ clusterId });
     await calls.restores.setAside({ clusterId });
-    await calls.clusters.plan({ clusterId });
+    await previewChange(calls, { kind: 'clusterApply', cluster: clusterId });
     return { run: async () => null };
   }),
 };

@@ -1,12 +1,12 @@
 /** The commands that change a host, or what running nodes are told. */
 import { parse, stringify } from 'yaml';
+import { previewChange } from '../../../electron/contract/change-kinds.ts';
 import type { ClusterFileHostEntry } from '../../../electron/contract/changes/cluster-file-format.ts';
 import { createCertificateAuthority } from '../../../electron/engine/state/certificates/certificates.ts';
-import { atCluster, differsBy, hostIdOf, type Order, type SeatAtCluster } from './order.ts';
+import { accepting, atCluster, differsBy, hostIdOf, type Order, type SeatAtCluster, unseen } from './order.ts';
 import { rotate } from './orders.ts';
 import { inWorld, ofEachSeed } from './virtual/virtual-time.ts';
 
-const why = null;
 const COMPANY = 'company';
 const companyCa = ofEachSeed(() => inWorld(() => createCertificateAuthority(COMPANY, Date.now())));
 
@@ -14,33 +14,32 @@ const companyCa = ofEachSeed(() => inWorld(() => createCertificateAuthority(COMP
 export function reboot(host: string, slowness: number): Order {
   return {
     title: `reboot ${host}`,
-    preview: atCluster((seat) => ({
-      run: () =>
-        seat.calls.maintenance.reboot({
-          hostIds: [hostIdOf(seat, host)],
-          command: 'true',
-          waitMs: 40_000 * slowness,
-          why,
-        }),
-    })),
+    preview: atCluster((seat) =>
+      unseen(seat.calls, {
+        kind: 'hostReboot',
+        hostIds: [hostIdOf(seat, host)],
+        command: 'true',
+        waitMs: 40_000 * slowness,
+      }),
+    ),
   };
 }
 
 export function enterMaintenance(host: string): Order {
   return {
     title: `put ${host} into maintenance`,
-    preview: atCluster((seat) => ({
-      run: () => seat.calls.maintenance.enter({ hostId: hostIdOf(seat, host), forMs: 60_000, waitMs: 10_000, why }),
-    })),
+    preview: atCluster((seat) =>
+      unseen(seat.calls, { kind: 'maintenanceEnter', hostId: hostIdOf(seat, host), forMs: 60_000, waitMs: 10_000 }),
+    ),
   };
 }
 
 export function endMaintenance(host: string): Order {
   return {
     title: `end the maintenance of ${host}`,
-    preview: atCluster((seat) => ({
-      run: () => seat.calls.maintenance.exit({ hostId: hostIdOf(seat, host), waitMs: 10_000, why }),
-    })),
+    preview: atCluster((seat) =>
+      unseen(seat.calls, { kind: 'maintenanceExit', hostId: hostIdOf(seat, host), waitMs: 10_000 }),
+    ),
   };
 }
 
@@ -49,13 +48,9 @@ export function changeHost(host: string, to: { readonly address: string } | { re
     title: `reach ${host} at ${Object.entries(to).flat().join(' ')}`,
     keepsWriting: true,
     preview: atCluster(async (seat) => {
-      const change = { hostId: hostIdOf(seat, host), ...to };
-      const { refusals, remedies, stopsWrites, consents } = await seat.calls.hosts.previewChange(change);
-      const run = async () => {
-        const [operationId] = (await seat.calls.hosts.change({ ...change, consents })).operationIds;
-        return operationId === undefined ? null : { operationId };
-      };
-      return { refusals, remedies, outage: stopsWrites, run };
+      const request = { kind: 'hostChange', hostId: hostIdOf(seat, host), ...to } as const;
+      const preview = await previewChange(seat.calls, request);
+      return accepting(seat.calls, { ...request, consents: preview.consents }, preview);
     }),
   };
 }
@@ -78,11 +73,13 @@ export function applyFile({ from, to, maxTxnOps }: { from: string; to: string; m
     title: `apply a file with ${to} for ${from} and max-txn-ops ${maxTxnOps}`,
     hasEnded: (now, before) => differsBy({})(now, before) && now?.settings?.maxTxnOps === maxTxnOps,
     preview: atCluster(async (seat) => {
-      const { clusterFiles } = seat.calls;
-      const given = { text: (text ??= await edited(seat)), source: 'cluster.yaml' };
-      const { refusals, remedies, stopsWrites, hash, deletes } = await clusterFiles.plan(given);
-      const accepted = { plan: hash ?? '', confirmNames: deletes, acceptOutage: stopsWrites, why };
-      return { refusals, remedies, outage: stopsWrites, run: () => clusterFiles.apply({ ...given, ...accepted }) };
+      const request = {
+        kind: 'clusterFileApply',
+        text: (text ??= await edited(seat)),
+        source: 'cluster.yaml',
+      } as const;
+      const preview = await previewChange(seat.calls, request);
+      return accepting(seat.calls, { ...request, plan: preview.hash ?? '' }, preview);
     }),
   };
 }
@@ -91,7 +88,7 @@ export function revoke(serial: number): Order {
   const change = { kind: 'revokeSerial', serial: serial.toString(16) } as const;
   return {
     title: `revoke the certificate ${change.serial}`,
-    preview: atCluster(({ calls, clusterId }) => ({ run: () => calls.cas.change({ clusterId, change, why }) })),
+    preview: atCluster(({ calls, clusterId }) => unseen(calls, { kind: 'trustChange', clusterId, change })),
   };
 }
 
@@ -99,11 +96,11 @@ export const trustCompanyClients: Order = {
   title: "admit the clients of the company's CA",
   preview: atCluster(async ({ calls, clusterId }) => {
     const files = [(await companyCa()).certificate];
-    return { run: () => calls.cas.change({ clusterId, change: { kind: 'clientCaAdd', files }, why }) };
+    return unseen(calls, { kind: 'trustChange', clusterId, change: { kind: 'clientCaAdd', files } });
   }),
 };
 
-const underCompany = rotate({ ca: COMPANY, authority: true });
+const underCompany = rotate({ ca: COMPANY, authority: true, finish: true });
 
 export const useCompanyCa: Order = {
   ...underCompany,
@@ -119,17 +116,17 @@ export const useCompanyCa: Order = {
 export function keepBackups(days: number): Order {
   return {
     title: `keep backups for ${days} days`,
-    preview: atCluster(({ calls, clusterId }) => ({
-      run: () => calls.backups.configure({ clusterId, keep: { hours: 1, days, weeks: 1 }, why }),
-    })),
+    preview: atCluster(({ calls, clusterId }) =>
+      unseen(calls, { kind: 'backupSettings', clusterId, keep: { hours: 1, days, weeks: 1 } }),
+    ),
   };
 }
 
 export function alertAfter(seconds: number): Order {
   return {
     title: `alert after ${seconds} s`,
-    preview: atCluster(({ calls, clusterId }) => ({
-      run: () => calls.alerts.change({ clusterId, changes: [{ kind: 'configure', afterMs: seconds * 1000 }], why }),
-    })),
+    preview: atCluster(({ calls, clusterId }) =>
+      unseen(calls, { kind: 'alertSettings', clusterId, changes: [{ kind: 'configure', afterMs: seconds * 1000 }] }),
+    ),
   };
 }

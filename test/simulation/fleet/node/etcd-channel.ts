@@ -7,6 +7,7 @@ import { withPermissionChecks } from '../../../../cluster-node/server/api/identi
 import { AuthTokens } from '../../../../cluster-node/server/api/identity/tokens.ts';
 import { defaultClientServerLimits } from '../../../../cluster-node/server/api/limits/server-limits.ts';
 import { alarmMethods } from '../../../../cluster-node/server/api/services/administration/alarm-service.ts';
+import { authMethods } from '../../../../cluster-node/server/api/services/administration/auth-service.ts';
 import { memberMethods } from '../../../../cluster-node/server/api/services/administration/member-service.ts';
 import { snapshotMethods } from '../../../../cluster-node/server/api/services/administration/snapshot-service.ts';
 import { statusMethods } from '../../../../cluster-node/server/api/services/administration/status-service.ts';
@@ -151,6 +152,7 @@ export class SimulatedEtcdChannel implements EtcdChannel {
 }
 
 function serviceOf({ deps: { port } }: NodeProcess, commonName: () => string): Service {
+  const tokens = new AuthTokens(port, Date.now);
   const methods = withPermissionChecks(port, {
     methods: new Map([
       ...kvMethods(port, defaultClientServerLimits),
@@ -158,14 +160,15 @@ function serviceOf({ deps: { port } }: NodeProcess, commonName: () => string): S
       ...statusMethods(port),
       ...memberMethods(port, 'https'),
       ...alarmMethods(port),
+      ...authMethods(port, tokens),
       ...inspectionMethods(port),
       writeIfUnchangedMethod(port, defaultClientServerLimits),
     ]),
     streams: new Map(snapshotMethods(port)),
-    conversations: new Map(),
+    bidiMethods: new Map(),
   });
   const authorOf = (user: string | null) => encodeAuthor({ address: '', certificate: commonName(), user });
-  const caller = new ApiCaller({ port, tokens: new AuthTokens(port, Date.now), commonName, authorOf }, null, false);
+  const caller = new ApiCaller({ backend: port, tokens, commonName, authorOf }, null, false);
   return { ...methods, caller };
 }
 

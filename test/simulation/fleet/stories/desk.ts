@@ -2,11 +2,13 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type ChangeRequest, previewChange, runChange } from '../../../../electron/contract/change-kinds.ts';
 import type { CertificateRotationRequest } from '../../../../electron/contract/model/certificates.ts';
 import type { MembershipChange } from '../../../../electron/contract/changes/members.ts';
 import type { ClusterView, NodeView, Operation } from '../../../../electron/contract/model/model.ts';
 import type { RestoreSource } from '../../../../electron/contract/changes/restore.ts';
 import { until } from '../../../fixtures/until.ts';
+import { type AcceptedRisk, RECOVERY_LOSSES, yes } from '../accepting.ts';
 import { type Calls, ConsoleKilled, SimulatedConsole } from '../console.ts';
 import { CLUSTER, type World } from '../world.ts';
 
@@ -14,7 +16,6 @@ type Begun = Promise<{ readonly operationId: string }>;
 
 /** Hosts have reported by then, or are known to be away. */
 const REPORTED_MS = 4000;
-const why = null;
 
 export class Desk {
   clusterId = '';
@@ -127,50 +128,69 @@ export class Desk {
     await this.reopen();
   }
 
-  plan() {
-    return this.calls.clusters.plan({ clusterId: this.clusterId });
+  preview<Request extends ChangeRequest>(request: Request) {
+    return previewChange(this.calls, request);
   }
 
-  apply(plan: string | null = null): Begun {
-    return this.calls.clusters.apply({ name: CLUSTER, plan, why });
+  /** Accepts what `--yes` accepts, the deletion of the usual cluster, and the `others`. */
+  run<Request extends ChangeRequest>(request: Request, ...others: readonly AcceptedRisk[]) {
+    return runChange(this.calls, request, { accepted: { risks: [...yes(CLUSTER), ...others] } });
+  }
+
+  plan() {
+    return this.preview({ kind: 'clusterApply', cluster: this.clusterId });
+  }
+
+  apply(plan: string | null = null, ...others: readonly AcceptedRisk[]): Begun {
+    return this.run({ kind: 'clusterApply', cluster: CLUSTER, plan }, ...others);
   }
 
   restart(): Begun {
-    return this.calls.clusters.restart({ clusterId: this.clusterId, why });
+    return this.run({ kind: 'clusterRestart', clusterId: this.clusterId });
   }
 
   abandon(): Begun {
-    return this.calls.actions.run({ kind: 'abandon', clusterId: this.clusterId });
+    return this.run({ kind: 'abandon', clusterId: this.clusterId });
   }
 
-  destroy(): Begun {
-    return this.calls.actions.run({ kind: 'clusterDestroy', clusterId: this.clusterId, confirmName: CLUSTER });
+  destroy(name = CLUSTER): Begun {
+    return this.run({ kind: 'clusterDestroy', clusterId: this.clusterId }, ...yes(name));
   }
 
   async act(kind: 'nodeStart' | 'nodeStop' | 'nodeKill', host: number): Begun {
-    return this.calls.actions.run({ kind, clusterId: this.clusterId, nodeId: (await this.nodeOn(host)).nodeId });
+    return this.run({ kind, clusterId: this.clusterId, nodeId: (await this.nodeOn(host)).nodeId });
   }
 
+  /** `finish` accepts the lockout, as on the command line. */
   rotate(order: Partial<CertificateRotationRequest> = {}): Begun {
-    const usual = { clusterId: this.clusterId, authority: false, hold: false, why };
-    return this.calls.clusters.rotateCertificates({ ...usual, ...order });
+    const request = { kind: 'certificatesRotate', clusterId: this.clusterId, authority: false, ...order } as const;
+    return order.finish ? this.run(request, { kind: 'lockout' }) : this.run(request);
   }
 
-  changeMembers(change: MembershipChange, confirmName: string | null = null): Begun {
-    return this.calls.clusters.changeMembers({ change, confirmName, acceptOutage: false, why });
+  /** `names`: the nodes whose data is deleted. */
+  changeMembers(change: MembershipChange, ...names: readonly string[]): Begun {
+    return this.run({ kind: 'membersChange', change }, ...yes(...names));
   }
 
   restore(source: RestoreSource): Begun {
-    return this.calls.restores.run({ clusterId: this.clusterId, source, confirmName: CLUSTER, why });
+    return this.run({ kind: 'clusterRestore', clusterId: this.clusterId, source });
+  }
+
+  previewRecovery(without: string[] = []) {
+    return this.preview({ kind: 'clusterRecover', clusterId: this.clusterId, without });
   }
 
   /** With the survivors of the preview. */
   async recover({ acceptLoss = false, without = [] as string[] } = {}): Begun {
-    const { clusterId } = this;
-    const { refusals, nodes, consent } = await this.calls.recoveries.preview({ clusterId, without });
+    const { refusals, nodes, consent } = await this.previewRecovery(without);
     assert.deepEqual(refusals, []);
     const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
-    return this.calls.recoveries.run({ clusterId, without, survivors, consent, acceptLoss, confirmName: CLUSTER, why });
+    const accepted = { risks: [...yes(CLUSTER), ...(acceptLoss ? RECOVERY_LOSSES : [])], consent };
+    return runChange(
+      this.calls,
+      { kind: 'clusterRecover', clusterId: this.clusterId, without, survivors },
+      { accepted },
+    );
   }
 
   /** From the record on the first host. */

@@ -53,7 +53,7 @@ export class Stage extends World {
     const ann = await this.newConsole(HOSTS);
     const hostIds = [1, 2, 3].map((number) => ann.hostId(number));
     const request = { name: CLUSTER, hostIds, peerPort: null, clientPort: null, timeouts: TIMEOUTS };
-    ann.clusterId = this.#clusterId = (await ann.done(ann.calls.clusters.create(request))).clusterId ?? '';
+    ann.clusterId = this.#clusterId = (await ann.done(ann.run({ kind: 'clusterCreate', ...request }))).clusterId ?? '';
     await ann.whole();
     const { endpoints, ...tls } = await this.clientFiles(ann);
     this.#clients = endpoints.map((endpoint) => new EtcdClient({ endpoint, tls }));

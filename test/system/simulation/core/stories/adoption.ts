@@ -149,7 +149,7 @@ describe('a second console', () => {
       await expectNothingToApply(bob);
       const { steps } = await bob.done(bob.restart());
       expect(steps.find(({ step }) => step === 'Record')).toMatchObject({ state: 'skipped' });
-      const recovery = await bob.calls.recoveries.preview({ clusterId, without: [] });
+      const recovery = await bob.previewRecovery();
       expect(recovery).not.toHaveProperty('failure');
       expect(recovery.refusals).toEqual([expect.not.stringContaining('key'), saying('key')]);
       const failure = await bob.failure(bob.apply());
@@ -194,7 +194,7 @@ describe('a second console', () => {
   story('takes over a new authority only by its name and with its key', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     const old = await look(bob);
-    await ann.done(ann.rotate({ authority: true }));
+    await ann.done(ann.rotate({ authority: true, finish: true }));
     const { sealed, authority } = await exportKeys(ann);
     await expect(look(bob)).rejects.toMatchObject({ data: { kind: 'recordNotOurs' } });
     const { unfinished } = await bob.view(({ remedies }) => remedies?.[0]?.authority === authority);

@@ -1,6 +1,7 @@
 /** The hosts keep one audit log for all consoles. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
+import { runChange } from '../../../../../electron/contract/change-kinds.ts';
 import { ClusterTrend } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
 import { auditLogPathOf } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { incidentThresholdsSchema } from '../../../../../electron/contract/incidents/incidents.ts';
@@ -71,7 +72,7 @@ describe('the audit log of a cluster', () => {
     const bob = await adopted(stage);
     const { clusterId } = ann;
     const { nodeId } = await ann.nodeOn(3);
-    await ann.done(ann.calls.actions.run({ kind: 'nodeStop', clusterId, nodeId, why: 'new disk' }));
+    await ann.done(runChange(ann.calls, { kind: 'nodeStop', clusterId, nodeId }, { why: 'new disk' }));
     const stoppedBy = { who: 'operator@console', why: 'new disk', signature: 'signed' };
     // The samples alone make it read the log.
     await sleep(2000);
@@ -124,7 +125,7 @@ describe('the audit log of a cluster', () => {
     const { nodeId } = await ann.nodeOn(1);
     const start = async (desk: Desk, why: string) => {
       const sinceMs = Date.now();
-      await desk.done(desk.calls.actions.run({ kind: 'nodeStart', clusterId: desk.clusterId, nodeId, why }));
+      await desk.done(runChange(desk.calls, { kind: 'nodeStart', clusterId: desk.clusterId, nodeId }, { why }));
       return Date.now() - sinceMs;
     };
     stage.powerOff(3);
@@ -170,7 +171,7 @@ describe('the audit log of a cluster', () => {
   });
 
   story('calls the entries of a replaced CA unverified, on every console', async (ann, stage) => {
-    await ann.done(ann.rotate({ authority: true }));
+    await ann.done(ann.rotate({ authority: true, finish: true }));
     const shown = ['clusterCreate succeeded unverified', 'certificatesRotate succeeded signed'];
     expect(await othersAt(await adopted(stage))).toEqual(shown);
     expect(await ann.calls.audit.list({ limit: 2 })).toMatchObject([

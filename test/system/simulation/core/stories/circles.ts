@@ -6,7 +6,11 @@ import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
 import { expectNothingToApply, story } from '../../../../simulation/fleet/stories/story.ts';
 
 async function move(ann: Desk, host: number) {
-  const { operationIds } = await ann.calls.hosts.change({ hostId: ann.hostId(host), address: `198.51.100.${host}` });
+  const { operationIds } = await ann.run({
+    kind: 'hostChange',
+    hostId: ann.hostId(host),
+    address: `198.51.100.${host}`,
+  });
   return { operationId: operationIds[0] ?? '' };
 }
 
@@ -60,7 +64,7 @@ describe('a lost disk is mended', () => {
     'Trust the new authority only: bring',
   ])
     story(`beside a replacement of the CA that was killed before "${step}"`, async (ann, stage) => {
-      await ann.killedBefore(step, ann.rotate({ authority: true }));
+      await ann.killedBefore(step, ann.rotate({ authority: true, finish: true }));
       stage.empty(2);
       await ann.reopen();
       await followAdvice(ann, stage);

@@ -4,23 +4,24 @@ import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import { backupPathOf } from '../../../../simulation/fleet/stories/follow-advice.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
 import { expectNothingToApply, saying, story } from '../../../../simulation/fleet/stories/story.ts';
-import { CLUSTER } from '../../../../simulation/fleet/world.ts';
 
 const [EARLIER, LATER] = [97, 99];
-const downgrade = { from: '99.0.0', to: '97.0.0' };
-const named = { downgrade, warnings: expect.arrayContaining([saying('downgrade from Synod 99.0.0')]) };
-const NOT_CONFIRMED = 'The downgrade was not confirmed';
+const downgrade = { kind: 'downgrade', subject: '99.0.0' } as const;
+const named = {
+  risks: expect.arrayContaining([{ ...downgrade, text: saying('to 97.0.0') }]),
+  warnings: expect.arrayContaining([saying('downgrade from Synod 99.0.0')]),
+};
+const NOT_ACCEPTED = { data: { kind: 'downgradeNotAccepted' } };
 const why = null;
 
 async function fallBehind(ann: Desk): Promise<void> {
   await ann.reopen(LATER);
-  expect((await ann.plan()).downgrade).toBeUndefined();
+  expect((await ann.plan()).risks ?? []).toEqual([]);
   await ann.done(ann.apply());
   await ann.reopen(EARLIER);
 }
 
-const applyAccepting = (ann: Desk, acceptDowngrade = downgrade) =>
-  ann.calls.clusters.apply({ name: CLUSTER, plan: null, why, acceptDowngrade });
+const applyAccepting = (ann: Desk) => ann.apply(null, downgrade);
 
 function hostsOnLater({ hosts, place }: Stage): number {
   const launches = hosts.all.flatMap(({ files }) =>
@@ -34,9 +35,9 @@ describe('an older console', () => {
     await fallBehind(ann);
     const plan = await ann.plan();
     expect(plan).toMatchObject(named);
-    await expect(ann.apply(plan.hash)).rejects.toThrow(NOT_CONFIRMED);
-    await expect(ann.apply()).rejects.toThrow(NOT_CONFIRMED);
-    await expect(applyAccepting(ann, { ...downgrade, from: '98.0.0' })).rejects.toThrow(NOT_CONFIRMED);
+    await expect(ann.apply(plan.hash)).rejects.toMatchObject(NOT_ACCEPTED);
+    await expect(ann.apply()).rejects.toMatchObject(NOT_ACCEPTED);
+    await expect(ann.apply(null, { ...downgrade, subject: '98.0.0' })).rejects.toMatchObject(NOT_ACCEPTED);
     expect(hostsOnLater(stage)).toBe(3);
     await ann.done(applyAccepting(ann));
     expect(hostsOnLater(stage)).toBe(0);
@@ -78,11 +79,9 @@ describe('an older console', () => {
     const { clusterId } = ann;
     const source = { kind: 'backup', path: backupPathOf(stage) } as const;
     await ann.done(ann.calls.backups.take({ clusterId, path: source.path, force: false, why }));
-    expect(await ann.calls.restores.preview({ clusterId, source })).toMatchObject(named);
-    await expect(ann.restore(source)).rejects.toThrow(NOT_CONFIRMED);
-    await ann.done(
-      ann.calls.restores.run({ clusterId, source, confirmName: CLUSTER, why, acceptDowngrade: downgrade }),
-    );
+    expect(await ann.preview({ kind: 'clusterRestore', clusterId, source })).toMatchObject(named);
+    await expect(ann.restore(source)).rejects.toMatchObject(NOT_ACCEPTED);
+    await ann.done(ann.run({ kind: 'clusterRestore', clusterId, source }, downgrade));
     expect(hostsOnLater(stage)).toBe(0);
   });
 
@@ -91,18 +90,12 @@ describe('an older console', () => {
     stage.empty(2, 3);
     await ann.reopen(EARLIER);
     const { clusterId } = ann;
-    const preview = await ann.calls.recoveries.preview({ clusterId });
+    const preview = await ann.previewRecovery();
     expect(preview).toMatchObject(named);
     expect(await ann.failure(ann.recover())).toMatchObject({ kind: 'downgradeNotAccepted' });
     expect(hostsOnLater(stage)).toBe(1);
-    const order = {
-      clusterId,
-      survivors: preview.nodes.map(({ nodeId }) => nodeId),
-      acceptLoss: false,
-      confirmName: CLUSTER,
-      why,
-    };
-    await ann.done(ann.calls.recoveries.run({ ...order, acceptDowngrade: downgrade }));
+    const survivors = preview.nodes.map(({ nodeId }) => nodeId);
+    await ann.done(ann.run({ kind: 'clusterRecover', clusterId, survivors }, downgrade));
     expect(hostsOnLater(stage)).toBe(0);
   });
 });

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
+import { runChange } from '../../../../../electron/contract/change-kinds.ts';
 import type { AlertChange } from '../../../../../electron/contract/changes/alerts.ts';
 import type { SettingsChange } from '../../../../../electron/contract/model/settings.ts';
 import {
@@ -15,7 +16,6 @@ import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
 import { expectNothingToApply, saying, story } from '../../../../simulation/fleet/stories/story.ts';
 
-const why = null;
 const MIB = 2 ** 20;
 
 /** It has the key, and its own names for the hosts. */
@@ -36,7 +36,7 @@ async function current({ calls, clusterId }: Desk) {
 }
 
 const alert = (desk: Desk, ...changes: AlertChange[]) =>
-  desk.done(desk.calls.alerts.change({ clusterId: desk.clusterId, changes, why }));
+  desk.done(desk.run({ kind: 'alertSettings', clusterId: desk.clusterId, changes }));
 const receiver = (name: string): AlertChange => ({
   kind: 'add',
   receiver: { kind: 'webhook', name, url: `https://${name}.example/secret` },
@@ -202,7 +202,7 @@ describe('a console follows', () => {
   story("another's stop of a node into its plan", async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     const { nodeId } = await ann.nodeOn(3);
-    await ann.done(ann.calls.actions.run({ kind: 'nodeStop', clusterId: ann.clusterId, nodeId, why: 'disk swap' }));
+    await ann.done(runChange(ann.calls, { kind: 'nodeStop', clusterId: ann.clusterId, nodeId }, { why: 'disk swap' }));
     expect((await bob.plan()).warnings).toContain(
       'This starts node-3, which operator@console has stopped (disk swap).',
     );
@@ -293,14 +293,14 @@ describe('a console stays behind, and changes nothing', () => {
       restart: () => bob.ended(bob.restart()),
       rotate: () => bob.ended(bob.rotate()),
       configure: () => configure(bob, { quotaBytes: 512 * MIB }),
-      previewMembers: () => calls.clusters.previewMembers({ kind: 'remove', clusterId, nodeId }),
+      previewMembers: () => bob.preview({ kind: 'membersChange', change: { kind: 'remove', clusterId, nodeId } }),
       changeMembers: () => bob.ended(bob.changeMembers({ kind: 'remove', clusterId, nodeId }, 'node-1')),
       shared: () => calls.clusters.shared({ clusterId }),
-      alert: () => bob.ended(calls.alerts.change({ clusterId, changes: [receiver('ops')], why })),
-      stop: () => calls.actions.preview({ kind: 'nodeStop', clusterId, nodeId }),
-      maintenance: () => calls.plans.steps({ kind: 'enterMaintenance', hostId }),
-      recovery: () => calls.recoveries.preview({ clusterId }),
-      previewRestore: () => calls.restores.preview({ clusterId, source }),
+      alert: () => bob.ended(bob.run({ kind: 'alertSettings', clusterId, changes: [receiver('ops')] })),
+      stop: () => bob.preview({ kind: 'nodeStop', clusterId, nodeId }),
+      maintenance: () => bob.preview({ kind: 'maintenanceEnter', hostId }),
+      recovery: () => bob.previewRecovery(),
+      previewRestore: () => bob.preview({ kind: 'clusterRestore', clusterId, source }),
       restore: () => bob.ended(bob.restore(source)),
     };
     const silent: Record<string, string> = {};
@@ -321,7 +321,7 @@ describe('a console stays behind, and changes nothing', () => {
       await ann.done(ann.destroy());
       await sleep(5000);
       const hostIds = [1, 2, 3].map((host) => ann.hostId(host));
-      const created = ann.calls.clusters.create({ name: 'main', hostIds, peerPort: null, clientPort: null });
+      const created = ann.run({ kind: 'clusterCreate', name: 'main', hostIds, peerPort: null, clientPort: null });
       ann.clusterId = (await ann.done(created)).clusterId ?? '';
       if (!isOpen) await bob.reopen();
       const status = await bob.view(({ isBehind }) => isBehind === true);
@@ -332,7 +332,7 @@ describe('a console stays behind, and changes nothing', () => {
       expect(status.health.headline).toContain('Its hosts no longer have this cluster');
       expect(status.wayOut?.remedies).toMatchObject([{ kind: 'destroyCluster' }, { kind: 'adoptCluster' }]);
       await expect(endpointsAt(bob)).rejects.toThrow('different cluster');
-      const { refusals } = await bob.calls.recoveries.preview({ clusterId: bob.clusterId });
+      const { refusals } = await bob.previewRecovery();
       expect(refusals).toContainEqual(saying('different cluster'));
       await bob.done(bob.destroy());
       bob.clusterId = (await bob.adopt()).clusterId;
@@ -362,7 +362,7 @@ describe('a console stays behind, and changes nothing', () => {
   story('while the nodes trust a new CA, although the known one has signed the record', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     const trusted = readFileSync(keyFile(bob, 'ca.pem'), 'utf8');
-    await ann.done(ann.rotate({ authority: true, hold: true }));
+    await ann.done(ann.rotate({ authority: true }));
     expect((await current(bob)).unfinished).toEqual([saying('the nodes trust the CA SHA256:')]);
     expect(readFileSync(keyFile(bob, 'ca.pem'), 'utf8')).toBe(trusted);
     await bob.adopt();

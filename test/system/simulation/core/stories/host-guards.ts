@@ -4,9 +4,9 @@ import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
 import { CLUSTER } from '../../../../simulation/fleet/world.ts';
 
-const enter = (desk: Desk, host: number) => desk.calls.maintenance.enter({ hostId: desk.hostId(host) });
+const enter = (desk: Desk, host: number) => desk.run({ kind: 'maintenanceEnter', hostId: desk.hostId(host) });
 const reboot = (desk: Desk, host: number) =>
-  desk.calls.maintenance.reboot({ hostIds: [desk.hostId(host)], waitMs: 60_000, allowsDegraded: true });
+  desk.run({ kind: 'hostReboot', hostIds: [desk.hostId(host)], waitMs: 60_000, allowsDegraded: true });
 const NODE = `node-3 of ${CLUSTER}`;
 
 describe('a node that the console does not list', () => {
@@ -27,11 +27,14 @@ describe('a node that the console does not list', () => {
   story('is in maintenance for its own console too', async (ann, stage) => {
     const bob = await stage.newConsole();
     const hostId = bob.hostId(3);
-    for (const order of [{ kind: 'enterMaintenance', hostId } as const, { kind: 'reboot' as const, hostIds: [hostId] }])
-      expect((await bob.calls.plans.steps(order)).warnings).toEqual([saying(NODE)]);
+    for (const order of [
+      { kind: 'maintenanceEnter', hostId } as const,
+      { kind: 'hostReboot' as const, hostIds: [hostId] },
+    ])
+      expect((await bob.preview(order)).warnings).toEqual([saying(NODE)]);
     expect((await bob.done(enter(bob, 3))).outcome).toContain(NODE);
     expect(await ann.failure(enter(ann, 2))).toMatchObject({ kind: 'busy', message: saying('is in maintenance') });
-    await bob.done(bob.calls.maintenance.exit({ hostId }));
+    await bob.done(bob.run({ kind: 'maintenanceExit', hostId }));
     await ann.done(enter(ann, 2));
   });
 

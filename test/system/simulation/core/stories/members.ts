@@ -12,7 +12,7 @@ const add = (ann: Desk, host: number) =>
   ({ kind: 'add', clusterId: ann.clusterId, hostId: ann.hostId(host), ...usual }) as const;
 const remove = ({ clusterId }: Desk, nodeId: string) => ({ kind: 'remove', clusterId, nodeId }) as const;
 const refusals = async (ann: Desk, change: MembershipChange) =>
-  (await ann.calls.clusters.previewMembers(change)).refusals;
+  (await ann.preview({ kind: 'membersChange', change })).refusals;
 const nodesOn = (stage: Stage, host: number) => stage.host(host).files.list(stage.place.nodesDir);
 
 describe('the members of a cluster', () => {
@@ -104,10 +104,10 @@ describe('the members of a cluster', () => {
 
   story('go to another host also where there is only one', async (ann) => {
     const request = { name: 'solo', hostIds: [ann.hostId(1)], peerPort: 3380, clientPort: 3379 };
-    ann.clusterId = (await ann.done(ann.calls.clusters.create(request))).clusterId ?? '';
+    ann.clusterId = (await ann.done(ann.run({ kind: 'clusterCreate', ...request }))).clusterId ?? '';
     const change = { ...add(ann, 2), kind: 'replace', nodeId: (await ann.nodeOn(1)).nodeId } as const;
     const { outcome } = await ann.done(ann.changeMembers(change, 'node-1'));
     expect(outcome).toContain('solo has 1 voter, 1 of them working');
-    await ann.done(ann.calls.actions.run({ kind: 'clusterDestroy', clusterId: ann.clusterId, confirmName: 'solo' }));
+    await ann.done(ann.destroy('solo'));
   });
 });

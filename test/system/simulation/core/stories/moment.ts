@@ -43,7 +43,8 @@ describe('a restore to a moment', () => {
   story('names revision and time, reaches both generations afterwards, and can be undone', async (ann, stage) => {
     const { store, replay, restore, revisionOf } = await record(stage);
     const { path, name } = await replay(ann, ago(30_000));
-    const { facts } = await ann.calls.restores.preview({
+    const { facts } = await ann.preview({
+      kind: 'clusterRestore',
       clusterId: ann.clusterId,
       source: { kind: 'backup', path, name },
     });
@@ -108,7 +109,7 @@ describe('a restore to a moment', () => {
     const bob = await stage.newConsole([4, 5]);
     const order = { name: 'late', hostIds: [bob.hostId(4)], peerPort: null, clientPort: null };
     const begin = async () =>
-      bob.calls.backups.restore({ ...order, path: (await replay(bob, { ...latest, into: 'late' })).path });
+      bob.run({ kind: 'clusterRestoreAsNew', ...order, path: (await replay(bob, { ...latest, into: 'late' })).path });
     await bob.killedAt('Configuration', begin());
     await stage.put(1, 'k', 'later');
     store.send();
@@ -239,7 +240,7 @@ describe('a restore rehearsal', () => {
     const names = [...store.backups.flatMap((name) => [name, `${name}.json`]), ...store.pieces];
     for (const host of [1, 2, 3])
       for (const name of names) stage.host(host).files.write(`${path}/${name}`, store.read(name));
-    await ann.done(ann.calls.backups.configure({ clusterId, store: { kind: 'folder', path }, why: null }));
+    await ann.done(ann.run({ kind: 'backupSettings', clusterId, store: { kind: 'folder', path } }));
     const rehearse = () => ann.use((calls) => awaitReplayResult(calls.restores.rehearse({ cluster: CLUSTER })));
     const last = () => ann.calls.restores.lastRehearsals({ clusterId });
     const succeeded = await rehearse();
@@ -248,7 +249,7 @@ describe('a restore rehearsal', () => {
     for (const name of names) stage.host(3).files.remove(`${path}/${name}`);
     expect(await rehearse()).toMatchObject({ problems: [{ kind: 'notShared' }] });
     expect(await last()).toMatchObject({ succeeded, failed: { message: saying('different files') } });
-    await ann.done(ann.calls.backups.configure({ clusterId, recipients: [RECIPIENT], why: null }));
+    await ann.done(ann.run({ kind: 'backupSettings', clusterId, recipients: [RECIPIENT] }));
     expect(await last()).toMatchObject({ isOutdated: true });
     expect(await rehearse()).toMatchObject({ problems: [{ kind: 'notShared' }, { kind: 'otherKey' }] });
   });

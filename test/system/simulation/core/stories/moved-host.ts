@@ -4,10 +4,11 @@ import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
 import { expectNothingToApply, saying, story } from '../../../../simulation/fleet/stories/story.ts';
 
 const addressOf = (host: number) => `198.51.100.${host}`;
-const orderOf = (ann: Desk, host: number) => ({ hostId: ann.hostId(host), address: addressOf(host) });
+const orderOf = (ann: Desk, host: number) =>
+  ({ kind: 'hostChange', hostId: ann.hostId(host), address: addressOf(host) }) as const;
 
 async function move(ann: Desk, host: number) {
-  const { operationIds, waiting } = await ann.calls.hosts.change(orderOf(ann, host));
+  const { operationIds, waiting } = await ann.run(orderOf(ann, host));
   expect(waiting).toEqual([]);
   return { operationId: operationIds[0] ?? '' };
 }
@@ -28,10 +29,10 @@ async function serving(ann: Desk, stage: Stage): Promise<string[]> {
 
 describe('a host with a new name', () => {
   story('is renamed by the first of two who do it at once, and the record on its hosts says so', async (ann, stage) => {
-    const orders = ['db1', 'db-one'].map((name) => ({ hostId: ann.hostId(1), name }));
-    const previews = await Promise.all(orders.map((order) => ann.calls.hosts.previewChange(order)));
+    const orders = ['db1', 'db-one'].map((name) => ({ kind: 'hostChange', hostId: ann.hostId(1), name }) as const);
+    const previews = await Promise.all(orders.map((order) => ann.preview(order)));
     expect(previews.flatMap(({ refusals }) => refusals)).toEqual([]);
-    const [first, second] = await Promise.allSettled(orders.map((order) => ann.calls.hosts.change(order)));
+    const [first, second] = await Promise.allSettled(orders.map((order) => ann.run(order)));
     if (first?.status !== 'fulfilled') throw first?.reason;
     expect(second).toMatchObject({ reason: { data: { message: saying('wait for it to finish') } } });
     const { steps } = await ann.done(Promise.resolve({ operationId: first.value.operationIds[0] ?? '' }));
@@ -45,11 +46,11 @@ describe('a host with a new name', () => {
     async (_, stage) => {
       const bob = await stage.newConsole();
       await bob.adopt();
-      const order = { hostId: bob.hostId(1), name: 'db1' };
+      const order = { kind: 'hostChange', hostId: bob.hostId(1), name: 'db1' } as const;
       const waiting = [expect.stringMatching(/keep their old record of host-1,.* key/)];
-      const preview = await bob.calls.hosts.previewChange(order);
+      const preview = await bob.preview(order);
       expect(preview).toMatchObject({ runs: [saying('log in')], warnings: waiting, refusals: [] });
-      expect(await bob.calls.hosts.change(order)).toMatchObject({ host: { name: 'db1' }, operationIds: [], waiting });
+      expect(await bob.run(order)).toMatchObject({ host: { name: 'db1' }, operationIds: [], waiting });
     },
   );
 });
@@ -57,7 +58,7 @@ describe('a host with a new name', () => {
 describe('a host with a new address', () => {
   story('says what it means, and changes nothing, before it is asked for', async (ann, stage) => {
     const { address } = stage.host(3);
-    const preview = await ann.calls.hosts.previewChange(orderOf(ann, 3));
+    const preview = await ann.preview(orderOf(ann, 3));
     expect(preview).toMatchObject({
       title: `Move host-3 from ${address} to ${addressOf(3)}`,
       refusals: [],
@@ -99,7 +100,7 @@ describe('a host with a new address', () => {
   story('waits for the others where all have moved, until most of them answer', async (ann, stage) => {
     for (const host of [1, 2, 3]) carry(stage, host);
     await ann.reopen();
-    expect(await ann.calls.hosts.change(orderOf(ann, 1))).toMatchObject({
+    expect(await ann.run(orderOf(ann, 1))).toMatchObject({
       operationIds: [],
       waiting: [saying('host-2 and host-3 do not respond')],
     });
@@ -149,7 +150,7 @@ describe('a host with a new address', () => {
 
   story('leaves a node stopped that was stopped on purpose, and says so', async (ann, stage) => {
     await ann.done(ann.act('nodeStop', 2));
-    expect((await ann.calls.hosts.previewChange(orderOf(ann, 2))).warnings.join('\n')).toContain('node-2 of');
+    expect((await ann.preview(orderOf(ann, 2))).warnings.join('\n')).toContain('node-2 of');
     expect(await ann.failure(move(ann, 2))).toMatchObject({ kind: 'hostsLeft', nextStep: saying('start node-2') });
     expect(await ann.nodeOn(2)).toMatchObject({ condition: 'stopped' });
     await ann.done(ann.act('nodeStart', 2));

@@ -1,4 +1,5 @@
 import { describe, expect } from 'vitest';
+import { RECOVERY_LOSSES } from '../../../../simulation/fleet/accepting.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
 import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
@@ -90,7 +91,7 @@ describe('a recovered node that is lost too', () => {
     'is followed by a former member only if that loss is accepted. What an interrupted recovery has read is kept',
     async (ann, stage) => {
       const preview = async () => {
-        const { losesAll, account } = await ann.calls.recoveries.preview({ clusterId: ann.clusterId });
+        const { losesAll, account } = await ann.previewRecovery();
         return [losesAll, account?.generation];
       };
       const { dataDir } = stage.place.node((await ann.nodeOn(3)).nodeId);
@@ -128,7 +129,7 @@ describe('a recovered node that is lost too', () => {
   /** Node 1 recovers without the write "last", which node 2 has accepted, and is lost during its start. */
   async function interruptWithoutLastWrite(ann: Desk, stage: Stage): Promise<void> {
     const { nodeId: target } = await ann.nodeOn(3);
-    await ann.done(ann.calls.actions.run({ kind: 'failover', clusterId: ann.clusterId, target }));
+    await ann.done(ann.run({ kind: 'failover', clusterId: ann.clusterId, target }));
     await stage.put(3, 'first');
     await ann.whole();
     stage.powerOff(1);
@@ -144,7 +145,7 @@ describe('a recovered node that is lost too', () => {
     await interruptWithoutLastWrite(ann, stage);
     stage.powerOn(2);
     await ann.reopen();
-    const { account } = await ann.calls.recoveries.preview({ clusterId: ann.clusterId });
+    const { account } = await ann.previewRecovery();
     expect(account).toMatchObject({ generation: 1, acceptedSlots: 1 });
     await ann.done(ann.recover());
     expect(await stage.get(2, 'last')).toBe('new');
@@ -186,7 +187,7 @@ describe('an interrupted recovery on emptied hosts', () => {
       await interrupt(ann, stage, 'Verify');
       stage[loss](1);
       await ann.reopen();
-      const { nodes } = await ann.calls.recoveries.preview({ clusterId: ann.clusterId });
+      const { nodes } = await ann.previewRecovery();
       expect(nodes).toMatchObject([{ survives: false, staysMember: true }, { survives: true }, { survives: true }]);
       expect(await ann.done(ann.recover())).toMatchObject({ remedies: [{ kind }] });
       expect(stage.nodes.running().map(({ generation }) => generation)).toEqual([2, 2]);
@@ -207,25 +208,22 @@ story('a recovery reads a host whose connection died in an outage that is over',
   await loseMajority(ann, stage);
   stage.host(1).unplug();
   stage.host(1).plugIn();
-  const { nodes } = await ann.calls.recoveries.preview({ clusterId: ann.clusterId });
+  const { nodes } = await ann.previewRecovery();
   expect(nodes.map(({ disk }) => disk)).toEqual(['read', 'away', 'away']);
 });
 
 story('a creation that has installed nothing is not recovered', async (ann) => {
   await ann.done(ann.destroy());
   const hostIds = [1, 2, 3].map((host) => ann.hostId(host));
-  await ann.killedAt('Connect', ann.calls.clusters.create({ name: 'main', hostIds, peerPort: null, clientPort: null }));
+  await ann.killedAt(
+    'Connect',
+    ann.run({ kind: 'clusterCreate', name: 'main', hostIds, peerPort: null, clientPort: null }),
+  );
   ann.clusterId = (await ann.calls.fleet.get()).clusters[0]?.clusterId ?? '';
-  const { clusterId, calls } = ann;
-  const { nodes, refusals } = await calls.recoveries.preview({ clusterId });
+  const { clusterId } = ann;
+  const { nodes, refusals } = await ann.previewRecovery();
   expect(refusals).toEqual([expect.stringContaining('nothing to recover')]);
-  const order = {
-    clusterId,
-    survivors: nodes.map(({ nodeId }) => nodeId),
-    acceptLoss: true,
-    confirmName: 'main',
-    why: null,
-  };
-  expect((await ann.failure(calls.recoveries.run(order)))?.remedies).toMatchObject([{ kind: 'applyPlan' }]);
+  const request = { kind: 'clusterRecover', clusterId, survivors: nodes.map(({ nodeId }) => nodeId) } as const;
+  expect((await ann.failure(ann.run(request, ...RECOVERY_LOSSES)))?.remedies).toMatchObject([{ kind: 'applyPlan' }]);
   await ann.done(ann.apply());
 });

@@ -58,8 +58,6 @@ async function expectRefused(ann: Desk, stage: Stage, host: number, words: strin
   return failure;
 }
 
-const preview = (ann: Desk) => ann.calls.recoveries.preview({ clusterId: ann.clusterId });
-
 describe('an apply installs a node around its data', () => {
   for (const hosts of [[2], [1, 2, 3]]) {
     story(`on host ${hosts.join()}, as the status advises`, async (ann, stage) => {
@@ -160,7 +158,7 @@ describe('a recovery reads the data on a reinstalled host', () => {
     stage.powerOff(2, 3);
     await ann.reopen();
     const before = stage.host(1).files.find('/');
-    expect(await preview(ann)).toMatchObject({
+    expect(await ann.previewRecovery()).toMatchObject({
       losesAll: false,
       nodes: [{ survives: true, found: saying('its data of generation 1; not read yet') }, {}, {}],
       account: { isComplete: false, entries: [{ label: 'Not read yet' }] },
@@ -174,7 +172,7 @@ describe('a recovery reads the data on a reinstalled host', () => {
     await beginSecondGeneration(ann, stage);
     await stage.put(1, 'k');
     await reinstall(ann, stage, [1, 2, 3]);
-    expect(await preview(ann)).toMatchObject({ losesAll: false, remedies: [{ kind: 'applyPlan' }] });
+    expect(await ann.previewRecovery()).toMatchObject({ losesAll: false, remedies: [{ kind: 'applyPlan' }] });
     await ann.done(ann.recover());
     await expectKept(ann, stage, 3);
     expect(stage.host(1).files.exists(`${dataDirOn(stage, 1)}/generation-2/superblock`)).toBe(true);
@@ -190,14 +188,17 @@ describe('a recovery reads the data on a reinstalled host', () => {
 
   story("but not another node's", async (ann, stage) => {
     await reinstall(ann, stage, [1, 2, 3], { 2: copyOf(stage, 1) });
-    expect((await preview(ann)).nodes[1]).toMatchObject({ survives: false, found: saying("another node's data") });
+    expect((await ann.previewRecovery()).nodes[1]).toMatchObject({
+      survives: false,
+      found: saying("another node's data"),
+    });
   });
 
   story('and needs consent to the loss if that is of an earlier generation', async (ann, stage) => {
     const earlier = { 1: copyOf(stage, 1), 2: copyOf(stage, 2), 3: copyOf(stage, 3) };
     await beginSecondGeneration(ann, stage);
     await reinstall(ann, stage, [1, 2, 3], earlier);
-    expect(await preview(ann)).toMatchObject({ losesAll: true });
+    expect(await ann.previewRecovery()).toMatchObject({ losesAll: true });
     await ann.failure(ann.recover());
     expect(await ann.failure(ann.recover())).toMatchObject({ kind: 'lossNotAccepted' });
   });

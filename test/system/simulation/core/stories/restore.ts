@@ -106,20 +106,20 @@ describe('a restore in place', () => {
   story('warns that it starts a node that was stopped on purpose', async (ann, stage) => {
     const { backup } = await backUp(ann, stage);
     await ann.done(ann.act('nodeStop', 2));
-    const { warnings } = await ann.calls.restores.preview({ clusterId: ann.clusterId, source: backup });
+    const { warnings } = await ann.preview({ kind: 'clusterRestore', clusterId: ann.clusterId, source: backup });
     expect(warnings).toEqual([saying('node-2 was stopped on purpose')]);
   });
 
   story('can be undone from the one disk that is left, after a recovery has finished it', async (ann, stage) => {
-    const { clusterId, calls } = ann;
+    const { clusterId } = ann;
     await ann.killedAt('Begin the generation', ann.restore((await backUp(ann, stage)).backup));
     stage.empty(1, 2);
     await ann.reopen();
-    expect((await calls.recoveries.preview({ clusterId })).warnings).toContainEqual(saying('the interrupted restore'));
+    expect((await ann.previewRecovery()).warnings).toContainEqual(saying('the interrupted restore'));
     expect(await ann.failure(ann.recover())).toMatchObject({ kind: 'lossNotAccepted' });
     await ann.done(ann.recover({ acceptLoss: true }));
     await expectServed(stage, 'old');
-    const { warnings } = await calls.restores.preview({ clusterId, source: before });
+    const { warnings } = await ann.preview({ kind: 'clusterRestore', clusterId, source: before });
     expect(warnings).toEqual([saying('Only 1 of its 3 nodes can be read')]);
     await ann.done(ann.restore(before));
     await expectServed(stage, 'new');
@@ -162,8 +162,7 @@ describe('a restore in place', () => {
     await ann.killedBefore('Check the hosts again', ann.restore(backup));
     await ann.killedBefore('Mark the cluster as provisioning', ann.abandon());
     const advised = async () => (await ann.view()).remedies?.map(({ kind }) => kind);
-    const refusals = async () =>
-      (await ann.calls.actions.preview({ kind: 'abandon', clusterId: ann.clusterId })).refusals;
+    const refusals = async () => (await ann.preview({ kind: 'abandon', clusterId: ann.clusterId })).refusals;
     expect([await advised(), await refusals()]).toEqual([['continueChange'], []]);
     await stage.put(1, 'k', 'later');
     // No sample shows the write yet.
@@ -209,7 +208,7 @@ describe('a restore in place', () => {
       // The nodes end as at a loss of power, and nothing starts them.
       for (const host of [1, 2, 3]) stage.host(host).services.powerOff();
       await ann.reopen();
-      expect(await ann.calls.recoveries.preview({ clusterId: ann.clusterId })).toMatchObject({
+      expect(await ann.previewRecovery()).toMatchObject({
         account: { isComplete: true },
         nodes: [1, 2, 3].map(() => ({ survives: true })),
       });
@@ -225,11 +224,18 @@ describe('a restore as a new cluster', () => {
   story('is continued by the same command, and then without the file', async (ann, stage) => {
     const { path } = (await backUp(ann, stage)).backup;
     const hostIds = [1, 2, 3].map((host) => ann.hostId(host));
-    const order = { path, name: 'late', hostIds, peerPort: 3380, clientPort: 3379 };
-    for (const step of ['Configuration', 'Start node']) await ann.killedAt(step, ann.calls.backups.restore(order));
+    const order = {
+      kind: 'clusterRestoreAsNew' as const,
+      path,
+      name: 'late',
+      hostIds,
+      peerPort: 3380,
+      clientPort: 3379,
+    };
+    for (const step of ['Configuration', 'Start node']) await ann.killedAt(step, ann.run(order));
     renameSync(path, `${path}.away`);
     const { clusterId = '' } = (await ann.calls.fleet.get()).clusters.find(({ name }) => name === 'late') ?? {};
-    await ann.done(ann.calls.clusters.apply({ name: 'late', plan: null, why: null }));
+    await ann.done(ann.run({ kind: 'clusterApply', cluster: 'late' }));
     const restored = stage.nodes.running().filter(({ node }) => node.config.clusterId === clusterId);
     expect(restored.map((process) => process.valueOf('k'))).toEqual(['old', 'old', 'old']);
   });

@@ -11,13 +11,11 @@ import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
 import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
 
 const inputsDir = ({ stateDir, clusterId }: Desk) => join(stateDir, 'clusters', clusterId, 'recovery-inputs');
-const previewAt = ({ calls, clusterId }: Desk, without: string[] = []) =>
-  calls.recoveries.preview({ clusterId, without });
 
 /** Node 1 is switched off with six proposals that are not chosen. The others then write "late" in one of these slots. */
 async function depose(ann: Desk, stage: Stage): Promise<void> {
   const { nodeId: target } = await ann.nodeOn(1);
-  await ann.done(ann.calls.actions.run({ kind: 'failover', clusterId: ann.clusterId, target }));
+  await ann.done(ann.run({ kind: 'failover', clusterId: ann.clusterId, target }));
   await stage.put(1, 'early');
   stage.powerOff(2, 3);
   await Promise.allSettled([1, 2, 3, 4, 5, 6].map((at) => stage.client(1).put(`unchosen ${at}`, 'new')));
@@ -87,7 +85,9 @@ story("a recovery prefers a node's memory to a deposed leader's longer log", asy
   stage.powerOn(1);
   stage.host(1).services.powerOff();
   await ann.reopen();
-  expect((await previewAt(ann)).savesMemory).toBe(true);
+  expect((await ann.previewRecovery()).risks).toContainEqual(
+    expect.objectContaining({ kind: 'loss', subject: 'memory', isPossible: true }),
+  );
   await ann.done(ann.recover());
   await expectBoth(stage, 1);
 });
@@ -109,7 +109,7 @@ describe('after the node of an interrupted recovery is lost, the next recovery',
     stage.powerOff(2, 3);
     stage.powerOn(1);
     await ann.reopen();
-    expect((await previewAt(ann)).account?.acceptedSlots).toBeGreaterThanOrEqual(6);
+    expect((await ann.previewRecovery()).account?.acceptedSlots).toBeGreaterThanOrEqual(6);
     await ann.killedAt('Start node', ann.recover());
     stage.powerOff(1);
     stage.powerOn(2);
@@ -200,7 +200,7 @@ story('a former member that returns with writes replaces recovered nodes that la
   stage.powerOn(4);
   await ann.reopen();
   await ann.view(({ quorum }) => quorum.working === 2);
-  const { remedies } = await previewAt(ann);
+  const { remedies } = await ann.previewRecovery();
   expect(remedies).toMatchObject([{ command: { without: members } }]);
   await ann.done(ann.recover({ without: members }));
   expect(stage.nodes.running().map((process) => process.valueOf('late') !== null)).toEqual([true]);

@@ -1,4 +1,5 @@
 import { describe, expect } from 'vitest';
+import { runChange } from '../../../../../electron/contract/change-kinds.ts';
 import type { Operation } from '../../../../../electron/contract/model/model.ts';
 import { until } from '../../../../fixtures/until.ts';
 import { expectNothingToApply, story } from '../../../../simulation/fleet/stories/story.ts';
@@ -39,25 +40,27 @@ describe('changing a cluster that serves', () => {
     (ann, stage) =>
       stage.underLoad(async () => {
         const { clusterId, nodes } = await ann.view();
-        const { actions, clusters } = ann.calls;
         const followers = nodes.filter(({ condition }) => condition === 'follower').map(({ nodeId }) => nodeId);
         const shown = await Promise.all(
           followers.map(async (nodeId) => {
             const stop = { kind: 'nodeStop', clusterId, nodeId } as const;
-            const change = { kind: 'move', clusterId, nodeId, dataFolder: '/srv' } as const;
-            const [ofStop, ofMove] = await Promise.all([actions.preview(stop), clusters.previewMembers(change)]);
-            return { stop: { ...stop, consent: ofStop.consent }, move: { change, consent: ofMove.consent } };
+            const move = {
+              kind: 'membersChange',
+              change: { kind: 'move', clusterId, nodeId, dataFolder: '/srv' },
+            } as const;
+            const [ofStop, ofMove] = await Promise.all([ann.preview(stop), ann.preview(move)]);
+            return {
+              stop: () => runChange(ann.calls, stop, { accepted: ofStop }),
+              move: () => runChange(ann.calls, move, { accepted: ofMove }),
+            };
           }),
         );
-        const ends = await Promise.all(shown.map(({ stop }) => ann.ended(actions.run(stop))));
+        const ends = await Promise.all(shown.map(({ stop }) => ann.ended(stop())));
         expect(new Set(ends.map(({ failure }) => failure?.kind))).toEqual(new Set([undefined, 'consentOutdated']));
         const spared = ends.findIndex(({ state }) => state === 'failed');
-        const move = { ...shown[spared]!.move, confirmName: null, acceptOutage: true, why: null };
-        await expect(clusters.changeMembers(move)).rejects.toThrow(
-          /node-\d no longer serves clients. Writes would stop/,
-        );
+        await expect(shown[spared]!.move()).rejects.toThrow(/node-\d no longer serves clients. Writes would stop/);
         expect((await ann.view()).maintenance).toBeUndefined();
-        await ann.done(actions.run({ kind: 'nodeStart', clusterId, nodeId: followers[1 - spared] ?? '' }));
+        await ann.done(ann.run({ kind: 'nodeStart', clusterId, nodeId: followers[1 - spared] ?? '' }));
         await ann.whole();
       }),
   );

@@ -6,8 +6,8 @@ import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
 
 const ALL = [true, true, true];
 const NONE = [false, false, false];
-const HOLD = { authority: true, hold: true };
-const WITHOUT_KEY = { authority: true, confirmName: 'main' };
+const NEW_CA = { authority: true };
+const WITHOUT_PAUSE = { authority: true, finish: true };
 const passphrase = 'correct horse battery';
 
 const admissions = (stage: Stage, ...all: ClientFiles[]) => Promise.all(all.map((files) => stage.admitted(files)));
@@ -28,15 +28,13 @@ async function loseConsole(lost: Desk, stage: Stage) {
 describe('replacing certificates', () => {
   story('does not cut off a working node whose host does not answer', async (ann, stage) => {
     await withSshTo3(ann, stage, false);
-    expect((await ann.failure(ann.rotate({ authority: true })))?.message).toContain(
-      'node-3 is working with the other nodes',
-    );
+    expect((await ann.failure(ann.rotate(WITHOUT_PAUSE)))?.message).toContain('node-3 is working with the other nodes');
     await withSshTo3(ann, stage, true);
     expect(await ann.failure(ann.rotate())).toMatchObject({
       kind: 'unfinishedChange',
-      remedies: [{ kind: 'continueAuthority' }, {}],
+      remedies: [{ kind: 'finishAuthority' }],
     });
-    await ann.done(ann.rotate({ authority: true }));
+    await ann.done(ann.rotate(WITHOUT_PAUSE));
     expect(await stage.admitted(await stage.clientFiles(ann))).toEqual(ALL);
   });
 
@@ -45,7 +43,7 @@ describe('replacing certificates', () => {
     async (ann, stage) => {
       const old = await stage.clientFiles(ann);
       await withSshTo3(ann, stage, false);
-      const failure = await ann.failure(ann.rotate({ authority: true }));
+      const failure = await ann.failure(ann.rotate(WITHOUT_PAUSE));
       expect(failure?.message).toMatch(
         /node-3 is working with the other nodes.*stopped at the stage "New certificates"/s,
       );
@@ -58,22 +56,29 @@ describe('replacing certificates', () => {
     },
   );
 
-  story('ends a pause when the new authority is ordered again', async (ann, stage) => {
-    const old = await stage.clientFiles(ann);
-    for (const order of [HOLD, { authority: true }]) await stage.underLoad(() => ann.done(ann.rotate(order)));
-    expect(await admissions(stage, old, await stage.clientFiles(ann))).toEqual([NONE, ALL]);
-  });
+  story(
+    'keeps a pause through a renewal and a repeated order, and ends it only when asked to finish',
+    async (ann, stage) => {
+      const old = await stage.clientFiles(ann);
+      for (const order of [NEW_CA, {}, NEW_CA]) {
+        await stage.underLoad(() => ann.done(ann.rotate(order)));
+        expect(await admissions(stage, old, await stage.clientFiles(ann))).toEqual([ALL, ALL]);
+      }
+      await stage.underLoad(() => ann.done(ann.rotate({ finish: true })));
+      expect(await admissions(stage, old, await stage.clientFiles(ann))).toEqual([NONE, ALL]);
+    },
+  );
 
   story(
     'brings clients back before a new authority pauses, and during the pause without ending it',
     async (ann, stage) => {
       const files = await stage.clientFiles(ann);
       await stage.expire(ann);
-      await ann.done(ann.rotate(HOLD));
+      await ann.done(ann.rotate(NEW_CA));
       expect([await stage.admitted(files), (await ann.view()).keys?.replacement]).toEqual([ALL, 'paused']);
       await stage.expire(ann);
-      expect((await ann.view()).health.remedies).toContainEqual({ kind: 'replaceAuthority', cluster: 'main' });
-      await ann.done(ann.rotate(HOLD));
+      expect((await ann.view()).health.remedies).toContainEqual({ kind: 'rotateCertificates', cluster: 'main' });
+      await ann.done(ann.rotate());
       expect(await admissions(stage, files, await stage.clientFiles(ann))).toEqual([ALL, ALL]);
       await ann.done(ann.rotate({ finish: true }));
       expect(await stage.admitted(await stage.clientFiles(ann))).toEqual(ALL);
@@ -88,11 +93,11 @@ describe('a cluster whose console is lost', () => {
     const old = await stage.clientFiles(ann);
     await stage.put(1, 'a');
     const { next: bob } = await loseConsole(ann, stage);
-    await bob.done(bob.rotate(WITHOUT_KEY));
+    await bob.done(bob.rotate(NEW_CA));
     const between = await stage.clientFiles(bob);
     const { next: eve, differences } = await loseConsole(bob, stage);
     expect(differences).toContainEqual(saying('the nodes also trust'));
-    await eve.done(eve.rotate(WITHOUT_KEY));
+    await eve.done(eve.rotate(NEW_CA));
     const newest = await stage.clientFiles(eve);
     expect(await admissions(stage, old, between, newest)).toEqual([ALL, ALL, ALL]);
 
@@ -112,7 +117,7 @@ describe('a cluster whose console is lost', () => {
     const { next: bob } = await loseConsole(ann, stage);
     stage.powerOff(2, 3);
     await bob.view(({ quorum }) => quorum.working === 1);
-    expect((await bob.done(bob.rotate(WITHOUT_KEY))).outcome).toMatch(/^Only 1 of 3 nodes .* must keep their files/);
+    expect((await bob.done(bob.rotate(NEW_CA))).outcome).toMatch(/^Only 1 of 3 nodes .* must keep their files/);
     expect((await bob.view()).unfinished).toEqual([saying('skipped node-2 and node-3')]);
     stage.powerOn(2, 3);
     await bob.view(({ quorum }) => quorum.working === 3);
@@ -123,7 +128,7 @@ describe('a cluster whose console is lost', () => {
 
   story('keeps the clients that have moved in the pause, if the next console has the old key', async (ann, stage) => {
     const { sealed } = await ann.calls.clusters.exportKeys({ clusterId: ann.clusterId, passphrase });
-    await ann.done(ann.rotate(HOLD));
+    await ann.done(ann.rotate(NEW_CA));
     const moved = await stage.clientFiles(ann);
     const { next: bob } = await loseConsole(ann, stage);
     await bob.calls.clusters.importKeys({ sealed, passphrase });
@@ -131,7 +136,7 @@ describe('a cluster whose console is lost', () => {
       kind: 'rotationUnderWay',
       remedies: [{ kind: 'replaceLostAuthority' }],
     });
-    await bob.done(bob.rotate(WITHOUT_KEY));
+    await bob.done(bob.rotate(NEW_CA));
     expect(await admissions(stage, moved, await stage.clientFiles(bob))).toEqual([ALL, ALL]);
   });
 });

@@ -9,7 +9,6 @@ import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
 import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
 
 const START = 'Start stopped nodes';
-const previewAt = ({ calls, clusterId }: Desk) => calls.recoveries.preview({ clusterId });
 
 /** It has the keys and the present record. `k` is written afterwards. */
 async function secondConsole(ann: Desk, stage: Stage): Promise<Desk> {
@@ -112,7 +111,7 @@ describe('a second console keeps the data', () => {
       await interruptRecovery(ann, stage, START);
       for (const host of [1, 2, 3]) stage.host(host).files.remove(stage.place.clusterRecord(ann.clusterId));
       await changeOver(ann, bob);
-      const { account, warnings } = await previewAt(bob);
+      const { account, warnings } = await bob.previewRecovery();
       expect(account).toMatchObject({ generation, isComplete: false });
       expect(warnings).toContainEqual(saying('Another console has started'));
       await bob.done(bob.recover({ acceptLoss: true }));

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
-import { consentToRestarts } from '../../../../../electron/contract/changes/consent.ts';
+import { runChange } from '../../../../../electron/contract/change-kinds.ts';
 import type { SettingsChange } from '../../../../../electron/contract/model/settings.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
@@ -22,7 +22,7 @@ describe('what is unfinished', () => {
       { kind: 'replaceNode', node: 'node-2', host: 'host-4' },
       { kind: 'abandonChange' },
     ]);
-    expect((await ann.calls.clusters.previewMembers(change)).runs).not.toContainEqual(saying('as a learner'));
+    expect((await ann.preview({ kind: 'membersChange', change })).runs).not.toContainEqual(saying('as a learner'));
     await ann.done(ann.changeMembers(change, 'node-2'));
     expect((await ann.whole()).quorum.voters).toBe(3);
   });
@@ -31,7 +31,7 @@ describe('what is unfinished', () => {
     const change = await replacement(ann, 2, 4);
     await ann.killedAt('Take in as a learner', ann.changeMembers(change, 'node-2'));
     await ann.view(({ nodes }) => nodes.some(({ name, service }) => name === 'node-4' && service?.state === 'stopped'));
-    const { runs } = await ann.calls.clusters.previewMembers(change);
+    const { runs } = await ann.preview({ kind: 'membersChange', change });
     expect(runs).toContainEqual(saying('start the new node'));
     expect(runs).not.toContainEqual(saying('put runtime'));
     await ann.done(ann.changeMembers(change, 'node-2'));
@@ -46,7 +46,7 @@ describe('what is unfinished', () => {
     expect(restarted).toHaveLength(1);
     const { change } = await ann.view(({ quorum }) => quorum.working === 3);
     expect(change?.remedies).toMatchObject([{ kind: 'restartCluster' }, { kind: 'abandonChange' }]);
-    const { runs } = await ann.calls.plans.steps({ kind: 'restart', clusterId: ann.clusterId });
+    const { runs } = await ann.preview({ kind: 'clusterRestart', clusterId: ann.clusterId });
     expect(runs.at(-1)).toMatch(/^restart node-\d and node-\d one after/);
     expect((await ann.done(ann.restart())).outcome).toMatch(/It skipped node-\d, which/);
     expect(pids().filter((pid) => [...before, ...restarted].includes(pid))).toEqual(restarted);
@@ -63,10 +63,10 @@ describe('what is unfinished', () => {
   });
 
   story('is not a destruction that still runs', async (ann) => {
-    const { clusterId, calls } = ann;
+    const { clusterId } = ann;
     const begun = ann.destroy();
     await ann.view(({ lifecycle }) => lifecycle === 'destroying');
-    const { refusals } = await calls.plans.steps({ kind: 'restart', clusterId });
+    const { refusals } = await ann.preview({ kind: 'clusterRestart', clusterId });
     expect(String(refusals)).not.toContain('Destroy it again');
     await ann.done(begun);
   });
@@ -76,7 +76,7 @@ describe('what is unfinished', () => {
     expect((await ann.done(ann.abandon())).outcome).toContain('are abandoned');
     await ann.whole();
     await ann.done(ann.act('nodeStop', 3));
-    const preview = await ann.calls.plans.steps({ kind: 'restart', clusterId: ann.clusterId });
+    const preview = await ann.preview({ kind: 'clusterRestart', clusterId: ann.clusterId });
     expect(preview.refusals).toEqual([saying('node-3 is not running')]);
     expect((await ann.failure(ann.restart()))?.kind).toBe('pendingChanges');
     expect((await ann.view()).unfinished).toEqual([]);
@@ -100,11 +100,13 @@ describe('what is unfinished', () => {
     await ann.done(calls.backups.take({ clusterId, path: source.path, force: true, why: null }));
     await ann.killedAt('Stop node', ann.restore(source));
     const refused = { refusals: [saying('did not finish')] };
-    expect(await calls.plans.steps({ kind: 'restart', clusterId })).toMatchObject(refused);
-    expect(await calls.restores.preview({ clusterId, source, revisionBump: 2_000_000_000 })).toMatchObject({
-      ...refused,
-      failure: { kind: 'unfinishedChange' },
-    });
+    expect(await ann.preview({ kind: 'clusterRestart', clusterId })).toMatchObject(refused);
+    expect(await ann.preview({ kind: 'clusterRestore', clusterId, source, revisionBump: 2_000_000_000 })).toMatchObject(
+      {
+        ...refused,
+        failure: { kind: 'unfinishedChange' },
+      },
+    );
     await expect(ann.apply()).rejects.toMatchObject({ data: { kind: 'unfinishedChange' } });
   });
 
@@ -157,7 +159,7 @@ describe('the quota', () => {
     await ann.done(ann.apply());
     stage.growStore(48 << 20);
     stage.powerOff(3);
-    const view = await ann.view(({ quorum, health }) => quorum.working === 2 && health.level === 'bad');
+    await ann.view(({ quorum, health }) => quorum.working === 2 && health.level === 'bad');
     await configure(ann, { quotaBytes: 64 << 20 });
     const pids = () => stage.nodes.running().map(({ pid }) => pid);
     const before = pids();
@@ -165,9 +167,7 @@ describe('the quota', () => {
     expect(pids()).toEqual(before);
     const plan = await ann.plan();
     expect(plan.warnings).toContainEqual(saying('quorum is lost during each restart'));
-    await ann.ended(
-      ann.calls.clusters.apply({ name: view.name, plan: null, why: null, consent: consentToRestarts(view, plan) }),
-    );
+    await ann.ended(runChange(ann.calls, { kind: 'clusterApply', cluster: ann.clusterId }, { accepted: plan }));
     await stage.put(1, 'again');
   });
 
