@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { PutRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
 import type { RestoreSource } from '../../../electron/contract/changes/restore.ts';
@@ -137,6 +137,34 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     });
     expect(readdirSync(join(stateDir, 'clusters', clusterId)).filter((name) => name.startsWith('seed'))).toEqual([]);
     await expectLeaseLeftToExpire();
+  });
+
+  const previewRollback = () => previewChange(under.client, { kind: 'clusterRestore', clusterId, source: before });
+
+  it('counts the keys that a rollback would change, and leaves no file behind', async () => {
+    await put('k/since', 'new');
+    const files = () => readdirSync(join(stateDir, 'clusters', clusterId));
+    const filesBefore = files();
+    expect(await previewRollback()).toMatchObject({
+      keys: { added: 2, changed: 1, removed: 3, unchanged: 2 },
+      facts: expect.arrayContaining([expect.stringMatching(/^6 keys would change/)]),
+    });
+    expect(files()).toEqual(filesBefore);
+  });
+
+  it('says why the keys of a rollback cannot be counted if the set-aside data is damaged', async () => {
+    const { generations } = await under.client.restores.setAside({ clusterId });
+    const folders = generations.flatMap(({ copies }) =>
+      copies.flatMap((copy) => [join(copy.path, 'log'), join(copy.path, 'snapshots')]),
+    );
+    for (const folder of folders) renameSync(folder, `${folder}.away`);
+    onTestFinished(() => {
+      for (const folder of folders) renameSync(`${folder}.away`, folder);
+    });
+    expect(await previewRollback()).toMatchObject({
+      keys: null,
+      facts: expect.arrayContaining([expect.stringMatching(/would change is unknown\. .* are damaged/)]),
+    });
   });
 
   it('restores nodes that cannot start', async () => {
