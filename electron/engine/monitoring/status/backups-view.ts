@@ -146,9 +146,9 @@ export function describeEffectOnBackups(status: ClusterStatus): string[] {
   const view = backupsViewOf(status);
   if (!takesBackups(view) && view.settings.store === undefined)
     return [
-      'Scheduled backups are off; any earlier backups on the hosts are deleted too. Files that you saved manually are kept.',
+      'Scheduled backups are off; any earlier backups on the hosts are deleted with the nodes. Files that you saved manually are kept.',
     ];
   return [
-    `The scheduled backups on the hosts are deleted too. ${describeOffHostBackups(view)} Files that you saved manually are kept.`,
+    `The scheduled backups on the hosts are deleted with the nodes. ${describeOffHostBackups(view)} Files that you saved manually are kept.`,
   ];
 }
