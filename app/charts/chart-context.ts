@@ -25,7 +25,7 @@ export interface IncidentOverlay {
   readonly bundle: IncidentBundle | null;
   /** How much earlier the compared period is. 0: no comparison. */
   readonly earlierByMs: number;
-  readonly happenings: PeriodActivity;
+  readonly activity: PeriodActivity;
   /** Evidence charts, shown above the panel's own charts. `series` lists the series that they need. */
   readonly proof: ReactNode;
   readonly series: readonly string[];

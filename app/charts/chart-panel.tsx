@@ -67,16 +67,16 @@ export function ChartPanel(props: ChartPanelProps) {
   useSelections(selectedTimeInQuery(query));
   const [liveFaults, liveMarks] = [useFaultPeriods(live, recording), useChartMarks(live)];
   const { faults = liveFaults, marks = liveMarks } = bundle ?? {};
-  const [known, happenings] = [useStore(incidentsStore), overlay?.happenings];
+  const [known, activity] = [useStore(incidentsStore), overlay?.activity];
   const about = useMemo(() => {
-    const notes = (happenings?.notes ?? []).map(({ text, atUnixMs }) => ({
+    const notes = (activity?.notes ?? []).map(({ text, atUnixMs }) => ({
       title: `Note: ${text}`,
       fromUnixMs: atUnixMs,
       toUnixMs: atUnixMs,
     }));
-    const own = happenings?.incidents ?? known.filter((one) => concernsCluster(one, clusterId ?? '', members));
+    const own = activity?.incidents ?? known.filter((one) => concernsCluster(one, clusterId ?? '', members));
     return { subject, clusterId, members, loading, faults, marks: [...marks, ...notes], incidents: own };
-  }, [subject, clusterId, members, loading, faults, marks, known, happenings]);
+  }, [subject, clusterId, members, loading, faults, marks, known, activity]);
   const isLoading = recording === null || recording.isOutdated === true;
   const controls = useMemo(
     () => (

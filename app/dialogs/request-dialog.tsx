@@ -58,7 +58,7 @@ function previewConfigOf<Request extends ChangeRequest>(
 ): ChangePreviewConfig<Request, Shown<Request>> {
   return {
     ...options,
-    ask: (request, asking) => previewChange(engine, request, asking) as Promise<Shown<Request>>,
+    ask: (request, asking) => previewChange(engine, request, asking),
     render: (shown) => render(withoutAskedWarnings(shown)),
     terms: (shown) => {
       const { risks = [] } = shown;

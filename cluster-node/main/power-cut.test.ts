@@ -127,7 +127,7 @@ test('a change to the list of alerts survives', async () => {
   };
   const self: NamedMember = { memberSlot: 1, nodeId: 'n-test0001', name: 'one', address: '127.0.0.1', role: 'voter' };
   const nothing = { peers: [], activeAlarms: [], faults: [], longSilent: [], host: { findings: [] }, certificates: {} };
-  const glance = { ...nothing, believedLeader: 1 };
+  const glance = { ...nothing, believedLeader: 1, serving: {} };
   await expectDurable(temporaryDisk(), (root) => {
     const data = {
       cluster: { clusterId: 'c-test0001', name: 'test' },

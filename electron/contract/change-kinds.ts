@@ -3,26 +3,26 @@
  * each kind.
  */
 import * as z from 'zod';
-import { type Action, actionPreviewSchema, actionSchema, actionWordsSchema } from './changes/actions.ts';
+import { type Action, type actionPreviewSchema, actionSchema, actionWordsSchema } from './changes/actions.ts';
 import { alertChangeSchema } from './changes/alerts.ts';
-import { backupContentSchema, restoreRequestSchema } from './changes/backup.ts';
+import { type backupContentSchema, restoreRequestSchema } from './changes/backup.ts';
 import { trustChangeRequestSchema } from './changes/cas.ts';
-import { applyClusterFileRequestSchema, clusterFilePlanSchema } from './changes/cluster-files.ts';
-import { applyRequestSchema, clusterPlanSchema, newClusterRequestSchema } from './changes/clusters.ts';
-import { hostChangePreviewSchema, hostChangeResultSchema, hostChangeSchema } from './changes/host-change.ts';
+import { applyClusterFileRequestSchema, type clusterFilePlanSchema } from './changes/cluster-files.ts';
+import { applyRequestSchema, type clusterPlanSchema, newClusterRequestSchema } from './changes/clusters.ts';
+import { type hostChangePreviewSchema, type hostChangeResultSchema, hostChangeSchema } from './changes/host-change.ts';
 import { enterMaintenanceSchema, exitMaintenanceSchema, rebootRequestSchema } from './changes/maintenance.ts';
-import { membershipChangeSchema, membershipPreviewSchema } from './changes/members.ts';
+import { membershipChangeSchema, type membershipPreviewSchema } from './changes/members.ts';
 import { hostFixRequestSchema } from './changes/preflight.ts';
 import { type ChangePreview, changePreviewSchema } from './changes/preview.ts';
-import { recoveryPreviewSchema, recoveryRequestSchema } from './changes/recovery.ts';
-import { deleteSetAsideSchema, restoreInPlaceSchema, restorePreviewSchema } from './changes/restore.ts';
+import { type recoveryPreviewSchema, recoveryRequestSchema } from './changes/recovery.ts';
+import { deleteSetAsideSchema, restoreInPlaceSchema, type restorePreviewSchema } from './changes/restore.ts';
 import { acceptedSchema } from './changes/risks.ts';
-import { accessChangeRequestSchema, accessPreviewSchema } from './keys/users.ts';
+import { accessChangeRequestSchema, type accessPreviewSchema } from './keys/users.ts';
 import { baseCall, optionalWhySchema } from './model/call.ts';
 import { certificateRotationRequestSchema } from './model/certificates.ts';
 import { clusterIdSchema } from './model/model.ts';
 import { backupSettingsChangeSchema } from './model/scheduled-backups.ts';
-import { operationStartedSchema } from './state/operations.ts';
+import type { operationStartedSchema } from './state/operations.ts';
 
 const ofCluster = z.object({ clusterId: clusterIdSchema });
 const request = <Kind extends string, Shape extends z.ZodRawShape>(kind: Kind, fields: z.ZodObject<Shape>) =>

@@ -6,7 +6,7 @@ import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
 import { TextWithInlineCode } from '../../ui/prose.tsx';
-import { useStartTrialCluster } from './use-try-it.ts';
+import { useStartTrialCluster } from './use-trial-cluster.ts';
 
 const TRIAL =
   'Synod starts local SSH servers that stand in for real hosts, and creates a trial cluster on them. You need neither root nor containers. To remove the trial, use the menu at the top of this page.';

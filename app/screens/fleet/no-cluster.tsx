@@ -7,7 +7,7 @@ import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { freeHostIds, DEFAULT_HOST_COUNT } from './host-choice.tsx';
-import { useStartTrialCluster } from './use-try-it.ts';
+import { useStartTrialCluster } from './use-trial-cluster.ts';
 
 export function FirstClusterSteps(props: {
   hosts: readonly HostView[];

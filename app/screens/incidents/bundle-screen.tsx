@@ -50,10 +50,10 @@ function Opened({ bundle }: { bundle: IncidentBundle }) {
       location.replace(`${formatRoute({ screen: 'bundle' })}?${formatPeriodChoice(fixedPeriodChoice(bundle))}`);
   }, [isHere, choice, bundle]);
   const journal = useMemo(() => ({ entries: bundle.journal, missing: [] }), [bundle]);
-  const happenings = useMemo(() => ({ ...bundle, missing: [] }), [bundle]);
+  const activity = useMemo(() => ({ ...bundle, missing: [] }), [bundle]);
   if (choice.kind !== 'fixed') return null;
   const nearest = nearestExplanation(bundle, explained ?? choice);
-  const charts = <PeriodCharts happenings={happenings} explanation={nearest} bundle={bundle} />;
+  const charts = <PeriodCharts activity={activity} explanation={nearest} bundle={bundle} />;
   return (
     <>
       <About bundle={bundle} />
@@ -74,7 +74,7 @@ function Opened({ bundle }: { bundle: IncidentBundle }) {
         charts
       )}
       <IncidentListings
-        happenings={happenings}
+        activity={activity}
         period={choice}
         journal={journal}
         beganAtUnixMs={nearest?.effect?.fromUnixMs}

@@ -174,7 +174,7 @@ function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; 
   });
   const { explanation = null, history } = cause.data ?? {};
   const {
-    data: happenings = null,
+    data: activity = null,
     error,
     refetch,
   } = useQuery(engineCalls.incidents.activity.queryOptions({ input: asked, placeholderData: keepPreviousData }));
@@ -188,17 +188,15 @@ function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; 
         incident={incident}
         failure={cause.error && failureOf(cause.error)}
         cluster={name}
-        members={happenings?.outline.members ?? []}
+        members={activity?.outline.members ?? []}
         timeZone={zone}
       >
         <FailureNote failure={error} />
-        {happenings && (
-          <PeriodCharts happenings={happenings} explanation={explanation} history={history} bundle={null} />
-        )}
+        {activity && <PeriodCharts activity={activity} explanation={explanation} history={history} bundle={null} />}
       </PostMortemView>
-      {happenings !== null && (
+      {activity !== null && (
         <IncidentListings
-          happenings={happenings}
+          activity={activity}
           period={period}
           journal={
             journal.error === null

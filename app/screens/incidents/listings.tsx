@@ -25,7 +25,7 @@ import { MissingBundleData } from './bundle-buttons.tsx';
 import { PeriodJournalCard } from './period-journal.tsx';
 
 interface IncidentListingsProps {
-  readonly happenings: PeriodActivity;
+  readonly activity: PeriodActivity;
   readonly period: Period;
   /** null: the journal is loading. */
   readonly journal: PeriodJournal | null;
@@ -36,11 +36,11 @@ interface IncidentListingsProps {
 }
 
 export function IncidentListings(props: IncidentListingsProps) {
-  const { happenings, period, journal, beganAtUnixMs, onNotesChanged } = props;
+  const { activity, period, journal, beganAtUnixMs, onNotesChanged } = props;
   const { listing, atUnixMs, nodeId } = useIncidentSelection();
   const [text, setText] = useState('');
 
-  const { outline } = happenings;
+  const { outline } = activity;
   const time = atUnixMs ?? period.toUnixMs;
   const { error, mutate: change } = useMutation({
     mutationFn: (work: () => Promise<unknown>) => work(),
@@ -58,7 +58,7 @@ export function IncidentListings(props: IncidentListingsProps) {
   };
   const remove =
     onNotesChanged && ((noteId: string) => change(() => engineCalls.incidents.removeNote.call({ noteId })));
-  const actions = happenings.actions.filter(
+  const actions = activity.actions.filter(
     ({ startedAtUnixMs, endedAtUnixMs }) =>
       startedAtUnixMs <= period.toUnixMs && (endedAtUnixMs ?? startedAtUnixMs) >= period.fromUnixMs,
   );
@@ -100,8 +100,8 @@ export function IncidentListings(props: IncidentListingsProps) {
           </form>
         )}
       </div>
-      <MissingBundleData texts={listing === null ? problems : [...problems, ...happenings.missing]} />
-      {listing === 'events' && <EventList happenings={happenings} period={period} onRemoveNote={remove} />}
+      <MissingBundleData texts={listing === null ? problems : [...problems, ...activity.missing]} />
+      {listing === 'events' && <EventList activity={activity} period={period} onRemoveNote={remove} />}
       {listing === 'journal' && (
         <PeriodJournalCard key={nodeId} {...{ journal, outline, period, beganAtUnixMs }} only={nodeId} />
       )}
@@ -120,12 +120,12 @@ export function IncidentListings(props: IncidentListingsProps) {
 
 /** Events, actions and notes. The last one up to the selected time is marked and kept in sight. */
 function EventList(props: {
-  happenings: PeriodActivity;
+  activity: PeriodActivity;
   period: Period;
   onRemoveNote: ((noteId: string) => void) | null;
 }) {
-  const { happenings, period, onRemoveNote } = props;
-  const all = useMemo(() => mergePeriodActivity(happenings, period), [happenings, period]);
+  const { activity, period, onRemoveNote } = props;
+  const all = useMemo(() => mergePeriodActivity(activity, period), [activity, period]);
   const current = useStore(hoveredTime, (at) => all.findLastIndex(({ atUnixMs }) => Math.floor(atUnixMs) <= (at ?? 0)));
   const scroller = useRef<HTMLElement>(null);
   useEffect(() => {

@@ -27,13 +27,13 @@ import { periodComparisonOptions, incidentPeriodUrl, selectTime, useIncidentSele
 
 /** The charts that prove `explanation` come first, unless the address names other evidence. */
 export function PeriodCharts(props: {
-  happenings: PeriodActivity;
+  activity: PeriodActivity;
   explanation: IncidentExplanation | null;
   history?: PostMortem['history'] | undefined;
   bundle: IncidentBundle | null;
 }) {
-  const { happenings, explanation, history, bundle } = props;
-  const { outline } = happenings;
+  const { activity, explanation, history, bundle } = props;
+  const { outline } = activity;
   const { clusterId, name, members } = outline;
   const { comparison, hostId, series: chosen } = useIncidentSelection();
   const series = (chosen.length > 0 ? chosen : explanation ? incidentReportIn(explanation).series : []).join();
@@ -44,7 +44,7 @@ export function PeriodCharts(props: {
     (): IncidentOverlay => ({
       bundle,
       earlierByMs: bundle === null ? comparison.earlierByMs : 0,
-      happenings,
+      activity,
       proof: (
         <>
           <TimeChart spec={requests} isAligned />
@@ -62,7 +62,7 @@ export function PeriodCharts(props: {
       ],
       onPick: selectTime,
     }),
-    [bundle, comparison, outline, happenings, requests, proof, history],
+    [bundle, comparison, outline, activity, requests, proof, history],
   );
   return (
     <div id="period-charts">

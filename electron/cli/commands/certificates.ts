@@ -51,8 +51,8 @@ export const certificateCommands = [
     options: rotateOptions,
     notes: `
 Renewal works even without a quorum or with expired certificates. Hosts that do not respond are
-skipped; repeat the command when they are back. A node is restarted only if its version of Synod
-is too old to reload certificates. If the command is interrupted, run it again.
+skipped; repeat the command when they are back. No node is restarted. If the command is
+interrupted, run it again.
 
 An expired CA is replaced without a pause. If the CA key is lost, use --authority.
 

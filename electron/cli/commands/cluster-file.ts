@@ -28,7 +28,14 @@ import { printOperationOutcome } from '../running/follow.ts';
 import { withWaitIndicator } from '../running/progress.ts';
 import { splitLines, verbatim } from '../printing/lines.ts';
 import { resolveLocalPath } from '../starting/local-path.ts';
-import { commaListOption, downgradeOption, outageOption, auditReasonOption, yesOption } from '../parsing/options.ts';
+import {
+  commaListOption,
+  downgradeOption,
+  lockoutOption,
+  outageOption,
+  auditReasonOption,
+  yesOption,
+} from '../parsing/options.ts';
 import type { ReadOnlyClient } from '../starting/reading-client.ts';
 import { confirm } from '../starting/terminal.ts';
 import { readTextInput } from '../parsing/text-input.ts';
@@ -44,6 +51,7 @@ export const clusterApplyOptions = {
   ),
   '--plan <hash>': 'hash printed by "cluster plan"; nothing is applied if the planned changes are no longer the same',
   ...outageOption,
+  ...lockoutOption,
   ...downgradeOption,
   ...yesOption,
   ...auditReasonOption,

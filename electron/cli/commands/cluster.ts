@@ -11,7 +11,7 @@ import { printNote, printResult } from '../printing/result.ts';
 import { findCluster, fetchStoredCluster } from '../parsing/find.ts';
 import { verbatim } from '../printing/lines.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
-import { consentOptions, auditReasonOption, outageOption, yesOption } from '../parsing/options.ts';
+import { consentOptions, auditReasonOption, lockoutOption, outageOption, yesOption } from '../parsing/options.ts';
 
 export const clusterCommands = [
   defineCommand('cluster access [cluster]', {
@@ -82,7 +82,7 @@ export const clusterCommands = [
   defineCommand('cluster abandon <cluster>', {
     about:
       'cancel an unfinished change, such as adding a node; if the change is still running, stop it first with "cluster stop-operation"',
-    options: { ...consentOptions('cluster'), ...auditReasonOption },
+    options: { ...consentOptions('cluster'), ...lockoutOption, ...auditReasonOption },
     notes: `
 If a new node is still joining the cluster, the node is not added. If a node's data was being
 moved, the node uses the old or the new directory, whichever has all the data. Changes from

@@ -29,6 +29,7 @@ const changeOptions = {
   ...outageOption,
   ...auditReasonOption,
 };
+const lossOption = { '--accept-loss': 'delete a former member even if it belongs to a second, recovered cluster' };
 const newNodeOptions = {
   '--data-dir <dir>':
     'data directory for the node (default: a directory under ~/.synod, or under /var/lib/synod if the cluster was created with --place system)',
@@ -47,7 +48,7 @@ export const memberCommands = [
   defineCommand('cluster remove-node <cluster> <node>', {
     about: 'remove a node, then delete its data',
     args: { node },
-    options: changeOptions,
+    options: { ...changeOptions, ...lossOption },
     notes,
     run: (given, client) => changeMembers(given, client, (at) => ({ kind: 'remove', ...oldNode(at, given.node) })),
   }),
@@ -59,6 +60,7 @@ export const memberCommands = [
     },
     options: {
       ...newNodeOptions,
+      ...lossOption,
       '--standard-data-dir': {
         about:
           "store the new node's data under ~/.synod or /var/lib/synod (see --data-dir), even if the old node used a custom directory",

@@ -155,7 +155,8 @@ async function apply(
       return printResult(given, { changes: 0, plan }, () => `Nothing to do: ${name} needs no changes.`);
   }
   // The same command resumes an upgrade whose remaining steps are an ordinary plan.
-  const consenting = { ...given, yes: given.yes || given.acceptOutage };
+  const mayUpgrade = plan?.upgradesFrom !== undefined || existing?.lifecycle === 'incomplete';
+  const consenting = { ...given, yes: given.yes || (given.acceptOutage && mayUpgrade) };
   const applied =
     existing && plan
       ? await applyPlan(consenting, client, { cluster: existing, plan })

@@ -128,7 +128,7 @@ need the backup file.`,
       if (unfinished) checkOptionsMatchCluster(fleet, unfinished, given);
       const { result } = await startChange(given, client, {
         request: { kind: 'clusterRestoreAsNew', ...request, path: (await open(name)).path, revisionBump },
-        hasNoRisks: true,
+        hasNoRisks: unfinished === undefined,
         notes: [],
         waitingFor: `reading ${target === null ? file : 'the result'}`,
       });

@@ -14,6 +14,9 @@ export const yesOption = { '--yes': 'proceed without asking for confirmation' };
 /** The options of a change that is previewed first. */
 export const previewedChangeOptions = { ...clusterOption, ...yesOption, ...auditReasonOption };
 
+export const lockoutOption = {
+  '--refuse-clients': 'proceed even if clients lose their access; --yes alone is not enough',
+};
 export const outageOption = {
   '--accept-outage': 'proceed even if writes stop; --yes alone is not enough',
 };

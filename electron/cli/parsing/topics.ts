@@ -16,7 +16,7 @@ option. Without it, nothing is changed, and the command prints what to run.
   --accept-outage    writes stop as a side effect
   --refuse-clients   clients lose access; for a CA, --finish
   --accept-loss      writes are lost
-  --allow-downgrade  an earlier release is installed
+  --allow-downgrade  the nodes are downgraded
 
 Exceptions:
   "node stop", "node kill", partitions and restarts of a single voter only warn.

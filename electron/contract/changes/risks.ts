@@ -15,7 +15,7 @@ export const riskKinds = [
   'lockout',
   /** Writes or last copies are lost beyond the change's purpose. */
   'loss',
-  /** An earlier release is installed. The `subject` is the present release. */
+  /** The nodes are downgraded. The `subject` is the present release. */
   'downgrade',
 ] as const;
 

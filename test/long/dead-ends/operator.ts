@@ -101,5 +101,5 @@ function consentOptionsOf(command: string): string[] {
   const has = (option: string) => found.options.some(({ long }) => long === option);
   // A command that changes the hosts only with --apply asks only then.
   const asks = !has('--apply') || command.split(' ').includes('--apply');
-  return asks ? ['--yes', '--accept-outage'].filter(has) : [];
+  return asks ? ['--yes', '--accept-outage', '--refuse-clients'].filter(has) : [];
 }

@@ -141,7 +141,8 @@ it('the map of the engine has all its folders, in the order that the check holds
   const { forbidden } = createRequire(import.meta.url)('../../../.dependency-cruiser.cjs') as {
     forbidden: { name: string }[];
   };
-  const within = (part: string) => forbidden.flatMap(({ name }) => name.split(`${part}-order: `)[1] ?? []);
+  const within = (part: string) =>
+    forbidden.flatMap(({ name }) => (name.startsWith(`${part}-order: `) ? name.slice(`${part}-order: `.length) : []));
   const order = within('engine').flatMap((part) => [part, ...within(part)]);
   const map =
     textOf('docs/internals/code-map.md')

@@ -139,6 +139,11 @@ export const CHANGES = {
       prepare: (ann) => configure(ann).then(() => ann.killedAt('Catch up', ann.apply())),
       request: ({ clusterId }) => ({ kind: 'abandon', clusterId }),
     },
+    'an abandonment of a new CA that clients may already use': {
+      prepare: pause,
+      request: ({ clusterId }) => ({ kind: 'abandon', clusterId }),
+      isAlwaysRefused: true,
+    },
   },
   clusterCreate: {
     'a new cluster on a shared host': {
@@ -313,7 +318,7 @@ export const CHANGES = {
   },
 } satisfies { readonly [Kind in ChangeKind]: Entry<Kind> };
 
-/** By their titles. */
+/** The keys are the rows' titles. */
 export function rowsOf(kinds = Object.keys(CHANGES) as ChangeKind[]): ReadonlyMap<string, Row> {
   const entries = kinds.map((kind) => CHANGES[kind]);
   return new Map(entries.flatMap((entry) => (typeof entry === 'string' ? [] : Object.entries<Row>(entry))));

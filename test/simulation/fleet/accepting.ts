@@ -1,15 +1,12 @@
 /** What simulated operators accept. */
 import type { Accepted, Risk } from '../../../electron/contract/changes/risks.ts';
-import { settingNames } from '../../../electron/contract/model/settings.ts';
 
 export type AcceptedRisk = Accepted['risks'][number];
-
-export const CONSEQUENCES = [undefined, ...settingNames].map((subject) => ({ kind: 'consequence', subject }) as const);
 
 /** What `--yes` accepts, with `--confirm` for each of these names. */
 export function yes(...names: readonly string[]): AcceptedRisk[] {
   const deletions = names.map((subject) => ({ kind: 'deletion', subject }) as const);
-  return [{ kind: 'interruption' }, ...CONSEQUENCES, ...deletions];
+  return [{ kind: 'interruption' }, { kind: 'consequence' }, ...deletions];
 }
 
 /** What `--accept-loss` accepts in a recovery. */

@@ -3,7 +3,7 @@ import { type ChangeOffer, type ChangeRequest, previewChange } from '../../../el
 import type { CertificateRotationRequest } from '../../../electron/contract/model/certificates.ts';
 import type { MembershipChange } from '../../../electron/contract/changes/members.ts';
 import type { NodeView } from '../../../electron/contract/model/model.ts';
-import { type AcceptedRisk, CONSEQUENCES } from './accepting.ts';
+import type { AcceptedRisk } from './accepting.ts';
 import {
   accepting,
   atCluster,
@@ -75,7 +75,7 @@ function onStatus({ calls, cluster }: SeatAtCluster, request: ChangeRequest, oth
   const members = nodes.map(({ nodeId }) => nodeId);
   const consent = generation === undefined ? undefined : { clusterId, generation, members, serving: [], outage };
   const stops: AcceptedRisk[] = outage ? [{ kind: 'interruption' }, { kind: 'outage' }] : [];
-  const risks: AcceptedRisk[] = [...CONSEQUENCES, ...stops, ...others];
+  const risks: AcceptedRisk[] = [{ kind: 'consequence' }, ...stops, ...others];
   return { outage, run: () => runAccepting(calls, request, { risks, consent }) };
 }
 

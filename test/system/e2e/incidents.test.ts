@@ -131,7 +131,8 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     );
     under = await startEngine(stateDir, resources, slowTimeouts);
     const { incidents } = under.client;
-    const news = async () => (await incidents.takeNotifications()).filter(({ incidentId }) => incidentId === outage.incidentId);
+    const news = async () =>
+      (await incidents.takeNotifications()).filter(({ incidentId }) => incidentId === outage.incidentId);
     expect([(await news()).length, (await news()).length]).toEqual([1, 0]);
   });
 

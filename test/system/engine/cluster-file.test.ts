@@ -110,6 +110,7 @@ it('a cluster file creates a cluster, and changes it only when its risks are acc
   const without = (refused: string) => risks.filter(({ kind }) => kind !== refused);
   await expect(apply(order, without('deletion'))).rejects.toMatchObject(failure('notConfirmed'));
   await expect(apply(order, without('outage'))).rejects.toMatchObject(failure('notAgreed'));
+  await expect(apply(order, without('lockout'))).rejects.toMatchObject(failure('notAgreed'));
   await expect(apply({ ...order, plan: 'abcd' }, risks)).rejects.toMatchObject(failure('stalePlan'));
   await apply(order, risks, 'the second file');
 

@@ -59,7 +59,10 @@ export class DrilledCluster {
     for (const { name, address, port, user, auth } of (await this.client.fleet.get()).hosts)
       hostIds.push((await trusted(other.client, { name, address, port, user, auth })).hostId);
     const asked = { hostIds, cluster: null, authority: null };
-    await other.client.clusters.adopt({ ...asked, digest: (await other.client.clusters.previewAdoption(asked)).digest });
+    await other.client.clusters.adopt({
+      ...asked,
+      digest: (await other.client.clusters.previewAdoption(asked)).digest,
+    });
     return other;
   }
 

@@ -25,8 +25,8 @@ function judged(
 
 const paused = { replacement: 'paused', ifAbandoned: 'oldAuthority' } as const;
 
-it('abandons a new authority, and warns of the clients that have moved', () => {
-  const warnings = [expect.stringContaining('clients with files from the abandoned CA are refused')];
+it('abandons a new authority, which is a lockout of the clients that have moved', () => {
+  const warnings = [{ kind: 'lockout', text: expect.stringContaining('files from the abandoned CA are refused') }];
   expect(judged(paused, 'provisioned')).toEqual({ offers: 1, instead: [], warnings });
 });
 

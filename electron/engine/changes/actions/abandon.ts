@@ -10,7 +10,7 @@ import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { workToAbandon, unfinishedWorkOf } from '../../monitoring/status/unfinished.ts';
 import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
-import { remediesOf } from '../../state/failures/pure/advice.ts';
+import { type Advice, remediesOf } from '../../state/failures/pure/advice.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import type { ConsequenceDraft } from './draft.ts';
 import { estimatedRestartMs } from './on-node.ts';
@@ -38,7 +38,10 @@ export const abandonChangeAction: ActionKind<ActionOf<'abandon'>> = {
     const what = [status.cluster.order?.generation, given.flatMap((one) => one.ifAbandoned ?? [])];
     const abandons = createHash('sha256').update(JSON.stringify(what)).digest('hex');
     const after = connectivityNow(status);
-    const draft = { refusals, warnings: effects, after, undo, abandons };
+    const dropsCa = status.keys?.ifAbandoned !== 'sameAuthority';
+    const lockout = dropsCa && given.find((one) => one.kind === 'certificates' && one.ifAbandoned)?.ifAbandoned;
+    const warnings = effects.map((text): Advice => (text === lockout ? { kind: 'lockout', text } : text));
+    const draft = { refusals, warnings, after, undo, abandons };
     // Drop the warnings if the action is refused, because they describe what abandoning would do.
     if (refusals.length > 0) return { ...draft, warnings: [] };
     return kind === 'reseed' ? takingBack(status, draft) : draft;

@@ -137,8 +137,12 @@ describe('running an action', () => {
   /** A restart only notes that it has run, and returns `outcome`. */
   function setUp({
     voters = 3,
-    lifecycle = 'provisioned' as StoredCluster['lifecycle'],
-    outcome = 'Done.' as ChangeOutcome,
+    lifecycle = 'provisioned',
+    outcome = 'Done.',
+  }: {
+    voters?: number;
+    lifecycle?: StoredCluster['lifecycle'];
+    outcome?: ChangeOutcome;
   } = {}) {
     const nodes = new ScriptedCluster({ voters });
     const note = async (what: string) => void nodes.happened.push(what);

@@ -7,7 +7,7 @@ import { type Advice } from '../../state/failures/pure/advice.ts';
 /** The part of a consequence that depends on the kind of action. */
 export interface ConsequenceDraft {
   readonly refusals: readonly Advice[];
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Advice[];
   /** What the action repairs, beyond what the figures show. */
   readonly result?: string;
   readonly runs?: ActionConsequence['runsOnHosts'];

@@ -61,7 +61,7 @@ class FakeNode {
   #answer(call: string, params: { faultId?: string; lease?: FaultLease }): object | 'death' {
     const error = (kind: string) => ({ ok: false, error: { kind, message: `the node is ${this.behaviour}` } });
     if (this.behaviour === 'stopped') return error('notRunning');
-    if (call === 'listFaults') return { ok: true, result: { faults: [...this.held.values()] } };
+    if (call === 'listFaults') return { ok: true, result: { faults: [...this.held.values()], isComplete: true } };
     if (call === 'healFault' && this.behaviour === 'clinging') return { ok: true, result: { healed: true } };
     if (call === 'healFault') return { ok: true, result: { healed: this.held.delete(params.faultId ?? '') } };
     if (this.behaviour === 'refusing') return error('refused');

@@ -78,9 +78,12 @@ export async function planCaSteps(
         files: [one],
       }),
     ),
-    ...dropped.map(({ subject, fingerprint }) =>
-      trustStep(`Refuse the clients of ${subject} (${fingerprint})`, { kind: 'clientCaRemove', fingerprint }),
-    ),
+    ...dropped.map(async ({ subject, fingerprint }): Promise<ClusterFilePlanStep> => {
+      const change = { kind: 'clientCaRemove', fingerprint } as const;
+      const step = await trustStep(`Refuse the clients of ${subject} (${fingerprint})`, change);
+      const text = `The file omits the client CA ${subject}, so its clients will be refused.`;
+      return { ...step, warnings: [...(step.warnings ?? []), text], risks: [{ kind: 'lockout', text }] };
+    }),
   ]);
   // Omitting the intermediate changes nothing if this console does not store it, because a file could not name it.
   if (wanted === null ? !present.ca?.name : wanted.fingerprint === present.ca?.fingerprint) return { steps };
@@ -91,7 +94,7 @@ export async function planCaSteps(
     const remedy = advice(text, { kind: wanted === null ? 'useOwnCa' : 'replaceRoot', cluster: name, ca: file.ca });
     return { steps: [], ...refusalAndWarningFields([remedy], []) };
   }
-  // A renewal would end the pause, and shut out the clients that have not moved yet.
+  // During the pause, the nodes keep their certificates.
   if ((await keys.rotation.current())?.authority) {
     const text = `"ca" cannot change while the CA of ${name} is being replaced. Finish the replacement first.`;
     return { steps: [], ...refusalAndWarningFields([advice(text, { kind: 'finishAuthority', cluster: name })], []) };

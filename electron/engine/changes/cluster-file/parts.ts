@@ -9,7 +9,7 @@ import type { Remedy } from '../../../contract/model/remedies.ts';
 import type { SshConfigEnvironment } from '../../hosts/ssh/config/world.ts';
 import type { HostChangeDeps } from '../hosts/address/host-change.ts';
 import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
-import type { ChangeRequest } from '../runner/admission.ts';
+import type { ChangeCall } from '../runner/admission.ts';
 import { type Change, type ReadOnlyChangeContext, type ChangeStepContext } from '../runner/change.ts';
 import { beginChange } from '../runner/runner.ts';
 
@@ -33,7 +33,7 @@ export type ClusterFileApplyContext = ChangeStepContext<ClusterFileDeps, null>;
 export async function beginSubChange<Order, Facts>(
   { deps, asPart }: ClusterFileApplyContext,
   change: Change<Order, Facts, ProvisioningDeps>,
-  request: ChangeRequest<Order>,
+  request: ChangeCall<Order>,
 ): Promise<Operation[]> {
   return [await beginChange(deps, change, { ...request, ...asPart })];
 }

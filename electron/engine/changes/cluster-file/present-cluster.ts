@@ -18,7 +18,7 @@ import { withPendingSettings } from '../../state/store/pure/pending-settings.ts'
 import type { StoredCluster } from '../../state/store/records.ts';
 import { configureCluster } from '../clusters/cluster-acts.ts';
 import { clusterApplyChange, readClusterApplyFacts, planApply, previewApply } from '../clusters/provisioning.ts';
-import { settingLossWarnings, settingRefusals } from '../install/cluster/new-settings.ts';
+import { settingRisks, settingRefusals } from '../install/cluster/new-settings.ts';
 import { previewStepsOf } from '../runner/admission.ts';
 import { conflictRefusals } from '../runner/conflicts.ts';
 import { waitForStatus, hasReportsSince } from '../runner/follow.ts';
@@ -101,7 +101,7 @@ export async function planExistingClusterSteps(
   const wanted = withPendingSettings(cluster, file.settings);
   const others: PlanObjections[] = [
     members,
-    inspected === null ? refusalAndWarningFields(settingRefusals(status, wanted), settingLossWarnings(wanted)) : {},
+    inspected === null ? refusalAndWarningFields(settingRefusals(status, wanted), settingRisks(wanted)) : {},
     refusalAndWarningFields(
       inspected === null && isOwed ? away.flatMap((one) => whyAway(deps, one)) : [],
       describeUnmanagedMembers(status),

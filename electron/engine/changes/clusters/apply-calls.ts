@@ -57,9 +57,10 @@ export const clusterApplyCalls: Calls<z.output<typeof applyRequestSchema>> = {
 };
 
 export const restoreAsNewCalls: Calls<RestoreRequest, Started & { manifest: BackupContent }> = {
-  preview(deps, order) {
+  async preview(deps, order) {
     const begun = findCluster(deps, order.name);
-    return begun?.lifecycle === 'incomplete' ? previewApply(deps, begun) : previewClusterCreation(deps, order);
+    if (begun?.lifecycle !== 'incomplete') return previewClusterCreation(deps, order);
+    return withRestartRisks(await previewApply(deps, begun), deps.nodes.status(begun.clusterId));
   },
   async begin(deps, request) {
     const manifest = await readBackup(request.order.path);

@@ -14,7 +14,7 @@ import { OperationLock } from '../sharing/record/operation-lock.ts';
 import { refuseWhileLocked } from '../sharing/record/shared-record.ts';
 import type { ChangeOutcome } from '../runner/change.ts';
 import { markChangesAbandoned } from '../runner/progress.ts';
-import { runChange } from '../runner/runner.ts';
+import { runChangeInOperation } from '../runner/runner.ts';
 
 export function createProvisioningDeps(deps: ApplyContext): ProvisioningDeps {
   return {
@@ -48,7 +48,10 @@ export async function abandonChanges(
   const has = (wanted: UnfinishedWork['kind']) => given.some(({ kind, ifAbandoned }) => kind === wanted && ifAbandoned);
   const { order } = store.cluster(clusterId);
   if (order && has('reseed'))
-    return runChange(deps, abandonGenerationChange, { order: { clusterId, order, signal: run.signal }, run });
+    return runChangeInOperation(deps, abandonGenerationChange, {
+      order: { clusterId, order, signal: run.signal },
+      run,
+    });
   const members = store.listMembers(clusterId);
   if (has('certificates')) await keysOf(clusterId).giveUpRotation(members.map(({ nodeId }) => nodeId));
   store.transaction(() => {

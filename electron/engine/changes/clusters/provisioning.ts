@@ -23,7 +23,7 @@ import {
   hostNamesOf,
   reportUnreachableHosts,
 } from '../install/cluster/hosts-away.ts';
-import { checkPendingSettings, settingLossWarnings } from '../install/cluster/new-settings.ts';
+import { checkPendingSettings, settingRisks } from '../install/cluster/new-settings.ts';
 import * as phase from '../install/cluster/phases.ts';
 import { findStoredPlan, planStoredCluster, refusedPlan, withThisBuildVersions } from '../install/cluster/planning.ts';
 import {
@@ -159,7 +159,7 @@ export function planApply(options: ClusterApplyOptions, facts: ClusterApplyFacts
     risks: [
       ...(upgrade ? [upgradeOutageRisk(upgrade)] : []),
       ...downgradeRisks(wanted.releaseVersion, [before.releaseVersion]),
-      ...settingLossWarnings(before),
+      ...settingRisks(before),
     ],
     resume: { order: { kind: 'applyPlan', cluster: before.name } },
     unfinished: unfinishedReseed(before)?.stage === 'served' ? 'ends' : undefined,
@@ -186,7 +186,8 @@ const checkRisksOnHosts = (checkUpgrade: (rollout: Rollout) => Promise<void>): R
     const installed = hosts.map(({ inspected }) => inspected.release);
     const restarts = hosts.some(({ inspected }) => inspected.steps.some(({ change }) => change === 'restart'));
     const isUpgrade = installed.some(isUnsupportedRelease);
-    const ofRestarts = restarts && !isUpgrade ? restartRisks(deps.nodes.status(cluster.clusterId)) : [];
+    const status = deps.nodes.status(cluster.clusterId);
+    const ofRestarts = restarts && !isUpgrade ? [...restartRisks(status), ...restartRisksAboveQuota(status)] : [];
     refuseUnacceptedRisks([...downgradeRisks(cluster.releaseVersion, installed), ...ofRestarts], accepted);
     return checkUpgrade(rollout);
   },
@@ -290,16 +291,19 @@ export async function previewApply(
   const agreed = findStoredPlan(deps, cluster.name, plan.hash);
   const says = plan.upgradesFrom === undefined ? undefined : UPGRADE_LINES;
   const runs = previewStepsOf(planApply({ agreed, says }, readClusterApplyFacts(deps, cluster.clusterId)));
-  const { working, voters, quorumSize } = status;
-  // Above the quota, a restart may be the only repair, so it may stop writes. Otherwise a restart waits for the other
-  // nodes.
-  const stopsWrites =
-    hasRestarts(plan) && isAboveQuota(status) && working.length <= quorumSize && !needsEveryVoter(status);
-  const outage = `Only ${working.length} of ${voters.length} voters are working, so quorum is lost during each restart: reads, deletes and leases also stop for a few seconds.`;
+  const outages = hasRestarts(plan) ? restartRisksAboveQuota(status) : [];
   const shown = withLeftoverMemberSteps(plan, deps, cluster);
   const warnings = [...describeOverridden(deps, status, plan), ...shown.warnings];
-  const consent = consentOf(status, { outage: stopsWrites || plan.stopsWrites || needsEveryVoter(status) });
-  return withOutages({ ...shown, runs, warnings, consent }, stopsWrites ? [{ kind: 'outage', text: outage }] : []);
+  const consent = consentOf(status, { outage: outages.length > 0 || plan.stopsWrites || needsEveryVoter(status) });
+  return withOutages({ ...shown, runs, warnings, consent }, outages);
+}
+
+/** Above the quota, a restart may be the only repair, so it may stop writes. Otherwise it waits for the other nodes. */
+function restartRisksAboveQuota(status: ClusterStatus): Risk[] {
+  const { working, voters, quorumSize } = status;
+  if (!isAboveQuota(status) || working.length > quorumSize || needsEveryVoter(status)) return [];
+  const text = `Only ${working.length} of ${voters.length} voters are working, so quorum is lost during each restart: reads, deletes and leases also stop for a few seconds.`;
+  return [{ kind: 'outage', text }];
 }
 
 /** Not part of `previewApply`, because a cluster file may change the voters before its apply. */

@@ -19,7 +19,7 @@ import {
 } from '../../monitoring/status/survival.ts';
 import { type Advice, advice, joinAdvice, remediesOf } from '../../state/failures/pure/advice.ts';
 import type { StoredMember } from '../../state/store/records.ts';
-import { settingLossWarnings, settingRefusals } from '../install/cluster/new-settings.ts';
+import { settingRisks, settingRefusals } from '../install/cluster/new-settings.ts';
 import { consentOf } from '../runner/consent.ts';
 import { memberPortsDiffer } from './newcomer.ts';
 
@@ -69,7 +69,7 @@ export function membershipConsequencesOf(input: MembershipChangeContext) {
     ],
     warnings: [
       ...warningsOf(input, quorums),
-      ...(getsSettings ? settingLossWarnings(input.status.cluster) : []),
+      ...(getsSettings ? settingRisks(input.status.cluster) : []),
       ...(input.isOneOfSeveral ? [] : placing),
     ],
     survival,
@@ -216,9 +216,10 @@ function warningsOf(input: MembershipChangeContext, quorums: readonly QuorumAtSt
   if (after && after.voters % 2 === 0 && change.kind !== 'move')
     warnings.push(`${after.voters} voters tolerate no more failures than ${after.voters - 1}; use an odd number.`);
   if (member?.former?.isRival)
-    warnings.push(
-      `${member.name} belongs to a second cluster, which another console has recovered. Its writes would be deleted.`,
-    );
+    warnings.push({
+      kind: 'loss',
+      text: `${member.name} belongs to a second cluster, which another console has recovered. Its writes would be deleted.`,
+    });
   else if (member?.former)
     warnings.push(`The data of ${member.name} may be the last copy of writes that the recovery lacks.`);
   const servedMsAgo = memberById(status, member?.nodeId)?.sample?.serving.servedMsAgo;

@@ -8,7 +8,7 @@ import type { MembershipChange, MembershipPreview } from '../../../contract/chan
 import type { Operation } from '../../../contract/model/model.ts';
 import { readClusterRecordStep } from '../install/cluster/phases.ts';
 import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
-import { type ChangeRequest, planChange, previewOfPlan } from '../runner/admission.ts';
+import { type ChangeCall, planChange, previewOfPlan } from '../runner/admission.ts';
 import type { ChangeCalls } from '../runner/change-calls.ts';
 import type { Change, ReadOnlyChangeContext, ChangePlan } from '../runner/change.ts';
 import { beginChange } from '../runner/runner.ts';
@@ -78,7 +78,7 @@ export async function previewMembershipChange(
 /** Throws FailureError `refused`, `consentOutdated`, `notConfirmed`, `notAgreed`, `notFound`, `noAuthorityKey`. */
 export function beginMembershipChange(
   deps: ProvisioningDeps,
-  request: ChangeRequest<MembershipChange>,
+  request: ChangeCall<MembershipChange>,
 ): Promise<Operation> {
   return beginChange(deps, membershipChangesByKind[request.order.kind], request);
 }

@@ -26,14 +26,14 @@ import { withoutDoneSteps } from './progress.ts';
 import { refuseUnacceptedRisks } from './risks.ts';
 import { takesLock } from './run-steps.ts';
 
-export interface ChangeRequest<Order> extends ChangeCaller {
+export interface ChangeCall<Order> extends ChangeCaller {
   readonly order: Order;
 }
 
 /** A change with its request. The runner only passes the request and the facts on, so it need not know their types. */
 export interface ChangeJob {
   readonly change: Change<unknown, unknown, ChangeRunnerContext, StoredCluster | null>;
-  readonly request: ChangeRequest<unknown>;
+  readonly request: ChangeCall<unknown>;
 }
 
 export const changeJobOf = (change: { readonly name: string }, request: ChangeJob['request']) =>
@@ -48,7 +48,7 @@ export async function planChange<
 >(
   deps: ReadOnlyChangeContext<Context>,
   change: Change<Order, Facts, Context, Cluster>,
-  request: ChangeRequest<Order>,
+  request: ChangeCall<Order>,
 ): Promise<{ facts: Facts; plan: AnyChangePlanOutline }> {
   const job = changeJobOf(change, request);
   const { facts, plan } = await observeAndPlanChange(deps, job);

@@ -2,14 +2,14 @@
 import type { ChangePreview } from '../../../contract/changes/preview.ts';
 import type { Operation } from '../../../contract/model/model.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { type ChangeRequest, planChange, previewOfPlan } from './admission.ts';
+import { type ChangeCall, planChange, previewOfPlan } from './admission.ts';
 import type { Change, ChangeRunnerContext } from './change.ts';
 import { beginChange } from './runner.ts';
 
 export interface ChangeCalls<Order, Context, Preview = ChangePreview, Result = Operation>
   extends Pick<Change<never, never, never>, 'offers'> {
   readonly preview: (deps: Context, order: Order, signal?: AbortSignal) => Promise<Preview>;
-  readonly begin: (deps: Context, request: ChangeRequest<Order>) => Promise<Result>;
+  readonly begin: (deps: Context, request: ChangeCall<Order>) => Promise<Result>;
 }
 
 /** For a change whose preview is its plan. */

@@ -204,7 +204,7 @@ export interface ClusterLockRequest {
   readonly change?: Pick<UnfinishedChange, 'kind' | 'title' | 'order' | 'skipsDone'> | undefined;
 }
 
-/** The operation lock and the record on a cluster's hosts. `cluster-record/claim.ts` implements this. */
+/** The operation lock and the record on a cluster's hosts. `sharing/record/claim.ts` implements this. */
 export interface ClusterLock {
   readonly run: OperationRun;
   readonly isTaken: boolean;

@@ -7,7 +7,8 @@ const text = 'It costs something.';
 
 function refusalOf(risks: readonly PlannedRisk[], accepted: AcceptedRisks) {
   try {
-    return void refuseUnacceptedRisks(risks, accepted);
+    refuseUnacceptedRisks(risks, accepted);
+    return undefined;
   } catch (error) {
     return failureOf(error);
   }

@@ -1,4 +1,4 @@
-/** Compares a change's risks with those that the operator has accepted. No other code does. Pure. */
+/** Compares a change's risks with those that the operator has accepted. Pure. */
 import { compareReleases } from '../../../contract/changes/downgrade.ts';
 import type { Accepted, Risk } from '../../../contract/changes/risks.ts';
 import type { FailureKind } from '../../../contract/model/failure-kinds.ts';

@@ -21,7 +21,7 @@ import {
 import { consentOf, currentConsent } from './consent.ts';
 import { fleetContext, storedExample as stored } from './fleet-under-test.ts';
 import { withPartialProgress } from './outcomes.ts';
-import { beginChange, runChange, runNestedChange } from './runner.ts';
+import { beginChange, runChangeInOperation, runNestedChange } from './runner.ts';
 
 const { clusterId } = stored;
 const failure = (kind: 'noQuorum' | 'lockLost' | 'lockedByOther' | 'noAuthorityKey' | 'consentOutdated') =>
@@ -163,7 +163,7 @@ describe('steps', () => {
 
   it('can be part of a larger operation, which is no conflict', async () => {
     const { operationId } = deps.operations.begin({ kind: 'labUp', title: 'Lab', clusterId }, (inner) =>
-      runChange(deps, change, { order: {}, run: inner, why: 'a trial' }),
+      runChangeInOperation(deps, change, { order: {}, run: inner, why: 'a trial' }),
     );
     expect(await deps.operations.settled(operationId)).toMatchObject({ state: 'succeeded', outcome: 'Done.' });
     expect(deps.audit.list({ limit: 5 })).toMatchObject([{ operationId, why: 'a trial' }]);

@@ -16,7 +16,7 @@ import {
   type ChangeJob,
   changeJobOf,
   observeAndPlanChange,
-  type ChangeRequest,
+  type ChangeCall,
   withConflictRefusals,
 } from './admission.ts';
 import type {
@@ -40,7 +40,7 @@ export async function beginChange<
   Facts,
   Context extends ChangeRunnerContext,
   Cluster extends StoredCluster | null,
->(deps: Context, change: Change<Order, Facts, Context, Cluster>, request: ChangeRequest<Order>): Promise<Operation> {
+>(deps: Context, change: Change<Order, Facts, Context, Cluster>, request: ChangeCall<Order>): Promise<Operation> {
   const job = changeJobOf(change, request);
   const { planLater } = job.change;
   const hasNewerRecord = planLater && watchKnownClusterRecords(deps.store);
@@ -54,10 +54,10 @@ export async function beginChange<
 }
 
 /** Runs a change, with a lock of its own, as part of the operation `run`. */
-export async function runChange<Order, Facts, Context extends ChangeRunnerContext>(
+export async function runChangeInOperation<Order, Facts, Context extends ChangeRunnerContext>(
   deps: Context,
   change: Change<Order, Facts, Context>,
-  { run, ...request }: ChangeRequest<Order> & { readonly run: OperationRun },
+  { run, ...request }: ChangeCall<Order> & { readonly run: OperationRun },
 ): Promise<ChangeOutcome> {
   const job = changeJobOf(change, { ...request, askedBy: run.operationId });
   const plan = await planOf(deps, job);
@@ -72,7 +72,7 @@ export async function runChange<Order, Facts, Context extends ChangeRunnerContex
 export async function runNestedChange<Order, Facts, Context extends ChangeRunnerContext>(
   work: ChangeStepContext<Context>,
   change: Change<Order, Facts, Context>,
-  request: ChangeRequest<Order>,
+  request: ChangeCall<Order>,
 ): Promise<ChangeOutcome> {
   const { plan, consent } = await planWithin(work, changeJobOf(change, request));
   return carryOut({ ...work, cluster: plan.cluster, consent }, change.name, plan);

@@ -36,7 +36,8 @@ export async function runDrillMembersChange(
   // A change of members may restart any node.
   running.foreignHeals.release();
   const why = `drill ${drill.name} (${running.operationId})`;
-  const risks = leaves ? [{ kind: 'deletion', subject: leaves.name } as const] : [];
+  const deletion = leaves ? [{ kind: 'deletion', subject: leaves.name } as const] : [];
+  const risks = [...deletion, { kind: 'consequence' } as const];
   const { operationId } = await port.changeMembers({ order: change, risks, why, askedBy: running.operationId });
   await waitUntil(() => port.operations.get(operationId).endedAtUnixMs !== null, signal);
   probe.useNodes(await port.probedNodes(order.clusterId));

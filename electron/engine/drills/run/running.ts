@@ -4,7 +4,7 @@ import type { DrillRequest } from '../../../contract/drills/drills.ts';
 import type { Operation } from '../../../contract/model/model.ts';
 import type { ActionDeps } from '../../changes/actions/action-kind.ts';
 import type { MembershipChange } from '../../../contract/changes/members.ts';
-import type { ChangeRequest } from '../../changes/runner/admission.ts';
+import type { ChangeCall } from '../../changes/runner/admission.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
 import type { OperationRun, OperationManager, OperationStepName } from '../../state/operations/operations.ts';
@@ -27,7 +27,7 @@ export interface DrillDeps extends ActionDeps {
   readonly store: FleetStore;
   readonly operations: OperationManager;
   readonly background: BackgroundWork;
-  readonly changeMembers: (request: ChangeRequest<MembershipChange>) => Promise<{ readonly operationId: string }>;
+  readonly changeMembers: (request: ChangeCall<MembershipChange>) => Promise<{ readonly operationId: string }>;
   readonly probedNodes: (clusterId: string) => Promise<ProbedNode[]>;
 }
 

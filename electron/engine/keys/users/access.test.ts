@@ -112,7 +112,7 @@ it('a preview lists the clients that would be refused and its own gaps, and chan
   expect(await state()).toMatchObject({ isEnabled: false, users: { length: 3 } });
 });
 
-it('a change that refuses recent clients is a lockout, and changes nothing until that is accepted', async () => {
+it('enabling authentication is a lockout if it refuses recent clients, and changes nothing until that is accepted', async () => {
   const { risks } = await preview(enable);
   expect(risks).toMatchObject([{ kind: 'lockout' }]);
   await expect(make(enable, undefined, [{ kind: 'outage' }])).rejects.toMatchObject({ failure: { kind: 'notAgreed' } });

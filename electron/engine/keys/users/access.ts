@@ -16,7 +16,7 @@ import { findAffectedCallers } from './callers.ts';
 import { planAccessChange } from './plan.ts';
 import { type AccessRules, readAccessRules } from './read-access.ts';
 import type { AccessStep } from './steps.ts';
-import { type ChangeRequest, catchRefusal, previewOfPlan, refusalError } from '../../changes/runner/admission.ts';
+import { type ChangeCall, catchRefusal, previewOfPlan, refusalError } from '../../changes/runner/admission.ts';
 import type { ChangeCalls } from '../../changes/runner/change-calls.ts';
 import { refuseIfConflicting } from '../../changes/runner/conflicts.ts';
 import { refuseUnacceptedRisks } from '../../changes/runner/risks.ts';
@@ -56,14 +56,16 @@ async function previewOf(deps: AccessChangeDeps, order: AccessChangeRequest, { p
   const callers = findAffectedCallers(reports, { before, after });
   const refused = callers.filter(({ verdict }) => verdict === 'refused' || verdict === 'partlyRefused').length;
   const text = `${pluralize(refused, 'client')} that called in the last hour would be refused.`;
-  const risks = refused === 0 ? [] : [{ kind: 'lockout', text } as const];
+  // Taking access away is the purpose of every other change that has this effect.
+  const kind = order.change.kind === 'authEnable' ? 'lockout' : 'consequence';
+  const risks = refused === 0 ? [] : [{ kind, text } as const];
   const shown = previewOfPlan({ title, steps: [], refusals, warnings: [...plan.warnings, ...doubts], risks });
   return { ...shown, runs: steps.map((step) => step.text), callers };
 }
 
 async function applyAccessChange(
   deps: AccessChangeDeps,
-  { order, risks = [], why = null }: ChangeRequest<AccessChangeRequest>,
+  { order, risks = [], why = null }: ChangeCall<AccessChangeRequest>,
 ): Promise<{ outcome: string }> {
   if (needsPassword(order.change) !== (order.password !== undefined))
     throw refusalError({ refusals: ['A password is required if the change sets one, and is not allowed otherwise.'] });
@@ -74,7 +76,8 @@ async function applyAccessChange(
   if (refusals[0] instanceof FailureError) throw refusals[0];
   if (refusals.length > 0) throw refusalError({ refusals: plan.refusals });
   if (steps.length === 0) return { outcome: 'This is already the case. Nothing was changed.' };
-  refuseUnacceptedRisks((await previewOf(deps, order, planned)).risks ?? [], risks);
+  if (order.change.kind === 'authEnable')
+    refuseUnacceptedRisks((await previewOf(deps, order, planned)).risks ?? [], risks);
   const about = { operationId: newId('a'), kind: order.change.kind, title, why, plan: null };
   const outcome = await deps.audit.of({ ...about, cluster: nodes.cluster }, async () => {
     for (const [at, step] of steps.entries())

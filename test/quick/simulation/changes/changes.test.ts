@@ -1,6 +1,7 @@
 /** Every kind of change runs beside clients, with no consent beyond `--yes`. The rows are in `simulation/changes/table.ts`. */
 import assert from 'node:assert/strict';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { faultKinds } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { makeSwappable, swap } from '../../../simulation/fleet/virtual/swap.ts';
 
 makeSwappable();
@@ -34,8 +35,10 @@ test('the table has every kind of change that the contract has', () => {
   expect(Object.values(CHANGES).filter((entry) => Object.keys(entry).length === 0)).toEqual([]);
 });
 
-for (const [kind, reason] of Object.entries(CHANGES))
-  if (typeof reason === 'string') test(`${kind} does no harm but its purpose`, ({ skip }) => skip(reason));
+test('the simulator runs every kind but the faults, the client limits and the fix of a host', () => {
+  const notRun = Object.entries(CHANGES).flatMap(([kind, entry]) => (typeof entry === 'string' ? kind : []));
+  expect(notRun.sort()).toEqual([...faultKinds, 'heal', 'healAll', 'clientLimit', 'clientUnlimit', 'hostFix'].sort());
+});
 
 describe('on a healthy cluster of three voters', () => {
   for (const [title, row] of ROWS)

@@ -48,7 +48,10 @@ export async function keptInputsIn(parent: string): Promise<SurveyedDisk[]> {
   return (await Promise.all(names.map((name) => copiesIn(join(parent, name))))).flat();
 }
 
-const nullIfMissing = (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? null : Promise.reject(error));
+function nullIfMissing(error: NodeJS.ErrnoException): null {
+  if (error.code === 'ENOENT') return null;
+  throw error;
+}
 
 /** Skips what an interrupted deletion has left. */
 async function copiesIn(folder: string): Promise<SurveyedDisk[]> {

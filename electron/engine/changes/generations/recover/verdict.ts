@@ -8,7 +8,7 @@ import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
 import { type Advice, advice, joinAdvice } from '../../../state/failures/pure/advice.ts';
 import { generationOf, sharesPort } from '../../../state/store/records.ts';
-import { settingLossWarnings } from '../../install/cluster/new-settings.ts';
+import { settingRisks } from '../../install/cluster/new-settings.ts';
 import { logsDiffer, describeUnusedDisk } from '../data-folders/pure/compatible-disks.ts';
 import { releaseChangeWarnings } from '../../runner/downgrade.ts';
 import { adviceOnDropped, type Dropped } from './dropped.ts';
@@ -203,7 +203,7 @@ function hasExpired({ expired }: RecoveryFacts, survivors: readonly RecoveredNod
   return survivors.some(({ nodeId }) => expired.includes(nodeId));
 }
 
-function renewal({ cluster: { name }, status }: RecoveryFacts, when: 'first' | 'afterwards'): Advice {
+function renewal({ cluster: { name } }: RecoveryFacts, when: 'first' | 'afterwards'): Advice {
   const text = `Certificates of ${name} have expired, so the recovered nodes could not serve any client. Renew them ${when}; renewal does not need a majority.`;
   return advice(text, { kind: 'rotateCertificates', cluster: name });
 }
@@ -278,7 +278,7 @@ function formerWarnings({ status, isBegun }: RecoveryFacts, nodes: readonly Reco
 
 function otherWarnings({ cluster, releaseVersion }: RecoveryFacts, survivors: readonly RecoveredNode[]): Advice[] {
   const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
-  const warnings: Advice[] = settingLossWarnings(cluster);
+  const warnings: Advice[] = settingRisks(cluster);
   if (unmanaged.length > 0)
     warnings.push(
       `No console has installed ${formatList(unmanaged)}: stop each such node manually. Its disk is not read.`,

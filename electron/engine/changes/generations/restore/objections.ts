@@ -2,7 +2,7 @@
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList, formatDistinctByteSizes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
-import { settingLossWarnings } from '../../install/cluster/new-settings.ts';
+import { settingRisks } from '../../install/cluster/new-settings.ts';
 import { releaseChangeWarnings } from '../../runner/downgrade.ts';
 import type { RestoreFacts } from './facts.ts';
 
@@ -40,11 +40,9 @@ export function restoreRefusals({ cluster, members, away, isExpired, behind }: R
   return behind === null ? refusals : [behind, ...refusals];
 }
 
-function describeAuth({ now, after }: RestoreFacts['auth']): string[] {
-  if (after === true && now !== true)
-    return [
-      `Authentication is on in the restored data${now === null ? '' : ', but is currently off'}. After the restore, clients that do not match a user in that data are refused.`,
-    ];
+function describeAuth({ now, after }: RestoreFacts['auth']): Advice[] {
+  const text = `Authentication is on in the restored data${now === null ? '' : ', but is currently off'}. After the restore, clients that do not match a user in that data are refused.`;
+  if (after === true && now !== true) return [now === null ? text : { kind: 'consequence', text }];
   return after === false && now === true
     ? [
         'Authentication is off in the restored data, but is currently on. After the restore, every client with a certificate has full access.',
@@ -59,7 +57,7 @@ export function restoreWarnings({ cluster, source, auth, away, stopped, releaseV
   const tooLarge = `The backup holds ${size}, so every put would be refused until you raise the quota of ${limit}.`;
   return [
     ...(bytes > quota ? [{ kind: 'outage', text: tooLarge } as const] : []),
-    ...settingLossWarnings(cluster),
+    ...settingRisks(cluster),
     ...source.warnings,
     ...describeAuth(auth),
     ...away.map(

@@ -24,6 +24,7 @@ import type { StoredCluster, StoredHost, StoredMember } from '../../../state/sto
 import { consentOf, needsEveryVoter, restartRisks } from '../../runner/consent.ts';
 import { type HostMove, hostMoveTitle } from './host-move.ts';
 import { homeFolderChangeRefusals, homeFolderChangeWarnings, type HomeFolderChange } from './other-home.ts';
+import { settingRisks } from '../../install/cluster/new-settings.ts';
 
 /** A cluster that has a node on the host. */
 export interface HostedCluster {
@@ -73,9 +74,9 @@ export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview,
   const refusals = hostChangeRefusals(facts);
   const following = clusters.filter((one) => !pendingClusterUpdate(facts, one)?.waits);
   const restarting = moves ? clusters : [];
-  const outages = (moves || homeFolderChangeIn(facts)?.hasNodes ? following : []).flatMap(({ status }) =>
-    restartRisks(status),
-  );
+  const applied = moves || homeFolderChangeIn(facts)?.hasNodes ? following : [];
+  const outages = applied.flatMap(({ status }) => restartRisks(status));
+  const risks = [...outages, ...applied.flatMap(({ cluster }) => settingRisks(cluster))];
   const [was, is] = [before, wanted].map((host) => clientAddressOf(nodeAddressesOf(host)));
   const otherHome = refusals.length === 0 && homeFolderChangeIn(facts);
   const warnings = [
@@ -89,7 +90,7 @@ export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview,
     ...(refusals.length === 0 ? duplicateHostsOf(wanted, others).map((other) => describeStale(other, wanted)) : []),
     ...clusters.flatMap((one) => pendingClusterUpdate(facts, one)?.why ?? []),
     ...restarting.flatMap(describeStopped),
-    ...outages,
+    ...risks,
     ...(was === is ? [] : restarting).map(({ cluster: { name } }) =>
       advice(`Clients of ${name} that use ${was} need the new address.`, { kind: 'showAccess', cluster: name }),
     ),
@@ -99,7 +100,7 @@ export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview,
     warnings: warnings.map(adviceText),
     refusals: refusals.map(adviceText),
     ...remediesOf(refusals.length > 0 ? refusals : warnings),
-    risks: outages,
+    risks,
     stopsWrites: outages.length > 0,
     restartsNodes: moves && following.length > 0,
     consents: restarting.map(({ status }) => consentOf(status, { outage: needsEveryVoter(status) })),

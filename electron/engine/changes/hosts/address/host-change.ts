@@ -30,7 +30,7 @@ import type { ProvisioningDeps } from '../../install/cluster/rollout.ts';
 import { stepNameOnHost } from '../../install/host/host-apply.ts';
 import { addressFindings } from '../../install/plan/address-fitness.ts';
 import { objectionsToHost } from '../../install/plan/fitness.ts';
-import { type ChangeRequest, previewStepsOf } from '../../runner/admission.ts';
+import { type ChangeCall, previewStepsOf } from '../../runner/admission.ts';
 import {
   type ChangeCaller,
   type Change,
@@ -184,7 +184,7 @@ export const hostChangeCalls: ChangeCalls<HostChange, HostChangeDeps, HostChange
 /** Returns once the host is stored. Throws FailureError `refused` with all reasons, `consentOutdated` and `busy`. */
 export function beginHostChange(
   deps: HostChangeDeps,
-  { order: change, risks, why = null }: ChangeRequest<HostChange>,
+  { order: change, risks, why = null }: ChangeCall<HostChange>,
   whole?: Order['whole'],
 ): Promise<Followed> {
   const [followed, onFollowed] = sharedStepValue<Followed>();

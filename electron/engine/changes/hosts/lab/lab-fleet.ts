@@ -22,7 +22,7 @@ import { type ProvisioningDeps, CLUSTER_WIDE_STEP } from '../../install/cluster/
 import { forgetOrphanedNodesIn } from '../../members/returned-host.ts';
 import { refuseIfConflicting } from '../../runner/conflicts.ts';
 import { stepResultOf } from '../../runner/outcomes.ts';
-import { runChange } from '../../runner/runner.ts';
+import { runChangeInOperation } from '../../runner/runner.ts';
 import { labPortsOf } from './lab-scope.ts';
 
 const CLUSTER_NAME = 'demo';
@@ -76,9 +76,12 @@ export function beginTrialCluster(deps: LabDeps, nodes: number): Operation {
     const existing = deps.store.listClusters().find((one) => one.origin === 'lab' && one.lifecycle !== 'destroying');
     const hostIds = hosts.slice(0, nodes).map((host) => host.hostId);
     if (existing === undefined)
-      return runChange(deps, createClusterChange, { order: { ...LAB_CLUSTER, name: freeName(deps), hostIds }, run });
+      return runChangeInOperation(deps, createClusterChange, {
+        order: { ...LAB_CLUSTER, name: freeName(deps), hostIds },
+        run,
+      });
     run.concerns(existing.clusterId);
-    return runChange(deps, clusterApplyChange, { order: { clusterId: existing.clusterId }, run });
+    return runChangeInOperation(deps, clusterApplyChange, { order: { clusterId: existing.clusterId }, run });
   });
 }
 
@@ -186,7 +189,7 @@ async function destroyClusters(deps: LabDeps, labHosts: readonly StoredHost[], r
     const { name } = store.cluster(clusterId);
     await run.step({ ...CLUSTER_WIDE_STEP, step: `Destroy ${name}` }, async () => {
       try {
-        const outcome = await runChange(deps, destroyClusterChange, {
+        const outcome = await runChangeInOperation(deps, destroyClusterChange, {
           order: { clusterId },
           risks: [{ kind: 'deletion', subject: name }, LAST_WRITES_LOST],
           run,

@@ -9,10 +9,9 @@ import type { DesiredHost } from '../host/desired-host.ts';
 import { type InspectedHost, inspectHost } from '../host/inspect-host.ts';
 import { hasStoppedWriting } from './some-hosts.ts';
 import { compareReleases } from '../../../../contract/changes/downgrade.ts';
-import { isUnsupportedRelease, type UpgradeNeed } from '../../../migrations/minimum-release.ts';
+import { describeUpgradeOutage, isUnsupportedRelease, type UpgradeNeed } from '../../../migrations/minimum-release.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { upgradeNeedOf } from '../../../state/store/upgrade-need.ts';
-import { describeUpgradeOutage } from '../../../migrations/minimum-release.ts';
 import type { PlannedRisk } from '../../runner/risks.ts';
 
 /** Advice for a host that does not answer and may never return, if the cluster works without it. */

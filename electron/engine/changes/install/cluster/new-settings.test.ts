@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { ClusterSettings } from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../../monitoring/status/observed-under-test.ts';
-import { settingLossWarnings, settingRefusals } from './new-settings.ts';
+import { settingRisks, settingRefusals } from './new-settings.ts';
 
 const changed = (before: ClusterSettings, settings: ClusterSettings, electionTimeoutMs = 1000) => ({
   electionTimeoutMs,
@@ -50,10 +50,10 @@ it.each<[ClusterSettings, ClusterSettings]>([
   [{ tlsSans: ['a', 'b'] }, { tlsSans: ['a'] }],
 ])('a change from %j to %j warns of a loss, and the reverse does not', (more, less) => {
   const routes = [changed(more, less), changed(less, more), changed(more, more)];
-  expect(routes.map((route) => settingLossWarnings(route).length)).toEqual([1, 0, 0]);
+  expect(routes.map((route) => settingRisks(route).length)).toEqual([1, 0, 0]);
 });
 
 it('warns when the recording of changes stops, but not when it begins', () => {
   const routes = [changed({}, { recordChanges: true }), changed({ recordChanges: true }, {})];
-  expect(routes.map((route) => settingLossWarnings(route).length)).toEqual([0, 1]);
+  expect(routes.map((route) => settingRisks(route).length)).toEqual([0, 1]);
 });

@@ -12,12 +12,12 @@ import type { Risk } from '../../../../contract/changes/risks.ts';
 
 type Configured = Pick<StoredCluster, 'electionTimeoutMs' | 'settings' | 'lastApplied'>;
 
-export function settingLossWarnings({ settings: now = {}, lastApplied }: Configured): Risk[] {
+export function settingRisks({ settings: now = {}, lastApplied }: Configured): Risk[] {
   return settingNames.flatMap((name) => {
     const [{ label, show, showPlain = show, lossOf }, before] = [settingTexts[name], lastApplied?.settings ?? now];
     const loss = show(now) !== show(before) && lossOf(now, before);
     const text = `“${label}” changes from ${showPlain(before)} to ${showPlain(now)}: ${loss}.`;
-    return loss ? { kind: 'consequence', subject: name, text } : [];
+    return loss ? { kind: 'consequence', text } : [];
   });
 }
 

@@ -5,7 +5,7 @@ import { outageUpgradeSteps } from './outage-upgrade.ts';
 import type { Rollout } from './rollout.ts';
 
 it('says that the nodes stay stopped, once the upgrade has begun to stop them', async () => {
-  const { stop, explain } = outageUpgradeSteps(cluster, true);
+  const { stop, explain } = outageUpgradeSteps(cluster);
   const error = new FailureError({ kind: 'unreachable', message: 'connection refused', nextStep: 'Check the port.' });
   expect(explain(error)).toBe(error);
   await stop.run({ hosts: [] } as unknown as Rollout);

@@ -62,7 +62,7 @@ import {
 } from '../plan/plan-record.ts';
 import { isSettingsStep } from '../plan/settings-step.ts';
 import { mapHostsInParallel } from './all-hosts.ts';
-import { checkPendingSettings, settingLossWarnings } from './new-settings.ts';
+import { checkPendingSettings, settingRisks } from './new-settings.ts';
 import { plannedCas, signingRefusals } from './planned-cas.ts';
 import { upgradeOutageRisk } from './examine-hosts.ts';
 
@@ -120,7 +120,7 @@ export async function planStoredCluster(
       [],
       [
         certificateWarnings(cluster, { dates, nowUnixMs: clock() }),
-        settingLossWarnings(cluster),
+        settingRisks(cluster),
         domainLossWarnings(survival),
         emptyLeaderSiteWarning(cluster.settings?.leaderSite, placed),
       ].flat(),

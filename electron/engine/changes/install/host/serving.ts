@@ -112,7 +112,7 @@ function noQuorum(status: ClusterStatus): FailureError {
  */
 export async function verifyServing(
   routes: readonly PinnedRoute[],
-  { cluster, keys }: ClusterStatus,
+  { cluster }: ClusterStatus,
   signal: AbortSignal,
 ): Promise<OperationStepResult> {
   const clients = routes.map((route) => ({ member: route.member, client: new EtcdClient(route) }));

@@ -48,7 +48,7 @@ describe('replacing certificates', () => {
         /node-3 is working with the other nodes.*stopped at the stage "New certificates"/s,
       );
       const moved = await stage.clientFiles(ann);
-      await ann.done(ann.abandon());
+      await ann.done(ann.run({ kind: 'abandon', clusterId: ann.clusterId }, { kind: 'lockout' }));
       await withSshTo3(ann, stage, true);
       await ann.done(ann.apply());
       expect(await admissions(stage, old, await stage.clientFiles(ann), moved)).toEqual([ALL, ALL, NONE]);
