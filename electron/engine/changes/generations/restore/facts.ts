@@ -22,6 +22,8 @@ import type { ResolvedRestoreSource } from './source.ts';
 export interface RestoreInput extends InPlaceRestoreRequest {
   /** Only a preview reads all keys to compare them. */
   readonly isPreview?: true;
+  /** Ends the reading for a preview. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface RestoreFacts {
@@ -98,16 +100,15 @@ export function unfinishedAbandonError(
 async function sourceOf(
   deps: ClusterContext,
   cluster: StoredCluster,
-  { source }: InPlaceRestoreRequest,
+  { source, signal }: RestoreInput,
 ): Promise<ResolvedRestoreSource> {
   if (source.kind === 'backup') return restoreSourceFromBackup(deps, cluster, source);
   // Report an unfinished change first. Otherwise the error would only say that no data is set aside, and hide the cause.
   if (unfinishedReseed(cluster)?.kind !== 'undoRestore') refuseIfUnfinished(await stillUnfinished(deps, cluster));
-  return restoreSourceFromOldGeneration(
-    deps,
-    deps.store.cluster(cluster.clusterId),
-    source.generation ?? pendingUndoGeneration(cluster),
-  ).catch((error: unknown) => {
+  return restoreSourceFromOldGeneration(deps, deps.store.cluster(cluster.clusterId), {
+    wanted: source.generation ?? pendingUndoGeneration(cluster),
+    signal,
+  }).catch((error: unknown) => {
     // The data may be on hosts that an outdated console does not know.
     const { behind } = deps.nodes.status(cluster.clusterId);
     throw behind?.kind === 'behind' ? new FailureError(behind) : error;

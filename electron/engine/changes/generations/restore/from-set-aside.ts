@@ -30,13 +30,12 @@ import type { ResolvedRestoreSource } from './source.ts';
 export async function restoreSourceFromOldGeneration(
   deps: ClusterContext,
   cluster: StoredCluster,
-  wanted: number | null,
+  { wanted, signal = new AbortController().signal }: { wanted: number | null; signal?: AbortSignal | undefined },
 ): Promise<ResolvedRestoreSource> {
   const all = await findOldGenerationData(deps, cluster);
   const found = all.generations.find((one) => (wanted === null ? one.hasServed : one.generation === wanted));
   if (found === undefined) throw nothingSetAside(cluster, all, wanted);
   const { generation, untilUnixMs, copies } = found;
-  const { signal } = new AbortController();
   const surveyed = disksOf(deps, { ...found, cluster }, { signal });
   // Errors are ignored here, because reading the keys and building the seed report them.
   const { unused } = oneSideOf(deps, { cluster, generation }, await surveyed.catch(() => []));

@@ -24,8 +24,8 @@ export function restoreHandlers(deps: ProvisioningDeps, restorePoints: PointInTi
 }
 
 export const restoreInPlaceCalls: ChangeCalls<InPlaceRestoreRequest, ProvisioningDeps, RestorePreview> = {
-  async preview(deps, request) {
-    const order = { ...request, isPreview: true } as const;
+  async preview(deps, request, signal) {
+    const order = { ...request, isPreview: true, signal } as const;
     return restorePreviewOf(order, (await planChange(deps, restoreChange, { order })).facts);
   },
   async begin(deps, request) {
