@@ -1,7 +1,6 @@
 /** The small commands for a whole cluster. */
 
 import { previewChange } from '../../contract/change-kinds.ts';
-import { describeOffHostBackups } from '../../contract/model/scheduled-backups.ts';
 import { etcdctlStatusCommand } from '../../shared/client-call.ts';
 import { makeAndPrintChange } from '../running/change.ts';
 import { defineCommand } from '../parsing/command.ts';
@@ -112,12 +111,10 @@ recovery, the nodes start immediately with their previous data.`,
       ...auditReasonOption,
     },
     async run(given, client) {
-      const { clusterId, name, backups } = await fetchStoredCluster(client, given.cluster);
+      const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
       checkConfirmedName(given, name);
-      const staying = backups === undefined ? '' : ` ${describeOffHostBackups(backups)}`;
-      const what = `The scheduled backups on the hosts are deleted too.${staying}`;
       await awaitObservedCluster(client, clusterId);
-      await makeAndPrintChange(given, client, { request: { kind: 'clusterDestroy', clusterId }, what });
+      await makeAndPrintChange(given, client, { request: { kind: 'clusterDestroy', clusterId } });
     },
   }),
 ];

@@ -200,11 +200,10 @@ describe('a destruction', () => {
       previewOfPlan(destroyClusterChange.plan({ clusterId }, { before: orders, status: away, nodes })),
     ).toMatchObject({
       refusals: [],
-      risks: [{ text: 'This deletes the nodes of orders with all their data (12 keys).' }],
-      warnings: [
-        expect.stringContaining('any earlier backups on the hosts are deleted'),
-        'node-3 cannot be reached now: its files stay on its host.',
+      risks: [
+        { text: expect.stringMatching(/all their data \(12 keys\), and the scheduled backups .* no off-host copy\.$/) },
       ],
+      warnings: ['node-3 cannot be reached now: its files stay on its host.'],
     });
   });
 

@@ -1,7 +1,11 @@
 import { expect, it } from 'vitest';
 import { summarizeBackupSettings } from '../../../../cluster-node/shared/contract/services/backups.ts';
-import { describeActiveBackupSchedule, describeDataAtRisk } from '../../../contract/model/scheduled-backups.ts';
-import { backupCautions, backupsViewOf, describeEffectOnBackups } from './backups-view.ts';
+import {
+  describeActiveBackupSchedule,
+  describeDataAtRisk,
+  describeOffHostBackups,
+} from '../../../contract/model/scheduled-backups.ts';
+import { backupCautions, backupsViewOf } from './backups-view.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 
 const knowing = (lastAtUnixMs: number | null) => ({ sample: { backups: { lastAtUnixMs, trouble: null } } });
@@ -37,7 +41,7 @@ it('shows what each node does, and apart from it what is only wanted', () => {
     'every 6 h, keeping 24 hourly, 7 daily and 4 weekly, not encrypted, on the hosts only (node-1); off (node-2)',
   );
   expect(backupsViewOf(behind).notApplied).toEqual(asWanted);
-  expect(describeEffectOnBackups(behind).join()).toContain('no node sends new backups there');
+  expect(describeOffHostBackups(backupsViewOf(behind))).toContain('no node sends new backups there');
 });
 
 it('takes what was last applied if no node reports', () => {

@@ -14,13 +14,7 @@ import {
   describeLocalDiskRisk,
 } from '../../../../cluster-node/shared/contract/services/verification.ts';
 import type { HealthCaution } from '../../../contract/model/diagnoses.ts';
-import {
-  type BackupsView,
-  type DataAtRisk,
-  type BackupSchedule,
-  describeOffHostBackups,
-  takesBackups,
-} from '../../../contract/model/scheduled-backups.ts';
+import type { BackupsView, DataAtRisk, BackupSchedule } from '../../../contract/model/scheduled-backups.ts';
 import { type ClusterStatus, hostNameOf, leaderMember } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 import type { DesiredCluster } from './observed-cluster.ts';
@@ -139,16 +133,4 @@ export function backupCautions(status: ClusterStatus): HealthCaution[] {
   const isLasting = verificationsOf(status).some(({ problem }) => problem?.kind === 'ownDisk' && problem.isLasting);
   if (nodeIds.length === 0 || isLasting) return [];
   return [{ kind: 'backupFolder', nodeIds, cause: describeLocalDiskRisk(store.path), nextStep: MOUNT_SHARE_ADVICE }];
-}
-
-/** For a cluster that is about to be destroyed. */
-export function describeEffectOnBackups(status: ClusterStatus): string[] {
-  const view = backupsViewOf(status);
-  if (!takesBackups(view) && view.settings.store === undefined)
-    return [
-      'Scheduled backups are off; any earlier backups on the hosts are deleted with the nodes. Files that you saved manually are kept.',
-    ];
-  return [
-    `The scheduled backups on the hosts are deleted with the nodes. ${describeOffHostBackups(view)} Files that you saved manually are kept.`,
-  ];
 }

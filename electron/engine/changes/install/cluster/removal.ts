@@ -26,10 +26,11 @@ import {
   CLUSTER_WIDE_STEP,
 } from './rollout.ts';
 import { isUnsupportedRelease } from '../../../migrations/minimum-release.ts';
-import { describeEffectOnBackups } from '../../../monitoring/status/backups-view.ts';
+import { backupsViewOf } from '../../../monitoring/status/backups-view.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
 import { consentOf } from '../../runner/consent.ts';
 import { isRiskAccepted, type PlannedRisk } from '../../runner/risks.ts';
+import { describeOffHostBackups } from '../../../../contract/model/scheduled-backups.ts';
 
 interface Order {
   readonly clusterId: string;
@@ -82,7 +83,7 @@ export const destroyClusterChange: Change<Order, Facts, ProvisioningDeps> = {
       kind: 'clusterDestroy',
       title: `Destroy ${name}`,
       cluster,
-      warnings: [...describeEffectOnBackups(status), ...describeUnreachable(status)],
+      warnings: describeUnreachable(status),
       risks: [deletionOf(status), ...(archives ? [LAST_WRITES_LOST] : [])],
       consent: consentOf(status, { outage: true }),
       unfinished: 'judged',
@@ -128,10 +129,12 @@ export const destroyClusterChange: Change<Order, Facts, ProvisioningDeps> = {
   },
 };
 
-function deletionOf({ cluster: { name }, members }: ClusterStatus): PlannedRisk {
-  const keys = Math.max(0, ...members.map(({ observation }) => observation?.sample?.keys ?? 0));
+function deletionOf(status: ClusterStatus): PlannedRisk {
+  const { name } = status.cluster;
+  const keys = Math.max(0, ...status.members.map(({ observation }) => observation?.sample?.keys ?? 0));
   const count = keys > 0 ? ` (${pluralize(keys, 'key')})` : '';
-  return { kind: 'deletion', subject: name, text: `This deletes the nodes of ${name} with all their data${count}.` };
+  const text = `This deletes the nodes of ${name} with all their data${count}, and the scheduled backups on their hosts.`;
+  return { kind: 'deletion', subject: name, text: `${text} ${describeOffHostBackups(backupsViewOf(status))}` };
 }
 
 function describeUnreachable({ members, hosts, upgrade }: ClusterStatus): string[] {

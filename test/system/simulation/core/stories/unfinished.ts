@@ -163,7 +163,7 @@ describe('the quota', () => {
     await configure(ann, { quotaBytes: 64 << 20 });
     const pids = () => stage.nodes.running().map(({ pid }) => pid);
     const before = pids();
-    expect((await ann.failure(ann.apply()))?.message).toContain('not all nodes were restarted');
+    expect((await ann.failure(ann.apply()))?.kind).toBe('notAgreed');
     expect(pids()).toEqual(before);
     const plan = await ann.plan();
     expect(plan.warnings).toContainEqual(saying('quorum is lost during each restart'));
