@@ -116,14 +116,13 @@ function countStandingSuggestions(cluster: ClusterView): number {
   const { keys, backups, survival = [] } = cluster;
   return [
     keys !== undefined && keys.authorityKey !== 'copied',
-    backups.inEffect !== undefined && (!takesBackups(backups) || backups.loss.kind === 'everything'),
+    !takesBackups(backups) || backups.loss.kind === 'everything',
     couldArchiveLog(cluster),
     ...survival.map(({ stopsWrites }) => stopsWrites.length > 0),
   ].filter(Boolean).length;
 }
 
 function backupLine({ backups }: ClusterView): string[] {
-  if (backups.inEffect === undefined) return [];
   if (!takesBackups(backups)) return ['Scheduled backups are off.'];
   const { lastAtUnixMs: last, inEffect, loss } = backups;
   if (last === null) return ['No scheduled backup has been taken yet.'];

@@ -104,7 +104,6 @@ function notAppliedLines(cluster: ClusterView): string[] {
 }
 
 function backupLines({ name, backups }: ClusterView): string[] {
-  if (backups.inEffect === undefined) return [];
   if (!takesBackups(backups)) {
     const hints = backups.notApplied ? [] : remedyHintsFor({ remedies: [{ kind: 'scheduleBackups', cluster: name }] });
     return [['backups: off.', ...hints].join(' ')];
