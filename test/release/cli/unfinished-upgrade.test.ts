@@ -27,7 +27,7 @@ test.runIf(hasReleased())('a rolling upgrade of 0.6.0 that 0.7.0 has begun needs
   await killAt('Start node', 'cluster apply orders --yes', { script: lightRelease('0.7.0', folder), folder });
   await withConsole(lightCommand, folder, async (call) => {
     expect(await call('cluster plan orders', 2)).toMatchObject({ plan: { upgradesFrom: '0.6.0' } });
-    await call('cluster apply orders --yes', 3);
+    await call('cluster apply orders --yes', 2);
     await call('cluster apply orders --accept-outage');
     expect(await call('kv get kept')).toMatchObject(found);
   });
