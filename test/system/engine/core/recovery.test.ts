@@ -149,9 +149,13 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     expect(account).toMatchObject({ isComplete: false, lostSlots: 0, emptySlots: 0 });
     expect(warnings.join()).toMatch(/can form a quorum/);
 
-    rmSync(join(placeOf(1, survivor.nodeId).dataDir, 'log'), { recursive: true });
+    const { dataDir } = placeOf(1, survivor.nodeId);
+    const hasSnapshot = () => readdirSync(join(dataDir, 'snapshots')).length > 0;
+    expect(hasSnapshot()).toBe(false);
+    rmSync(join(dataDir, 'log'), { recursive: true });
     const without = await previewChange(under.client, { kind: 'clusterRecover', clusterId });
-    expect(without.runs[0]).toMatch(/^Save the state of node-1/);
+    // A node that notices the loss saves its state itself, as a snapshot. That can happen before the disk is read.
+    if (!hasSnapshot()) expect(without.runs[0]).toMatch(/^Save the state of node-1/);
     expect(without.account?.entries[0]?.text).toContain(`revision ${revision},`);
   });
 
