@@ -37,7 +37,7 @@ test('the same create continues, and the advice for another folder makes it the 
   const plan = `cluster plan orders --data-dir ${fast}`;
   const advised = /cluster move-node [^"]+/.exec(await run(plan, 64))?.[0];
   expect(advised).toBe(`cluster move-node orders node-2 --data-dir ${fast}`);
-  await run(`${advised} --yes`);
+  await run(`${advised} --yes --accept-outage`);
   await run(plan);
   expect(await run(create, 2)).toContain(`node-2 stores its data in ${fast}`);
 });

@@ -7,7 +7,7 @@ import { isClusterFilePlanEmpty } from '../../../electron/contract/changes/clust
 import type { Accepted } from '../../../electron/contract/changes/risks.ts';
 import { AS_AUTHORITY, Company } from '../../fixtures/company-ca.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
-import { deletionOf, OUTAGE } from '../../fixtures/engine/changes.ts';
+import { deletionOf, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import { buildResources, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
 import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
 
@@ -105,11 +105,11 @@ it('a cluster file creates a cluster, and changes it only when its risks are acc
   const order = await orderFor(second);
   const { risks = [] } = await preview(given(second));
   expect(risks).toEqual(
-    expect.arrayContaining([deletionOf('node-1'), OUTAGE].map((risk) => expect.objectContaining(risk))),
+    expect.arrayContaining([deletionOf('node-1'), INTERRUPTION].map((risk) => expect.objectContaining(risk))),
   );
   const without = (refused: string) => risks.filter(({ kind }) => kind !== refused);
   await expect(apply(order, without('deletion'))).rejects.toMatchObject(failure('notConfirmed'));
-  await expect(apply(order, without('outage'))).rejects.toMatchObject(failure('notAgreed'));
+  await expect(apply(order, without('interruption'))).rejects.toMatchObject(failure('notAgreed'));
   await expect(apply(order, without('lockout'))).rejects.toMatchObject(failure('notAgreed'));
   await expect(apply({ ...order, plan: 'abcd' }, risks)).rejects.toMatchObject(failure('stalePlan'));
   await apply(order, risks, 'the second file');
