@@ -155,7 +155,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     rmSync(join(dataDir, 'log'), { recursive: true });
     const without = await previewChange(under.client, { kind: 'clusterRecover', clusterId });
     // A node that notices the loss saves its state itself, as a snapshot. That can happen before the disk is read.
-    if (!hasSnapshot()) expect(without.runs[0]).toMatch(/^Save the state of node-1/);
+    expect(without.runs[0]).toMatch(hasSnapshot() ? /^(Save the state of|Stop) node-1/ : /^Save the state of node-1/);
     expect(without.account?.entries[0]?.text).toContain(`revision ${revision},`);
   });
 
