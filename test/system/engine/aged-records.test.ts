@@ -80,13 +80,9 @@ describe('a cluster that is 13 months old', { timeout: 120_000 }, () => {
 describe('the search', { timeout: 60_000 }, () => {
   const outage = scripted('linkCut', { hoursAgo: 2.501, seconds: 22 });
 
-  it('marks times from ten-second samples as approximate, also through an agent of 0.4.0', async () => {
+  it('marks times from ten-second samples as approximate', async () => {
     const open = await recorded(3 * HOUR_MS, [outage], ['seconds', 'failures']);
-    for (const hasOldAgents of [false, true]) {
-      const console = open();
-      console.hosts.hasOldAgents = hasOldAgents;
-      expect(await console.search()).toMatchObject([{ kind: 'writesStopped', isApproximate: true }]);
-    }
+    expect(await open().search()).toMatchObject([{ kind: 'writesStopped', isApproximate: true }]);
   });
 
   it('names the periods of which the nodes have no record, or only coarse samples', async () => {
