@@ -18,6 +18,7 @@ const presentations: Record<Risk['kind'], Presentation> = {
   deletion: {},
   outage: { checkbox: 'Accept the outage', suffix: ' and stop writes' },
   lockout: { checkbox: 'Accept that clients are locked out' },
+  exposure: { checkbox: 'Turn authentication off' },
   loss: { checkbox: 'Accept the loss' },
   downgrade: { checkbox: 'Accept the downgrade' },
 };

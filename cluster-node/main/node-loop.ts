@@ -19,6 +19,8 @@ export interface NodeLoopDeps extends NodeComponents, Pick<CoreLoopDeps, 'peers'
   readonly state: StateManager;
   readonly check: DivergenceMonitor;
   readonly pending: PendingClientCalls;
+  /** Whether the state of a snapshot of this size fits into memory beside the present state. */
+  readonly fitsInMemory: (fileBytes: number) => boolean;
   /** The machine has applied everything up to this slot. */
   readonly onApplied: (slot: Slot) => void;
 }
@@ -27,6 +29,7 @@ export function createCoreLoop(core: PaxosCore, deps: NodeLoopDeps): CoreLoop {
   const { loaded, storage, snapshots, membership, eventLog, alarms, boot, state, pending, onApplied } = deps;
   const { self } = loaded;
   const offers = new SnapshotOfferPolicy();
+  const memory = { fits: deps.fitsInMemory, restart: deps.onSnapshotStored };
   const loop: CoreLoop = new CoreLoop(core, {
     nowMs: () => performance.now(),
     log: storage,
@@ -60,7 +63,7 @@ export function createCoreLoop(core: PaxosCore, deps: NodeLoopDeps): CoreLoop {
     onFetchSnapshot: (from, minSlot) =>
       void fetchStateFromPeer(
         { from, minSlot },
-        { snapshots, storage, alarms, state, submit: (input) => loop.submit(input) },
+        { snapshots, storage, alarms, state, memory, submit: (input) => loop.submit(input) },
       ),
     onInstall: (slot) => {
       state.install(slot);

@@ -55,6 +55,8 @@ export interface NodeComponents {
   /** A peer is in this later generation of the cluster. The node has stopped serving, and must end for good. */
   readonly onSuperseded: (generationId: string) => void;
   readonly onEntryDamaged: (error: EntryDamagedError) => void;
+  /** Ends the process, so that the next one loads a fetched snapshot without the old state in memory. */
+  readonly onSnapshotStored: () => void;
   readonly onTicked: () => void;
   readonly downtime: DowntimeFaultHolder;
   readonly crashes: CrashHistory;

@@ -30,14 +30,21 @@ import { explainListenError } from '../server/net/listen.ts';
 import { LinkFaultFilter } from '../server/peer/link-filter.ts';
 import { residentBytes } from '../server/process/resident-bytes.ts';
 import { createPaxosCore } from '../server/startup/create-core.ts';
+import { createAuthMarker } from '../server/state/auth-marker.ts';
 import { DataFileGuard } from '../server/state/file-guard.ts';
-import { isNearQuota, reclaimMemoryAtStart, reclaimMemoryOnTick } from '../server/state/reclaim.ts';
+import {
+  hasRoomForSecondState,
+  isNearQuota,
+  reclaimMemoryAtStart,
+  reclaimMemoryOnTick,
+} from '../server/state/reclaim.ts';
 import type { DivergenceMonitor } from '../server/state/replica-check.ts';
 import type { ReplicatedState } from '../server/state/snapshots.ts';
 import { StateManager } from '../server/state/state-manager.ts';
 import { HealthMonitor } from '../server/telemetry/health-monitor.ts';
 import { MemoryMonitor } from '../server/telemetry/memory-monitor.ts';
 import { briefNodeSample } from '../server/telemetry/sample.ts';
+import { VoterMemory } from '../server/telemetry/voter-memory.ts';
 import { JitWarmUp } from '../server/warm-up/warm-up.ts';
 import { NodeAlerts } from '../services/alerts/node-alerts.ts';
 import { VERSION } from '../shared/basics/version.ts';
@@ -73,6 +80,7 @@ export class SynodNode {
   readonly #boot = randomInt(1, 2 ** 48 - 1);
   readonly #parts: NodeComponents;
   readonly #memory: MemoryMonitor;
+  readonly #voterMemory: VoterMemory;
   readonly #faults: NodeFaults;
   readonly #logDisk: LogDiskMonitor;
   readonly #check: DivergenceMonitor;
@@ -106,8 +114,15 @@ export class SynodNode {
     // The components below submit inputs to the core's loop. The loop is built after them, because it needs them to
     // execute effects.
     const submit = (input: PaxosCoreInput) => this.#loop.submit(input);
+    this.#voterMemory = new VoterMemory({
+      membership,
+      self: self.memberSlot,
+      isConnected: (member) => this.#links.isConnected(member),
+      send: (to, memory) => this.#links.sendCall(to, { memory }),
+    });
     this.#memory = new MemoryMonitor({
       quotaBytes: config.quotaBytes,
+      voterLimit: () => this.#voterMemory.limit,
       onChange: (isShort, text) => alarms[isShort ? 'raise' : 'clear']({ kind: 'memoryShort', text }),
     });
     const filter = new LinkFaultFilter(self.memberSlot);
@@ -143,6 +158,7 @@ export class SynodNode {
         if ('id' in call) memberChanges.onCall(from, call);
         else if ('maintenance' in call) this.#locks.hear(from, call.maintenance);
         else if ('sharing' in call) this.#sharing.onReport(from, call.sharing);
+        else if ('memory' in call) this.#voterMemory.hear(from, call.memory);
         else if ('leaseAges' in call || 'leaseGrace' in call) this.#port.leases.hear(call);
         else if ('grantors' in call) this.#port.grantors.hear(from, call.grantors);
         else if ('unixMs' in call) this.#port.stamper.hear(from, call.unixMs);
@@ -155,7 +171,10 @@ export class SynodNode {
     this.#state = new StateManager(recovered.machine, {
       ...parts,
       check,
-      onConfiguration: (configuration, fromSlot) => this.#links.onConfiguration(configuration, fromSlot),
+      onConfiguration: (configuration, fromSlot) => {
+        this.#links.onConfiguration(configuration, fromSlot);
+        this.#clients.recheckCertificates();
+      },
       isMemoryTight: () => isNearQuota(this.#state.machine, this.#memory, performance.now()),
     });
     this.#ticker = new CoreTicker({ ...config, nowMs: () => performance.now(), onTick: this.#onTick.bind(this) });
@@ -169,6 +188,7 @@ export class SynodNode {
       peers: this.#links.transport,
       ticker: this.#ticker,
       onApplied: (slot) => this.#port.onApplied(slot),
+      fitsInMemory: (fileBytes) => hasRoomForSecondState(this.#state.machine, this.#memory, fileBytes),
       // Check for lost files before exiting: if the log file was truncated, the entry's only copy is in memory.
       onEntryDamaged: (damage) => void this.#files.recheck().then((wasLost) => wasLost || parts.onEntryDamaged(damage)),
     });
@@ -355,6 +375,11 @@ export class SynodNode {
       placeLeader: (nowMs) => this.#placement.tick(nowMs),
       reportMaintenance: (nowMs) => this.#locks.tick(nowMs),
       reportSharing: (nowMs) => this.#sharing.report(nowMs),
+      reportMemory: (nowMs) => {
+        const { held } = this.#state.machine;
+        this.#voterMemory.exchange(this.#memory.room(held, nowMs), held.totalBytes, nowMs);
+      },
+      markAuthentication: createAuthMarker(this.#parts, () => this.#state.machine.admin.auth.isEnabled),
       checkDataFiles: () => this.#files.poll(),
       checkDescriptors: () => this.#descriptors.check(),
       takeSnapshots: (nowMs) => {
@@ -407,6 +432,7 @@ export class SynodNode {
       ...this.#links.sampleSources(),
       faults: this.#faults.list(),
       quotaBytes: this.#memory.quotaBytes,
+      limitedBy: this.#memory.limitedBy,
       backups: this.#backups?.report(),
       serving: this.#serving.report(),
       maintenance: this.#locks.turn,

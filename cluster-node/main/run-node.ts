@@ -99,6 +99,12 @@ export async function runNode(configPath: string): Promise<number> {
     onStateDiverged: (reason: string) =>
       end(nodeExitCodes.stateDiverged, null, `${reason}; a restart rebuilds the state`),
     onSuperseded: (error: Error) => end(nodeExitCodes.superseded, null, error.message),
+    onSnapshotStored: () =>
+      end(
+        nodeExitCodes.snapshotStored,
+        null,
+        "restarting to load a peer's snapshot, which does not fit into memory beside the old state",
+      ),
     onEntryDamaged: (error: Error) =>
       end(nodeExitCodes.entryDamaged, error, `${error.message}; starting again repairs it from the peers`),
   };

@@ -62,6 +62,7 @@ export interface NodeProcessHooks {
   readonly onStateDiverged: (reason: string) => void;
   /** The process must end now and be started again: a decided entry that a peer needs was damaged since the start. */
   readonly onEntryDamaged: (error: EntryDamagedError) => void;
+  readonly onSnapshotStored: () => void;
   /** The process must end now, for good: a peer is in a later generation of the cluster. */
   readonly onSuperseded: (error: SupersededError) => void;
   /** Receives a description of what the node is doing before it answers calls. */
@@ -212,7 +213,7 @@ async function prepare(
 ): Promise<Omit<NodeComponents, 'host' | 'revisionAges' | 'crashes' | 'periodic'>> {
   const { loaded, storage, diskEvents, membership, alarms, logger } = first;
   const { config, self, dataDir } = loaded;
-  const { onEntryDamaged, onTicked, downtime } = hooks;
+  const { onEntryDamaged, onSnapshotStored, onTicked, downtime } = hooks;
   const clusterId = generationIdOf(config);
   const onSynced = (tookMs: number) => first.meters.snapshotSyncs.record(tookMs);
   const store = await openSnapshotStore({ dataDir, clusterId, onSynced });
@@ -280,7 +281,7 @@ async function prepare(
     );
   const duties = new DutiesFileMonitor(loaded.dutiesPath, logger);
   void duties.start();
-  const endings = { onStateDiverged, onSuperseded, onEntryDamaged };
+  const endings = { onStateDiverged, onSuperseded, onEntryDamaged, onSnapshotStored };
   const pauses = new IdleSnapshotTrigger(storage);
   const notes = { disks, logNotes, trimmer };
   return { ...first, ...endings, ...notes, recovered, snapshots, pauses, audit, duties, hello, onTicked, downtime };

@@ -77,7 +77,11 @@ type Started = z.infer<typeof operationStartedSchema>;
 interface Results {
   clusterCreate: Started & { clusterId: string };
   clusterApply: Started & { clusterId: string };
-  clusterRestoreAsNew: Started & { clusterId: string; manifest: z.infer<typeof backupContentSchema> };
+  clusterRestoreAsNew: Started & {
+    clusterId: string;
+    manifest: z.infer<typeof backupContentSchema>;
+    firstRevision: number;
+  };
   usersChange: { outcome: string };
   hostChange: z.infer<typeof hostChangeResultSchema>;
 }

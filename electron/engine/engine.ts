@@ -125,6 +125,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     knownHostsPath: folder.file('known_hosts'),
     labKnownHostsPath: labLayout(labRoot).knownHosts,
     nodePath: resources.nodeExecutable,
+    hasSudoPassword: (hostId): Promise<boolean> => privileges.hasPassword(hostId),
     log,
     clock,
   });

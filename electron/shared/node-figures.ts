@@ -19,3 +19,17 @@ export function dataDiskUsedRatio(sample: HostView['sample']): number | null {
 export function usedRatio(total: number | null | undefined, free: number | null | undefined): number | null {
   return total == null || free == null || total === 0 ? null : 1 - free / total;
 }
+
+/** The lowest quota of a cluster's voters, and the node whose memory sets it. undefined: no voter reports one. */
+export function clusterQuotaOf(nodes: readonly NodeView[]) {
+  const quotas = nodes.flatMap(({ sample, standing }) => {
+    const { bytes = 0, quotaBytes = null, limitedBy } = sample?.store ?? {};
+    if (quotaBytes === null || standing !== 'voter') return [];
+    return {
+      quotaBytes,
+      usedRatio: bytes / quotaBytes,
+      setBy: nodes.find(({ memberSlot }) => memberSlot === limitedBy),
+    };
+  });
+  return quotas.sort((a, b) => a.quotaBytes - b.quotaBytes)[0];
+}

@@ -88,18 +88,29 @@ function optionOf({ hostId, name, address, reachability }: HostView, more: strin
 /** `kept`: the folder that an empty field means, if that is not the standard one. */
 function FolderField({ form, kept }: { form: MembersForm; kept?: string | undefined }) {
   return (
-    <TextField
-      label={form.kind === 'move' ? 'New data directory' : 'Data directory'}
-      placeholder={kept ?? 'default'}
-      hint="An absolute path. The directory must exist."
-      {...form.field('folder')}
-    />
+    <>
+      <TextField
+        label={form.kind === 'move' ? 'New data directory' : 'Data directory'}
+        placeholder={kept ?? 'default'}
+        hint="An absolute path. The directory must exist."
+        {...form.field('folder')}
+      />
+      <CheckboxField label="Allow a data directory in memory or on the network" {...form.check('allowUnsafeDisk')} />
+    </>
   );
 }
 
 export type MembersChangeKind = MembershipChange['kind'];
 
-const blank = { nodeId: '', hostId: '', folder: '', peerPort: '', clientPort: '', isStandardFolder: false };
+const blank = {
+  nodeId: '',
+  hostId: '',
+  folder: '',
+  peerPort: '',
+  clientPort: '',
+  isStandardFolder: false,
+  allowUnsafeDisk: false,
+};
 type MembersFields = typeof blank;
 
 type MembersForm = ReturnType<typeof useMembersForm>;
@@ -130,8 +141,8 @@ function bringsNode(kind: MembersChangeKind): boolean {
 function changeOf(kind: MembersChangeKind, clusterId: string, fields: MembersFields): MembershipChange | null {
   const { nodeId, hostId, folder, peerPort, clientPort } = fields;
   if ((isAboutNode(kind) && nodeId === '') || (bringsNode(kind) && hostId === '')) return null;
-  const dataFolder = folder === '' ? null : folder;
-  const newNode = { hostId, dataFolder, peerPort: portOf(peerPort), clientPort: portOf(clientPort) };
+  const data = { dataFolder: folder === '' ? null : folder, ...(fields.allowUnsafeDisk && { allowUnsafeDisk: true }) };
+  const newNode = { hostId, ...data, peerPort: portOf(peerPort), clientPort: portOf(clientPort) };
   switch (kind) {
     case 'add':
       return { kind, clusterId, ...newNode };
@@ -140,6 +151,6 @@ function changeOf(kind: MembersChangeKind, clusterId: string, fields: MembersFie
     case 'replace':
       return { kind, clusterId, nodeId, ...newNode, keepsDisk: !fields.isStandardFolder };
     case 'move':
-      return { kind, clusterId, nodeId, dataFolder };
+      return { kind, clusterId, nodeId, ...data };
   }
 }

@@ -2,21 +2,23 @@
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
-import { type HostPaths, lingerFileOf, unitWantsLinkOf } from '../../shared/contract/host/host-layout.ts';
+import { cronMarkOf, type HostPaths, lingerFileOf, unitWantsLinkOf } from '../../shared/contract/host/host-layout.ts';
 import type { ServiceState } from '../../shared/contract/calls/sample.ts';
 import { isInLogindSession, logindKillsAtLogout, logindQueryArguments } from '../../shared/formats/logind.ts';
 import { withTimeout } from '../../server/process/bounded.ts';
 import { agentTimeoutsMs } from './limits.ts';
 import { exists } from './node-folders.ts';
 
-const ASK_AGAIN_AFTER_MS = 60_000;
-/** The longest time that a sample waits for logind. A slower answer appears in a later sample. */
+const ASK_LOGIND_EVERY_MS = 60_000;
+/** Hosts log each reading of a crontab. */
+const ASK_CRON_EVERY_MS = 600_000;
+/** The longest time that a sample waits for a program. A slower answer appears in a later sample. */
 const SAMPLE_WAITS_MS = 200;
 
 export class LogoutSurvivalCheck {
   readonly #place: HostPaths;
   readonly #user = loginName();
-  #asked: { readonly atMs: number; readonly kills: Promise<boolean> } | null = null;
+  readonly #answers = new Map<string, { readonly atMs: number; readonly isYes: Promise<boolean> }>();
 
   constructor(place: HostPaths) {
     this.#place = place;
@@ -24,7 +26,7 @@ export class LogoutSurvivalCheck {
 
   /** For a stopped node, assumes a start by this agent. undefined: the node survives both logout and reboot. */
   async endOf({ nodeId, pid }: ServiceState): Promise<ServiceState['endsAt']> {
-    const { unit } = this.#place.node(nodeId);
+    const { unit, bootScript } = this.#place.node(nodeId);
     const isEnabled = await exists(unitWantsLinkOf(unit));
     if (unit.scope === 'system') return isEnabled ? undefined : 'reboot';
     const lingers = await exists(lingerFileOf(this.#user));
@@ -32,14 +34,27 @@ export class LogoutSurvivalCheck {
     const isInUnit = pid === null ? await exists(unit.path) : cgroups.includes(`/${unit.name}`);
     // Without lingering, the user's systemd instance stops when the user's last session ends.
     if (isInUnit ? !lingers : isInLogindSession(cgroups) && (await this.#kills())) return 'logout';
-    return lingers && isEnabled ? undefined : 'reboot';
+    const startsAtBoot = (lingers && isEnabled) || ((await exists(bootScript)) && (await this.#isInCrontab(nodeId)));
+    return startsAtBoot ? undefined : 'reboot';
   }
 
   #kills(): Promise<boolean> {
+    const ask = async () => logindKillsAtLogout(await outputOf('busctl', logindQueryArguments), this.#user) === true;
+    return withTimeout(this.#cached('logind', ASK_LOGIND_EVERY_MS, ask), SAMPLE_WAITS_MS, false);
+  }
+
+  #isInCrontab(nodeId: string): Promise<boolean> {
+    const isOfNode = (line: string) => line.startsWith('@reboot ') && line.includes(cronMarkOf(nodeId));
+    const ask = async () => (await outputOf('crontab', ['-l'])).split('\n').some(isOfNode);
+    return withTimeout(this.#cached(nodeId, ASK_CRON_EVERY_MS, ask), SAMPLE_WAITS_MS, true);
+  }
+
+  #cached(question: string, forMs: number, ask: () => Promise<boolean>): Promise<boolean> {
     const atMs = performance.now();
-    if (this.#asked === null || atMs > this.#asked.atMs + ASK_AGAIN_AFTER_MS)
-      this.#asked = { atMs, kills: askLogind(this.#user) };
-    return withTimeout(this.#asked.kills, SAMPLE_WAITS_MS, false);
+    const known = this.#answers.get(question);
+    const answer = known !== undefined && atMs <= known.atMs + forMs ? known : { atMs, isYes: ask() };
+    this.#answers.set(question, answer);
+    return answer.isYes;
   }
 }
 
@@ -48,15 +63,10 @@ export function cgroupsOf(pid: number | 'self'): Promise<string> {
   return readFile(`/proc/${pid}/cgroup`, 'utf8').catch(() => '');
 }
 
-function askLogind(user: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    execFile(
-      'busctl',
-      logindQueryArguments,
-      { timeout: agentTimeoutsMs.answer, killSignal: 'SIGKILL' },
-      (_error, stdout) => resolve(logindKillsAtLogout(stdout, user) === true),
-    );
-  });
+/** Empty if the program is missing or hangs. */
+function outputOf(program: string, words: readonly string[]): Promise<string> {
+  const limits = { timeout: agentTimeoutsMs.answer, killSignal: 'SIGKILL' } as const;
+  return new Promise((resolve) => execFile(program, words, limits, (_error, stdout) => resolve(stdout)));
 }
 
 function loginName(): string {

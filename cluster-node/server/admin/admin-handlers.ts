@@ -46,8 +46,10 @@ export interface AdminHandlerDeps extends AcceptorSources {
   readonly port: Pick<ClientApiBackend, 'meter' | 'machine'>;
   readonly serving: Pick<ServingMonitor, 'unwatchBroken'>;
   /** null: the cluster takes no scheduled backups. */
-  readonly backups: { readonly test: AdminHandlers['testBackup'] } | null;
+  readonly backups: { readonly test: AdminHandlers['testBackup']; readonly copy: AdminHandlers['copyBackup'] } | null;
 }
+
+const NO_BACKUPS = { state: 'failed', reason: 'This node takes no backups.' } as const;
 
 export function adminHandlers(deps: AdminHandlerDeps): AdminHandlers {
   const { boot, eventLog, faults, handover, membership, reconfiguring } = deps;
@@ -75,7 +77,8 @@ export function adminHandlers(deps: AdminHandlerDeps): AdminHandlers {
     reconfigure: ({ change, timeoutMs }) => reconfiguring.change(change, timeoutMs),
     unwatchPorts: () => ({ memberSlots: deps.serving.unwatchBroken() }),
     testAlerts: async ({ receiver, testId }) => ({ results: await deps.alerts.test(receiver, testId) }),
-    testBackup: (params) => deps.backups?.test(params) ?? { state: 'failed', reason: 'This node takes no backups.' },
+    testBackup: (params) => deps.backups?.test(params) ?? NO_BACKUPS,
+    copyBackup: (params) => deps.backups?.copy(params) ?? NO_BACKUPS,
     takeTurn: ({ forNodeId, ...request }) => deps.locks.take(forNodeId, request),
     releaseTurn: ({ forNodeId, isForced, turnId }) => deps.locks.release(forNodeId, isForced, turnId),
     acceptDrives: ({ seen }) => deps.host.acceptDrives(seen),

@@ -40,6 +40,8 @@ export interface ClientServer {
   listenLocally(path: string): Promise<void>;
   /** Takes over the connections that negotiate `VITALS_ALPN_PROTOCOL`. Until then they are closed. */
   onReportAsked(answer: (socket: TLSSocket) => void): void;
+  /** Call this when the members change: the certificates of former members are refused. */
+  recheckCertificates(): void;
   /** Stops accepting and ends open connections; calls in progress get `graceMs` to finish. */
   close(graceMs?: number): Promise<void>;
 }
@@ -95,7 +97,9 @@ export function createClientServer(
   let answerReport = (socket: TLSSocket): void => void socket.destroy();
   const onReport = (socket: TLSSocket) => answerReport(socket);
   const onWrongProtocol = (address: string) => onRefused(address, 'protocol');
-  const admits = tlsTexts ? createTlsAdmission(tlsTexts, onRefused) : () => true;
+  const isMember = (nodeId: string) => backend.members.some((member) => member.nodeId === nodeId);
+  const admission = tlsTexts && createTlsAdmission(tlsTexts, { onRefused, isMember });
+  const admits = admission?.admits ?? (() => true);
   const filter = new ClientFaultFilter();
   const server = createSocketServer(tlsTexts, { admits, onHttp1, onHttp2, onReport, onWrongProtocol }, filter);
   if (tlsTexts) server.on('secureConnection', trackCertificateExpiry(tlsTexts, meter.certificates));
@@ -120,10 +124,15 @@ export function createClientServer(
   const listener = createServer({ ...socketOptions, pauseOnConnect: true }, (socket) => {
     meter.connections += 1;
     socket.on('close', () => (meter.connections -= 1));
-    handshakes.add(socket);
+    const isOverLimit = meter.connections >= listener.maxConnections;
+    if (!isOverLimit || newcomers.closeOldest('the limit on connections is reached')) return handshakes.add(socket);
+    const { remoteAddress } = socket;
+    socket.destroy();
+    listener.emit('drop', { remoteAddress });
   });
   listener.on('drop', (remote) => onOverLimit(remoteAddressOf(remote ?? {})));
-  listener.maxConnections = bounds.connections;
+  // The spare connection lets a client take the place of a connection that has not authenticated.
+  listener.maxConnections = bounds.connections + 1;
   let local: Server | null = null;
   const rounds = setInterval(() => {
     pipeline.checkOpenCalls();
@@ -133,6 +142,7 @@ export function createClientServer(
     listener,
     filter,
     sharing: pipeline.sharing,
+    recheckCertificates: () => admission?.recheck(),
     onReportAsked: (answer) => (answerReport = answer),
     listen: async (address) => {
       await listenOn(listener, address, LISTEN_BACKLOG);

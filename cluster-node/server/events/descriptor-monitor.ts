@@ -43,7 +43,7 @@ export class FileDescriptorMonitor {
       if (clients.maxConnections === this.#mostConnections) return;
       const text =
         `file descriptors are running out: new connections are refused, because the limit on open files allows only ` +
-        `${clients.maxConnections} clients. Find the client that keeps connections open, or raise the limit (LimitNOFILE, ulimit -n)`;
+        `${clients.maxConnections - 1} clients. Find the client that keeps connections open, or raise the limit (LimitNOFILE, ulimit -n)`;
       alarms.raiseFor(
         { kind: 'descriptorsShort', text },
         { ms: QUIET_MS, overText: 'connections are no longer refused' },

@@ -41,6 +41,13 @@ export class PendingConnectionLimiter {
     this.#forget(nameOf(connection));
   }
 
+  /** Closes the connection that has waited longest. False: none waits. */
+  closeOldest(reason: string): boolean {
+    const [oldest] = this.#waiting.keys();
+    if (oldest !== undefined) this.#reject(oldest, 'overLimit', reason);
+    return oldest !== undefined;
+  }
+
   /** Closes all that have not been admitted. */
   clear(): void {
     for (const [name, { socket }] of this.#waiting) {
@@ -58,9 +65,7 @@ export class PendingConnectionLimiter {
   #watch(socket: Socket): void {
     const name = nameOf(socket);
     const { atMost, deadlineMs } = this.#options;
-    const [oldest] = this.#waiting.keys();
-    if (oldest !== undefined && this.#waiting.size >= atMost)
-      this.#reject(oldest, 'overLimit', `more than ${atMost} at once`);
+    if (this.#waiting.size >= atMost) this.closeOldest(`more than ${atMost} at once`);
     const late = (): void =>
       this.#reject(name, 'slow', `it did not show who it is within ${formatDuration(deadlineMs)}`);
     this.#waiting.set(name, { socket, deadline: setTimeout(late, deadlineMs).unref() });

@@ -10,7 +10,7 @@ const BEFORE_CA_KEY_ID = Buffer.from('0603551d23041830168014', 'hex');
 const KEY_ID_BYTES = 20;
 
 /** Every identity that the certificate claims. Its chain was verified by TLS already. */
-function nodeIdsOf(subjectAltName: string | undefined): string[] {
+export function nodeIdsOf(subjectAltName: string | undefined): string[] {
   const names = (subjectAltName ?? '').split(', ');
   return names.filter((name) => name.startsWith('URI:synod:')).map((name) => name.slice('URI:synod:'.length));
 }

@@ -24,6 +24,7 @@ const PERIODS_MS = {
   reportMaintenance: EVERY_TICK,
   placeLeader: EVERY_TICK,
   reportSharing: 500,
+  reportMemory: 1000,
   proveCaughtUp: 1000,
   reportLocalReaders: 2000,
   disconnectRemovedMembers: 60_000,
@@ -33,6 +34,7 @@ const PERIODS_MS = {
   checkDataFiles: 1000,
   reloadCertificates: 1000,
   reloadDuties: 1000,
+  markAuthentication: 1000,
   scheduleBackups: 1000,
   checkLockFile: 2000,
 
@@ -45,7 +47,7 @@ const PERIODS_MS = {
 } as const;
 
 /**
- * How often an EVERY_TICK task repeats its message to a peer. These tasks keep their own deadlines, because they also
+ * How often a frequent task repeats its message to a peer. These tasks keep their own deadlines, because they also
  * send at once after a change.
  */
 export const REPEAT_MS = {
@@ -54,6 +56,7 @@ export const REPEAT_MS = {
   logReport: 500,
   leaseAges: 1000,
   clock: 5000,
+  memory: 5000,
   /** Frames may be lost while a connection stays up. */
   revocations: 5000,
 } as const;

@@ -4,10 +4,10 @@ import type { PaxosCoreInput } from '../../paxos/interface.ts';
 import { LogClosedError } from '../../storage/errors.ts';
 import type { NodeStorage } from '../../storage/storage.ts';
 import type { AlarmRegistry } from '../events/alarms.ts';
-import type { SnapshotManager } from './snapshots.ts';
+import type { SnapshotManager, WantedSnapshot } from './snapshots.ts';
 import type { StateManager } from './state-manager.ts';
 
-export interface StateFetchDeps {
+export interface StateFetchDeps extends Pick<WantedSnapshot, 'memory'> {
   readonly snapshots: Pick<SnapshotManager, 'fetch'>;
   readonly storage: Pick<NodeStorage, 'installSnapshot'>;
   readonly state: Pick<StateManager, 'prepare' | 'machine'>;
@@ -18,11 +18,12 @@ export interface StateFetchDeps {
 /** Reports the outcome to the core. If the node stops meanwhile, nothing is reported and the next start finds the snapshot. */
 export async function fetchStateFromPeer(
   { from, minSlot }: { readonly from: MemberSlot; readonly minSlot: Slot },
-  { snapshots, storage, state, alarms, submit }: StateFetchDeps,
+  { snapshots, storage, state, alarms, submit, memory }: StateFetchDeps,
 ): Promise<void> {
   const fetched = await snapshots.fetch({
     first: from,
     minSlot,
+    ...(memory && { memory }),
     begunFrom: state.machine.appliedUpTo + 1,
     onTrouble: (text) => alarms.raise({ kind: 'fetchFailed', text }),
   });

@@ -12,9 +12,20 @@ const VERSIONS_PER_MS = 100;
 /** Above the quota, accepting puts again matters more than latency. */
 const URGENT_VERSIONS_PER_MS = 1000;
 const VERSIONS_PER_SLICE = 10_000;
+/** Freeing a smaller state is not worth a restart. */
+const MIN_FREED_BYTES = 16 * 2 ** 20;
 
 export function isNearQuota(machine: KeyValueMachine, memory: MemoryMonitor, nowMs: number): boolean {
   return memory.usedRatio(machine.held, nowMs) >= FULL_QUOTA_RATIO;
+}
+
+/** Whether the state of a snapshot of this size can be built beside the machine. */
+export function hasRoomForSecondState(machine: KeyValueMachine, memory: MemoryMonitor, fileBytes: number): boolean {
+  const { held, storedBytes } = machine;
+  if (held.totalBytes < MIN_FREED_BYTES) return true;
+  // Indexes make a state larger than its snapshot, but not more than twice as large.
+  const expectedBytes = fileBytes * Math.min(2, Math.max(1, held.totalBytes / storedBytes));
+  return held.totalBytes + expectedBytes <= memory.room(held, performance.now()).spareBytes;
 }
 
 /** Call this before the node serves clients. It does not delay a node that is well below its quota. */

@@ -9,14 +9,14 @@ import { countChunkProgress, type WorkProgressMeter } from '../telemetry/work-me
 interface SinkHooks<T> {
   readonly work: WorkProgressMeter;
   readonly onBegin: (offer: OfferedSnapshot, fromByte: number) => void;
-  readonly build: BuildFromSnapshot<T>;
+  readonly builderFor: (offer: OfferedSnapshot) => BuildFromSnapshot<T>;
   readonly onComplete: (snapshot: SnapshotBuildResult<T>) => void;
 }
 
 /** Writes a peer's snapshot to a file that is kept when the transfer is interrupted, and builds the state meanwhile. */
 export function snapshotSinkOf<T>(
   store: SnapshotStore,
-  { work, onBegin, build, onComplete }: SinkHooks<T>,
+  { work, onBegin, builderFor, onComplete }: SinkHooks<T>,
 ): SnapshotSink {
   let incoming: IncomingSnapshot | null = null;
   let building: Promise<SnapshotBuildResult<T>> | null = null;
@@ -28,6 +28,7 @@ export function snapshotSinkOf<T>(
       for (const one of [fetched, loaded]) Object.assign(one, { total: offer.fileBytes, slot: offer.slot });
       fetched.done = incoming.offset;
       work.current = fetched;
+      const build = builderFor(offer);
       building = incoming.follow((stream, whole) => build(countChunkProgress(stream, loaded), whole));
       onBegin(offer, incoming.offset);
       return incoming.offset;

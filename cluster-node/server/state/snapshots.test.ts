@@ -173,7 +173,7 @@ test("a peer's snapshot is stored and built once it has arrived whole", async ()
   const sink = snapshotSinkOf(store, {
     work: new WorkProgressMeter(),
     onBegin: () => undefined,
-    build: (stream) => KeyValueMachine.restore(stream),
+    builderFor: () => (stream: AsyncIterable<Uint8Array>) => KeyValueMachine.restore(stream),
     onComplete: (snapshot) => built.push(snapshot.built.appliedUpTo),
   });
   await sink.begin(offer);

@@ -67,7 +67,11 @@ export interface WantedSnapshot {
   readonly begunFrom: Slot;
   /** Receives a sentence that says why a peer could not supply a snapshot. */
   readonly onTrouble: (text: string) => void;
+  /** A snapshot that does not fit into memory is only stored, and `restart` is then called. Missing: every one fits. */
+  readonly memory?: { readonly fits: (fileBytes: number) => boolean; readonly restart: () => void };
 }
+
+type FetchHooks = Pick<WantedSnapshot, 'onTrouble' | 'memory'>;
 
 interface SlotRange {
   readonly minSlot: Slot;
@@ -328,33 +332,32 @@ export class SnapshotManager {
   }
 
   /** Finishes a partly fetched snapshot if a peer still has it, because a newer one would have to be fetched from its beginning. */
-  async #fetch({ first, minSlot, begunFrom, onTrouble }: WantedSnapshot): Promise<ReplicatedState | null> {
+  async #fetch({ first, minSlot, begunFrom, ...hooks }: WantedSnapshot): Promise<ReplicatedState | null> {
     const begun = await this.#deps.store.partlyFetchedSlot().catch(() => 0);
     if (begun >= begunFrom) {
-      const state = await this.#ask(first, { minSlot: begun, maxSlot: begun }, () => undefined);
+      const state = await this.#ask(
+        first,
+        { minSlot: begun, maxSlot: begun },
+        { ...hooks, onTrouble: () => undefined },
+      );
       if (state !== null) return state;
     }
     const newest = { minSlot, maxSlot: null };
     // The second attempt is the last before the core is notified of the failure.
     return (
-      (await this.#ask(first, newest, onTrouble)) ??
-      (await this.#ask(first, { ...newest, isLastResort: true }, onTrouble))
+      (await this.#ask(first, newest, hooks)) ?? (await this.#ask(first, { ...newest, isLastResort: true }, hooks))
     );
   }
 
   /** Asks one peer after the other. */
-  async #ask(
-    first: MemberSlot,
-    range: SlotRange,
-    onTrouble: WantedSnapshot['onTrouble'],
-  ): Promise<ReplicatedState | null> {
+  async #ask(first: MemberSlot, range: SlotRange, hooks: FetchHooks): Promise<ReplicatedState | null> {
     const { hello, peers, audit } = this.#deps;
     const inOrder = peers()
       .filter(({ nodeId, memberSlot }) => nodeId !== hello.nodeId && !audit.isOdd(memberSlot))
       .sort((left, right) => Number(right.memberSlot === first) - Number(left.memberSlot === first));
     for (const peer of inOrder) {
       if (this.#stop.signal.aborted) return null;
-      const state = await this.#fetchFrom(peer, range, onTrouble);
+      const state = await this.#fetchFrom(peer, range, hooks);
       if (state !== null) return state;
     }
     return null;
@@ -363,16 +366,17 @@ export class SnapshotManager {
   async #fetchFrom(
     peer: MemberAddress,
     range: SlotRange,
-    onTrouble: WantedSnapshot['onTrouble'],
+    { onTrouble, memory }: FetchHooks,
   ): Promise<ReplicatedState | null> {
     const { hello, tls, store, logger, alarms } = this.#deps;
     let state: ReplicatedState | null = null;
-    const sink = snapshotSinkOf<ReplicatedState>(store, {
+    const sink = snapshotSinkOf<ReplicatedState | null>(store, {
       work: this.#deps.work,
       onBegin: ({ slot, fileBytes }, fromByte) =>
         logger.info({ slot, fileBytes, fromByte, peer: peer.name }, 'fetching a snapshot'),
-      build: (stream, whole) => this.#build(stream, whole),
+      builderFor: ({ fileBytes }) => (memory?.fits(fileBytes) === false ? readToEnd : this.#build.bind(this)),
       onComplete: ({ info, built }) => {
+        if (built === null) return memory?.restart();
         this.#found(info, built.machine.storedBytes);
         state = built;
       },
@@ -421,6 +425,12 @@ export class SnapshotManager {
     this.#newest = snapshot;
     this.#storedBytes = storedBytes;
   }
+}
+
+/** Reading verifies the file's checksums. */
+async function readToEnd(stream: AsyncIterable<Uint8Array>): Promise<null> {
+  for await (const _ of stream);
+  return null;
 }
 
 function fix({ machine, configuration }: ReplicatedState): FixedState {

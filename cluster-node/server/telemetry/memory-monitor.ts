@@ -4,11 +4,16 @@
  * refused while there is still enough memory to compact, to delete, and to restart.
  */
 import { getHeapStatistics } from 'node:v8';
-import { MAX_DATABASE_MEMORY_RATIO, maxDatabaseBytes } from '../../shared/contract/cluster/store-memory.ts';
+import {
+  MAX_DATABASE_MEMORY_RATIO,
+  maxDatabaseBytes,
+  type MemoryRoom,
+} from '../../shared/contract/cluster/store-memory.ts';
 import { formatBytes } from '../../shared/contract/common/wording.ts';
 import type { StoreMemoryUsage } from '../../kv/memory-usage.ts';
 import { MemoryReleaser } from '../process/memory-return.ts';
 import { type HostMemory, readHostMemory } from './host-memory.ts';
+import type { VoterLimit } from './voter-memory.ts';
 
 const MIB = 2 ** 20;
 /** Part of V8's heap limit that is reserved for short-lived objects (Node 24). */
@@ -30,14 +35,20 @@ export interface MemoryLimits extends HostMemory {
 export interface MemoryMonitorOptions {
   /** The operator's quota, if there is one. */
   readonly quotaBytes: number | undefined;
+  /** The lowest limit of the other voters. */
+  readonly voterLimit?: () => VoterLimit | null;
   /** Called with a sentence when memory becomes short, every second while it is, and when there is enough again. */
   readonly onChange: (isShort: boolean, text: string) => void;
 }
 
+type HeldBytes = Pick<StoreMemoryUsage, 'heapBytes' | 'totalBytes'>;
+
 export class MemoryMonitor {
   isShort = false;
-  /** The lowest of the operator's quota, what the host can spare, and the size at which keys would fill the heap. */
+  /** The lowest of the operator's quota, what each voter's host can spare, and the size at which keys fill the heap. */
   quotaBytes: number | null = null;
+  /** Whose memory sets `quotaBytes`. null: the operator has set it. */
+  limitedBy: VoterLimit['memberSlot'] | 'self' | null = null;
   readonly #options: MemoryMonitorOptions;
   readonly #readLimits: () => MemoryLimits;
   readonly #unused: MemoryReleaser | null;
@@ -62,10 +73,11 @@ export class MemoryMonitor {
     nowMs: number,
   ): void {
     this.#unused?.poll(held.totalBytes, nowMs);
-    const { heapBytes, machineBytes, takenBytes } = this.#limitsAt(nowMs);
+    const { machineBytes, takenBytes } = this.#limitsAt(nowMs);
     const { onChange } = this.#options;
-    const { quota, chosen, ofHost } = this.#quotaFor(held, nowMs);
-    const estimate = held.heapBytes < TELLING_RATIO * heapBytes ? Math.min(chosen, ofHost) : quota;
+    const { quota, chosen, ofHost, voter } = this.#quotaFor(held, nowMs);
+    const estimate = Math.min(chosen, this.room(held, nowMs).spareBytes, voter?.bytes ?? Infinity);
+    this.limitedBy = estimate === chosen ? null : estimate === voter?.bytes ? voter.memberSlot : 'self';
     const isMoved = Math.abs((this.quotaBytes ?? 0) - estimate) > STEADY_RATIO * estimate;
     if (isMoved || estimate === chosen || held.totalBytes >= estimate / 2) this.quotaBytes = Math.floor(estimate);
     const isShort = held.totalBytes > quota * (this.isShort ? ENOUGH_RATIO : 1);
@@ -78,7 +90,9 @@ export class MemoryMonitor {
         ? `The cluster's quota is ${formatBytes(quota)}; it can be raised`
         : quota === ofHost
           ? `The host can spare ${formatBytes(quota)}: it allows ${formatBytes(machineBytes)}, and other processes use ${formatBytes(takenBytes)}`
-          : 'Keys and leases fill the JavaScript heap';
+          : quota === voter?.bytes
+            ? `Every voter must hold the database, and the host of ${voter.name} can spare ${formatBytes(quota)}`
+            : 'Keys and leases fill the JavaScript heap';
     const { keys, versions, leases, leaseBytes = 0 } = held;
     const hasManyLeases = leaseBytes > held.totalBytes / 4;
     const content = `${hasManyLeases ? `${leases} leases of ${formatBytes(leaseBytes)} and ` : ''}${versions} versions of ${keys} keys`;
@@ -93,13 +107,23 @@ export class MemoryMonitor {
     return held.totalBytes / this.#quotaFor(held, nowMs).quota;
   }
 
-  #quotaFor(held: Pick<StoreMemoryUsage, 'heapBytes' | 'totalBytes'>, nowMs: number) {
+  /** How large a store this node can hold, whatever the quota. */
+  room(held: HeldBytes, nowMs: number): MemoryRoom {
     const { heapBytes, machineBytes, takenBytes } = this.#limitsAt(nowMs);
-    const { quotaBytes: chosen = Number.POSITIVE_INFINITY } = this.#options;
+    const ofHeap = held.heapBytes < TELLING_RATIO * heapBytes ? Infinity : heapQuota(held, heapBytes);
+    return {
+      spareBytes: Math.min(ofHeap, maxDatabaseBytes(machineBytes, takenBytes)),
+      capacityBytes: Math.min(ofHeap, maxDatabaseBytes(machineBytes)),
+    };
+  }
+
+  #quotaFor(held: HeldBytes, nowMs: number) {
+    const { heapBytes, machineBytes, takenBytes } = this.#limitsAt(nowMs);
+    const { quotaBytes: chosen = Number.POSITIVE_INFINITY, voterLimit } = this.#options;
     const ofHost = maxDatabaseBytes(machineBytes, takenBytes);
-    const ofHeap =
-      held.heapBytes === 0 ? ofHost : (held.totalBytes / held.heapBytes) * MAX_DATABASE_MEMORY_RATIO * heapBytes;
-    return { quota: Math.min(chosen, ofHost, ofHeap), chosen, ofHost };
+    const ofHeap = held.heapBytes === 0 ? ofHost : heapQuota(held, heapBytes);
+    const voter = voterLimit?.();
+    return { quota: Math.min(chosen, ofHost, ofHeap, voter?.bytes ?? Infinity), chosen, ofHost, voter };
   }
 
   #limitsAt(nowMs: number): MemoryLimits {
@@ -107,6 +131,10 @@ export class MemoryMonitor {
       this.#known = { limits: this.#readLimits(), atMs: nowMs };
     return this.#known.limits;
   }
+}
+
+function heapQuota(held: HeldBytes, heapBytes: number): number {
+  return (held.totalBytes / held.heapBytes) * MAX_DATABASE_MEMORY_RATIO * heapBytes;
 }
 
 function limitsOfProcess(): MemoryLimits {

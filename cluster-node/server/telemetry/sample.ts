@@ -106,12 +106,14 @@ export interface NodeSampleSources {
   readonly leaderSite?: LeaderSiteReport | undefined;
   readonly maintenance: BriefNodeSample['maintenance'];
   readonly quotaBytes: number | null;
+  readonly limitedBy?: number | 'self' | null;
 }
 
 export function briefNodeSample(sources: NodeSampleSources): BriefNodeSample {
   const { self, core, machine, storage, meters, process } = sources;
   const slotsWith = (role: MemberRole) =>
     core.configuration.members.filter((member) => member.role === role).map(({ memberSlot }) => memberSlot);
+  const limitedBy = sources.limitedBy === 'self' ? self.memberSlot : (sources.limitedBy ?? undefined);
   const activeAlarms = [...(core.faultySlots > 0 ? logDamageAlarms(storage.damages) : []), ...sources.alarms];
   return {
     nodeId: self.nodeId,
@@ -165,7 +167,7 @@ export function briefNodeSample(sources: NodeSampleSources): BriefNodeSample {
     },
     dataBytes: storage.dataBytes,
     residentBytes: process.residentBytes,
-    store: { bytes: machine.held.totalBytes, quotaBytes: sources.quotaBytes },
+    store: { bytes: machine.held.totalBytes, quotaBytes: sources.quotaBytes, limitedBy },
     growth: meters.growth,
     dutiesRevision: sources.duties.revision,
     knowsProxy: true,

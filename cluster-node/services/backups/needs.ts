@@ -1,6 +1,7 @@
 /** What a cluster's backups need now, and which nodes can do it. Pure: each node computes it from what all of them hold. */
 import * as z from 'zod';
 import {
+  BACKUP_COPIES,
   type BackupMetadata,
   type BackupSettings,
   backupMetadataSchema,
@@ -54,8 +55,6 @@ export interface BackupSurvey {
   readonly nowUnixMs: number;
 }
 
-const COPIES = 2;
-
 export function hasBackup({ backups }: BackupInventory, { name }: BackupMetadata): boolean {
   return backups.some((one) => one.name === name);
 }
@@ -91,7 +90,7 @@ export function dueBackupTasks(
   const take = isDue && { take: { by: able, backups: [] } };
   if (newest === undefined) return { ...take };
   const isAlone = (backup: BackupMetadata) =>
-    holdings.filter((one) => hasBackup(one, backup)).length < Math.min(COPIES, holdings.length);
+    holdings.filter((one) => hasBackup(one, backup)).length < Math.min(BACKUP_COPIES, holdings.length);
   const lacking = (backups: BackupMetadata[]): DueBackupTask => ({
     by: able.filter((one) => backups.some((backup) => !hasBackup(one, backup))),
     backups,

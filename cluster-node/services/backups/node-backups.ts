@@ -95,6 +95,7 @@ export class NodeBackups {
   #duties: DutiesFile | null = null;
   #pruning: BackupReport['pruning'];
   #test: { readonly testId: string; readonly ended: Promise<AdminResult<'testBackup'>> } | null = null;
+  #copying: { readonly name: string; readonly ended: Promise<AdminResult<'copyBackup'>> } | null = null;
 
   constructor(deps: NodeBackupsDeps) {
     const { loaded, logger, standing } = deps;
@@ -210,6 +211,20 @@ export class NodeBackups {
       this.#test = { testId, ended };
     }
     return Promise.race([this.#test.ended, sleep(timeoutMs, { state: 'running' } as const, { ref: false })]);
+  }
+
+  async copy({ name, timeoutMs }: AdminParams<'copyBackup'>): Promise<AdminResult<'copyBackup'>> {
+    if (this.#copying?.name !== name) {
+      const ended = this.#keeper.copyNow(name).then(
+        () => ({ state: 'copied' }) as const,
+        ({ message }: Error) => ({ state: 'failed', reason: message }) as const,
+      );
+      this.#copying = { name, ended };
+    }
+    const running = sleep(timeoutMs, { state: 'running' } as const, { ref: false });
+    const answer = await Promise.race([this.#copying.ended, running]);
+    if (answer.state !== 'running') this.#copying = null;
+    return answer;
   }
 
   close(): void {

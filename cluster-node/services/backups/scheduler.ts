@@ -168,6 +168,23 @@ export class BackupScheduler {
     });
   }
 
+  /** Copies a backup from a voter that has it. Rejects with the reason. */
+  async copyNow(name: string): Promise<void> {
+    while (this.#work !== null) await this.#work.catch(() => undefined);
+    return this.#alone(async () => {
+      this.#backups = await this.#port.held();
+      if (this.#backups.some((one) => one.name === name)) return;
+      const holdings = await this.#port.askOthers(this.#lastAtUnixMs);
+      const backup = holdings.flatMap(({ backups }) => backups).find((one) => one.name === name);
+      const from = backup && holdings.find((one) => hasBackup(one, backup));
+      if (backup === undefined || from === undefined) throw new Error('no connected voter has the backup');
+      await this.#needRoom(backup.fileBytes, { mayDelete: false });
+      await this.#port.copy(backup, from.memberSlot);
+      this.#backups.push(backup);
+      this.wake();
+    });
+  }
+
   #alone<T>(work: () => Promise<T>): Promise<T> {
     const running = work().finally(() => (this.#work = null));
     this.#work = running;

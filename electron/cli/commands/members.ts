@@ -13,7 +13,7 @@ import { UsageError } from '../printing/errors.ts';
 import { findHost } from '../parsing/find.ts';
 import { printOperationOutcome } from '../running/follow.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
-import { portOption, auditReasonOption, outageOption, yesOption } from '../parsing/options.ts';
+import { portOption, auditReasonOption, outageOption, unsafeDiskOption, yesOption } from '../parsing/options.ts';
 import { withdrawNotes } from '../printing/report.ts';
 import { describeQuorum } from './plan-text.ts';
 
@@ -29,10 +29,14 @@ const changeOptions = {
   ...outageOption,
   ...auditReasonOption,
 };
-const lossOption = { '--accept-loss': 'delete a former member even if it belongs to a second, recovered cluster' };
+const lossOption = {
+  '--accept-loss':
+    'delete the node even if it has the last copy of other data, or belongs to a second, recovered cluster',
+};
 const newNodeOptions = {
   '--data-dir <dir>':
     'data directory for the node (default: a directory under ~/.synod, or under /var/lib/synod if the cluster was created with --place system)',
+  ...unsafeDiskOption,
   '--peer-port <port>': portOption('peer port of the new node (default: same as the other nodes)'),
   '--client-port <port>': portOption('client port of the new node (default: same as the other nodes)'),
   ...changeOptions,
@@ -79,10 +83,10 @@ export const memberCommands = [
   defineCommand('cluster move-node <cluster> <node>', {
     about: "move a node's data to another directory; the node is stopped during the move",
     args: { node },
-    options: { '--data-dir <dir>': newNodeOptions['--data-dir <dir>'], ...changeOptions },
+    options: { '--data-dir <dir>': newNodeOptions['--data-dir <dir>'], ...unsafeDiskOption, ...changeOptions },
     notes,
     run: (given, client) =>
-      changeMembers(given, client, (at) => ({ kind: 'move', ...oldNode(at, given.node), dataFolder: folderOf(given) })),
+      changeMembers(given, client, (at) => ({ kind: 'move', ...oldNode(at, given.node), ...dataPlaceOf(given) })),
   }),
 ];
 
@@ -91,15 +95,17 @@ interface Named {
   readonly cluster: ClusterView;
 }
 
-const folderOf = ({ dataDir }: OptionValues<typeof newNodeOptions>) =>
-  dataDir === undefined ? null : parseDataDirOption(dataDir);
+const dataPlaceOf = ({ dataDir, allowUnsafeDisk }: OptionValues<typeof newNodeOptions>) => ({
+  dataFolder: dataDir === undefined ? null : parseDataDirOption(dataDir),
+  allowUnsafeDisk,
+});
 
 function newNode(
   { fleet, cluster: { clusterId } }: Named,
   given: OptionValues<typeof newNodeOptions> & { host: string },
 ) {
   const { host, peerPort = null, clientPort = null } = given;
-  return { clusterId, hostId: findHost(fleet, host).hostId, dataFolder: folderOf(given), peerPort, clientPort };
+  return { clusterId, hostId: findHost(fleet, host).hostId, ...dataPlaceOf(given), peerPort, clientPort };
 }
 
 /** Also finds removed nodes whose files are still on their host. */

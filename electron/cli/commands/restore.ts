@@ -39,7 +39,12 @@ import { formatInstant, formatSecond } from '../printing/times.ts';
 import { describeBackupContent, generationOption } from './backup.ts';
 
 const deletingOptions = { ...consentOptions('name'), ...auditReasonOption };
-const inPlaceOptions = { ...outageOption, ...downgradeOption, ...deletingOptions };
+const inPlaceOptions = {
+  ...outageOption,
+  '--disable-auth': 'proceed even if the restored data turns authentication off; --confirm alone is not enough',
+  ...downgradeOption,
+  ...deletingOptions,
+};
 const intoOptions = { '--into <cluster>': 'replace the data of this cluster', ...inPlaceOptions };
 const asNewOptions = { '--name <name>': 'restore into a new cluster with this name', ...newClusterOptions };
 const restoreOptions = {
@@ -132,13 +137,11 @@ need the backup file.`,
         notes: [],
         waitingFor: `reading ${target === null ? file : 'the result'}`,
       });
-      const { clusterId, manifest, operationId } = result;
+      const { clusterId, manifest, operationId, firstRevision } = result;
       addNotes([
         describeRestorePoint(manifest, formatSecond) ?? describeBackupContent(manifest),
         ...('replayed' in manifest ? (manifest.replayed?.doubts ?? []) : []),
-        ...(revisionBump > 0
-          ? [`${name} starts at revision ${manifest.revision + revisionBump}; earlier revisions are compacted.`]
-          : []),
+        ...(revisionBump > 0 ? [`${name} starts at revision ${firstRevision}; earlier revisions are compacted.`] : []),
       ]);
       const goOn = formatSynodCommand(['cluster', 'create', name, '--hosts', given.hosts ?? '']);
       printOperationOutcome(given, await followOperation(client, operationId, goOn), { clusterId, manifest });

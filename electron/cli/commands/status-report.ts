@@ -24,7 +24,9 @@ import type { Report } from '../printing/report.ts';
 import { formatSynodCommand } from '../printing/rerun-command.ts';
 import { recoverCommandHint } from '../printing/stopped.ts';
 import { formatGrid } from '../printing/table.ts';
-import { conditionOf, notAppliedOf, stoppedLines } from './status-text.ts';
+import { conditionOf, notAppliedOf, quotaLine, stoppedLines } from './status-text.ts';
+
+const QUOTA_SHOWN_FROM_RATIO = 0.5;
 
 /** Something that does not affect the health yet, but needs attention. */
 interface Risk {
@@ -55,6 +57,7 @@ export function statusReport(cluster: ClusterView, hosts: readonly HostView[]): 
     details: [
       points.map((point) => `- ${point}`),
       stoppedLines(cluster),
+      quotaLine(cluster, hosts, QUOTA_SHOWN_FROM_RATIO),
       cluster.faults.filter(mayBeActiveFault).map(faultLine),
       others.map(({ text }) => `warning: ${text}`),
       cluster.needsUpgrade ? [] : ['', nodeTable(cluster, hosts)],

@@ -2,10 +2,15 @@
 import { formatBallot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { clientEndpointOf } from '../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { isProbeFailure, type ProbePathState } from '../../../cluster-node/shared/contract/clients/probes.ts';
-import { formatDuration, roundDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  formatBytes,
+  formatDuration,
+  formatPercent,
+  roundDuration,
+} from '../../../cluster-node/shared/contract/common/wording.ts';
 import { describeAuthor } from '../../contract/model/authors.ts';
 import { labelKeysOf, labelOf } from '../../contract/model/labels.ts';
-import type { ClusterView, NodeView } from '../../contract/model/model.ts';
+import type { ClusterView, HostView, NodeView } from '../../contract/model/model.ts';
 import { withoutStartOrHealRemedies } from '../../contract/model/remedies.ts';
 import {
   couldArchiveLog,
@@ -16,6 +21,7 @@ import {
   ENABLE_ARCHIVING_ADVICE,
 } from '../../contract/model/scheduled-backups.ts';
 import { pendingSettingsOf } from '../../contract/model/settings.ts';
+import { clusterQuotaOf } from '../../shared/node-figures.ts';
 import { utcDay } from '../../shared/tables.ts';
 import { formatSynodCommand } from '../printing/rerun-command.ts';
 import { remedyHintsFor } from '../printing/hints.ts';
@@ -45,6 +51,15 @@ function placementLines({ survival = [], leaderSite }: ClusterView): string[] {
       : []),
     ...survival.map(({ text }) => `survival: ${text}`),
   ];
+}
+
+/** Empty while less than `fromRatio` of the quota is used. */
+export function quotaLine({ nodes }: ClusterView, hosts: readonly HostView[], fromRatio = 0): string[] {
+  const quota = clusterQuotaOf(nodes);
+  if (quota === undefined || quota.usedRatio < fromRatio) return [];
+  const host = hosts.find(({ hostId }) => hostId === quota.setBy?.hostId);
+  const setBy = host ? `, set by the memory of ${host.name}` : '';
+  return [`quota: ${formatPercent(quota.usedRatio)} of ${formatBytes(quota.quotaBytes)} used${setBy}`];
 }
 
 function certificatesLine({ certificatesExpireAtUnixMs: expireAt }: ClusterView): string[] {
@@ -173,7 +188,7 @@ function verdictLines(cluster: ClusterView): string[] {
   ];
 }
 
-export function describeCluster(cluster: ClusterView): OutputLines {
+export function describeCluster(cluster: ClusterView, hosts: readonly HostView[]): OutputLines {
   if (cluster.needsUpgrade) return verdictLines(cluster);
   const keys = labelKeysOf(cluster.nodes);
   const rows = cluster.nodes.map((node) => [
@@ -194,6 +209,7 @@ export function describeCluster(cluster: ClusterView): OutputLines {
     ...stoppedLines(cluster),
     leaderLine(cluster),
     ...placementLines(cluster),
+    ...quotaLine(cluster, hosts),
     ...certificatesLine(cluster),
     ...keysLine(cluster),
     ...backupLines(cluster),

@@ -128,7 +128,7 @@ function describeClusters(clusters: readonly ClusterView[], hosts: readonly Host
       full: () => outcome,
     };
   }
-  if (!isShortForm()) return joinParagraphs(clusters.map(describeCluster));
+  if (!isShortForm()) return joinParagraphs(clusters.map((cluster) => describeCluster(cluster, hosts)));
   if (clusters.length === 1) return statusReport(only, hosts);
   // The cluster that needs attention comes first.
   const sorted = LEVELS.flatMap((level) => clusters.filter(({ health }) => health.level === level));

@@ -23,7 +23,7 @@ import type { OptionValues } from './command.ts';
 import { UsageError } from '../printing/errors.ts';
 import { printNote } from '../printing/result.ts';
 import { findHost, parseNewName } from './find.ts';
-import { commaListOption, parseOrThrow, portOption, repeatedOption } from './options.ts';
+import { commaListOption, parseOrThrow, portOption, repeatedOption, unsafeDiskOption } from './options.ts';
 import { readCertificateFiles } from './text-input.ts';
 
 /** The option for a setting. Its parsed value is the requested change. */
@@ -60,10 +60,11 @@ function otherSettings(settings: ClusterSettings = {}, given: SettingOptions): R
 export const newClusterOptions = {
   '--hosts <hosts>': commaListOption('hosts that will run the nodes of a new cluster'),
   '--place <home|system>':
-    "where to install the nodes: home is the SSH user's home directory, and system uses system directories and requires root (default: home)",
+    "where to install the nodes: home is the SSH user's home directory, and system uses system directories and requires root (default: home, unless a node would stay down after a reboot)",
   '--data-dir <[host=]dir>': repeatedOption(
     'directory in which the nodes store their data; use HOST=DIR to set it for only one host',
   ),
+  ...unsafeDiskOption,
   '--peer-port <port>': portOption('port for traffic between nodes'),
   '--client-port <port>': portOption('port for client connections'),
   '--ca <name>': 'intermediate CA (from "synod ca list") that signs the certificates that nodes present to clients',
@@ -90,12 +91,14 @@ export function clusterRequestOf(fleet: Fleet, name: string, given: NewClusterOp
     throw new UsageError(`there is no cluster ${name} yet. Select its hosts with --hosts a,b,c`);
   const hosts = given.hosts.split(',').map((host) => findHost(fleet, host.trim()));
   if (new Set(hosts).size < hosts.length) throw new UsageError('--hosts contains a host twice');
-  const { place = 'home', peerPort = null, clientPort = null } = given;
-  if (place !== 'home' && place !== 'system') throw new UsageError(`--place must be home or system, not "${place}"`);
+  const { place, allowUnsafeDisk, peerPort = null, clientPort = null } = given;
+  if (place !== undefined && place !== 'home' && place !== 'system')
+    throw new UsageError(`--place must be home or system, not "${place}"`);
   const hostIds = hosts.map(({ hostId }) => hostId);
   const dataFolders = foldersOf(fleet, hosts, given.dataDir ?? []);
   const ca = given.ca !== undefined && { ca: parseNewName(given.ca) };
-  return { name, hostIds, peerPort, clientPort, place, dataFolders, settings: settingsChangeOf(given), ...ca };
+  const settings = settingsChangeOf(given);
+  return { name, hostIds, peerPort, clientPort, place, allowUnsafeDisk, dataFolders, settings, ...ca };
 }
 
 /** Keyed by host id. A host's own folder overrides the folder for all hosts, whatever their order. */

@@ -20,6 +20,9 @@ export const lockoutOption = {
 export const outageOption = {
   '--accept-outage': 'proceed even if writes stop; --yes alone is not enough',
 };
+export const unsafeDiskOption = {
+  '--allow-unsafe-disk': 'accept a data directory in memory or on the network, which can lose acknowledged writes',
+};
 export const downgradeOption = {
   '--allow-downgrade':
     'allow this console to install its release on nodes that run a later one; --yes alone is not enough',

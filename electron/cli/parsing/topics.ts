@@ -16,6 +16,7 @@ option. Without it, nothing is changed, and the command prints what to run.
   --accept-outage    writes stop as a side effect
   --refuse-clients   clients lose access; for a CA, --finish
   --accept-loss      writes are lost
+  --disable-auth     a restore turns authentication off
   --allow-downgrade  the nodes are downgraded
 
 Exceptions:

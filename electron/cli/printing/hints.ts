@@ -47,6 +47,12 @@ function forStore(cluster: string, options: Record<string, string | true>): Hint
   return cluster === NO_CLUSTER ? options : ['backup', 'configure', cluster, ...words];
 }
 
+/** An option of the typed command. A command that reads a cluster file takes it from that file. */
+function acceptedBy(lead: string, [flag, value]: readonly [flag: string, value?: string]): Hint {
+  if (!process.argv.some((word) => /^(-f|--file)(=|$)/.test(word))) return [lead, { [flag]: value ?? true }];
+  return [`${lead}, add "${flag.slice(2)}: ${value ?? true}" to the file and run`, {}];
+}
+
 const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   showStatus: ({ cluster }) => ['To see the status', ['cluster', 'status', cluster]],
   showAccess: ({ cluster }) => ['To see the addresses for clients', ['cluster', 'access', cluster]],
@@ -74,6 +80,8 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   showDrillReport: ({ operationId = 'ID' }) => ['To see the report', ['drill', 'report', operationId]],
   readRunbook: ({ runbook }) => ['To read the runbook', ['runbook', ...(runbook ? [runbook] : [])]],
   planNewCluster: ({ cluster }) => ['To plan it', ['cluster', 'plan', cluster, '--hosts', 'HOSTS']],
+  allowStayingDown: () => acceptedBy('To accept that', ['--place', 'home']),
+  allowUnsafeDisk: () => acceptedBy('To use the disk anyway', ['--allow-unsafe-disk']),
   applyPlan: ({ cluster }) => ['To apply the plan', ['cluster', 'apply', cluster]],
   upgradeCluster: ({ cluster }) => ['To upgrade it with an outage', ['cluster', 'apply', cluster, '--accept-outage']],
   continueChange: ({ cluster, command }) => [
@@ -171,6 +179,10 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   removeNode: ({ cluster, node, isRemoved }) => [
     isRemoved ? 'To delete the files later' : 'To remove the node',
     ['cluster', 'remove-node', cluster, node],
+  ],
+  removeNodeWithLoss: ({ cluster, node }) => [
+    'To accept the loss',
+    ['cluster', 'remove-node', cluster, node, '--accept-loss'],
   ],
   replaceNode: ({ cluster, node, host, folder }) => [
     'To replace the node',

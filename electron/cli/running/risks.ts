@@ -14,6 +14,7 @@ const acceptingOptions = {
   deletion: null,
   outage: { name: 'acceptOutage', flag: '--accept-outage' },
   lockout: { name: 'refuseClients', flag: '--refuse-clients' },
+  exposure: { name: 'disableAuth', flag: '--disable-auth' },
   loss: { name: 'acceptLoss', flag: '--accept-loss' },
   downgrade: { name: 'allowDowngrade', flag: '--allow-downgrade' },
 } as const satisfies Record<Risk['kind'], object | null>;
@@ -100,7 +101,7 @@ function onlyWarns(kind: ChangeKind, risk: Risk): boolean {
 
 /** These cost too much for a habitual "yes". */
 const needsOptionAtTerminal = ({ kind, subject }: Risk): boolean =>
-  kind === 'loss' || (kind === 'outage' && subject === 'upgrade');
+  kind === 'loss' || kind === 'exposure' || (kind === 'outage' && subject === 'upgrade');
 
 /** One question covers the change and all its open risks. */
 function wordQuestion({ what, question }: ConsentRequest, open: readonly Risk[], needsConfirmation: boolean) {

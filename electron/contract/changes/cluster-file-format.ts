@@ -255,8 +255,11 @@ export const clusterFileSchema = z
   .strictObject({
     name: nameSchema.describe('Name of the cluster.'),
     place: installModeSchema
-      .default('home')
-      .describe("Installation mode: the login user's home directory, or system directories. Cannot be changed later."),
+      .optional()
+      .describe(
+        "Installation mode: the login user's home directory (the default), or system directories. Cannot be changed later.",
+      ),
+    'allow-unsafe-disk': z.boolean().optional().describe('Accept data directories in memory or on the network.'),
     ...nodeEntries,
     ca: nameSchema
       .optional()

@@ -66,7 +66,10 @@ export const newClusterRequestSchema = z.object({
   /** null: 2380 and 2379, or free ports on lab hosts. */
   peerPort: portSchema,
   clientPort: portSchema,
-  place: installModeSchema.default('home'),
+  /** Missing: `home`, but hosts on which a node would stay down after a reboot are refused. */
+  place: installModeSchema.optional(),
+  /** Accepts a data folder in memory or on the network. */
+  allowUnsafeDisk: z.boolean().optional(),
   /** Data folder for each host that should not use the default one. */
   dataFolders: z.record(hostIdSchema, folderSchema).default({}),
   /** Ports for each host that should not use those above. */

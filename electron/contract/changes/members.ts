@@ -6,10 +6,15 @@ import { changePreviewSchema } from './preview.ts';
 import { domainToleranceSchema } from '../model/survival.ts';
 
 const portSchema = z.number().int().min(1).max(65535).nullable();
+const dataPlace = {
+  dataFolder: folderSchema.nullable(),
+  /** Accepts a data folder in memory or on the network. */
+  allowUnsafeDisk: z.boolean().optional(),
+};
 /** A new node. null: the engine chooses. */
 const newNode = {
   hostId: hostIdSchema,
-  dataFolder: folderSchema.nullable(),
+  ...dataPlace,
   peerPort: portSchema,
   clientPort: portSchema,
 };
@@ -28,7 +33,7 @@ export const membershipChangeSchema = z.discriminatedUnion('kind', [
     keepsDisk: z.boolean().optional(),
   }),
   /** Moves the node's data to another folder. null: the default one. */
-  z.object({ kind: z.literal('move'), ...ofCluster, nodeId: nodeIdSchema, dataFolder: folderSchema.nullable() }),
+  z.object({ kind: z.literal('move'), ...ofCluster, nodeId: nodeIdSchema, ...dataPlace }),
 ]);
 export type MembershipChange = z.infer<typeof membershipChangeSchema>;
 

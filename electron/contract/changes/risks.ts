@@ -13,6 +13,8 @@ export const riskKinds = [
   'outage',
   /** Clients lose their access. */
   'lockout',
+  /** Authentication is turned off, although that is not the change's purpose. */
+  'exposure',
   /** Writes or last copies are lost beyond the change's purpose. */
   'loss',
   /** The nodes are downgraded. The `subject` is the present release. */

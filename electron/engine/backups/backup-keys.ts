@@ -46,6 +46,12 @@ export async function keysOfSnapshot(path: string, range?: { start: number; end:
   return { keys, isAuthEnabled: reader.isAuthEnabled };
 }
 
+export async function isAuthEnabledInSnapshot(path: string): Promise<boolean> {
+  const reader = new SnapshotKeyReader(() => undefined);
+  for await (const bytes of createReadStream(path, { highWaterMark: 1 << 20 })) reader.add(bytes as Buffer);
+  return reader.isAuthEnabled;
+}
+
 async function keysOfDatabase(path: string, bytes: number): Promise<RestoredContent> {
   const keys: KeyDigests = new Map();
   const file = openSync(path, 'r');

@@ -27,7 +27,7 @@ import {
 import { isLocalPath } from '../../shared/local-paths.ts';
 import type { LiveFleetContext } from '../monitoring/live/context.ts';
 import { FailureError, failureOf } from '../state/failures/failure.ts';
-import type { StoredCluster } from '../state/store/records.ts';
+import type { StoredCluster, StoredMember } from '../state/store/records.ts';
 import { type BackupLocation, hostBackupLocation, destinationLocation } from './places.ts';
 import { missingSettingAdvice } from './store-advice.ts';
 
@@ -38,18 +38,25 @@ export interface ScheduledBackupDeps extends LiveFleetContext {
   readonly dutiesOf: (clusterId: string) => Promise<DutiesFile | null>;
 }
 
+/** The folder in which a node keeps its backups. */
+export function nodeBackupFolder(
+  deps: Pick<LiveFleetContext, 'hosts' | 'port'>,
+  { place }: StoredCluster,
+  { nodeId, dataFolder, hostId }: StoredMember,
+): { path: string; location: BackupLocation } {
+  const host = deps.hosts.get(hostId);
+  const usual = hostPaths(place, host.facts?.home ?? '').node(nodeId).dataDir;
+  const path = `${dataFolder === null ? usual : dataDirUnder(dataFolder, nodeId)}/${BACKUP_FOLDER}`;
+  return { path, location: hostBackupLocation(deps, { kind: 'host', host, path, place }) };
+}
+
 /** Locations on the cluster's hosts come first. */
 export async function backupLocationsOf(deps: ScheduledBackupDeps, cluster: StoredCluster): Promise<BackupLocation[]> {
   const { clusterId, place } = cluster;
   const members = deps.store.listMembers(clusterId);
   // After a recovery, former members may have the only copies of the last backups taken before it.
   const formers = deps.store.listLeaving(clusterId).filter(({ former }) => former);
-  const own = [...members, ...formers].map(({ nodeId, dataFolder, hostId }) => {
-    const host = deps.hosts.get(hostId);
-    const usual = hostPaths(place, host.facts?.home ?? '').node(nodeId).dataDir;
-    const path = `${dataFolder === null ? usual : dataDirUnder(dataFolder, nodeId)}/${BACKUP_FOLDER}`;
-    return hostBackupLocation(deps, { kind: 'host', host, path, place });
-  });
+  const own = [...members, ...formers].map((member) => nodeBackupFolder(deps, cluster, member).location);
   const hosts = members.map(({ hostId }) => deps.hosts.get(hostId));
   const store = cluster.duties?.backups?.store;
   if (store === undefined) return own;

@@ -68,7 +68,7 @@ async function writeNodeFolders(): Promise<void> {
       members,
       joined: null,
       moved: [],
-      userUnit: false,
+      login: { user: 'ops', life: { lingering: 'off', isKilledAtLogout: false } },
       dataFolder: null,
       seed: null,
       shipped,

@@ -88,11 +88,7 @@ describe.skipIf(obstacle !== null)(`units of a login (skipped: ${obstacle})`, { 
 
     await host.root('loginctl disable-linger ops');
     await snapshotWhere(client, ({ clusters }) => clusters[0]?.cautions?.[0]?.kind === 'endsAtLogout');
-    expect(await previewChange(client, { kind: 'clusterApply', cluster: clusterId })).toMatchObject({
-      changes: 0,
-      refusals: [],
-    });
-    await host.root('loginctl enable-linger ops; sync /var/lib/systemd/linger/ops /var/lib/systemd/linger');
+    await succeeded(client, (await runChange(client, { kind: 'clusterApply', cluster: clusterId })).operationId);
     await snapshotWhere(client, ({ clusters }) => clusters[0]?.cautions === undefined);
 
     await host.kill();

@@ -33,7 +33,11 @@ async function portFor(clientCa: string) {
   });
   const texts = new ReloadableTlsPems(textsWith());
   const refusals: string[] = [];
-  const admits = createTlsAdmission(texts, (_, why) => void refusals.push(why));
+  const members = new Set(['n-aaaaaaaa']);
+  const { admits, recheck } = createTlsAdmission(texts, {
+    onRefused: (_, why) => void refusals.push(why),
+    isMember: (nodeId) => members.has(nodeId),
+  });
   const server = createTlsServer(texts, { requestCert: true }, (socket) => {
     if (admits(socket.on('error', () => undefined))) socket.write(commonNameOf(socket));
   });
@@ -54,7 +58,11 @@ async function portFor(clientCa: string) {
         .on('close', () => resolve(null)),
     );
   };
-  return { connect, refusals, revoke: (serial: string) => texts.replace(textsWith(serial)) };
+  const removeMembers = () => {
+    members.clear();
+    recheck();
+  };
+  return { connect, refusals, removeMembers, revoke: (serial: string) => texts.replace(textsWith(serial)) };
 }
 
 it("takes the last common name, which must not be the console's", async () => {
@@ -83,4 +91,15 @@ it.each([
   revoke(serial);
   expect(refusals).toEqual(['revoked', 'revoked']);
   expect([await connect(...chain), await connect(...chain)]).toEqual([null, null]);
+});
+
+it.each([
+  ['/CN=n-aaaaaaaa', 'DNS:db1'],
+  ['/CN=db1', 'URI:synod:n-aaaaaaaa'],
+])('admits the certificate %s of a node only while it is a member', async (subject, name) => {
+  company.make('node', { by: 'own', subject, extensions: [...AS_CLIENT, `subjectAltName=${name}`] });
+  const { connect, refusals, removeMembers } = await portFor('staff');
+  expect(await connect('node')).toBe(subject.slice('/CN='.length));
+  removeMembers();
+  expect([await connect('node'), await connect('ann'), refusals]).toEqual([null, 'ann', []]);
 });

@@ -9,6 +9,8 @@ import { useEngineConnected } from '../../../state/connection.ts';
 import { TimeAgo } from '../../../ui/figures.tsx';
 import { HeadlineMetric, HeadlineMetricRow } from '../../../ui/key-figure.tsx';
 import { useManualBackups } from '../backups/use-backups.ts';
+import { clusterQuotaOf } from '../../../../electron/shared/node-figures.ts';
+import { useHosts } from '../../../live/fleet.ts';
 
 interface FigureProps {
   readonly cluster: ClusterView;
@@ -26,13 +28,10 @@ export function ClusterHeadlineMetrics({ cluster }: { cluster: ClusterView }) {
   );
 }
 
-/** Shows the node with the lowest quota. If no quota is configured, a node's quota is the memory that its host can spare. */
+/** If no quota is configured, it is the memory that the smallest host can spare. */
 function Quota({ cluster, href }: FigureProps) {
-  const uses = cluster.nodes.flatMap(({ sample }) => {
-    const { bytes = 0, quotaBytes = null } = sample?.store ?? {};
-    return quotaBytes === null ? [] : [{ quotaBytes, ratio: bytes / quotaBytes }];
-  });
-  const [fullest] = uses.sort((a, b) => a.quotaBytes - b.quotaBytes);
+  const quota = clusterQuotaOf(cluster.nodes);
+  const host = useHosts().find(({ hostId }) => hostId === quota?.setBy?.hostId);
   const tone = cluster.diagnoses.find(({ kind }) => kind === 'quotaReached')?.level;
   const [filling] = cluster.nodes
     .flatMap(({ sample }) => sample?.growth?.quota ?? [])
@@ -45,12 +44,12 @@ function Quota({ cluster, href }: FigureProps) {
       note={
         filling && !tone
           ? `· ${describeTimeUntilFull(filling)}`
-          : fullest
-            ? `of ${fullest.quotaBytes === cluster.settings?.quotaBytes ? '' : 'about '}${formatBytes(fullest.quotaBytes)}`
+          : quota
+            ? `of ${quota.quotaBytes === cluster.settings?.quotaBytes ? '' : 'about '}${formatBytes(quota.quotaBytes)}${host ? ` on ${host.name}` : ''}`
             : ''
       }
     >
-      {fullest === undefined ? null : formatPercent(fullest.ratio)}
+      {quota === undefined ? null : formatPercent(quota.usedRatio)}
     </HeadlineMetric>
   );
 }

@@ -41,10 +41,17 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
           <p className="text-xs text-faint">{places[fields.place]}</p>
         </div>
       </div>
-      <Collapsible title="Data directory and ports" testId="more-of-cluster">
+      <Collapsible title="Data directory, ports and exceptions" testId="more-of-cluster">
         <div className="grid gap-3">
           <DataFolders form={form} hosts={hosts} />
           <NodePortFields placeholder="automatic" field={form.field} />
+          <CheckboxField
+            label="Allow a data directory in memory or on the network"
+            {...form.check('allowUnsafeDisk')}
+          />
+          {fields.place === 'home' && (
+            <CheckboxField label="Allow nodes that stay down after a reboot" {...form.check('mayStayDown')} />
+          )}
         </div>
       </Collapsible>
       <Collapsible title="Compaction, quota, metrics and additional names" testId="settings-of-cluster">
@@ -122,6 +129,8 @@ const blank = {
   name: '',
   hostIds: [] as readonly string[],
   place: 'home' as 'home' | 'system',
+  mayStayDown: false,
+  allowUnsafeDisk: false,
   /** Data folder on hosts without their own entry in `folders`. Empty: the default. */
   folder: '',
   /** Data folders by host id. */
@@ -157,7 +166,8 @@ function requestOf(fields: ClusterFields, reject: RejectField<ClusterFields>): N
   return {
     name,
     hostIds: [...hostIds],
-    place,
+    ...((place === 'system' || fields.mayStayDown) && { place }),
+    ...(fields.allowUnsafeDisk && { allowUnsafeDisk: true }),
     dataFolders: Object.fromEntries(chosen.map((hostId) => [hostId, ofHost(hostId)])),
     peerPort: portOf(peerPort),
     clientPort: portOf(clientPort),

@@ -5,29 +5,56 @@ import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
 import { isCertificateRevoked, EMPTY_TRUST_STORE } from '../../../shared/contract/cluster/trust.ts';
 import { remoteAddressOf } from '../../net/address.ts';
 import { parseCertificates, isSignedByAny, presentedChainOf, type TlsPems } from '../../net/current-tls.ts';
+import { nodeIdsOf } from '../../peer/identity.ts';
 import { commonNameOf } from './caller.ts';
 import type { OnRefusedHandshake } from './refused-handshakes.ts';
 
-/** The returned function says whether to admit a connection. Connections refused then or later are closed. */
-export function createTlsAdmission(texts: TlsPems, onRefused: OnRefusedHandshake): (socket: TLSSocket) => boolean {
+const NODE_ID = /^n-[a-z0-9]{8}$/;
+
+export interface TlsAdmission {
+  /** Closes the connection unless it is admitted. */
+  readonly admits: (socket: TLSSocket) => boolean;
+  /** Closes the connections that would no longer be admitted. */
+  readonly recheck: () => void;
+}
+
+export function createTlsAdmission(
+  texts: TlsPems,
+  { onRefused, isMember }: { onRefused: OnRefusedHandshake; isMember: (nodeId: string) => boolean },
+): TlsAdmission {
   const open = new Set<TLSSocket>();
   let trust = parseTlsTrust(texts);
   const admitOrClose = (socket: TLSSocket) => {
+    const nodeId = nodeIdOf(socket, trust);
     const refusal = refusalOf(socket, trust);
-    if (refusal === null) return true;
-    onRefused(remoteAddressOf(socket), refusal, commonNameOf(socket));
+    if (refusal === null && (nodeId === null || isMember(nodeId))) return true;
+    // A removed node that still runs keeps probing this port. It is no client, so it is not reported as locked out.
+    if (refusal !== null) onRefused(remoteAddressOf(socket), refusal, commonNameOf(socket));
     socket.destroy();
     return false;
   };
+  const recheck = () => {
+    for (const socket of open) if (!socket.destroyed) admitOrClose(socket);
+  };
   texts.onChange?.(() => {
     trust = parseTlsTrust(texts);
-    for (const socket of open) if (!socket.destroyed) admitOrClose(socket);
+    recheck();
   });
-  return (socket) => {
+  const admits = (socket: TLSSocket) => {
     open.add(socket);
     socket.on('close', () => open.delete(socket));
     return admitOrClose(socket);
   };
+  return { admits, recheck };
+}
+
+/** null: the certificate is a client's. The cluster's own CA issues subject alternative names only to nodes. */
+function nodeIdOf(socket: TLSSocket, { own }: ReturnType<typeof parseTlsTrust>): string | null {
+  const [shown] = presentedChainOf(socket);
+  const names = shown?.subjectAltName;
+  if (names === undefined) return null;
+  const nodeId = nodeIdsOf(names)[0] ?? commonNameOf(socket);
+  return NODE_ID.test(nodeId) && isSignedByAny(shown, own) ? nodeId : null;
 }
 
 export function parseTlsTrust({ ca, trust: { revoked, clientCas } = EMPTY_TRUST_STORE }: TlsPems) {

@@ -155,6 +155,14 @@ export const adminCalls = {
       }),
     ]),
   },
+  /** Copies a backup from another voter. Repeat the call while the answer is `running`. */
+  copyBackup: {
+    params: z.object({ name: backupMetadataSchema.shape.name, timeoutMs: z.number().int().min(50).max(30_000) }),
+    result: z.discriminatedUnion('state', [
+      z.object({ state: z.enum(['running', 'copied']) }),
+      z.object({ state: z.literal('failed'), reason: z.string() }),
+    ]),
+  },
   /** Acquires or releases the cluster's maintenance lock. Both calls can be repeated. */
   takeTurn: { params: acquireMaintenanceLockSchema, result: maintenanceLockResultSchema },
   releaseTurn: { params: releaseMaintenanceLockSchema, result: maintenanceLockResultSchema },

@@ -55,6 +55,7 @@ export const forwardedAdminCalls = {
   unwatchPorts: passedOn(adminCalls.unwatchPorts),
   testAlerts: passedOn(adminCalls.testAlerts),
   testBackup: passedOn(adminCalls.testBackup),
+  copyBackup: passedOn(adminCalls.copyBackup),
   takeTurn: passedOn(adminCalls.takeTurn),
   releaseTurn: passedOn(adminCalls.releaseTurn),
   acceptDrives: passedOn(adminCalls.acceptDrives),

@@ -4,6 +4,7 @@ import { memberChangeRefusalSchema, configurationChangeSchema, memberSchema } fr
 import { leaderSiteCallSchema } from '../cluster/leader-site.ts';
 import { leaseGrantorCallSchema } from '../cluster/lease-grantors.ts';
 import { logChecksumReportSchema } from '../cluster/log-report.ts';
+import { memoryRoomSchema } from '../cluster/store-memory.ts';
 import { maintenanceLockMessageSchema } from '../services/maintenance.ts';
 import { archiverStateSchema } from '../services/archiving.ts';
 import { backupVerifierStateSchema } from '../services/verification.ts';
@@ -54,6 +55,7 @@ const memberCallSchema = z.union([
   z.object({ verification: backupVerifierStateSchema }),
   z.object({ maintenance: maintenanceLockMessageSchema }),
   z.object({ sharing: fairSharingReportSchema }),
+  z.object({ memory: memoryRoomSchema }),
   z.object({ hasLocalReaders: z.boolean() }),
 ]);
 export type MemberCall = z.infer<typeof memberCallSchema>;

@@ -150,7 +150,12 @@ export const nodeSampleSchema = z.object({
   dataBytes: nullableCount,
   residentBytes: nullableCount,
   /** Memory of keys, history and leases, and the size above which puts are refused. */
-  store: z.object({ bytes: z.number().min(0), quotaBytes: nullableCount }),
+  store: z.object({
+    bytes: z.number().min(0),
+    quotaBytes: nullableCount,
+    /** The member whose memory sets the quota. Missing: the operator has set it. */
+    limitedBy: z.number().int().optional(),
+  }),
   /** Missing in the first seconds after a start. */
   growth: storageGrowthSchema.optional(),
   certificates: loadedCertificatesSchema,

@@ -1,3 +1,5 @@
+import * as z from 'zod';
+
 /** Memory that a node under load needs besides its store. */
 const OWN_BYTES = 256 * 2 ** 20;
 /** Share of the remaining heap or memory that the store may fill. */
@@ -9,3 +11,7 @@ const MIN_RATIO = 1 / 16;
 export function maxDatabaseBytes(machineBytes: number, takenBytes = 0): number {
   return Math.max(MAX_DATABASE_MEMORY_RATIO * (machineBytes - takenBytes - OWN_BYTES), MIN_RATIO * machineBytes);
 }
+
+/** The largest store that a node can hold: beside the other processes of its host, and without them. */
+export const memoryRoomSchema = z.object({ spareBytes: z.number().positive(), capacityBytes: z.number().positive() });
+export type MemoryRoom = z.infer<typeof memoryRoomSchema>;

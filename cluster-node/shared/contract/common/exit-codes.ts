@@ -38,6 +38,8 @@ export const nodeExitCodes = {
   accessDenied: 15,
   /** A bug or damaged memory broke a safety rule. The node stays down, so that it does not vote again unnoticed. */
   invariantViolated: 16,
+  /** A peer's snapshot does not fit into memory beside the old state. The next start loads it. */
+  snapshotStored: 17,
 } as const;
 export type NodeExitCode = (typeof nodeExitCodes)[keyof typeof nodeExitCodes];
 

@@ -7,6 +7,7 @@
  *   ~/.synod/nodes/<nodeId>/config.json  duties.json  audit.jsonl  born.json  tls/  data/  log/node.log  run/{admin,api,supervisor}.sock
  *   ~/.config/systemd/user/synod-<nodeId>.service      only where the login's systemd keeps the node
  *   ~/.synod/nodes/lingering                           only if Synod has made the login linger for that
+ *   ~/.synod/nodes/<nodeId>/start-at-boot.sh           only where a line in the login's crontab starts the node
  *
  * `system`, for nodes that run as the user `synod` and are kept by the host's systemd; owned by root except for the state:
  *   /opt/synod/{runtime,releases}/<version>/…          as above
@@ -45,6 +46,7 @@ export const nodeLayout = {
   duties: 'duties.json',
   /** Which runtime and release the supervisor starts: {"runtime": path, "release": path}, absolute. */
   launch: 'launch.json',
+  bootScript: 'start-at-boot.sh',
   /** Written at the node's first start. After that, an empty data folder means lost data. */
   birth: 'born.json',
   /** Exists while a fault keeps the node down or crashing. Stored in `stateDir`. */
@@ -65,6 +67,8 @@ export const nodeLayout = {
   devices: 'devices.json',
   /** The ages of revisions, for periodic compaction. Stored in `stateDir`. */
   compaction: 'compaction.json',
+  /** Exists while authentication is on. Stored in `stateDir`. */
+  authMarker: 'auth-enabled',
   /** What V8 compiled at an earlier start. Stored in `stateDir`. */
   compiled: 'compiled.cache',
   tlsDir: 'tls',
@@ -111,6 +115,8 @@ export interface NodePaths {
   readonly versionLinks: { readonly dir: string; readonly runtime: string; readonly release: string };
   /** In `home` the file exists only if systemd starts the node; otherwise the supervisor runs alone. */
   readonly unit: NodeSystemdUnit;
+  /** Exists only if cron starts the node. */
+  readonly bootScript: string;
 }
 
 /**
@@ -221,6 +227,11 @@ export function needrestartOverrideOf(nodeId: string): string {
   return `/etc/needrestart/conf.d/synod-${nodeId}.conf`;
 }
 
+/** Identifies the node's line in the login's crontab, also after the home folder has moved. */
+export function cronMarkOf(nodeId: string): string {
+  return `${hostLayout.nodeDir(nodeId)}/${nodeLayout.bootScript}`;
+}
+
 /** logind keeps this file while the user lingers. */
 export function lingerFileOf(user: string): string {
   return `/var/lib/systemd/linger/${user.replaceAll('\\', '\\\\')}`;
@@ -261,6 +272,7 @@ function homePlace(home: string): HostPaths {
         logFile: `${dir}/${nodeLayout.logFile}`,
         versionLinks: versionLinks(dir),
         unit: { scope: 'user', ...unitIn(`${home}/.config/systemd/user`, nodeId) },
+        bootScript: `${dir}/${nodeLayout.bootScript}`,
       };
     },
     clusterRecord: (clusterId) => `${root}/clusters/${clusterId}.json`,
@@ -291,6 +303,7 @@ const systemPlace: HostPaths = {
       logFile: null,
       versionLinks: versionLinks(`/opt/synod/nodes/${nodeId}`),
       unit: { scope: 'system', ...unitIn('/etc/systemd/system', nodeId) },
+      bootScript: `${configDir}/${nodeLayout.bootScript}`,
     };
   },
   clusterRecord: (clusterId) => `/etc/synod/clusters/${clusterId}.json`,

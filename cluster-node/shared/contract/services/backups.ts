@@ -12,6 +12,8 @@ import { encryptionKeyIdSchema, backupVerificationReportSchema } from './verific
 
 /** In a node's data folder. */
 export const BACKUP_FOLDER = 'backups';
+/** The number of nodes that keep each backup. */
+export const BACKUP_COPIES = 2;
 /** Name of the duties' secret that holds the secret key for S3. */
 export const S3_KEY_SECRET_NAME = 'backups/s3';
 /** Name of the secret that holds the session token of a temporary login. */

@@ -120,6 +120,7 @@ export const nodeCauses = {
       portUnavailable: 'could not listen on its port',
       dataLocked: 'found its data directory in use by another process',
       stateDiverged: 'exited because its state differed from the other nodes',
+      snapshotStored: "restarted to load a peer's snapshot, which did not fit into memory beside its old state",
       invariantViolated: 'stopped because an internal safety check failed',
       superseded: 'shut down because the cluster had continued without it',
     },

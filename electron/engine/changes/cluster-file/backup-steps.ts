@@ -31,7 +31,7 @@ export async function planBackupSettingsSteps(
   if (change === null) return [];
   const before = (cluster && (await storedDuties(deps, cluster.clusterId))) ?? NO_DUTIES;
   refuseLostLines(read, before.duties.backups);
-  const after = await checkBackupSettingsChange({ place }, change)
+  const after = await checkBackupSettingsChange({ place: place ?? 'home' }, change)
     .then(() => withBackupSettings(before, change))
     .catch((error: unknown) => {
       const { kind, message } = failureOf(error);

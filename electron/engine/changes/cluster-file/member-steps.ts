@@ -43,7 +43,7 @@ export async function planMembershipSteps(
     const isTouched = (host: string) => changes.slice(0, at).some((earlier) => hostsIn(earlier).includes(host));
     const isOpen = (name: string) => hosts.some((host) => host.entry.name === name && !isHostReady(deps, host));
     const isKnown = !hostsIn(change).some((name) => isTouched(name) || isOpen(name));
-    return stepOf(deps, { change, status, assumed, isKnown });
+    return stepOf(deps, { change, file, status, assumed, isKnown });
   });
   const stays = ({ name: node, host, standing }: PresentNode) =>
     standing === 'former'
@@ -85,14 +85,15 @@ function after({ voters, working }: AssumedQuorum, change: NodeChange, slot: num
 
 async function stepOf(
   deps: ClusterFilePlanContext,
-  at: { change: NodeChange; status: ClusterStatus; assumed: AssumedQuorum; isKnown: boolean },
+  at: { change: NodeChange; file: ClusterFile; status: ClusterStatus; assumed: AssumedQuorum; isKnown: boolean },
 ): Promise<ClusterFilePlanStep> {
-  const { change, status, assumed, isKnown } = at;
+  const { change, file, status, assumed, isKnown } = at;
   const { store } = deps;
   const asked = (): MembershipChange => {
     const coming = 'coming' in change ? change.coming.host : null;
     const named = store.listHosts().find(({ name }) => name === coming);
-    return membersChangeOf(change, status.cluster.clusterId, named?.hostId ?? '');
+    const order = membersChangeOf(change, status.cluster.clusterId, named?.hostId ?? '');
+    return order.kind === 'remove' ? order : { ...order, allowUnsafeDisk: file['allow-unsafe-disk'] };
   };
   const isNamed = !('coming' in change) || store.listHosts().some(({ name }) => name === change.coming.host);
   const preview = isKnown && isNamed ? await previewMembershipChange(deps, { ...asked(), assumed }) : null;

@@ -35,6 +35,7 @@ export async function planClusterCreationSteps(
     return {
       name: file.name,
       place: file.place,
+      allowUnsafeDisk: file['allow-unsafe-disk'],
       hostIds: nodes.map(({ hostId }) => hostId),
       peerPort: null,
       clientPort: null,

@@ -123,8 +123,9 @@ function unchangeable(
   if (conflicts.length > 0) return conflicts;
   const unfinished = blockingChangeAdvice(nodes.status(clusterId));
   if (unfinished !== null) return [unfinished];
-  const otherPlace = `"place" cannot change: ${name} has ${place}, but the file says ${file.place}. Restore a backup as a new cluster instead.`;
-  const refusals = file.place === place ? [] : [advice(otherPlace, { kind: 'restoreBackup' })];
+  const { place: filePlace = 'home' } = file;
+  const otherPlace = `"place" cannot change: ${name} has ${place}, but the file says ${filePlace}. Restore a backup as a new cluster instead.`;
+  const refusals = filePlace === place ? [] : [advice(otherPlace, { kind: 'restoreBackup' })];
   const [[node, second], [host, other]] = [store.listMembers(clusterId), hosts];
   if (node === undefined || host?.stored?.hostId !== node.hostId || second || other) return refusals;
   // Changing ports requires a new node, which would have no peer to copy the data from.

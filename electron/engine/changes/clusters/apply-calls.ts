@@ -56,7 +56,7 @@ export const clusterApplyCalls: Calls<z.output<typeof applyRequestSchema>> = {
   },
 };
 
-export const restoreAsNewCalls: Calls<RestoreRequest, Started & { manifest: BackupContent }> = {
+export const restoreAsNewCalls: Calls<RestoreRequest, Started & { manifest: BackupContent; firstRevision: number }> = {
   async preview(deps, order) {
     const begun = findCluster(deps, order.name);
     if (begun?.lifecycle !== 'incomplete') return previewClusterCreation(deps, order);
@@ -66,7 +66,9 @@ export const restoreAsNewCalls: Calls<RestoreRequest, Started & { manifest: Back
     const manifest = await readBackup(request.order.path);
     const order = { ...request.order, manifest };
     const begin = () => beginChange(deps, restoreAsNewClusterChange, { ...request, order });
-    return { ...started(await deps.seeds.newClusters(begin)), manifest };
+    const begun = started(await deps.seeds.newClusters(begin));
+    const { revisionBump = 0 } = deps.seeds.of(deps.store.cluster(begun.clusterId)) ?? {};
+    return { ...begun, manifest, firstRevision: manifest.revision + revisionBump };
   },
 };
 

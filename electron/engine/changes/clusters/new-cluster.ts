@@ -2,7 +2,8 @@
  * Creates a cluster, empty or from a backup. Its desired state (node ids, member slots, ports) is stored before any host
  * is changed. So any apply continues an interrupted creation, and nodes keep their numbers and data.
  */
-import type { BackupContent, RestoreRequest } from '../../../contract/changes/backup.ts';
+import { stat } from 'node:fs/promises';
+import { type BackupContent, DEFAULT_REVISION_BUMP, type RestoreRequest } from '../../../contract/changes/backup.ts';
 import type { ClusterPlan } from '../../../contract/changes/clusters.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
@@ -19,6 +20,8 @@ import type { StoredPlan } from '../install/plan/plan-record.ts';
 import { refusalError, previewStepsOf } from '../runner/admission.ts';
 import type { Change, ChangePlan } from '../runner/change.ts';
 import { type ClusterApplyFacts, type ClusterApplyOptions, readClusterApplyFacts, planApply } from './provisioning.ts';
+
+const REVISIONS_PER_MS = 10;
 
 export interface NewClusterFacts extends ClusterApplyFacts {
   readonly members: readonly StoredMember[];
@@ -61,7 +64,8 @@ export const restoreAsNewClusterChange: Change<RestoreOrder, NewClusterFacts | C
     const begun = deps.store.listClusters().find((cluster) => isBegunBy(deps, order, cluster));
     if (begun) return readClusterApplyFacts(deps, begun.clusterId);
     const facts = observeNew(deps, await planned(deps, order));
-    return { ...facts, seed: (await deps.seeds.take(facts.before.clusterId, order)).seed };
+    const wanted = { path: order.path, revisionBump: await revisionBumpOf(order, deps.clock()) };
+    return { ...facts, seed: (await deps.seeds.take(facts.before.clusterId, wanted)).seed };
   },
   plan(_, facts) {
     const options = { title: `Restore ${facts.before.name}` };
@@ -69,13 +73,25 @@ export const restoreAsNewClusterChange: Change<RestoreOrder, NewClusterFacts | C
   },
 };
 
+/**
+ * No console knows all clusters that were restored from a file. So the default grows with the backup's age, faster than
+ * such a cluster writes on average, and a later restore begins above the revisions that clients have seen there.
+ */
+async function revisionBumpOf({ revisionBump, manifest, path }: RestoreOrder, nowUnixMs: number): Promise<number> {
+  if (revisionBump !== DEFAULT_REVISION_BUMP) return revisionBump;
+  const takenAtUnixMs = 'createdAtUnixMs' in manifest ? manifest.createdAtUnixMs : (await stat(path)).mtimeMs;
+  return revisionBump + REVISIONS_PER_MS * Math.max(0, Math.round(nowUnixMs - takenAtUnixMs));
+}
+
 function isBegunBy({ seeds, store }: ClusterContext, order: RestoreOrder, cluster: StoredCluster): boolean {
   const seed = cluster.generation === undefined && cluster.lifecycle === 'incomplete' ? seeds.of(cluster) : null;
   const hostIds = store.listMembers(cluster.clusterId).map(({ hostId }) => hostId);
   const isSameSeed =
     seed?.isPlanted === false &&
     seed.sha256 === order.manifest.snapshotSha256 &&
-    seed.revisionBump === order.revisionBump;
+    (order.revisionBump === DEFAULT_REVISION_BUMP
+      ? seed.revisionBump >= order.revisionBump
+      : seed.revisionBump === order.revisionBump);
   return cluster.name === order.name && isSameSeed && hostIds.toSorted().join() === order.hostIds.toSorted().join();
 }
 

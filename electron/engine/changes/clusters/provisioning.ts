@@ -61,6 +61,7 @@ import { upgradeNeedOf } from '../../state/store/upgrade-need.ts';
 import { upgradeOutageRisk } from '../install/cluster/examine-hosts.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { Risk } from '../../../contract/changes/risks.ts';
+import { sharedQuotaRisks } from '../../migrations/own-quota.ts';
 
 export interface ClusterApplyOptions {
   /** Defaults to "Apply to" and the cluster's name. */
@@ -301,7 +302,8 @@ export async function previewApply(
 /** Above the quota, a restart may be the only repair, so it may stop writes. Otherwise it waits for the other nodes. */
 function restartRisksAboveQuota(status: ClusterStatus): Risk[] {
   const { working, voters, quorumSize } = status;
-  if (!isAboveQuota(status) || working.length > quorumSize || needsEveryVoter(status)) return [];
+  if (!isAboveQuota(status)) return sharedQuotaRisks(status);
+  if (working.length > quorumSize || needsEveryVoter(status)) return [];
   const text = `Only ${working.length} of ${voters.length} voters are working, so quorum is lost during each restart: reads, deletes and leases also stop for a few seconds.`;
   return [{ kind: 'outage', text }];
 }

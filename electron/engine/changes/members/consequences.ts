@@ -40,8 +40,8 @@ export interface MembershipChangeContext {
   readonly comingLabels?: Labels | undefined;
   /** Reasons against the new node's host. */
   readonly unfit: readonly Advice[];
-  /** Warnings about that host. */
-  readonly doubts?: readonly string[];
+  /** Warnings about that host, and about the data of the node that leaves. */
+  readonly doubts?: readonly Advice[];
 }
 
 export function membershipConsequencesOf(input: MembershipChangeContext) {

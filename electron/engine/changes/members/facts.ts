@@ -6,8 +6,10 @@ import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
+import { findOldGenerationData } from '../generations/restore/set-aside-data.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { rebootWarnings } from '../install/plan/lifetime-fitness.ts';
+import { unsafeDiskRefusals } from '../install/host/unsafe-disks.ts';
+import { rebootObjections } from '../install/plan/lifetime-fitness.ts';
 import { staleClusterRecordAdvice } from '../sharing/record/shared-record.ts';
 import { catchRefusal } from '../runner/admission.ts';
 import { oldConsoleRefusals } from '../runner/downgrade.ts';
@@ -50,11 +52,11 @@ export async function observeMembers(deps: ClusterContext, order: MembershipChan
     begun: coming && otherMemberOnHost(store, coming),
     hosts: { coming: coming && hosts.get(coming.hostId).name, present: member && hosts.get(member.hostId).name },
     comingLabels: coming ? hosts.get(coming.hostId).labels : undefined,
-    unfit,
-    doubts:
-      coming && cluster.place === 'home'
-        ? rebootWarnings([{ view: hosts.view(coming.hostId), gathered: hosts.gathered(coming.hostId) }])
-        : [],
+    unfit: [...unfit, ...(await diskRefusals(deps, { cluster, change, member }))],
+    doubts: [
+      ...(coming && cluster.place === 'home' ? rebootDoubts(deps, status, coming.hostId) : []),
+      ...(member && change.kind !== 'move' ? await lastCopyRisks(deps, cluster, member) : []),
+    ],
   };
   const isRefused = membershipConsequencesOf(situation).refusals.length > 0 || blockingChangeAdvice(status) !== null;
   return {
@@ -63,6 +65,44 @@ export async function observeMembers(deps: ClusterContext, order: MembershipChan
     missingKey,
     behind: isRefused ? await staleClusterRecordAdvice(deps, cluster) : null,
   };
+}
+
+/** A change that is resumed has already put data into its folder. */
+async function diskRefusals(
+  deps: ClusterContext,
+  { cluster, change, member }: Pick<MembershipFacts, 'cluster' | 'change' | 'member'>,
+): Promise<Advice[]> {
+  if (change.kind === 'remove' || change.allowUnsafeDisk) return [];
+  const { dataFolder } = change;
+  const begun = change.kind === 'move' ? member?.moving?.to : otherMemberOnHost(deps.store, change)?.dataFolder;
+  const hostId = change.kind === 'move' ? member?.hostId : change.hostId;
+  if (hostId === undefined || begun === dataFolder) return [];
+  return await unsafeDiskRefusals(deps, { place: cluster.place, hostId, dataFolder });
+}
+
+/** Backups are copied to other nodes, but data that was set aside is not. */
+async function lastCopyRisks(deps: ClusterContext, cluster: StoredCluster, member: StoredMember): Promise<Advice[]> {
+  const { name: node, hostId, isLeaving } = member;
+  if (!deps.hosts.isReachable(hostId)) return [];
+  const { generations } = await findOldGenerationData(deps, cluster);
+  const last = generations.filter(({ hasServed, copies }) => hasServed && copies.every((copy) => copy.node === node));
+  const ofBackups = `A backup of ${node} is lost if no other node can store it.`;
+  return [
+    ...last.map(({ generation }) => ({
+      kind: 'loss' as const,
+      text: `${node} has the last copy of generation ${generation}, which was set aside. Save it as a backup if you still need it.`,
+      remedies: [{ kind: 'backUpFromNode' as const, cluster: cluster.name, node, generation }],
+    })),
+    // If a first attempt cannot copy a backup, it leaves the node's files.
+    ...(isLeaving ? [{ kind: 'loss', text: ofBackups, isPossible: true } as const] : []),
+  ];
+}
+
+/** The first node of a cluster that would stay down after a reboot needs consent. */
+function rebootDoubts({ hosts }: ClusterContext, { members }: ClusterStatus, hostId: string): Advice[] {
+  const texts = rebootObjections([{ view: hosts.view(hostId), gathered: hosts.gathered(hostId) }]);
+  const isKnown = members.some(({ observation }) => observation?.service.endsAt !== undefined);
+  return isKnown ? texts : texts.map((text) => ({ kind: 'consequence', text }));
 }
 
 /** Throws FailureError `notFound`. */

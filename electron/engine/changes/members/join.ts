@@ -21,7 +21,7 @@ import { sharedStepValue } from '../runner/change.ts';
 import { catchUpTargetSlot } from '../runner/follow.ts';
 import { incomingMemberOf, type MembershipFacts } from './facts.ts';
 import { removeEmptyFolders } from './move-scripts.ts';
-import { desiredNewMemberHost, newMemberOf } from './newcomer.ts';
+import { desiredNewMemberHost, newMemberOf, refuseIfShortOfMemory } from './newcomer.ts';
 import { memberIn, reconfigureMembers } from './reconfigure.ts';
 import { putMember } from './work.ts';
 
@@ -88,7 +88,12 @@ export function joinSteps(facts: MembershipFacts): JoinSteps {
       says: `${host.name}: ${isRunning ? 'wait until the new node' : 'start the new node, and wait until it'} has caught up`,
       isDone: isRunning && votes,
       rows: [...rows.slice(-2), catchUp],
-      async run({ deps: { nodes }, cluster: { clusterId }, run }) {
+      async run(work) {
+        const {
+          deps: { nodes },
+          cluster: { clusterId },
+          run,
+        } = work;
         await apply().start();
         await apply().verify();
         const wanted = {
@@ -98,6 +103,7 @@ export function joinSteps(facts: MembershipFacts): JoinSteps {
           signal: run.signal,
         };
         await run.step(catchUp, (report) => requireCatchUp(nodes, { ...wanted, report }, 'was started'));
+        refuseIfShortOfMemory(work, node());
       },
     },
     promote: {

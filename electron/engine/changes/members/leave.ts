@@ -21,6 +21,7 @@ import { sharedStepValue } from '../runner/change.ts';
 import { changesSinceConsent, consentOutdatedError, currentConsent } from '../runner/consent.ts';
 import { awaitHostReports, waitForStatus } from '../runner/follow.ts';
 import { type MembershipFacts, outgoingMemberOf } from './facts.ts';
+import { describeKeepingBackups, keepBackupsOf } from './keep-backups.ts';
 import { memberIn, reconfigureMembers } from './reconfigure.ts';
 import { currentCluster, putMember } from './work.ts';
 
@@ -71,7 +72,10 @@ export function leaveSteps(facts: MembershipFacts, { ifNotCleaned }: { ifNotClea
       id: 'deleteOldNode',
       title: 'Delete the old node',
       effect: 'touchesData',
-      says: `${host.name}: stop ${member.name} and delete it with its data, if the host is reachable`,
+      says: [
+        describeKeepingBackups(member),
+        `${host.name}: stop ${member.name} and delete it with its data, if the host is reachable`,
+      ],
       rows: stepNamesForHosts([host], ...hostStepTitlesOf('gone', cluster.place)),
       async run(work) {
         try {
@@ -212,6 +216,7 @@ async function takeOff(work: ClusterStepContext, member: StoredMember): Promise<
   const apply = new HostApplier(deps, desired, { run, log, fence: claim.fenceOfLeaving, isMidway: true });
   try {
     await apply.check();
+    await keepBackupsOf(work, member);
     await apply.remove();
     await apply.verify();
     const proof = await verifyHostClean(deps, apply);

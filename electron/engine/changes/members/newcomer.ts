@@ -4,6 +4,8 @@ import { maxDatabaseBytes } from '../../../../cluster-node/shared/contract/clust
 import { formatDistinctByteSizes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { nodeAddressesOf } from '../../../contract/model/host-network.ts';
 import type { MembershipChange } from '../../../contract/changes/members.ts';
+import { memberById } from '../../monitoring/status/cluster-status.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import { newId } from '../../state/store/ids.ts';
@@ -97,6 +99,25 @@ export async function desiredNewMemberHost(work: ClusterStepContext, member: Sto
   return { ...desired, isNewcomer: true, staysStopped: false };
 }
 
+/** Only the running node knows how much memory the other programs of its host leave. Throws FailureError `refused`. */
+export function refuseIfShortOfMemory({ deps, cluster }: ClusterStepContext, { nodeId, name }: StoredMember): void {
+  const status = deps.nodes.status(cluster.clusterId);
+  const isFull = ({ sample }: MemberStatus) => !!sample && sample.store.bytes > (sample.store.quotaBytes ?? Infinity);
+  const learner = memberById(status, nodeId);
+  if (learner?.standing !== 'learner' || !isFull(learner)) return;
+  // A cluster that refuses puts anyway must remain repairable.
+  if (status.members.some((one) => one.standing === 'voter' && isFull(one))) return;
+  const [used, spare] = formatDistinctByteSizes(
+    learner.sample?.store.bytes ?? 0,
+    learner.sample?.store.quotaBytes ?? 0,
+  );
+  throw new FailureError({
+    kind: 'refused',
+    message: `Keys and history use ${used}, but the host of ${name} can spare only ${spare}: as a voter, it would make the cluster refuse every put.`,
+    nextStep: 'Free memory on that host, or choose another host.',
+  });
+}
+
 function portsFor(present: StoredMember, change: NewMemberChange): Pick<StoredMember, 'peerPort' | 'clientPort'> {
   return { peerPort: change.peerPort ?? present.peerPort, clientPort: change.clientPort ?? present.clientPort };
 }
@@ -133,6 +154,7 @@ export async function newHostRefusals(
     name: cluster.name,
     hosts: [planned],
     place: cluster.place,
+    mayStayDown: true,
     takenNames: [],
     runtimeVersion: resources.runtimeVersion,
     releaseVersion: resources.nodeBundleVersion,
@@ -145,9 +167,10 @@ export async function newHostRefusals(
     0,
     ...deps.nodes.status(cluster.clusterId).members.map(({ sample }) => sample?.store.bytes ?? 0),
   );
-  const spare = maxDatabaseBytes(planned.gathered?.facts.memoryBytes ?? Infinity);
+  const { facts, memoryLimitBytes = Infinity } = hosts.gathered(change.hostId) ?? {};
+  const spare = maxDatabaseBytes(Math.min(facts?.memoryBytes ?? Infinity, memoryLimitBytes));
   const [used, available] = formatDistinctByteSizes(held, spare);
-  const tooSmall = `Keys and history use ${used}, but ${host.name} has memory for only ${available}: its node would refuse every put. Choose a host with more memory.`;
+  const tooSmall = `Keys and history use ${used}, but ${host.name} has memory for only ${available}: the cluster would refuse every put. Choose a host with more memory.`;
   return [
     ...(held > spare ? [tooSmall] : []),
     ...refusals.map((text) => ({ text, remedies })),

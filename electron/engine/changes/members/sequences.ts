@@ -8,6 +8,7 @@ import { checkInPlaceReplacement } from './check-in-place.ts';
 import { isInPlaceReplacement, replacesOnlyVoter } from './consequences.ts';
 import { type MembershipFacts, outgoingMemberOf } from './facts.ts';
 import { type JoinSteps, joinSteps } from './join.ts';
+import { describeKeepingBackups } from './keep-backups.ts';
 import { leaveSteps, retryRemovalAdvice } from './leave.ts';
 import { checkServingStep, type StepSequence, reportFaultTolerance } from './work.ts';
 
@@ -90,7 +91,7 @@ function replacingInPlace(facts: MembershipFacts): StepSequence {
       { ...go.remove, done: () => oneLess('') },
       {
         ...go.clean,
-        says: `${host.name}: stop ${member.name} and delete it with its data`,
+        says: [describeKeepingBackups(member), `${host.name}: stop ${member.name} and delete it with its data`],
         isDone: come.takeIn.isDone === true || 'ifStored',
         done: () => oneLess(go.cleaning().left === null ? ' and its data was deleted' : ''),
       },

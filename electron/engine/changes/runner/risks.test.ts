@@ -20,6 +20,7 @@ const failureKinds: Record<Risk['kind'], string> = {
   deletion: 'notConfirmed',
   outage: 'notAgreed',
   lockout: 'notAgreed',
+  exposure: 'notAgreed',
   loss: 'lossNotAccepted',
   downgrade: 'downgradeNotAccepted',
 };

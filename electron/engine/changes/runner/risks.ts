@@ -15,6 +15,7 @@ const refusals: Record<Risk['kind'], (subject?: string) => [FailureKind, nextSte
   deletion: (name) => ['notConfirmed', `Type ${name} to confirm.`],
   outage: () => ['notAgreed', 'Accept the outage, or first make sure that the quorum can spare a node.'],
   lockout: () => ['notAgreed', 'Prepare the clients, then accept that the others are refused.'],
+  exposure: () => ['notAgreed', 'Accept that authentication is turned off, or choose later data.'],
   loss: () => ['lossNotAccepted', 'Accept the loss.'],
   downgrade: (from) => ['downgradeNotAccepted', `Upgrade this console to ${from}, or confirm the downgrade.`],
 };

@@ -18,6 +18,8 @@ export type HostScriptName =
   | 'changeAuditLog'
   | 'findClusters'
   | 'hasFolder'
+  | 'hasFile'
+  | 'fileSystem'
   | 'probeDisks'
   | 'removeEmptyFolders'
   | 'configuredDataDir'

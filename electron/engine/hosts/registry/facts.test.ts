@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { HostFacts } from '../../../contract/model/host-facts.ts';
-import { parseLingerState } from './facts.ts';
+import { parseLoginLifetime } from './facts.ts';
 
 const session = 'cgroup=0::/user.slice/user-1000.slice/session-4.scope\n';
 const logind = (kills: boolean) => `logind=b ${kills}\nlogind=as 0\nlogind=as 0\n`;
@@ -11,9 +11,9 @@ test.for<[string, string, HostFacts['privilege'], string, boolean]>([
   ['polkit allows it', `${session}${logind(true)}linger=allowed\n`, 'sudo', 'allowed', true],
   ['root', `${session}${logind(false)}linger=needsRoot\n`, 'root', 'allowed', false],
   ['sudo', `${session}${logind(false)}linger=needsRoot\n`, 'sudo', 'bySudo', false],
-  ['no rights', `${session}${logind(true)}linger=needsRoot\n`, 'none', 'off', true],
+  ['no rights', `${session}${logind(true)}linger=needsRoot\n`, 'none', 'needsPassword', true],
   ['logind does not answer', `${session}linger=needsRoot\n`, 'sudo', 'off', false],
   ['sshd without PAM', `cgroup=0::/system.slice/ssh.service\n${logind(true)}`, 'sudo', 'off', false],
 ])('%s', ([, stdout, privilege, lingering, isKilledAtLogout]) => {
-  expect(parseLingerState(stdout, { user: 'ops', privilege })).toEqual({ lingering, isKilledAtLogout });
+  expect(parseLoginLifetime(stdout, { user: 'ops', privilege })).toEqual({ lingering, isKilledAtLogout });
 });

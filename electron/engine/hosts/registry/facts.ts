@@ -17,25 +17,46 @@ import { type HostFacts, hostFactsSchema } from '../../../contract/model/host-fa
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import { shellQuote } from '../ssh/basics/shell-command.ts';
+import { LAB_ROOT_VARIABLE } from '../lab/lab-state.ts';
+import { CRON_TABLE_SHELL_FUNCTION } from './crontab.ts';
 import { type FileSystemInfo, diskShellFunction, parseFileSystemInfo } from './disk.ts';
 import { type OwnAddressCheck, ownAddressCheckScript, parseOwnAddressCheck } from './own-address.ts';
 import { parseKibibytes, linesAfterPrefix, parseNumber, parseKeyValueLines } from './script-output.ts';
 
-/** Shell lines that need `$user` and `say`. They start no process on a host without systemd. */
-const lingerStateScript = `if [ -d /run/systemd/system ]; then
+/** Shell lines that need `$user` and `say`. They start no process on a host without systemd and cron. */
+const lifetimeScript = `lingers=no
+# systemd reads units only in the home folder of the account, and its crontab belongs to that folder too.
+is_own_home() { [ "$(getent passwd "$user" | cut -d: -f6)" -ef "$HOME" ]; }
+if [ -d /run/systemd/system ]; then
   manager=no
   for socket in /run/user/*/systemd/private; do [ ! -S "$socket" ] || [ ! -O "$socket" ] || manager=yes; done
-  if [ $manager = yes ] && [ -e "/var/lib/systemd/linger/$user" ]; then say linger on
+  if [ $manager = yes ] && [ -e "/var/lib/systemd/linger/$user" ]; then say linger on; lingers=yes
   else
     while IFS= read -r line; do say cgroup "$line"; done < /proc/$$/cgroup
     timeout 5 busctl ${logindQueryArguments.join(' ')} </dev/null 2>/dev/null | sed 's/^/logind=/'
-    # That systemd reads units only in the home folder of the account.
-    if [ $manager = yes ] && [ "$(getent passwd "$user" | cut -d: -f6)" -ef "$HOME" ]; then
+    if [ $manager = yes ] && is_own_home; then
       if timeout 5 pkcheck --action-id org.freedesktop.login1.set-self-linger --process $$ </dev/null >/dev/null 2>&1
       then say linger allowed; else say linger needsRoot; fi
     fi
   fi
-fi`;
+fi
+cron_starts() {
+  if [ -d /run/systemd/system ]; then
+    for unit in cron crond cronie; do [ "$(systemctl is-enabled $unit.service 2>/dev/null)" != enabled ] || return 0; done
+    return 1
+  fi
+  [ -e /run/crond.pid ] || [ -e /run/cron.pid ]
+}
+${CRON_TABLE_SHELL_FUNCTION}
+if [ $lingers = no ] && command -v crontab >/dev/null 2>&1 && is_own_home && cron_starts && cron_table </dev/null >/dev/null 2>&1
+then say cron yes; fi
+[ -z "\${${LAB_ROOT_VARIABLE}:-}" ] || say trial yes`;
+
+/** Shell lines that need `say` and `first`. They print the limit of each control group of the login, in either version. */
+const memoryLimitsScript = `[ ! -r /proc/$$/cgroup ] || while IFS=: read -r _ controller group; do
+  case $controller in '') mount= limit=max ;; memory) mount=/memory limit=limit_in_bytes ;; *) continue ;; esac
+  while first "/sys/fs/cgroup$mount$group/memory.$limit"; say memoryLimit "$line"; [ -n "$group" ]; do group=\${group%/*}; done
+done < /proc/$$/cgroup`;
 
 /** An address and port that a program listens on. `0.0.0.0` and `::` are all addresses. */
 export interface TcpListener {
@@ -51,7 +72,11 @@ export interface GatheredHostFacts {
   readonly homeNodeIds?: readonly string[];
   /** null: unknown. */
   readonly homeDisk: FileSystemInfo | null;
-  readonly life: LingerState;
+  readonly life: LoginLifetime;
+  /** The lowest limit of the login's control groups, as in a container. */
+  readonly memoryLimitBytes?: number;
+  /** A host of `synod lab`, whichever console has added it. It is not meant to keep data. */
+  readonly isTrial?: boolean;
   /** Where a node would listen for peers. */
   readonly ownAddress: OwnAddressCheck;
   /** Where a node would listen for clients, if that is elsewhere. */
@@ -97,7 +122,8 @@ first /etc/machine-id; say machineId "$line"
 first /proc/sys/kernel/random/boot_id; say bootId "$line"
 [ -w "$HOME" ] && say homeWritable yes || say homeWritable no
 for file in "$HOME"/${hostLayout.nodeDir('n-*')}/${nodeLayout.config}; do [ ! -f "$file" ] || { file=\${file%/*}; say homeNode "\${file##*/}"; }; done
-${lingerStateScript}
+${lifetimeScript}
+${memoryLimitsScript}
 ${ownAddressCheckScript(peer)}
 ${client === peer ? '' : `{\n${ownAddressCheckScript(client)}\n} | sed 's/^/${OF_CLIENTS}/'`}
 [ -d /run/systemd/system ] && say serviceManager systemd || say serviceManager none
@@ -161,6 +187,7 @@ export function parseHostFacts(stdout: string, at: { host: string; nowUnixMs: nu
   const [kernelName = '', hostname, kernel, architecture] = raw.uname.split(' ');
   const [homeDevice = '', homeInode = ''] = raw.homeStat.split(' ');
   const homeDisk = parseFileSystemInfo(stdout, 'home');
+  const memoryLimits = linesAfterPrefix(stdout, 'memoryLimit=').flatMap((text) => parseNumber(text) ?? []);
   const ofClients = linesAfterPrefix(stdout, OF_CLIENTS);
   return {
     facts: hostFactsSchema.parse({
@@ -183,7 +210,9 @@ export function parseHostFacts(stdout: string, at: { host: string; nowUnixMs: nu
     homeWritable: raw.homeWritable === 'yes',
     homeNodeIds: linesAfterPrefix(stdout, 'homeNode='),
     homeDisk,
-    life: parseLingerState(stdout, raw),
+    life: parseLoginLifetime(stdout, raw),
+    ...(linesAfterPrefix(stdout, 'trial=').length > 0 && { isTrial: true }),
+    ...(memoryLimits.length > 0 && { memoryLimitBytes: Math.min(...memoryLimits) }),
     ownAddress: parseOwnAddressCheck(stdout),
     ...(ofClients.length > 0 && { ownClientAddress: parseOwnAddressCheck(ofClients.join('\n')) }),
     listeners: linesAfterPrefix(stdout, 'listener=').map(parseListener),
@@ -218,28 +247,32 @@ function shellWord(text: string): string {
   return text.replace(/^(["'])(.*)\1$/, '$2').replaceAll(/\\(.)/g, '$1');
 }
 
-interface LingerState {
+export interface LoginLifetime {
   /**
-   * `on`: the login's own systemd starts with the host, and runs while nobody is logged in. `allowed`, `bySudo`: the
-   * login can turn that on. `off`: it cannot, or there is no such systemd.
+   * `on`: the login's own systemd starts with the host, and runs while nobody is logged in. `allowed`, `bySudo`,
+   * `byPassword`: the login can turn that on. `needsPassword`: no working password for sudo is known. `off`: there is no
+   * such systemd.
    */
-  readonly lingering: 'on' | 'allowed' | 'bySudo' | 'off';
+  readonly lingering: 'on' | 'allowed' | 'bySudo' | 'byPassword' | 'needsPassword' | 'off';
   /** logind ends what a session has started. Not asked if lingering is on. */
   readonly isKilledAtLogout: boolean;
+  /** Cron starts with the host, and the login may use it. Not asked if lingering is on. */
+  readonly hasCron?: boolean;
 }
 
 /** Reads whether processes of a login outlive its logout and a reboot, and whether the login can change that. */
-export function parseLingerState(
+export function parseLoginLifetime(
   stdout: string,
   { user, privilege }: Pick<HostFacts, 'user' | 'privilege'>,
-): LingerState {
+): LoginLifetime {
   const said = (key: string) => linesAfterPrefix(stdout, `${key}=`).join('\n');
   const linger = said('linger');
   if (linger === 'on') return { lingering: 'on', isKilledAtLogout: false };
   const kills = logindKillsAtLogout(said('logind'), user);
   const isKilledAtLogout = kills === true && isInLogindSession(said('cgroup'));
+  const others = { isKilledAtLogout, ...(said('cron') === 'yes' && { hasCron: true }) };
   // logind escapes unusual characters in its linger file's name, so the result could not be checked.
-  if (linger === '' || kills === null || !/^[\w.@ -]+$/.test(user)) return { lingering: 'off', isKilledAtLogout };
-  if (linger === 'allowed' || privilege === 'root') return { lingering: 'allowed', isKilledAtLogout };
-  return { lingering: privilege === 'sudo' ? 'bySudo' : 'off', isKilledAtLogout };
+  if (linger === '' || kills === null || !/^[\w.@ -]+$/.test(user)) return { lingering: 'off', ...others };
+  if (linger === 'allowed' || privilege === 'root') return { lingering: 'allowed', ...others };
+  return { lingering: privilege === 'sudo' ? 'bySudo' : 'needsPassword', ...others };
 }

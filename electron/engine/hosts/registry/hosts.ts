@@ -46,6 +46,8 @@ export interface HostRegistryOptions {
   readonly labKnownHostsPath: string | null;
   /** Path of the Node executable. */
   readonly nodePath: string;
+  /** Whether sudo accepts a password that the operator has given or saved. */
+  readonly hasSudoPassword?: (hostId: string) => Promise<boolean>;
   /** Default: the SSH connections. */
   readonly link?: HostConnector | undefined;
   readonly log: Logger;
@@ -296,7 +298,9 @@ export class HostRegistry {
     const host = this.get(hostId);
     const reached = await this.#link.reach(host, signal);
     const askedAt = this.#options.clock();
-    const gathered = await reached.facts(known);
+    const found = await reached.facts(known);
+    const canSudo = found.life.lingering === 'needsPassword' && (await this.#options.hasSudoPassword?.(hostId));
+    const gathered = canSudo ? { ...found, life: { ...found.life, lingering: 'byPassword' as const } } : found;
     const answeredAt = gathered.facts.gatheredAtUnixMs;
     const live = this.#live.get(hostId);
     if (live) {

@@ -105,6 +105,19 @@ export class HostPrivileges {
     this.#known.delete(hostId);
   }
 
+  /** Whether sudo accepts a password that was given or saved for it. Without one, neither sudo nor a person is asked. */
+  async hasPassword(hostId: string): Promise<boolean> {
+    if ((await this.#stored(hostId)) === null) return false;
+    return await this.elevation(hostId).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  async #stored(hostId: string): Promise<string | null> {
+    return (await this.#secrets.get(sudoSecretOf(hostId))) ?? (await this.#secrets.get(keptSecretOf(hostId)));
+  }
+
   async #find(hostId: string): Promise<PrivilegeElevation> {
     const connection = await this.#hosts.connection(hostId);
     const rights = await findLoginRights(connection);
@@ -131,7 +144,7 @@ export class HostPrivileges {
   /** The known password, without asking. */
   async #given(hostId: string): Promise<Found | null> {
     const host = this.#hosts.get(hostId);
-    const known = (await this.#secrets.get(sudoSecretOf(hostId))) ?? (await this.#secrets.get(keptSecretOf(hostId)));
+    const known = await this.#stored(hostId);
     const password = known ?? (host.auth.kind === 'password' ? await this.#secrets.get(hostId) : null);
     return password === null ? null : { password, serves: async () => undefined };
   }

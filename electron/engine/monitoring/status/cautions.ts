@@ -51,10 +51,11 @@ function remedyFor({ cluster, hosts }: ClusterStatus, { hostId }: MemberStatus, 
   const apply = { kind: 'applyPlan', cluster: cluster.name } as const;
   if (cluster.place === 'system') return advice('Apply the plan, which enables the unit again.', apply);
   const { user = 'USER', serviceManager } = hosts.get(hostId)?.facts ?? {};
-  if (serviceManager === 'none') return 'The host has no systemd, so start the node manually after each reboot.';
-  const restart = end === 'logout' ? ' If the plan is empty, restart the node.' : '';
-  return advice(
-    `Enable lingering for the login user (\`loginctl enable-linger ${user}\` as root), then apply the plan.${restart}`,
-    apply,
-  );
+  if (serviceManager === 'none') return advice('The host has no systemd. Install cron, then apply the plan.', apply);
+  const linger = `lingering for the login user (\`loginctl enable-linger ${user}\` as root)`;
+  const text =
+    end === 'logout'
+      ? `Enable ${linger}, then apply the plan. If the plan is empty, restart the node.`
+      : `Apply the plan. If the plan is empty, first install cron, or enable ${linger}.`;
+  return advice(text, apply);
 }

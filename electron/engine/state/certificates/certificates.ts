@@ -72,7 +72,7 @@ export function peerLeafRequest(nodeId: string, address: string): LeafCertificat
   return { commonName: nodeId, hosts: [address], uris: [`synod:${nodeId}`], usages: ['server', 'client'] };
 }
 
-/** For a node's client API. Also valid for clients, because some of etcd's tools use one certificate for both. */
+/** For a node's client API. */
 export function clientApiLeafRequest(nodeId: string, ...names: readonly string[]): LeafCertificateRequest {
   const hosts = [...new Set([...names, 'localhost', '127.0.0.1', '::1'])];
   return { commonName: nodeId, hosts, uris: [], usages: ['server'] };

@@ -131,7 +131,10 @@ function revokeCertificate(certificate: string, facts: ClientTrustFacts): Client
   const isOwn = facts.authorities.some((one) => isIssuedBy(certificate, one));
   // The cluster's own CA issues subject alternative names only to nodes.
   if (isOwn && (subjectAltName !== undefined || name === CONSOLE_USER))
-    throw badCaError(`This is the certificate of a node, ${name}.`, 'To block its key, replace the CA.');
+    throw badCaError(
+      `This is the certificate of a node, ${name}.`,
+      'Replace or remove that node. The cluster refuses the certificates of removed nodes.',
+    );
   const isKnown = isOwn || facts.before.clientCas.some((one) => isIssuedBy(certificate, one));
   const serial = normalizeCertificateSerial(serialNumber);
   const doubt = `This certificate was not signed directly by a CA that ${facts.cluster} trusts. Check that it is the right file.`;

@@ -34,7 +34,12 @@ import { rebootOnce, runOperatorCommand } from '../../../../electron/engine/chan
 import { probeDisks } from '../../../../electron/engine/changes/members/check-in-place.ts';
 import { configuredDataDir } from '../../../../electron/engine/changes/install/host/configured-data-dir.ts';
 import { removeEmptyFolders } from '../../../../electron/engine/changes/members/move-scripts.ts';
-import { pingHostScript, hasFolderScript } from '../../../../electron/engine/hosts/port/probes.ts';
+import {
+  fileSystemScript,
+  hasFileScript,
+  hasFolderScript,
+  pingHostScript,
+} from '../../../../electron/engine/hosts/port/probes.ts';
 import type { HostScriptName } from '../../../../electron/engine/hosts/port/script.ts';
 import { textAt } from '../node/machine.ts';
 import * as salvage from '../node/salvage.ts';
@@ -59,6 +64,10 @@ export const simulatedScripts: Readonly<Record<HostScriptName, SimulatedScript>>
   changeAuditLog: auditLog.change,
   findClusters: observation.clusters,
   hasFolder: simulated(hasFolderScript, ({ files }, path) => files.isFolder(path)),
+  hasFile: simulated(hasFileScript, ({ files }, path) => files.entry(path)?.type === 'file'),
+  fileSystem: simulated(fileSystemScript, ({ files, host }, folders) =>
+    folders.some((one) => files.exists(one)) ? host.disk() : null,
+  ),
   probeDisks: simulated(probeDisks, ({ files }, { folders, oldDataDir }) => ({
     hanging: null,
     isNewWritable: true,

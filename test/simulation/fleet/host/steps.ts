@@ -59,6 +59,7 @@ async function doStep(run: ScriptRun, { resource, to = '' }: HostStep): Promise<
       await run.stopNode(nameOf(resource.node.configDir));
       return setAside(run, path, to);
     case 'linger':
+    case 'cron':
     case 'shipped':
     case 'service':
       throw new TypeError(`a simulated host has no step for ${resource.kind}`);

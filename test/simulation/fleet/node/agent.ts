@@ -130,6 +130,7 @@ export class SimulatedAgent {
       limitClient: notSimulated,
       testAlerts: notSimulated,
       testBackup: notSimulated,
+      copyBackup: notSimulated,
       injectFault: notSimulated,
       acceptDrives: notSimulated,
       busiest: notSimulated,

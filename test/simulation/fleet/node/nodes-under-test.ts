@@ -131,7 +131,7 @@ export class NodesUnderTest {
       moved: [],
       dataFolder: null,
       seed: null,
-      userUnit: true,
+      login: { user: 'ops', life: { lingering: 'on', isKilledAtLogout: false } },
       shipped: { runtime: program, release: program },
       keys: keys.nodes[slot - 1] ?? null,
       digest: (text) => createHash('sha256').update(text).digest('hex'),

@@ -115,13 +115,21 @@ test('of too many connections that say nothing the oldest goes, and one that spe
   expect(await get(port)).toBe('0');
 });
 
-test('a connection beyond the setting is closed, and the others stay', async () => {
+test('at the limit on connections, silent ones make room, and clients stay', async () => {
   const port = await serve({ ...clientServerLimitsOf({ maxConnections: 64 }), newcomerMs: 60_000 });
   const speaking = open(port);
   expect(await statusOf(begin(speaking, RANGE, range()))).toBe('0');
   const sockets = Array.from({ length: 66 }, () => silent(port));
   await until('the end of three', () => sockets.filter((socket) => socket.closed).length === 3);
-  expect(await statusOf(begin(speaking, RANGE, range()))).toBe('0');
+  const clients = [speaking];
+  while (clients.length < 64) {
+    const next = open(port);
+    expect(await statusOf(begin(next, RANGE, range()))).toBe('0');
+    clients.push(next);
+  }
+  const surplus = silent(port);
+  await until('the end of all silent ones', () => [...sockets, surplus].every((socket) => socket.closed));
+  for (const client of clients) expect(await statusOf(begin(client, RANGE, range()))).toBe('0');
 });
 
 test('answers that nobody reads are bounded, for one connection and for all, and freed when it closes', async () => {

@@ -16,7 +16,7 @@ import { nodesStoppedOnPurpose } from '../../runner/stopped-nodes.ts';
 import { judgeRestoreCommand, pendingUndoGeneration } from './consent.ts';
 import { restoreSourceFromBackup } from './from-backup.ts';
 import { restoreSourceFromOldGeneration } from './from-set-aside.ts';
-import { answeringNodes, fetchRestoreImpact } from './present-data.ts';
+import { answeringNodes, fetchRestoreImpact, isAuthMarkedOnHosts } from './present-data.ts';
 import type { ResolvedRestoreSource } from './source.ts';
 
 export interface RestoreInput extends InPlaceRestoreRequest {
@@ -139,9 +139,10 @@ async function circumstancesOf({ store, audit, hosts, dates, clock, port }: Clus
 
 async function compare(deps: ClusterContext, cluster: StoredCluster, source: ResolvedRestoreSource) {
   const [wanted, nodes] = await Promise.all([source.keys().catch(failureOf), answeringNodes(deps, cluster)]);
-  if ('message' in wanted) return { ...NOT_COMPARED, whyUncounted: wanted.message };
-  const present = await fetchRestoreImpact(nodes, wanted);
-  const auth = { now: present?.isAuthEnabled ?? null, after: wanted.isAuthEnabled };
+  const present = 'message' in wanted ? null : await fetchRestoreImpact(nodes, wanted);
+  const now = present?.isAuthEnabled ?? ((await isAuthMarkedOnHosts(deps, cluster)) || null);
+  if ('message' in wanted) return { keys: null, auth: { now, after: null }, whyUncounted: wanted.message };
+  const auth = { now, after: wanted.isAuthEnabled };
   return present === null
     ? { keys: null, auth, whyUncounted: 'No node responds with its current keys.' }
     : { keys: present.changes, auth };

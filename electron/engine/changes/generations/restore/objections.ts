@@ -1,6 +1,7 @@
 /** Finds the objections to an in-place restore. Pure. */
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList, formatDistinctByteSizes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import type { Risk } from '../../../../contract/changes/risks.ts';
 import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
 import { settingRisks } from '../../install/cluster/new-settings.ts';
 import { releaseChangeWarnings } from '../../runner/downgrade.ts';
@@ -40,14 +41,15 @@ export function restoreRefusals({ cluster, members, away, isExpired, behind }: R
   return behind === null ? refusals : [behind, ...refusals];
 }
 
+export const AUTH_OFF_RISK: Risk = {
+  kind: 'exposure',
+  text: 'Authentication is off in the restored data, but is currently on. After the restore, every client with a certificate has full access.',
+};
+
 function describeAuth({ now, after }: RestoreFacts['auth']): Advice[] {
   const text = `Authentication is on in the restored data${now === null ? '' : ', but is currently off'}. After the restore, clients that do not match a user in that data are refused.`;
   if (after === true && now !== true) return [now === null ? text : { kind: 'consequence', text }];
-  return after === false && now === true
-    ? [
-        'Authentication is off in the restored data, but is currently on. After the restore, every client with a certificate has full access.',
-      ]
-    : [];
+  return now && after !== true ? [{ ...AUTH_OFF_RISK, ...(after === null && { isPossible: true }) }] : [];
 }
 
 export function restoreWarnings({ cluster, source, auth, away, stopped, releaseVersion }: RestoreFacts): Advice[] {

@@ -1,6 +1,9 @@
 /** What a cluster holds before a restore. Each node is asked for what it knows, so no quorum is needed. */
 
+import { hostPaths, nodeLayout } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { EtcdClient } from '../../../hosts/etcd/client.ts';
+import { loginForInstallMode } from '../../../hosts/port/host-port.ts';
+import { hasFileScript } from '../../../hosts/port/probes.ts';
 import type { MemberRoute } from '../../../hosts/registry/client-routes.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { restoreImpactOn, type RestoreImpact, type RestoredContent } from '../../../backups/backup-keys.ts';
@@ -39,6 +42,19 @@ export async function fetchRestoreImpact(
     if (changes !== null) return changes;
   }
   return null;
+}
+
+/** Asks the hosts, not the nodes, so it also works while no node runs. False if no host says so. */
+export async function isAuthMarkedOnHosts(deps: ClusterContext, cluster: StoredCluster): Promise<boolean> {
+  const members = deps.store.listMembers(cluster.clusterId).filter(({ hostId }) => deps.hosts.isReachable(hostId));
+  const answers = await Promise.allSettled(
+    members.map(({ hostId, nodeId }) => {
+      const { stateDir } = hostPaths(cluster.place, deps.hosts.get(hostId).facts?.home ?? '').node(nodeId);
+      const login = loginForInstallMode(cluster, { hostId });
+      return deps.port.read(hasFileScript, `${stateDir}/${nodeLayout.authMarker}`, { login });
+    }),
+  );
+  return answers.some((answer) => answer.status === 'fulfilled' && answer.value);
 }
 
 async function ask<T>(route: MemberRoute, question: (client: EtcdClient) => Promise<T>) {

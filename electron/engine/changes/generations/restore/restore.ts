@@ -6,6 +6,7 @@ import { pluralize } from '../../../../../cluster-node/shared/contract/common/wo
 import { formatKeyCount } from '../../../../contract/keys/change-list.ts';
 import { consentToDataLoss, type DataLossConsent } from '../../../../contract/changes/consent.ts';
 import type { RestorePreview } from '../../../../contract/changes/restore.ts';
+import { isAuthEnabledInSnapshot } from '../../../backups/backup-keys.ts';
 import { generationOf, type StoredMember } from '../../../state/store/records.ts';
 import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { snapshotRevisions } from '../data-folders/salvage-scripts.ts';
@@ -32,10 +33,11 @@ import { LEASES_END_WARNING } from '../steps/lease-words.ts';
 import { previewOfPlan } from '../../runner/admission.ts';
 import { type Change, sharedStepValue } from '../../runner/change.ts';
 import { dataChangeSinceConsent, outdatedPreviewError } from '../../runner/data-consent.ts';
+import { isRiskAccepted, refuseUnacceptedRisks } from '../../runner/risks.ts';
 import { judgeRestoreCommand, describeNodesKeepingOldData } from './consent.ts';
 import { observeRestore, type RestoreFacts, type RestoreInput } from './facts.ts';
-import { restoreRefusals, restoreWarnings } from './objections.ts';
-import { answeringNodes } from './present-data.ts';
+import { AUTH_OFF_RISK, restoreRefusals, restoreWarnings } from './objections.ts';
+import { answeringNodes, isAuthMarkedOnHosts } from './present-data.ts';
 import type { ResolvedRestoreSource } from './source.ts';
 
 const READ = { ...CLUSTER_WIDE_STEP, step: 'Read the data to restore' };
@@ -173,11 +175,20 @@ export async function makeRestoreSeed(
     const { seed, revision } = await source.makeSeed(rollout, { log, report });
     return { state: 'succeeded', detail: `up to revision ${revision}`, seed, revision };
   });
+  await refuseTurningAuthOff(rollout, source);
   const highest = await run.step(FIND_HIGHEST, async () => {
     const { revision, from } = await highestRevision(rollout);
     return { state: 'succeeded', detail: `${revision}, ${from}`, revision };
   });
   return bumpSeedRevision(made, { highest: highest.revision, bump });
+}
+
+/** Authentication may have been enabled since the preview, or there may have been no preview. */
+async function refuseTurningAuthOff({ deps, cluster, accepted }: Rollout, { backup }: ResolvedRestoreSource) {
+  if (isRiskAccepted(AUTH_OFF_RISK, accepted) || !(await isAuthMarkedOnHosts(deps, cluster))) return;
+  const ofEtcd = backup !== null && 'auth' in backup ? backup.auth?.isEnabled : undefined;
+  const seedPath = deps.seeds.pathOf(cluster.clusterId, generationOf(cluster) + 1);
+  if (!(ofEtcd ?? (await isAuthEnabledInSnapshot(seedPath)))) refuseUnacceptedRisks([AUTH_OFF_RISK], accepted);
 }
 
 function refuseOthersLeft({ deps, cluster, hosts, away }: Rollout, accepted: DataLossConsent): void {

@@ -47,6 +47,7 @@ import type { ClusterContext } from '../host/context.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
 import { sha256 } from '../host/inspect-host.ts';
 import { plannedHost } from '../host/planned-host.ts';
+import { unsafeDiskRefusals } from '../host/unsafe-disks.ts';
 import { canonicalJson } from '../plan/canonical-json.ts';
 import { type PreliminaryPlan, planCluster } from '../plan/cluster-plan.ts';
 import { wipedHostsRefusal, describeReinstalledHosts } from '../plan/wiped-hosts.ts';
@@ -216,24 +217,32 @@ async function judge(deps: ClusterContext, request: ParsedNewClusterRequest) {
   const planned = [];
   for (const hostId of request.hostIds)
     planned.push(await plannedHost(deps, hostId, request.ports?.[hostId] ?? request));
-  const elsewhere = request.hostIds.flatMap((hostId) => installModeConflicts(deps, hostId, request.place));
+  const { place = 'home', hostIds, dataFolders } = request;
+  const elsewhere = hostIds.flatMap((hostId) => installModeConflicts(deps, hostId, place));
+  const unsafe = await Promise.all(
+    (request.allowUnsafeDisk ? [] : hostIds).map((hostId) =>
+      unsafeDiskRefusals(deps, { place, hostId, dataFolder: dataFolders[hostId] ?? null }),
+    ),
+  );
   const judged = planCluster({
     name: request.name,
     hosts: planned,
-    place: request.place,
+    place,
+    mayStayDown: request.place === 'home',
     settings: applySettingsChange(newClusterSettings, request.settings),
     takenNames: store.listClusters().map((cluster) => cluster.name),
     runtimeVersion: resources.runtimeVersion,
     releaseVersion: resources.nodeBundleVersion,
   });
-  return { ...judged, refusals: [...judged.refusals, ...elsewhere] };
+  const refusals = [...judged.refusals, ...elsewhere, ...unsafe.flat().map(adviceText)];
+  return { ...judged, refusals, ...remediesOf([judged, ...unsafe.flat()]) };
 }
 
 /** A host has one agent, which only manages one installation mode. */
 export function installModeConflicts(
   { hosts, store }: ClusterContext,
   hostId: string,
-  place: ParsedNewClusterRequest['place'],
+  place: StoredCluster['place'],
 ): string[] {
   return store.listMembersOnHost(hostId).flatMap((member) => {
     const other = store.getCluster(member.clusterId);
@@ -261,7 +270,7 @@ function draftOf(
   return {
     name: request.name,
     clusterId: isFree ? before.clusterId : newId('c'),
-    place: request.place,
+    place: request.place ?? 'home',
     settings: applySettingsChange(newClusterSettings, request.settings),
     ...(request.timeouts && { timeouts: request.timeouts }),
     members: judged.members.map(({ hostId, nodeName, peerPort, clientPort, ...member }) => ({

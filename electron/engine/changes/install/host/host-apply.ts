@@ -7,6 +7,7 @@ import { pluralize, formatBytes } from '../../../../../cluster-node/shared/contr
 import type { HostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { agentTarget } from '../../../hosts/agents/agents.ts';
 import { type HostCallOptions, loginForInstallMode } from '../../../hosts/port/host-port.ts';
+import type { SudoLogin } from '../../../hosts/port/with-sudo.ts';
 import { isConnectionBroken } from '../../../hosts/ssh/basics/ssh-error.ts';
 import type { CommandLog } from '../../../state/audit/command-log.ts';
 import { consoleIdOf } from '../../../state/audit/this-console.ts';
@@ -255,7 +256,7 @@ export class HostApplier {
   async #script(steps: readonly HostStep[]): Promise<void> {
     const { place, gathered } = this.inspected;
     const { runDir } = place.node(this.#desired.member.nodeId);
-    const at = { place: place.name, runDir, fence: this.#at.fence(place) };
+    const at = { place: place.name, runDir, fence: this.#at.fence(place), sudo: await this.#sudoFor(steps) };
     const what = steps
       .map((step) => `${step.change} ${abbreviateHomePath(targetOfStep(step), gathered.facts.home)}`)
       .join('; ');
@@ -268,6 +269,13 @@ export class HostApplier {
         what: steps.map(targetOfStep).slice(0, 5).join(', '),
       });
     }
+  }
+
+  /** A removal goes on without the password. Lingering then stays enabled, and the comparison afterwards says so. */
+  async #sudoFor(steps: readonly HostStep[]): Promise<SudoLogin> {
+    if (!steps.some(({ resource }) => 'needsPassword' in resource)) return undefined;
+    const found = this.#deps.privileges.elevation(this.#desired.host.hostId, this.#run.signal);
+    return this.#desired.intent === 'gone' ? found.catch(() => undefined) : found;
   }
 
   async #ship({ resource }: HostStep, report: StepProgressReporter): Promise<void> {

@@ -85,7 +85,12 @@ export async function inspectHost(
     observed: null,
   };
   const isGone = desired.intent === 'gone';
-  const asked = isGone ? resourcesToRemove(gone) : desiredHostResources(input);
+  // Whether the node starts by a unit or by cron depends on what is found, so the files of both are observed.
+  const asked = isGone
+    ? resourcesToRemove(gone)
+    : (gathered.life.hasCron ? [false, true] : [false]).flatMap((runsWithoutUnit) =>
+        desiredHostResources({ ...input, runsWithoutUnit }),
+      );
   const known = deps.store.getDocument(DIGESTS, hostId, digestsSchema) ?? [];
   const request = {
     host: desired.host.name,
@@ -205,16 +210,15 @@ function desiredGiven(store: FleetStore, input: DesiredStateInput, observed: Obs
   return desiredHostResources({
     ...input,
     ...(config === undefined ? { isReinstalled: hasRun } : { onHost: { config, nodeIds } }),
+    runsWithoutUnit: config !== undefined && !observed.entries.has(node.unit.path),
   });
 }
 
-function inputOf(desired: DesiredHost, { life: { lingering }, facts: { user } }: GatheredHostFacts) {
+function inputOf(desired: DesiredHost, { life, facts: { user } }: GatheredHostFacts) {
   const { cluster, member, members } = desired;
   const { dataFolder, joined } = member;
   const founders = cluster.founders.length > 0 ? cluster.founders : members.map(loggedAddressOf);
-  const userUnit = lingering !== 'off';
-  const linger = userUnit && lingering !== 'on' ? { user, bySudo: lingering === 'bySudo' } : undefined;
-  return { ...desired, members: founders, dataFolder, joined, userUnit, linger, digest: sha256 };
+  return { ...desired, members: founders, dataFolder, joined, login: { user, life }, digest: sha256 };
 }
 
 export function hostPathsOf(cluster: Pick<StoredCluster, 'place'>, home: string): HostPaths {

@@ -23,6 +23,8 @@ import { memberPortsAt } from './planned-host.ts';
 
 const SYSTEM_PROGRAMS = '/opt/synod';
 const SYSTEM_STATE = '/var/lib/synod';
+/** The first of these that exists has the file system of a node's state in `system` mode. */
+export const SYSTEM_STATE_FOLDERS = [SYSTEM_STATE, '/var/lib'];
 /** If the data already exists, only small files are written. */
 const NEEDED_FOR_FILES_BYTES = 2 ** 20;
 
@@ -43,7 +45,7 @@ export function fitnessChecksFor({
   const { dataFolder } = member;
   return {
     disks: {
-      ...(isSystem && { programs: [SYSTEM_PROGRAMS, '/opt', '/'], state: [SYSTEM_STATE, '/var/lib'] }),
+      ...(isSystem && { programs: [SYSTEM_PROGRAMS, '/opt', '/'], state: SYSTEM_STATE_FOLDERS }),
       ...(dataFolder !== null && { data: [dataFolder] }),
     },
     peers: members.map(({ address }) => address).filter((address) => address !== member.address),
@@ -120,7 +122,7 @@ function surroundings({ host, member }: DesiredHost, seen: Seen, isNew: boolean)
   const findings = [
     ...(isAsked ? addressFindings(member, gathered) : []),
     ...badNames.map(peerNameFinding),
-    ...(place.name === 'home' ? [rebootSurvivalFinding(gathered, host.origin)] : []),
+    ...(place.name === 'home' ? [rebootSurvivalFinding(gathered)] : []),
   ];
   return isNew ? findings : findings.map(({ refusal: _refusal, ...item }) => item);
 }

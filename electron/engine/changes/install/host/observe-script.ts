@@ -4,6 +4,7 @@
  */
 
 import {
+  cronMarkOf,
   type HostPaths,
   PEER_DISKS_FILE,
   SYSTEM_USER,
@@ -21,7 +22,7 @@ import { FailureError } from '../../../state/failures/failure.ts';
 import { readSuperblockScript } from '../plan/data-owner.ts';
 import { type ObservedHost, parseObservedHost } from '../plan/observed-host.ts';
 import { processIdentityShellFunctions } from '../plan/recorded-process.ts';
-import { type HostResource, resourceUnitsOf } from '../plan/resources.ts';
+import { type HostResource, resourceLabel, resourceUnitsOf } from '../plan/resources.ts';
 import { type FolderAccessProblem, folderAccessScript, parseFolderAccess } from './folder-access.ts';
 import { groupMembersScript } from './system-user.ts';
 
@@ -102,7 +103,8 @@ const ODD_ENTRY = 'e\t%h/?\t0\t%u\t%g\t%s\t0\n';
 
 /** Returns a script for `sh -s`. */
 export function observeHostScript(request: ObserveHostRequest): string {
-  const { place, nodeId, resources, dataDir, known, disks = {}, checked = [], peers = [], mustEnter } = request;
+  const { place, nodeId, dataDir, known, disks = {}, checked = [], peers = [], mustEnter } = request;
+  const resources = [...new Map(request.resources.map((one) => [`${one.kind} ${resourceLabel(one)}`, one])).values()];
   const { unit, configDir } = place.node(nodeId);
   const conditions = resources.flatMap((one) => (one.kind === 'file' ? (one.onlyWith ?? []) : []));
   const paths = [
@@ -148,6 +150,7 @@ ${shipped.map((path) => `shipped ${shellQuote(path)} ${shellQuote(identityOf(pat
 [ ! -d ${shellQuote(dataDir)} ] || [ -z "$(ls -A ${shellQuote(dataDir)})" ] || printf 'n\\t%s\\n' ${shellQuote(dataDir)}
 ${place.name === 'home' ? homeService(nodeId, { place, isRemoval }) : systemService(nodeId, unit.name)}
 ${resources.flatMap(unitStates).join('\n')}
+${resources.some((one) => one.kind === 'cron') ? cronLine(nodeId) : ''}
 if command -v firewall-cmd >/dev/null 2>&1 && firewall-cmd --state >/dev/null 2>&1; then printf 'w\\tfirewalld\\n'
 elif [ -r /etc/ufw/ufw.conf ] && grep -q '^ENABLED=yes' /etc/ufw/ufw.conf; then printf 'w\\tufw\\n'
 elif [ -O / ] && { nft list ruleset; iptables-save; } 2>/dev/null | grep -Eq 'hook input.*policy drop|^:INPUT DROP|^-A INPUT -j (DROP|REJECT)'; then
@@ -179,6 +182,10 @@ function unitStates(resource: HostResource): string[] {
   return resourceUnitsOf(resource).map(
     (unit) => `printf 's\\t${unit}\\t%s\\n' "$(systemctl show -p ActiveState --value ${unit} 2>/dev/null)"`,
   );
+}
+
+function cronLine(nodeId: string): string {
+  return `! command -v crontab >/dev/null 2>&1 || crontab -l 2>/dev/null </dev/null | grep -F ${cronMarkOf(nodeId)} | sed 's/^/k\t/'`;
 }
 
 function systemService(nodeId: string, unit: string): string {

@@ -5,6 +5,7 @@
  */
 import { BACKUP_FOLDER } from '../../../../../cluster-node/shared/contract/services/backups.ts';
 import {
+  cronMarkOf,
   type NodePaths,
   type InstallMode,
   OLD_GENERATION_PREFIX,
@@ -13,7 +14,9 @@ import { isNodeFolder, NODE_USER_SHELL_FUNCTIONS } from '../../../../../cluster-
 import { FORMER_SUPERBLOCK_FILE } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { asNodeUser } from '../../../hosts/port/as-node-user.ts';
 import type { HostShellScript } from '../../../hosts/port/script.ts';
-import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
+import { type SudoLogin, withSudo } from '../../../hosts/port/with-sudo.ts';
+import { CRON_TABLE_SHELL_FUNCTION } from '../../../hosts/registry/crontab.ts';
+import { sh, shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
 import { progressTimeoutsMs } from '../../../state/failures/limits.ts';
 import type { HostStep } from '../plan/host-plan.ts';
 import { parentPathOf } from '../plan/observed-host.ts';
@@ -41,6 +44,8 @@ export interface HostScriptContext {
   readonly fence?: LockFence | null;
   /** If this file is missing, the script does nothing and exits with `FOREIGN_FILE_EXIT_CODE`. */
   readonly onlyWith?: string;
+  /** For steps that need sudo's password. */
+  readonly sudo?: SudoLogin;
 }
 
 export interface HostStepsInput extends HostScriptContext {
@@ -187,9 +192,11 @@ function commandOf({ resource, change, to }: HostStep, at: HostScriptContext): s
     case 'link':
       return `link ${words(resource.path, resource.to)}`;
     case 'linger':
-      return startLingering(resource);
+      return startLingering(resource, at);
     case 'noLinger':
-      return endLingering(resource);
+      return endLingering(resource, at);
+    case 'cron':
+      return setCronLine(resource);
     case 'setAside':
       return `${stopNodeScript(at.place, resource.node)}
 ${asNodeUser(at.place, [parentPathOf(resource.path)], setAside(resource.path, to ?? ''))}`;
@@ -231,21 +238,32 @@ function accessWords({ owner, group, mode }: FileOwnerAndMode): [string, string]
 }
 
 /** Writes the marker file first. Otherwise, after an interruption, it would seem that the operator enabled lingering. */
-function startLingering({ path, note, user, bySudo }: Extract<HostResource, { kind: 'linger' }>): string {
+function startLingering(resource: Extract<HostResource, { kind: 'linger' }>, at: HostScriptContext): string {
+  const { path, note, user, bySudo, needsPassword } = resource;
+  const enable = sh`loginctl --no-ask-password enable-linger ${user}`;
   return `if [ ! -e ${words(path)} ]; then
-  put ${words(note)} '' 0600 ''
-  ${bySudo ? 'sudo -n ' : ''}loginctl --no-ask-password enable-linger ${words(user)} </dev/null || { rm -f -- ${words(note)}; exit 1; }
+  put ${words(note, '', '0600', needsPassword ? btoa('password\n') : '')}
+  ${bySudo ? withSudo(enable, at.sudo) : `${enable} </dev/null`} || { rm -f -- ${words(note)}; exit 1; }
   sync ${words(path)} ${words(path.slice(0, path.lastIndexOf('/')))} 2>/dev/null || true # logind does not
 fi`;
 }
 
 /** Lingering stays enabled if the user's other services now need it, or if the user may no longer change it. */
-function endLingering({ path, user }: Extract<HostResource, { kind: 'noLinger' }>): string {
-  const disable = `loginctl --no-ask-password disable-linger ${words(user)} </dev/null 2>/dev/null`;
+function endLingering({ path, user }: Extract<HostResource, { kind: 'noLinger' }>, at: HostScriptContext): string {
+  const disable = sh`loginctl --no-ask-password disable-linger ${user}`;
   return `needed=no
 for other in "$HOME"/.config/systemd/user/*.wants/* "$HOME"/.config/containers/systemd/*; do [ ! -e "$other" ] || needed=yes; done
-[ $needed = yes ] || ${disable} || sudo -n ${disable} || true
+[ $needed = yes ] || ${disable} </dev/null 2>/dev/null || ${withSudo(disable, at.sudo)} 2>/dev/null || true
 remove_file ${words(path)}`;
+}
+
+/** Keeps all other lines of the crontab, and deletes a crontab that has none. */
+function setCronLine({ nodeId, line }: Extract<HostResource, { kind: 'cron' }>): string {
+  return `${CRON_TABLE_SHELL_FUNCTION}
+table=$(cron_table </dev/null)
+table=$([ -z "$table" ] || printf '%s\\n' "$table" | grep -avF ${cronMarkOf(nodeId)} || [ $? = 1 ]; printf %s ${words(line ?? '')})
+if [ -n "$table" ]; then printf '%s\\n' "$table" | crontab -; else crontab -r </dev/null || [ -z "$(cron_table </dev/null)" ]; fi
+sync -f /var/spool 2>/dev/null || true # crontab does not`;
 }
 
 /**

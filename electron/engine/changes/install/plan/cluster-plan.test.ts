@@ -71,6 +71,7 @@ const plan = (hosts: PlannedHost[], changed: Partial<ClusterPlanInput> = {}) =>
     name: 'orders',
     hosts,
     takenNames: [],
+    mayStayDown: false,
     place: 'home',
     runtimeVersion: 'node-24',
     releaseVersion: '0.1.0',
@@ -167,12 +168,17 @@ describe('whether nodes stay up', () => {
     expect(mended.puts.filter((put) => put.includes('lingering'))).toEqual([expect.stringMatching(/^alpha-1: /)]);
   });
 
-  it('warns of nodes that a reboot leaves down', () => {
+  it('refuses nodes that a reboot leaves down, unless the operator has accepted that', () => {
     const life = { lingering: 'off', isKilledAtLogout: false } as const;
-    expect(withFirst({ life }).warnings).toEqual([expect.stringMatching(/^alpha-1: .*after a reboot/)]);
-    expect(withFirst({ life, facts: { ...facts, serviceManager: 'none' } }).warnings).toEqual([
-      expect.stringContaining('no systemd on alpha-1'),
+    const staysDown = [expect.stringMatching(/^alpha-1 and alpha-2: .*after a reboot/)];
+    const hosts = [host(1, having({ life })), host(2, having({ life })), host(3)];
+    expect(plan(hosts)).toMatchObject({ refusals: staysDown, remedies: [{ kind: 'allowStayingDown' }] });
+    expect(plan(hosts, { mayStayDown: true })).toMatchObject({ refusals: [], warnings: staysDown });
+    expect(withFirst({ life, facts: { ...facts, serviceManager: 'none' } }).refusals).toEqual([
+      expect.stringContaining('there is no systemd'),
     ]);
+    for (const fine of [{ life: { ...life, hasCron: true } }, { life, isTrial: true }])
+      expect(withFirst(fine)).toMatchObject({ refusals: [], warnings: [] });
   });
 
   it('refuses an address at which no other host would reach the node', () => {

@@ -32,6 +32,7 @@ import {
 } from '../../../state/failures/pure/advice.ts';
 import type { StoredHost } from '../../../state/store/records.ts';
 import { addressFindings } from './address-fitness.ts';
+import { bootStartOf } from './boot-start.ts';
 import {
   type HostFitnessInput,
   judgeHostFitness,
@@ -39,7 +40,7 @@ import {
   objectionsToHost,
   MAX_CLOCK_OFFSET_MS,
 } from './fitness.ts';
-import { rebootSurvivalFinding, rebootWarnings } from './lifetime-fitness.ts';
+import { rebootObjections, rebootSurvivalFinding } from './lifetime-fitness.ts';
 
 /** The part of a plan that needs no inspection of the hosts' files. */
 export type PreliminaryPlan = Omit<ClusterPlan, 'title' | 'runs' | 'hash' | 'hosts' | 'changes'>;
@@ -53,7 +54,7 @@ export interface PlannedHost extends Pick<HostFitnessInput, 'memberPorts'> {
   /** null: the host has not described itself since the engine started. */
   readonly gathered: Pick<
     GatheredHostFacts,
-    'facts' | 'homeWritable' | 'homeDisk' | 'listeners' | 'life' | 'ownAddress' | 'ownClientAddress'
+    'facts' | 'homeWritable' | 'homeDisk' | 'listeners' | 'life' | 'isTrial' | 'ownAddress' | 'ownClientAddress'
   > | null;
   readonly peerPort: number;
   readonly clientPort: number;
@@ -65,6 +66,8 @@ export interface ClusterPlanInput {
   /** Names of existing clusters. */
   readonly takenNames: readonly string[];
   readonly place: 'home' | 'system';
+  /** The operator has accepted nodes that stay down after a reboot. */
+  readonly mayStayDown: boolean;
   readonly settings?: ClusterSettings;
   readonly runtimeVersion: string;
   readonly releaseVersion: string;
@@ -82,13 +85,19 @@ export function planCluster(input: ClusterPlanInput): PreliminaryPlan {
   // If a host is listed twice, report only that, because other refusals would merely follow from it.
   const twice = namedTwice(input);
   if (twice.length > 0) return { name: input.name, members, puts: [], refusals: twice, warnings: [] };
-  const refusals = [...refusalsOfWhole(input), ...input.hosts.flatMap((host) => refusalsOfHost(host, input))];
+  const stayingDown = input.place === 'home' ? rebootObjections(input.hosts) : [];
+  const refusals = [
+    ...refusalsOfWhole(input),
+    ...input.hosts.flatMap((host) => refusalsOfHost(host, input)),
+    ...(input.mayStayDown ? [] : stayingDown.map((text) => advice(text, { kind: 'allowStayingDown' }))),
+  ];
+  const warnings = [...warningsOf(input), ...(input.mayStayDown ? stayingDown : [])];
   const survival = plannedDomainTolerance(input.hosts.map(({ view }) => view));
   return {
     name: input.name,
     members,
     puts: putsOf(input),
-    ...refusalAndWarningFields(refusals, [...warningsOf(input), ...domainLossWarnings(survival)]),
+    ...refusalAndWarningFields(refusals, [...warnings, ...domainLossWarnings(survival)]),
     ...(survival.length > 0 && { survival }),
   };
 }
@@ -107,7 +116,7 @@ function putsOf(input: ClusterPlanInput): string[] {
     `${host.view.name}: the node program ${input.releaseVersion} in ${place.release(input.releaseVersion)}`,
     `${host.view.name}: node-${at + 1} with its configuration, certificates${isHome ? ', log and data' : ''} in ${place.nodesDir}/`,
     `${host.view.name}: ${isHome ? 'one supervisor and one node process' : 'one systemd unit'}, listening on ${describePorts(host)}${alsoListening(input, host)}`,
-    ...(isHome ? alsoLingering(host) : []),
+    ...(isHome ? alsoAtBoot(host) : []),
   ]);
 }
 
@@ -120,9 +129,12 @@ function describePorts({ view, peerPort, clientPort }: PlannedHost): string {
   return `${peer} port ${peerPort} (peers${as(node.address, peer)}) and ${client} port ${clientPort} (clients${as(clientAddressOf(node), client)})`;
 }
 
-function alsoLingering({ view, gathered }: PlannedHost): string[] {
-  if (gathered === null || !['allowed', 'bySudo'].includes(gathered.life.lingering)) return [];
-  return [`${view.name}: lingering for ${gathered.facts.user}, so that the node survives logout and reboot`];
+function alsoAtBoot({ view, gathered }: PlannedHost): string[] {
+  if (gathered === null) return [];
+  const start = bootStartOf(gathered.life);
+  const { user } = gathered.facts;
+  if (start === 'cron') return [`${view.name}: a line in the crontab of ${user}, which starts the node after a reboot`];
+  return start === 'linger' ? [`${view.name}: lingering for ${user}, so that the node survives logout and reboot`] : [];
 }
 
 function alsoListening({ settings }: ClusterPlanInput, { view }: PlannedHost): string {
@@ -157,7 +169,7 @@ function refusalsOfHost(host: PlannedHost, input: ClusterPlanInput): Advice[] {
   return objectionsToHost(name, [
     ...judgeHostFitness(newNodeRequirements(host, host.gathered, input.place)),
     ...addressFindings(nodeAddressesOf(host.view), host.gathered),
-    ...(input.place === 'home' ? [rebootSurvivalFinding(host.gathered, host.view.origin)] : []),
+    ...(input.place === 'home' ? [rebootSurvivalFinding(host.gathered)] : []),
   ]).refusals;
 }
 
@@ -192,7 +204,7 @@ function warningsOf(input: ClusterPlanInput): Advice[] {
       warnings.push(
         `The clock of ${view.name} is ${formatDuration(roundDuration(Math.abs(view.clockOffsetMs)))} ${view.clockOffsetMs < 0 ? 'behind' : 'ahead of'} this computer's: the times in its log are wrong. Nodes still work. Set the clock and turn on time synchronisation.`,
       );
-  return input.place === 'home' ? [...warnings, ...rebootWarnings(input.hosts)] : warnings;
+  return warnings;
 }
 
 /**

@@ -19,10 +19,12 @@ import {
   unitWantsLinkOf,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type Labelled, labelOf } from '../../../../contract/model/labels.ts';
+import type { LoginLifetime } from '../../../hosts/registry/facts.ts';
 import { UNIT_FILE_DOWNGRADE_NOTE } from '../../../migrations/host-files.ts';
 import type { NodeTlsKeys } from '../../../state/certificates/node-keys.ts';
 import type { GenerationStart, StoredCluster } from '../../../state/store/records.ts';
 import { backupSenderResources } from './backup-sender.ts';
+import { bootStartOf, cronStartOf } from './boot-start.ts';
 import { smartTimerResources } from './drives-timer.ts';
 import { parentPathOf } from './observed-host.ts';
 import type { FileOwnerAndMode, FileResource, HostPhase, HostResource } from './resources.ts';
@@ -43,14 +45,14 @@ export interface DesiredStateInput {
   readonly moved: readonly MemberAddress[];
   /** The configuration file that the host has, and the cluster's present members. Missing: there is no file. */
   readonly onHost?: { readonly config: string; readonly nodeIds: readonly string[] } | undefined;
+  /** The node is installed, and has no unit. */
+  readonly runsWithoutUnit?: boolean;
   /** The node has run on this host, which has lost its configuration since. */
   readonly isReinstalled?: boolean;
   /** The chosen data folder. null: the installation mode's default. */
   readonly dataFolder: string | null;
-  /** In `home` mode: the user's systemd instance starts the node at boot. */
-  readonly userUnit: boolean;
-  /** Set if lingering has yet to be enabled for `userUnit`. This is done only for a node that is not installed yet. */
-  readonly linger?: { readonly user: string; readonly bySudo: boolean } | undefined;
+  /** In `home` mode: the SSH user, and how its processes can outlive a reboot. */
+  readonly login: { readonly user: string; readonly life: LoginLifetime };
   readonly shipped: Readonly<Record<'runtime' | 'release', { readonly digest: string; readonly bytes: number }>>;
   /** Snapshot for a restored cluster. null: the cluster starts empty. */
   readonly seed: SeedFile | null;
@@ -103,7 +105,7 @@ function homeResources(input: DesiredStateInput): HostResource[] {
     ...seed(input, login(0o600)),
     ...setAside(input),
     file(input, { path: `${node.configDir}/${nodeLayout.launch}`, access: login(0o600), content: json(launch) }),
-    ...(wantsUnit(input) ? [...linger(input), ...versionLinks(input), ...unit(input, login(0o644))] : []),
+    ...bootResources(input, launch),
     // The configuration is written last, so a folder that has one is complete.
     file(input, { path: node.config, access: login(0o600), content: configTextOf(input) }),
     ...service(input),
@@ -141,25 +143,31 @@ function systemResources(input: DesiredStateInput): HostResource[] {
   ];
 }
 
-/**
- * An installed node gets a unit only once lingering is enabled for its user. Otherwise the unit could be a pending
- * change that never succeeds.
- */
-function wantsUnit(input: DesiredStateInput): boolean {
-  return input.userUnit && (input.linger === undefined || input.onHost === undefined);
+function bootResources(input: DesiredStateInput, launch: { runtime: string; release: string }): HostResource[] {
+  const { place, member } = input;
+  const start = bootStartOf(input.login.life, input.runsWithoutUnit);
+  if (start === 'none') return [];
+  if (start !== 'cron')
+    return [...(start === 'linger' ? [linger(input)] : []), ...versionLinks(input), ...unit(input, login(0o644))];
+  const { line, script } = cronStartOf(place, member.nodeId, launch);
+  const path = place.node(member.nodeId).bootScript;
+  // The line comes first: an agent reads the crontab as soon as it finds the script, and then rarely.
+  return [
+    { phase: 'Configuration', kind: 'cron', nodeId: member.nodeId, line },
+    { ...file(input, { path, access: login(0o600), content: script }), needsNoRestart: true },
+  ];
 }
 
-function linger({ place, linger: wanted }: DesiredStateInput): HostResource[] {
-  if (wanted === undefined) return [];
-  return [
-    {
-      phase: 'Configuration',
-      kind: 'linger',
-      path: lingerFileOf(wanted.user),
-      note: lingerMarkerPath(place),
-      ...wanted,
-    },
-  ];
+function linger({ place, login: { user, life } }: DesiredStateInput): HostResource {
+  return {
+    phase: 'Configuration',
+    kind: 'linger',
+    path: lingerFileOf(user),
+    note: lingerMarkerPath(place),
+    user,
+    bySudo: life.lingering !== 'allowed',
+    ...(life.lingering === 'byPassword' && { needsPassword: true }),
+  };
 }
 
 function versionLinks({ place, cluster, member }: DesiredStateInput): HostResource[] {

@@ -40,7 +40,8 @@ export function diskFindings({ path, disk, neededBytes }: FolderSpaceRequirement
 }
 
 /** Checks that the file system is writable and syncs reliably, as the log requires. */
-function fileSystemFinding(path: string, { type, mountPoint, options }: FileSystemInfo): HostCheckFinding {
+function fileSystemFinding(path: string, disk: FileSystemInfo): HostCheckFinding {
+  const { type, mountPoint, options } = disk;
   const check = 'file system';
   if (type === null) return unknownCheck(check, 'not reported', `See \`df -T ${path}\` on the host.`);
   if (options.some((option) => READ_ONLY.has(option))) {
@@ -52,19 +53,25 @@ function fileSystemFinding(path: string, { type, mountPoint, options }: FileSyst
   }
   const found = `${type} at ${mountPoint}`;
   if (type === 'ext4' || type === 'xfs') return passedCheck(check, found);
-  if (type === 'tmpfs' || type === 'ramfs')
-    return failedCheck(check, `${found}: in memory, lost at a reboot`, 'Choose a directory on a disk.');
-  if (REMOTE.test(type)) {
-    const why = 'on the network: a sync may not be durable, and a network outage blocks the log';
-    return failedCheck(check, `${found}: ${why}`, 'Choose a directory on a local disk.');
-  }
   if (type === 'overlay')
     return warningCheck(
       check,
       `${found}: a container layer, deleted with the container`,
       'Choose a directory on a separate disk.',
     );
-  return warningCheck(check, `${found}: ${slowSyncs[type] ?? 'not known to Synod'}`, 'Prefer ext4 or xfs.');
+  const other = warningCheck(check, `${found}: ${slowSyncs[type] ?? 'not known to Synod'}`, 'Prefer ext4 or xfs.');
+  return unsafeDiskFinding(disk) ?? other;
+}
+
+/** null: the file system is not known to lose synced writes. */
+export function unsafeDiskFinding({ type, mountPoint }: FileSystemInfo): HostCheckFinding | null {
+  const failed = (why: string, nextStep: string) =>
+    failedCheck('file system', `${type} at ${mountPoint}: ${why}`, nextStep);
+  if (type === 'tmpfs' || type === 'ramfs')
+    return failed('in memory, lost at a reboot', 'Choose a directory on a disk.');
+  if (!REMOTE.test(type ?? '')) return null;
+  const why = 'on the network: a sync may not be durable, and a network outage blocks the log';
+  return failed(why, 'Choose a directory on a local disk.');
 }
 
 function spaceFinding(

@@ -62,7 +62,7 @@ function service({ place, nodeId, kept }: NodeRemovalInput): HostResource[] {
           ...[backupSenderUnits(nodeId), storageReaderUnits(nodeId)].flatMap(absentSocketServiceResources),
           noPacketFaults(nodeId),
         ]
-      : []),
+      : [{ phase: 'Stop node', kind: 'cron', nodeId, line: null } as const]),
     ...files.map((path): HostResource => ({ phase: 'Remove data', kind: 'noFile', path })),
     ...ours.filter((path) => !kept.has(path)).map((path) => emptyFolder('Remove data', path)),
   ];
@@ -128,14 +128,19 @@ function programs(input: NodeRemovalInput, observed: ObservedHost): HostResource
   );
   return [
     ...versions,
-    ...(place.name === 'home' && isOnlyNodeOnHost(input, observed)
-      ? [{ phase: 'Remove programs', kind: 'noLinger', path: lingerMarkerPath(place), user: observed.login } as const]
-      : []),
+    ...(place.name === 'home' && isOnlyNodeOnHost(input, observed) ? [noLinger(place, observed)] : []),
     ...inside.toSorted((a, b) => b.length - a.length).map((path) => emptyFolder('Remove programs', path)),
     ...(place.name === 'system' && isOnlyNodeOnHost(input, observed)
       ? [{ phase: 'Remove programs', kind: 'noUser', name: SYSTEM_USER } as const]
       : []),
   ];
+}
+
+/** The marker file is empty unless sudo's password was needed to enable lingering. */
+function noLinger(place: HostPaths, { login, entries }: ObservedHost): HostResource {
+  const path = lingerMarkerPath(place);
+  const needsPassword = (entries.get(path)?.bytes ?? 0) > 0;
+  return { phase: 'Remove programs', kind: 'noLinger', path, user: login, ...(needsPassword && { needsPassword }) };
 }
 
 /** Folders of other nodes in this installation mode. */

@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { canonicalJson } from './canonical-json.ts';
 import { type NodeRemovalInput, resourcesToRemove, leftoverPaths } from './gone.ts';
-import { planHost, targetOfStep } from './host-plan.ts';
+import { type HostStep, planHost, targetOfStep } from './host-plan.ts';
 import { desired, HostUnderTest, nodeId, placeOf } from './host-under-test.ts';
 import { parseObservedHost } from './observed-host.ts';
 import { storedHostPlanOf, describePlanDrift } from './plan-record.ts';
 import { undoStepsFor } from './undo.ts';
+import type { LoginLifetime } from '../../../hosts/registry/facts.ts';
 
 const places = ['home', 'system'] as const;
 const dataFolders = [null, '/srv/data'];
@@ -222,17 +223,36 @@ function fail(): never {
   throw new Error('there are steps');
 }
 
-it('makes the login linger for a new node, and gives an installed one its unit only once the login lingers', () => {
-  const mayLinger = { userUnit: true, linger: { user: 'ops', bySudo: true } };
-  const host = new HostUnderTest();
-  const { config, unit } = placeOf('home').node(nodeId);
-  const targets = (change: Parameters<typeof desired>[1]) => planHost(desired('home', change), host).map(targetOfStep);
-  expect(targets(mayLinger)).toEqual(expect.arrayContaining(['/var/lib/systemd/linger/ops', unit.path]));
+describe('the start at boot', () => {
+  const { unit, bootScript } = placeOf('home').node(nodeId);
+  const lingerFile = '/var/lib/systemd/linger/ops';
+  const loginWith = (life: Partial<LoginLifetime>) =>
+    ({ login: { user: 'ops', life: { lingering: 'off', isKilledAtLogout: false, ...life } } }) as const;
+  const ofBoot = (steps: readonly HostStep[]) =>
+    steps.map(targetOfStep).filter((one) => [lingerFile, unit.path, 'the crontab', bootScript].includes(one));
 
-  host.carryOut(planHost(desired('home'), host));
-  const onHost = { config: host.contents.get(config) ?? '', nodeIds: [nodeId] };
-  expect(targets({ ...mayLinger, onHost })).toEqual([]);
-  expect(targets({ userUnit: true, onHost })).toContain(unit.path);
+  it.for<[Partial<LoginLifetime>, string[]]>([
+    [{ lingering: 'on' }, [unit.path]],
+    [{ lingering: 'bySudo', hasCron: true }, [lingerFile, unit.path]],
+    [{ lingering: 'byPassword', hasCron: true }, [lingerFile, unit.path]],
+    [{ lingering: 'needsPassword', hasCron: true }, ['the crontab', bootScript]],
+    [{ lingering: 'needsPassword' }, []],
+  ])('of a new node with %o', ([life, targets]) => {
+    expect(ofBoot(planHost(desired('home', loginWith(life)), new HostUnderTest()))).toEqual(targets);
+  });
+
+  it('is added to a running node by cron, which needs no restart, or else by lingering', () => {
+    const host = new HostUnderTest();
+    host.carryOut(planHost(desired('home'), host));
+    const plan = (life: Partial<LoginLifetime>) =>
+      planHost(desired('home', { ...loginWith(life), runsWithoutUnit: true }), host);
+    expect(plan({ lingering: 'bySudo', hasCron: true }).map(targetOfStep)).toEqual(['the crontab', bootScript]);
+    expect(ofBoot(plan({ lingering: 'bySudo' }))).toEqual([lingerFile, unit.path]);
+    expect(ofBoot(plan({ lingering: 'bySudo', hasCron: true, isKilledAtLogout: true }))).toEqual([
+      lingerFile,
+      unit.path,
+    ]);
+  });
 });
 
 describe('the system place', () => {

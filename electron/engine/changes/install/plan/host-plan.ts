@@ -83,6 +83,8 @@ function stepFor(
       const diff = `- loginctl enable-linger ${resource.user}`;
       return seen.entries.has(resource.path) ? { change: 'remove', diff, why } : null;
     }
+    case 'cron':
+      return cronStep(resource.line, seen.cronLine ?? null);
     case 'socket':
     case 'timer':
       return seen.services.get(resource.name)?.isRunning
@@ -106,6 +108,13 @@ function stepFor(
         ? { change: 'remove', diff: null, why: 'it will be empty' }
         : null;
   }
+}
+
+function cronStep(wanted: string | null, found: string | null): Found | null {
+  if (wanted === found) return null;
+  const diff = lineDiff(found ?? '', wanted ?? '');
+  if (wanted === null) return { change: 'remove', diff, why: 'the node is removed' };
+  return { change: found === null ? 'create' : 'update', diff, why: 'the node must start after a reboot' };
 }
 
 function folderStep(resource: Extract<HostResource, { kind: 'folder' }>, seen: ObservedHost): Found | null {

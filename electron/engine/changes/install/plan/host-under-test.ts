@@ -25,7 +25,7 @@ export function desiredInput(place: HostPaths, change: Partial<DesiredStateInput
     members: [member],
     joined: null,
     moved: [],
-    userUnit: false,
+    login: { user: 'ops', life: { lingering: 'off', isKilledAtLogout: false } },
     dataFolder: null,
     seed: null,
     shipped: {
@@ -115,6 +115,8 @@ export class HostUnderTest implements ObservedHost {
       case 'noSocket':
       case 'noTimer':
         this.services.delete(resource.name);
+        break;
+      case 'cron':
         break;
       case 'noUser':
         this.users.delete(resource.name);

@@ -56,6 +56,8 @@ export interface ObservedHost {
   readonly services: ReadonlyMap<string, ObservedService>;
   /** Active firewalls: `firewalld`, `ufw`, `nft`. Empty: none was found. */
   readonly firewalls: readonly string[];
+  /** The node's line in the login's crontab. */
+  readonly cronLine?: string | undefined;
 }
 
 const types: Readonly<Record<number, ObservedFileEntry['type']>> = { 4: 'folder', 8: 'file', 10: 'link' };
@@ -94,6 +96,7 @@ export function parseObservedHost(stdout: string, login: string): ObservedHost {
       ]),
     ),
     firewalls: of('w').map(([, name = '']) => name),
+    cronLine: of('k')[0]?.slice(1).join('\t'),
   };
 }
 

@@ -97,6 +97,8 @@ function seenOf(resource: HostResource, observed: ObservedHost): string {
     case 'noSocket':
     case 'noTimer':
       return observed.services.get(resource.name)?.isRunning ? 'active' : 'not active';
+    case 'cron':
+      return observed.cronLine ?? 'absent';
     default: {
       const entry = observed.entries.get(resource.path);
       if (!entry) return 'absent';

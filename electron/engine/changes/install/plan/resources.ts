@@ -100,9 +100,12 @@ type Other =
       readonly note: string;
       readonly user: string;
       readonly bySudo: boolean;
+      readonly needsPassword?: boolean;
     }
   /** Disables lingering that Synod enabled. `path`: Synod's marker file. */
-  | { readonly kind: 'noLinger'; readonly path: string; readonly user: string }
+  | { readonly kind: 'noLinger'; readonly path: string; readonly user: string; readonly needsPassword?: boolean }
+  /** The node's line in the login's crontab. null: it has none. */
+  | { readonly kind: 'cron'; readonly nodeId: string; readonly line: string | null }
   /** A service that is stopped and disabled. */
   | { readonly kind: 'noService'; readonly nodeId: string; readonly unit: NodeSystemdUnit }
   /** A file or link of Synod to delete. */
@@ -132,6 +135,8 @@ export function resourceLabel(resource: HostResource): string {
       return resource.name;
     case 'noService':
       return resource.nodeId;
+    case 'cron':
+      return 'the crontab';
     default:
       return resource.path;
   }

@@ -90,8 +90,8 @@ export function hostChecks(input: HostCheckInput): HostCheckResult[] {
   ];
 }
 
-function lifetimeItem({ host, gathered, probe }: HostCheckInput): HostCheckResult {
-  const item = rebootSurvivalFinding(gathered, host.view.origin);
+function lifetimeItem({ gathered, probe }: HostCheckInput): HostCheckResult {
+  const item = rebootSurvivalFinding(gathered);
   return item.verdict === 'pass' || probe.rights === 'none'
     ? item
     : { ...item, fix: enableLingeringFix(gathered.facts.user) };

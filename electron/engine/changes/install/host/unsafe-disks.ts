@@ -1,0 +1,30 @@
+/** Refuses to put a node's data on a file system that can lose acknowledged writes. */
+import type { InstallMode } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { loginForInstallMode } from '../../../hosts/port/host-port.ts';
+import { fileSystemScript } from '../../../hosts/port/probes.ts';
+import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
+import { unsafeDiskFinding } from '../plan/disk-fitness.ts';
+import type { ClusterContext } from './context.ts';
+import { SYSTEM_STATE_FOLDERS } from './node-fitness.ts';
+
+interface DataPlace {
+  readonly place: InstallMode;
+  readonly hostId: string;
+  /** null: the installation mode's default. */
+  readonly dataFolder: string | null;
+}
+
+/** A host or a folder that cannot be read is not refused here, because its inspection reports that. */
+export async function unsafeDiskRefusals({ hosts, port }: ClusterContext, at: DataPlace): Promise<Advice[]> {
+  const gathered = hosts.gathered(at.hostId);
+  if (gathered === null || gathered.isTrial || !hosts.isReachable(at.hostId)) return [];
+  const folders = at.dataFolder === null ? SYSTEM_STATE_FOLDERS : [at.dataFolder];
+  const disk =
+    at.dataFolder === null && at.place === 'home'
+      ? gathered.homeDisk
+      : await port.read(fileSystemScript, folders, { login: loginForInstallMode(at, at) }).catch(() => null);
+  const finding = disk && unsafeDiskFinding(disk);
+  if (!finding) return [];
+  const text = `${hosts.get(at.hostId).name}: The data would be on ${finding.found}. ${finding.nextStep}`;
+  return [advice(text, { kind: 'allowUnsafeDisk' })];
+}
