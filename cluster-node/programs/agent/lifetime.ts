@@ -2,7 +2,13 @@
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
-import { cronMarkOf, type HostPaths, lingerFileOf, unitWantsLinkOf } from '../../shared/contract/host/host-layout.ts';
+import {
+  cronMarkOf,
+  type HostPaths,
+  LAB_ROOT_VARIABLE,
+  lingerFileOf,
+  unitWantsLinkOf,
+} from '../../shared/contract/host/host-layout.ts';
 import type { ServiceState } from '../../shared/contract/calls/sample.ts';
 import { isInLogindSession, logindKillsAtLogout, logindQueryArguments } from '../../shared/formats/logind.ts';
 import { withTimeout } from '../../server/process/bounded.ts';
@@ -24,8 +30,12 @@ export class LogoutSurvivalCheck {
     this.#place = place;
   }
 
-  /** For a stopped node, assumes a start by this agent. undefined: the node survives both logout and reboot. */
+  /**
+   * For a stopped node, assumes a start by this agent. undefined: the node survives both logout and reboot, or its host
+   * is a trial host, which is temporary itself.
+   */
   async endOf({ nodeId, pid }: ServiceState): Promise<ServiceState['endsAt']> {
+    if (process.env[LAB_ROOT_VARIABLE] !== undefined) return undefined;
     const { unit, bootScript } = this.#place.node(nodeId);
     const isEnabled = await exists(unitWantsLinkOf(unit));
     if (unit.scope === 'system') return isEnabled ? undefined : 'reboot';

@@ -53,15 +53,21 @@ async function parse(hint: string): Promise<void> {
   await program.parseAsync(line.split(' '), { from: 'user' });
 }
 
+/** The commands that remedies with these prefixes repeat. */
+const FAILED_COMMANDS = [
+  ['giveS3', 'backup list'],
+  ['restoreRevision', 'cluster restore --into orders --at 10m'],
+  ['allow', 'cluster create orders --hosts db1'],
+] as const;
+
 it.each(remedySchema.shape.kind.options)('has a command for %s that the parser accepts', async (kind) => {
   const named = { cluster: 'orders', node: 'node-1', host: 'db1', hosts: ['db1', 'db2'], folder: '/data' };
   const remedies = [
     { kind, revision: 7 },
     { kind, ...named, revision: 7, authority: 'SHA256:abc', operationId: 'o-12345678' },
   ];
-  const usual = kind.startsWith('giveS3') ? ['backup', 'list'] : ['host', 'change', 'db1', '--port', '22'];
-  const failed = kind === 'restoreRevision' ? ['cluster', 'restore', '--into', 'orders', '--at', '10m'] : usual;
-  const hints = remedyHintsFor({ remedies }, failed);
+  const failed = FAILED_COMMANDS.find(([prefix]) => kind.startsWith(prefix))?.[1] ?? 'host change db1 --port 22';
+  const hints = remedyHintsFor({ remedies }, failed.split(' '));
   expect(hints).not.toEqual([]);
   for (const hint of hints) await parse(hint);
 });

@@ -14,6 +14,6 @@ it.for(sample.map((trial) => [optionsOf(trial), trial] as const))(
     await bed.create();
     const { wasInterrupted, deadEnd, story } = await play(bed, trial);
     expect({ wasInterrupted, deadEnd }, story.join('\n')).toEqual({ wasInterrupted: true, deadEnd: null });
-    expect(story).toContain('synod cluster abandon orders --yes: done');
+    expect(story, story.join('\n')).toContain('synod cluster abandon orders --yes --refuse-clients: done');
   },
 );

@@ -6,7 +6,7 @@ import {
   runChange,
 } from '../../../electron/contract/change-kinds.ts';
 import type { ChangePreview } from '../../../electron/contract/changes/preview.ts';
-import type { Accepted } from '../../../electron/contract/changes/risks.ts';
+import type { Accepted, Risk } from '../../../electron/contract/changes/risks.ts';
 import type { ClusterView, HostView } from '../../../electron/contract/model/model.ts';
 import type { Remedy } from '../../../electron/contract/model/remedies.ts';
 import { stopsWrites, yes } from './accepting.ts';
@@ -84,9 +84,14 @@ export function refused(why: string): Preview {
 }
 
 /** The operator accepts the preview's risks, except for losses and downgrades. */
-export function accepting(calls: Calls, request: ChangeRequest, preview: ChangePreview): Preview {
+export function accepting(
+  calls: Calls,
+  request: ChangeRequest,
+  preview: ChangePreview,
+  declined: readonly Risk['kind'][] = ['loss', 'downgrade'],
+): Preview {
   const { refusals, remedies, risks: shown = [], consent } = preview;
-  const risks = shown.filter(({ kind }) => kind !== 'loss' && kind !== 'downgrade');
+  const risks = shown.filter(({ kind }) => !declined.includes(kind));
   return {
     refusals,
     remedies,

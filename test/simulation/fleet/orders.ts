@@ -194,8 +194,11 @@ export const destroy: Order = {
   }),
 };
 
-const previewMembers = ({ calls }: SeatAtCluster, change: MembershipChange) =>
-  previewed(calls, { kind: 'membersChange', change });
+/** The operator gives up data that was set aside on a node that leaves. */
+async function previewMembers({ calls }: SeatAtCluster, change: MembershipChange) {
+  const request = { kind: 'membersChange', change } as const;
+  return accepting(calls, request, await previewChange(calls, request), ['downgrade']);
+}
 
 function newNode(seat: SeatAtCluster, host: string) {
   return {

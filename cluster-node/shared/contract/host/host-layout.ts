@@ -318,3 +318,6 @@ function unitIn(folder: string, nodeId: string): { name: string; path: string } 
   const name = `synod-${nodeId}.service`;
   return { name, path: `${folder}/${name}` };
 }
+
+/** Environment variable of all processes on a lab's hosts. They inherit it, so they can be found. */
+export const LAB_ROOT_VARIABLE = 'SYNOD_LAB_ROOT';

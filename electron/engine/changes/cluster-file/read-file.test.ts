@@ -19,7 +19,6 @@ function refusal(text: string) {
 it('gives the defaults of a new cluster for what is left out', () => {
   expect(read('name: orders\nhosts: [db1, 007]')).toEqual({
     name: 'orders',
-    place: 'home',
     hosts: [{ name: 'db1' }, { name: '007' }],
     settings: { heartbeatMs: 50, electionTimeoutMs: 300, settings: newClusterSettings },
   });

@@ -79,6 +79,6 @@ it("refuses further restores at the same time before they can write the first on
     ['first', 'second', 'third'].map((path) => restoreAsNewCalls.begin(deps, { order: { ...request, path } })),
   );
   expect(ends.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'rejected']);
-  expect(seeds.take.mock.calls).toEqual([[storedExample.clusterId, order]]);
+  expect(seeds.take.mock.calls).toEqual([[storedExample.clusterId, { path: 'first', revisionBump: 9 }]]);
   expect(seeds.put.mock.calls).toEqual([[storedExample.clusterId, seed]]);
 });

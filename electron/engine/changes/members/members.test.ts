@@ -134,6 +134,7 @@ describe('the steps', () => {
       'transfer leadership if node-2 is the leader',
       'remove node-2 from the configuration',
       'check that a leader has a quorum, and that every working node reads a test write',
+      'copy each backup of node-2 to other nodes, until two of them have it',
       'host-2: stop node-2 and delete it with its data, if the host is reachable',
     ]);
   });

@@ -4,7 +4,8 @@
  */
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { LAB_HOST_VARIABLE, LAB_ROOT_VARIABLE } from './lab-state.ts';
+import { LAB_ROOT_VARIABLE } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { LAB_HOST_VARIABLE } from './lab-state.ts';
 import { identifyProcess, type ProcessIdentity, signalProcess } from './process-identity.ts';
 
 export interface LabProcess {

@@ -9,8 +9,6 @@ import { writeDurably } from '../../state/computer/private-files.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { readIfPresent } from '../ssh/config/world.ts';
 
-/** Environment variable of all processes on a lab's hosts. They inherit it, so they can be found. */
-export const LAB_ROOT_VARIABLE = 'SYNOD_LAB_ROOT';
 export const LAB_HOST_VARIABLE = 'SYNOD_LAB_HOST';
 
 /** Maximum length of the root's path. A new lab gets a shorter one: see lab-place.ts. */

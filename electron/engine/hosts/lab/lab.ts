@@ -12,6 +12,7 @@ import { mkdir, open, readFile, realpath, rm, writeFile } from 'node:fs/promises
 import { dirname, resolve } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { setTimeout as delay } from 'node:timers/promises';
+import { LAB_ROOT_VARIABLE } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { tryParseJson } from '../../../../cluster-node/shared/contract/common/parse-json.ts';
 import { currentOsUser } from '../../state/computer/own-user.ts';
 import { makePrivateFile, writeDurably } from '../../state/computer/private-files.ts';
@@ -22,7 +23,6 @@ import { generateSshKeyPair } from '../ssh/keys/key-pair.ts';
 import { endLabProcesses, findLabServer, labRootOf } from './lab-processes.ts';
 import {
   isLabRoot,
-  LAB_ROOT_VARIABLE,
   type LabHost,
   type LabState,
   MAX_LAB_ROOT_PATH_BYTES,

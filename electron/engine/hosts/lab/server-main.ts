@@ -4,16 +4,9 @@
  * depend on the console, like real ones.
  */
 import { readFile } from 'node:fs/promises';
+import { LAB_ROOT_VARIABLE } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { startEmbeddedHost } from './embedded-host.ts';
-import {
-  LAB_HOST_VARIABLE,
-  LAB_ROOT_VARIABLE,
-  type LabHost,
-  type LabState,
-  labLayout,
-  readLabState,
-  writeJson,
-} from './lab-state.ts';
+import { LAB_HOST_VARIABLE, type LabHost, type LabState, labLayout, readLabState, writeJson } from './lab-state.ts';
 import { portCandidates } from './ports.ts';
 import { identifyProcess } from './process-identity.ts';
 import type { LabListeningReport, LabServerReport } from './server-report.ts';

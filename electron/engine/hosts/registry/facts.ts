@@ -7,7 +7,11 @@ import {
   listenAddressesOf,
   type NodeAddresses,
 } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { hostLayout, nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import {
+  LAB_ROOT_VARIABLE,
+  hostLayout,
+  nodeLayout,
+} from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
   isInLogindSession,
   logindKillsAtLogout,
@@ -17,7 +21,6 @@ import { type HostFacts, hostFactsSchema } from '../../../contract/model/host-fa
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import { shellQuote } from '../ssh/basics/shell-command.ts';
-import { LAB_ROOT_VARIABLE } from '../lab/lab-state.ts';
 import { CRON_TABLE_SHELL_FUNCTION } from './crontab.ts';
 import { type FileSystemInfo, diskShellFunction, parseFileSystemInfo } from './disk.ts';
 import { type OwnAddressCheck, ownAddressCheckScript, parseOwnAddressCheck } from './own-address.ts';

@@ -2,9 +2,9 @@ import { expect, it } from 'vitest';
 import { type Change, observedExample } from './observed-under-test.ts';
 import { clusterView } from './views.ts';
 
-function viewWith(change: Record<number, Change>, origin: 'operator' | 'lab' = 'operator') {
+function viewWith(change: Record<number, Change>) {
   const observed = observedExample({ voters: 3, change });
-  return clusterView({ ...observed, cluster: { ...observed.cluster, origin, place: 'home' } });
+  return clusterView({ ...observed, cluster: { ...observed.cluster, place: 'home' } });
 }
 const [logout, reboot] = [{ service: { endsAt: 'logout' } }, { service: { endsAt: 'reboot' } }] as const;
 
@@ -21,7 +21,6 @@ it('names the nodes that a logout or a reboot would leave down, and keeps the he
   expect(health.level).toBe('ok');
 });
 
-it('says nothing of nodes that last, or of a lab', () => {
+it('says nothing of nodes that last', () => {
   expect(viewWith({}).cautions).toBeUndefined();
-  expect(viewWith({ 1: reboot }, 'lab').cautions).toBeUndefined();
 });

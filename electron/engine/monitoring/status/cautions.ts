@@ -16,9 +16,9 @@ const effects: Readonly<Record<End, readonly [one: string, many: string]>> = {
   reboot: ['stays down after a reboot', 'stay down after a reboot'],
 };
 
-/** Nodes with the same risk and remedy share one caution. Trial clusters get none, because they are temporary. */
+/** Nodes with the same risk and remedy share one caution. */
 export function cautionsOf(status: ClusterStatus): HealthCaution[] {
-  if (status.cluster.origin === 'lab' || status.cluster.lifecycle === 'destroying') return [];
+  if (status.cluster.lifecycle === 'destroying') return [];
   return (['logout', 'reboot'] as const).flatMap((end) => {
     const ending = status.members.filter(({ observation }) => observation?.service.endsAt === end);
     const groups = Map.groupBy(ending, (member) => adviceText(remedyFor(status, member, end)));

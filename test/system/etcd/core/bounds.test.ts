@@ -122,13 +122,13 @@ test('at the limit on connections, silent ones make room, and clients stay', asy
   const sockets = Array.from({ length: 66 }, () => silent(port));
   await until('the end of three', () => sockets.filter((socket) => socket.closed).length === 3);
   const clients = [speaking];
-  while (clients.length < 64) {
+  // One client may hold only its share of the connections.
+  while (clients.length < 32) {
     const next = open(port);
     expect(await statusOf(begin(next, RANGE, range()))).toBe('0');
     clients.push(next);
   }
-  const surplus = silent(port);
-  await until('the end of all silent ones', () => [...sockets, surplus].every((socket) => socket.closed));
+  await until('the end of one for each client', () => sockets.filter((socket) => socket.closed).length === 34);
   for (const client of clients) expect(await statusOf(begin(client, RANGE, range()))).toBe('0');
 });
 

@@ -181,7 +181,7 @@ it.for([
   const step: OperationRun['step'] = (_, action) => action({ progress: () => undefined });
   const status = () => ({ members: [{ observation: { sample: { revision: seen } } }] });
   const deps = { store: { listMembers: () => [] }, nodes: { status } };
-  const rollout = { deps, cluster: { ...cluster, beginnings: [{ revision: first }] }, run: { step } };
+  const rollout = { deps, cluster: { ...cluster, beginnings: [{ revision: first }] }, run: { step }, accepted: [] };
   expect(await makeRestoreSeed(rollout as unknown as Rollout, source, 1e9)).toEqual({
     revision: highest + 1e9,
     seed: { ...seed, revisionBump: highest + 1e9 - 7 },
