@@ -167,7 +167,7 @@ export const navDestinations: readonly NavDestination[] = [
     words: 'recovery lost majority quorum disaster force',
     remedies: ['recoverCluster'],
   },
-  { label: 'Show the alert receivers', tab: 'alerts', remedies: ['testAlerts'] },
+  { label: 'Show the alert receivers', tab: 'alerts', remedies: ['testAlerts', 'addReceiver'] },
   {
     label: 'Review the plan',
     tab: 'settings',
@@ -191,7 +191,13 @@ export const navDestinations: readonly NavDestination[] = [
     remedies: ['raiseQuota'],
   },
   { label: 'Record changes', tab: 'settings', dialog: 'recordChanges', remedies: ['recordChanges'] },
-  { label: 'Set the proxy', tab: 'settings', dialog: 'proxy', words: 'http', remedies: ['setProxy'] },
+  {
+    label: 'Set the proxy',
+    tab: 'settings',
+    dialog: 'proxy',
+    words: 'http',
+    remedies: ['setProxy', 'setProxyPassword'],
+  },
   { label: 'Change the timeouts', tab: 'settings', dialog: 'timeouts', words: 'heartbeat election' },
   {
     label: 'Restart all nodes',

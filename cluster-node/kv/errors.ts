@@ -72,6 +72,11 @@ export const etcdErrors = {
 } as const;
 
 export const authErrors = {
+  /** Specific to Synod. */
+  certificatesOptional: failure(
+    grpcCode.failedPrecondition,
+    'authentication cannot be disabled while client certificates are optional',
+  ),
   noRootUser: failure(grpcCode.failedPrecondition, 'root user does not exist'),
   noRootRole: failure(grpcCode.failedPrecondition, 'root user does not have root role'),
   userExists: failure(grpcCode.failedPrecondition, 'user name already exists'),

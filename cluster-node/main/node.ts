@@ -271,7 +271,15 @@ export class SynodNode {
       stepDown,
     });
     this.#alerts = new NodeAlerts({ ...parts, glance, links: this.#links, clients: this.#clients });
-    this.#backups = startBackups(parts, { port: this.#port, loop: this.#loop, links: this.#links, gate, filter });
+    const { limits } = this.#clients.sharing;
+    this.#backups = startBackups(parts, {
+      port: this.#port,
+      loop: this.#loop,
+      links: this.#links,
+      gate,
+      filter,
+      limits,
+    });
     parts.diskEvents.on('durable', (upTo, tookMs) => {
       this.#parts.meters.onSync(tookMs);
       this.#health.onSync(tookMs);

@@ -11,6 +11,8 @@ import type { ArchiverLogSource } from '../services/backups/node-archiving.ts';
 import { generationIdOf } from '../shared/contract/cluster/generation.ts';
 import { isNoSpaceError } from '../storage/errors.ts';
 import type { NodeComponents } from './node-parts.ts';
+import type { ClientLimits } from '../server/api/limits/client-limits.ts';
+import { createDefinitionSource } from '../services/backups/node-definition.ts';
 
 const READ_BARRIER_MS = 7000;
 
@@ -20,6 +22,7 @@ interface Running {
   readonly links: Pick<PeerLinks, 'sendCall'>;
   readonly loop: Pick<CoreLoop, 'status'>;
   readonly filter: LinkFaultFilter;
+  readonly limits: Pick<ClientLimits, 'active'>;
 }
 
 /** null: the cluster takes no scheduled backups. */
@@ -41,6 +44,7 @@ export function startBackups(parts: NodeComponents, running: Running): NodeBacku
   const backups = new NodeBackups({
     ...parts,
     everyMs,
+    definition: createDefinitionSource({ ...parts, limits: running.limits }),
     log: loaded.config.recordChanges ? logSourceOf(parts, running) : null,
     standing: () => {
       const { role, believedLeader, quorumConnected } = loop.status();

@@ -5,7 +5,7 @@
 import * as z from 'zod';
 import { type Action, type actionPreviewSchema, actionSchema, actionWordsSchema } from './changes/actions.ts';
 import { alertChangeSchema } from './changes/alerts.ts';
-import { type backupContentSchema, restoreRequestSchema } from './changes/backup.ts';
+import { type RestoredCluster, restoreRequestSchema } from './changes/backup.ts';
 import { trustChangeRequestSchema } from './changes/cas.ts';
 import { applyClusterFileRequestSchema, type clusterFilePlanSchema } from './changes/cluster-files.ts';
 import { applyRequestSchema, type clusterPlanSchema, newClusterRequestSchema } from './changes/clusters.ts';
@@ -77,11 +77,7 @@ type Started = z.infer<typeof operationStartedSchema>;
 interface Results {
   clusterCreate: Started & { clusterId: string };
   clusterApply: Started & { clusterId: string };
-  clusterRestoreAsNew: Started & {
-    clusterId: string;
-    manifest: z.infer<typeof backupContentSchema>;
-    firstRevision: number;
-  };
+  clusterRestoreAsNew: Started & RestoredCluster & { clusterId: string };
   usersChange: { outcome: string };
   hostChange: z.infer<typeof hostChangeResultSchema>;
 }

@@ -25,6 +25,7 @@ import { streamLatestValues } from './state/basics/latest.ts';
 import { generationOf, type StoredCluster } from './state/store/records.ts';
 import { unfinishedChangesOf } from './state/store/unfinished-change.ts';
 import { upgradeNeedOf } from './state/store/upgrade-need.ts';
+import { lastRecoveryPoint, saveRecoveryPoint } from './monitoring/telemetry/recovery-points.ts';
 
 const SECOND_MS = 1000;
 /** Milliseconds between two snapshots, so that a sample is on the screen within 400 ms. */
@@ -34,6 +35,7 @@ const EARLY_PERIOD_MS = 2000;
 /** If its timer fires this late, the console counts as slow until its hosts have had time to report again. */
 const LATE_MS = 1500;
 const RECOVERY_MS = 8000;
+const RECOVERY_POINT_MS = 10_000;
 const ENDED_OPERATIONS_SHOWN = 20;
 
 interface LiveFleetOptions extends LiveFleetContext {
@@ -105,6 +107,8 @@ export class LiveFleet {
     ];
     for (const stop of [...stops, () => this.#unmonitored.clear()]) background.onStop(stop);
     background.every(SECOND_MS, 'record the metrics for this second', () => this.#everySecond());
+    background.every(RECOVERY_POINT_MS, 'save the recovery points', () => this.#saveRecoveryPoints());
+    background.onStop(() => this.#saveRecoveryPoints());
     if (isOnDemand) for (const { clusterId } of store.listClusters()) this.#unmonitored.add(clusterId);
     else for (const host of store.listHosts()) this.#attach(host.hostId);
   }
@@ -239,6 +243,16 @@ export class LiveFleet {
     this.#changed();
   }
 
+  #saveRecoveryPoints(): void {
+    const { store, log } = this.#options;
+    try {
+      for (const cluster of this.monitored())
+        if (cluster.duties?.backups?.store) saveRecoveryPoint(store, clusterStatusOf(this.#observedOf(cluster)));
+    } catch (err) {
+      log.warn({ err }, 'could not save the recovery points');
+    }
+  }
+
   /** Throws FailureError `notFound`. */
   observed(clusterId: string): ObservedCluster {
     return this.#observedOf(this.#options.store.cluster(clusterId));
@@ -276,6 +290,7 @@ export class LiveFleet {
       storedChanges: unfinishedChangesOf(store, cluster.clusterId, clock()),
       backupDamageFoundAtUnixMs:
         cluster.duties?.backups?.store && backupDamageFoundAt(this.#options, cluster.clusterId),
+      recoveryPointUnixMs: lastRecoveryPoint(store, cluster),
       isConsoleSlow: this.#isLate(clock()) || clock() < this.#slowUntilUnixMs,
       trends: this.#trends.get(cluster.clusterId),
       isNew: cluster.lifecycle === 'provisioning' && !this.#established.has(cluster.clusterId),

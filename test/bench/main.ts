@@ -5,6 +5,7 @@
  *   etcd       three nodes beside three of etcd: the table of docs/reference/performance.md
  *   previous   ordinary work beside the previous release; it fails for a regression
  *   neighbours  what a quiet client sees beside floods and leaks of another, beside etcd
+ *   logins     a quiet client's put beside a flood of wrong passwords
  *   lost-majority  `cluster recover` with 100 MB, after two hosts of three lost power
  *   far        whether every job works over a thin line, on busy hosts and with a large store
  *   large-store  a backup, a snapshot for etcdctl and a first page of 2 million keys, beside etcd
@@ -45,6 +46,7 @@ const suites: Readonly<Record<string, Suite>> = {
     load: async () => (await import('./neighbours/suite.ts')).benchNeighbours,
     file: 'neighbours/suite.ts',
   },
+  logins: { load: async () => (await import('./logins/suite.ts')).benchLogins, file: 'logins/suite.ts' },
   'lost-majority': {
     load: async () => (await import('./lost-majority.ts')).benchLostMajority,
     file: 'lost-majority.ts',

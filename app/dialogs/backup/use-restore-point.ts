@@ -91,6 +91,7 @@ export function useRestorePoint({
   };
   /** Also stops a replay. */
   const reset = () => setRequest(null);
-  return { form, owners, place, own, found, cluster, begin, reset, progress, replay, replayed: replay.data ?? null };
+  const [replayed, login] = [replay.data ?? null, request?.login];
+  return { form, owners, place, own, found, cluster, begin, reset, progress, replay, replayed, login };
 }
 export type RestorePointSource = ReturnType<typeof useRestorePoint>;

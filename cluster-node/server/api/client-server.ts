@@ -1,6 +1,6 @@
 /**
- * The client port: accepts connections and connects the transport to request-pipeline.ts. With TLS, only clients with a
- * certificate of a trusted CA are admitted. Without TLS, the port speaks HTTP/2 in the clear (h2c).
+ * The client port: accepts connections and connects the transport to request-pipeline.ts. With TLS, clients need a certificate
+ * of a trusted CA, unless the settings admit strangers. Without TLS, the port speaks HTTP/2 in the clear (h2c).
  */
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
@@ -25,6 +25,7 @@ import { Http2Connection } from './transport/http2/connection.ts';
 import { readHttp2Preface } from './transport/http2/preface.ts';
 import { listenOnUnixSocket } from './transport/local-socket.ts';
 import { createSocketServer } from './transport/socket-server.ts';
+import { isStranger } from './identity/strangers.ts';
 
 export type ClientTls = TlsPems;
 
@@ -65,15 +66,17 @@ export function createClientServer(
   /** null: the connection is closed. */
   const stagesOf = (socket: Socket) => {
     if (socket.destroyed) return null;
-    const stages = pipeline.connect(socket);
+    const stages = pipeline.connect(socket, () => newcomers.admit(socket));
     if (stages !== null) return stages;
     onOverLimit(remoteAddressOf(socket));
     socket.destroy();
     return null;
   };
+  // A library keeps unused connections to the other nodes. They may stay until their places are needed.
+  const onReady = (socket: Socket) => (isStranger(socket) ? newcomers.waiveDeadline(socket) : newcomers.admit(socket));
   const http = new HttpEndpoint<IdentifiedCall>({
     pages: new StatusPages(backend),
-    onRequest: (socket) => newcomers.admit(socket),
+    onRequest: onReady,
     stalledMs: bounds.stalledMs,
   });
   const onHttp1 = (socket: Socket): void => {
@@ -85,7 +88,7 @@ export function createClientServer(
     const stages = stagesOf(socket);
     if (stages === null) return;
     const connection = new Http2Connection(socket, {
-      onReady: () => newcomers.admit(socket),
+      onReady: () => onReady(socket),
       onStream: (stream, headers) => {
         if (http.accepts(headers)) http.serveStream(stream, headers, stages);
         else serveGrpc(stream, headers, stages);
@@ -95,13 +98,16 @@ export function createClientServer(
     socket.on('close', () => connections.delete(connection));
   };
   let answerReport = (socket: TLSSocket): void => void socket.destroy();
-  const onReport = (socket: TLSSocket) => answerReport(socket);
+  const onReport = (socket: TLSSocket) => (isStranger(socket) ? void socket.destroy() : answerReport(socket));
   const onWrongProtocol = (address: string) => onRefused(address, 'protocol');
   const isMember = (nodeId: string) => backend.members.some((member) => member.nodeId === nodeId);
-  const admission = tlsTexts && createTlsAdmission(tlsTexts, { onRefused, isMember });
+  const isCertificateOptional = bounds.admitsStrangers === true;
+  const admitsStrangers = () => isCertificateOptional && backend.machine.admin.auth.isEnabled;
+  const admission = tlsTexts && createTlsAdmission(tlsTexts, { onRefused, isMember, admitsStrangers });
   const admits = admission?.admits ?? (() => true);
   const filter = new ClientFaultFilter();
-  const server = createSocketServer(tlsTexts, { admits, onHttp1, onHttp2, onReport, onWrongProtocol }, filter);
+  const handlers = { isCertificateOptional, admits, onHttp1, onHttp2, onReport, onWrongProtocol };
+  const server = createSocketServer(tlsTexts, handlers, filter);
   if (tlsTexts) server.on('secureConnection', trackCertificateExpiry(tlsTexts, meter.certificates));
   const newcomers = new PendingConnectionLimiter(server, {
     atMost: bounds.newcomers,
@@ -136,6 +142,7 @@ export function createClientServer(
   let local: Server | null = null;
   const rounds = setInterval(() => {
     pipeline.checkOpenCalls();
+    if (isCertificateOptional && !admitsStrangers()) admission?.recheck();
     for (const connection of connections) connection.resetStalled(STALL_ROUNDS);
   }, bounds.stalledMs / STALL_ROUNDS).unref();
   return {

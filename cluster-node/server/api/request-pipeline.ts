@@ -4,7 +4,7 @@
  * identifies the caller.
  */
 import type { Socket } from 'node:net';
-import { etcdErrors } from '../../kv/errors.ts';
+import { authErrors, etcdErrors } from '../../kv/errors.ts';
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
 import { sumResourceUse } from '../../shared/contract/clients/resource-use.ts';
 import { createCallMetering } from './accounting/call-counting.ts';
@@ -24,6 +24,7 @@ import { serviceMethods } from './services/method-table.ts';
 import { BidiCall } from './transport/grpc/bidi-call.ts';
 import type { CallStages } from './transport/grpc/call-stages.ts';
 import type { RequestHeaders } from './transport/http2/header-decoder.ts';
+import { isStranger, refusalBeforeLogin } from './identity/strangers.ts';
 
 /** As in etcd, a message may be this much longer than a request. */
 const MESSAGE_OVERHEAD_BYTES = 512 * 1024;
@@ -70,6 +71,24 @@ export function createRequestPipeline(
     maxTimeoutMs,
     ...methods,
   });
+  /** Without a certificate, stage 3 also refuses most calls that have no valid token. */
+  const withLoginCheck = (stages: CallStages<IdentifiedCall>, connection: ClientConnection, onLogin: () => void) => {
+    const isAuthOff = () => !backend.machine.admin.auth.isEnabled;
+    let hasLoggedIn = false;
+    return {
+      ...stages,
+      beforeBody: (headers) => void connection.identify(stages.callerOf(headers).loggedInUser()),
+      // The metrics name clients and key prefixes.
+      hidesPage: (path) => path === '/metrics' || isAuthOff(),
+      refusalOf(headers, path, caller) {
+        if (isAuthOff()) return authErrors.invalidToken;
+        if (caller.loggedInUser() === null) return refusalBeforeLogin(path, caller) ?? refusalOf(headers);
+        if (!hasLoggedIn) onLogin();
+        hasLoggedIn = true;
+        return refusalOf(headers);
+      },
+    } satisfies CallStages<IdentifiedCall>;
+  };
   // Each interceptor wraps every method once, here, so that a request allocates nothing to pass through the list.
   const interceptors: ((next: GrpcMethods) => GrpcMethods)[] = [
     // 5. limits/: wait for the client's rate limit, and then for its fair share of the node.
@@ -93,10 +112,12 @@ export function createRequestPipeline(
   return {
     sharing,
     connectedClients: () => openConnections.size,
-    /** null: the client has used up its share of the connections. */
-    connect: (socket: Socket) => {
+    /** null: the client has used up its share of the connections. `onLogin`: a stranger has shown a valid token. */
+    connect: (socket: Socket, onLogin: () => void): CallStages<IdentifiedCall> | null => {
       const connection = openConnections.add(socket);
-      return connection.isWithinShare ? stagesOf(connection, socket) : null;
+      if (!connection.isWithinShare) return null;
+      const stages = stagesOf(connection, socket);
+      return isStranger(socket) ? withLoginCheck(stages, connection, onLogin) : stages;
     },
     /** Call it every few seconds. It ends the calls and connections that this node should no longer serve. */
     checkOpenCalls: () => {

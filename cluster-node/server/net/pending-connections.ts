@@ -41,6 +41,11 @@ export class PendingConnectionLimiter {
     this.#forget(nameOf(connection));
   }
 
+  /** The connection may stay without authenticating, but is still closed to make room. */
+  waiveDeadline(connection: RemoteEnd): void {
+    clearTimeout(this.#waiting.get(nameOf(connection))?.deadline);
+  }
+
   /** Closes the connection that has waited longest. False: none waits. */
   closeOldest(reason: string): boolean {
     const [oldest] = this.#waiting.keys();

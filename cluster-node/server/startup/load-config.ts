@@ -1,5 +1,5 @@
 /** Reads the configuration and the files that it names; every failure says which file and which field. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import * as z from 'zod';
 import { CLIENT_API_SOCKET_FILE, nodeLayout } from '../../shared/contract/host/host-layout.ts';
@@ -31,6 +31,8 @@ export interface SeedSnapshot {
 
 export interface LoadedNodeConfig {
   readonly config: NodeConfig;
+  /** When the file was last changed. */
+  readonly writtenAtUnixMs: number;
   readonly self: MemberAddress;
   /** What the two ports are bound to. */
   readonly listen: { readonly peer: string; readonly client: string };
@@ -68,6 +70,7 @@ export function loadNodeConfig(path: string): LoadedNodeConfig {
   const certificates = loadCertificates(path, config.tls);
   return {
     config,
+    writtenAtUnixMs: statSync(path).mtimeMs,
     self,
     listen: listenAddressesOf({ ...config, ...self }),
     contacts: named,

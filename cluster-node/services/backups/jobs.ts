@@ -193,7 +193,7 @@ async function deviceOf(path: string): Promise<number> {
 }
 
 async function take(job: BackupJobOf<'take'>, snapshot: ByteChunks, own: FolderBackupStorage): Promise<BackupMetadata> {
-  const { about, nodeVersion, slot, recipients } = job;
+  const { about, nodeVersion, slot, recipients, definition } = job;
   const { name, isEncrypted: _, generationId: __, ...origin } = about;
   const [ofSnapshot, ofWhole, ofFile] = [createHash('sha256'), createHash('sha256'), createHash('sha256')];
   let [snapshotBytes, fileBytes] = [0, 0];
@@ -210,7 +210,15 @@ async function take(job: BackupJobOf<'take'>, snapshot: ByteChunks, own: FolderB
     }
     const snapshotSha256 = ofSnapshot.digest('hex');
     yield counted(
-      encodeBackupManifest({ formatVersion: 1, ...origin, nodeVersion, slot, snapshotBytes, snapshotSha256 }),
+      encodeBackupManifest({
+        formatVersion: 1,
+        ...origin,
+        nodeVersion,
+        slot,
+        snapshotBytes,
+        snapshotSha256,
+        definition,
+      }),
     );
     yield Buffer.concat([ofWhole.digest(), Buffer.from(BACKUP_END_MAGIC)]);
   }

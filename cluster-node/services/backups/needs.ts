@@ -37,7 +37,7 @@ export interface BackupPolicy extends BackupSettings {
   readonly everyMs: number;
   readonly revision: number;
   readonly generationId?: string;
-  /** The archived log cannot continue any backup taken up to this time, so a newer backup is due. */
+  /** A backup up to this time is not enough: the archived log cannot continue it, or its definition is outdated. */
   readonly wantedAfterUnixMs?: number | null;
 }
 

@@ -38,6 +38,7 @@ function startNode(file: DutiesFile | null, peers: readonly MemberAddress[] = []
   const backups = new NodeBackups({
     loaded: { config, self: exampleMember(1), dataDir, dutiesPath: 'duties', peerTls: { ca: '', cert: '', key: '' } },
     everyMs: 3_600_000,
+    definition: { read: () => undefined, follow: () => undefined },
     duties: { follow: (listener) => listener(file), loaded: Promise.resolve(), areUnknown: file === null },
     logger: pino({ enabled: false }),
     standing: () => ({ leads: true, hasQuorum: true, voters: [1] }),

@@ -50,6 +50,13 @@ import { sendToBackupDestination } from './sender.ts';
 import type { LogArchiver } from './archiver.ts';
 import { removeBackup, writeBackupMetadata } from './store.ts';
 import { describeHistoryFork } from './verification-problems.ts';
+import type { ClusterDefinition } from '../../shared/contract/cluster/definition.ts';
+
+export interface DefinitionSource {
+  readonly read: () => ClusterDefinition | undefined;
+  /** Reports when the definition last changed: at once, and after each change. */
+  readonly follow: (listener: (changedAtUnixMs: number) => void) => void;
+}
 
 export interface NodeBackupsDeps {
   readonly loaded: {
@@ -60,6 +67,7 @@ export interface NodeBackupsDeps {
     readonly peerTls: TlsPems;
   };
   readonly everyMs: number;
+  readonly definition: DefinitionSource;
   readonly duties: Pick<DutiesFileMonitor, 'follow' | 'loaded' | 'areUnknown'>;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
   readonly standing: BackupSchedulerDeps['standing'];
@@ -90,6 +98,7 @@ export class NodeBackups {
   readonly #closed = new AbortController();
   #dutiesChanged = new AbortController();
   #wantedAfterUnixMs: number | null = null;
+  #redefinedAtUnixMs = 0;
   /** The time of the newest backup when the destination or the keys last changed. */
   #replacedUnixMs = 0;
   #duties: DutiesFile | null = null;
@@ -149,6 +158,10 @@ export class NodeBackups {
       this.#duties = file;
       this.#pruning = undefined;
       this.#keeper.hurry();
+    });
+    deps.definition.follow((changedAtUnixMs) => {
+      this.#redefinedAtUnixMs = changedAtUnixMs;
+      this.#keeper.wake();
     });
     void this.#open();
   }
@@ -321,12 +334,14 @@ export class NodeBackups {
     if (duties.areUnknown)
       throw new Error(`${loaded.dutiesPath} cannot be used; applying the cluster's plan writes it again`);
     const { revision = 0, backups } = this.#duties?.duties ?? {};
+    // The destination needs the new definition, or a restore would undo a revocation.
+    const redefinedAtUnixMs = backups?.store && this.#redefinedAtUnixMs <= Date.now() ? this.#redefinedAtUnixMs : 0;
     return {
       everyMs,
       revision,
       generationId: generationIdOf(loaded.config),
       ...backups,
-      wantedAfterUnixMs: this.#wantedAfterUnixMs,
+      wantedAfterUnixMs: Math.max(this.#wantedAfterUnixMs ?? 0, redefinedAtUnixMs) || null,
     };
   }
 
@@ -335,12 +350,13 @@ export class NodeBackups {
     const { clusterId, clusterName } = loaded.config;
     const own = await this.#own.prepared();
     const named = { clusterId, clusterName, createdAtUnixMs: Date.now(), isEncrypted: recipients.length > 0 };
+    const definition = this.#deps.definition.read();
     const source = await this.#deps.snapshot();
     try {
       const place = { revision: source.revision, slot: source.slot, generationId: generationIdOf(loaded.config) };
       const about = { ...named, ...place, name: backupName(named), nodeName: loaded.self.name };
       const printed = await spawnBackupJob(
-        { kind: 'take', ...own, about, nodeVersion: VERSION, slot: source.slot, recipients },
+        { kind: 'take', ...own, about, nodeVersion: VERSION, slot: source.slot, recipients, definition },
         { input: source.bytes, ...this.#limits(this.#deps.stateBytes() / DISK_BYTES_PER_MS) },
       );
       const note = { ...backupMetadataSchema.parse(JSON.parse(printed)), checksum: source.checksum };

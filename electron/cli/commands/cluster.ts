@@ -1,7 +1,7 @@
 /** The small commands for a whole cluster. */
 
 import { previewChange } from '../../contract/change-kinds.ts';
-import { etcdctlStatusCommand } from '../../shared/client-call.ts';
+import { chooseLogin, describeLogin, etcdctlStatusCommand } from '../../shared/client-call.ts';
 import { makeAndPrintChange } from '../running/change.ts';
 import { defineCommand } from '../parsing/command.ts';
 import { checkConfirmedName } from '../running/consent.ts';
@@ -11,6 +11,12 @@ import { findCluster, fetchStoredCluster } from '../parsing/find.ts';
 import { verbatim } from '../printing/lines.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
 import { consentOptions, auditReasonOption, lockoutOption, outageOption, yesOption } from '../parsing/options.ts';
+import type { EngineClient } from '../../serve/engine-socket.ts';
+import type { ClusterView } from '../../contract/model/model.ts';
+import { formatSynodCommand } from '../printing/rerun-command.ts';
+
+/** The endpoints and files are needed most while the cluster is down. */
+const LOGIN_LOOKUP_MS = 3000;
 
 export const clusterCommands = [
   defineCommand('cluster access [cluster]', {
@@ -23,16 +29,25 @@ export const clusterCommands = [
       if (why !== undefined && user === undefined) throw new UsageError('--why needs --user');
     },
     async run({ user, ...given }, client) {
-      const { clusterId } = await fetchStoredCluster(client, given.cluster);
-      const access = await client.clusters.access({ clusterId, user });
-      printResult(given, access, () => verbatim(etcdctlStatusCommand(access)));
+      const cluster = await fetchStoredCluster(client, given.cluster);
+      const access = await client.clusters.access({ clusterId: cluster.clusterId, user });
+      const login = given.json || user !== undefined ? null : await findLogin(client, cluster);
+      printResult(given, access, () => verbatim(etcdctlStatusCommand(access, login ?? null)));
       if (given.json) return;
-      const who =
-        user === undefined
-          ? 'If authentication is enabled, add --user NAME.'
-          : `If authentication is enabled and the user ${user} exists, this certificate acts as that user, without a password.`;
+      const issue = formatSynodCommand([
+        'cluster',
+        'access',
+        cluster.name,
+        '--user',
+        login?.kind === 'none' ? login.user : 'NAME',
+      ]);
+      const ofUser = `If authentication is enabled and the user ${user} exists, this certificate acts as that user, without a password.`;
       printNote(
-        `For other commands, replace "endpoint status -w table". "snapshot save FILE" needs a single endpoint. ${who}`,
+        'For other commands, replace "endpoint status -w table". "snapshot save FILE" needs a single endpoint.',
+        ...(user === undefined ? [] : [ofUser]),
+        ...(login === undefined ? ['No node has said whether authentication is on.'] : []),
+        ...(login ? [describeLogin(login)] : []),
+        ...(login === null ? [] : [`To issue a user's certificate: ${issue}`]),
       );
     },
   }),
@@ -118,3 +133,13 @@ recovery, the nodes start immediately with their previous data.`,
     },
   }),
 ];
+
+/** null: authentication is off. undefined: no node has answered in time. */
+async function findLogin(client: EngineClient, { clusterId, settings, lastApplied }: ClusterView) {
+  const signal = AbortSignal.timeout(LOGIN_LOOKUP_MS);
+  const state = await client.users.get({ clusterId, asKnownBy: null }, { signal }).catch(() => undefined);
+  const needsCertificate = (lastApplied?.settings ?? settings)?.clientCertificates === undefined;
+  return (
+    state && chooseLogin({ state, certificates: await client.users.certificates({ clusterId }), needsCertificate })
+  );
+}

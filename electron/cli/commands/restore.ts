@@ -7,7 +7,7 @@ import { describeRestorePoint, type RestoreSource, type OldGenerationData } from
 import { recoveredNodeColumns } from '../../shared/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../printing/rerun-command.ts';
-import { resolveBackupLocation, openBackup, backupSourceOptions } from '../running/backup-source.ts';
+import { resolveBackupLocation, openBackup, backupSourceOptions, s3LoginOf } from '../running/backup-source.ts';
 import { loadClusterRequest, newClusterOptions, checkOptionsMatchCluster } from '../parsing/cluster-options.ts';
 import { defineCommand, type CommandArgs, type OptionValues } from '../parsing/command.ts';
 import { makeAndPrintChange, makeChange, startChange } from '../running/change.ts';
@@ -37,6 +37,7 @@ import { addNotes, printProse } from '../printing/report.ts';
 import { formatTable } from '../printing/table.ts';
 import { formatInstant, formatSecond } from '../printing/times.ts';
 import { describeBackupContent, generationOption } from './backup.ts';
+import { remedyHintsFor } from '../printing/hints.ts';
 
 const deletingOptions = { ...consentOptions('name'), ...auditReasonOption };
 const inPlaceOptions = {
@@ -46,7 +47,12 @@ const inPlaceOptions = {
   ...deletingOptions,
 };
 const intoOptions = { '--into <cluster>': 'replace the data of this cluster', ...inPlaceOptions };
-const asNewOptions = { '--name <name>': 'restore into a new cluster with this name', ...newClusterOptions };
+const asNewOptions = {
+  '--name <name>':
+    'restore on the hosts of --hosts: the original name replaces a lost cluster, and another name makes a copy',
+  ...newClusterOptions,
+  ...deletingOptions,
+};
 const restoreOptions = {
   ...intoOptions,
   ...asNewOptions,
@@ -87,10 +93,12 @@ certificates and settings. The replaced data stays on the hosts, so that "cluste
 can roll back to it.
 Exit code 2 means that you did not confirm, so nothing was changed.
 
-With --name and --hosts, the backup is restored into a new cluster with a new ID and new
-certificates. For a new cluster, --bump-revision 0 keeps the backup's revision and history. If
-a restore into a new cluster is interrupted, "cluster create" can also resume it, and does not
-need the backup file.`,
+With --hosts and the cluster's own --name, the lost cluster comes back with its settings, CAs,
+revocations, client limits, backups and alerts. Run "cluster import-keys" first, so that clients
+need only the new endpoints. A console that knows the lost cluster asks for confirmation.
+Another name makes a copy, which keeps only the settings and revocations; there,
+--bump-revision 0 keeps the backup's revision and history. If such a restore is interrupted,
+"cluster create" can also resume it, and does not need the backup file.`,
     // Connect to all clusters: the archived log is compared with what the nodes report, and they may be of any cluster.
     isOnDemand: false,
     prepare(given) {
@@ -129,22 +137,37 @@ need the backup file.`,
       }
       const fleet = await client.fleet.get();
       const request = await loadClusterRequest(fleet, name, given);
-      const unfinished = fleet.clusters.find((one) => one.name === name && one.lifecycle === 'incomplete');
-      if (unfinished) checkOptionsMatchCluster(fleet, unfinished, given);
+      const namesake = fleet.clusters.find((one) => one.name === name);
+      const isOnSameHosts = namesake?.nodes.some(({ hostId }) => request.hostIds.includes(hostId));
+      if (namesake?.lifecycle === 'incomplete' && isOnSameHosts) checkOptionsMatchCluster(fleet, namesake, given);
+      checkConfirmedName(given, name);
+      const { path, pinned } = await open(name);
       const { result } = await startChange(given, client, {
-        request: { kind: 'clusterRestoreAsNew', ...request, path: (await open(name)).path, revisionBump },
-        hasNoRisks: unfinished === undefined,
+        request: { kind: 'clusterRestoreAsNew', ...request, path, revisionBump, login: await s3LoginOf(given) },
+        hasNoRisks: namesake === undefined,
+        previewLines: namesake && !isOnSameHosts ? [] : undefined,
+        ...(pinned && { pinned }),
         notes: [],
         waitingFor: `reading ${target === null ? file : 'the result'}`,
       });
-      const { clusterId, manifest, operationId, firstRevision } = result;
-      addNotes([
-        describeRestorePoint(manifest, formatSecond) ?? describeBackupContent(manifest),
-        ...('replayed' in manifest ? (manifest.replayed?.doubts ?? []) : []),
-        ...(revisionBump > 0 ? [`${name} starts at revision ${firstRevision}; earlier revisions are compacted.`] : []),
-      ]);
+      const { clusterId, manifest, operationId, firstRevision, notes, remedies = [] } = result;
+      addNotes(
+        [
+          describeRestorePoint(manifest, formatSecond) ?? describeBackupContent(manifest),
+          ...('replayed' in manifest ? (manifest.replayed?.doubts ?? []) : []),
+          ...(revisionBump > 0
+            ? [`${name} starts at revision ${firstRevision}; earlier revisions are compacted.`]
+            : []),
+          ...notes,
+        ],
+        remedyHintsFor({ remedies: [...remedies, { kind: 'showAccess', cluster: name }] }),
+      );
       const goOn = formatSynodCommand(['cluster', 'create', name, '--hosts', given.hosts ?? '']);
-      printOperationOutcome(given, await followOperation(client, operationId, goOn), { clusterId, manifest });
+      printOperationOutcome(given, await followOperation(client, operationId, goOn), {
+        clusterId,
+        manifest,
+        notes,
+      });
     },
   }),
   defineCommand('cluster undo-restore <cluster>', {
@@ -235,8 +258,8 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
 
 /** Throws UsageError unless the options describe either a restore in place or a new cluster. */
 function refuseMixed(into: string | undefined, { name, hosts, flags }: CommandArgs<typeof restoreOptions>): void {
-  const foreign = new Set(Object.keys(into ? asNewOptions : intoOptions).map((one) => one.split(' ')[0]));
-  const stray = flags.find((flag) => foreign.has(flag) && flag !== '--why');
+  const foreign = Object.keys(into ? asNewOptions : intoOptions).filter((one) => !(one in deletingOptions));
+  const stray = flags.find((flag) => foreign.some((one) => one.split(' ')[0] === flag));
   if (stray && into)
     throw new UsageError(`${stray} applies only to a new cluster; --into keeps everything but the data`);
   if (stray) throw new UsageError(`${stray} needs --into`);

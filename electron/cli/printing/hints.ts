@@ -115,6 +115,17 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
     forStore(cluster, { '--s3-access-key': 'ID', '--s3-secret-stdin': true }),
   ],
   setProxy: ({ cluster }) => ['To set the proxy', ['cluster', 'configure', cluster, '--proxy', 'http://PROXY:3128']],
+  setProxyPassword: ({ cluster }) => [
+    "To set the proxy's password",
+    ['cluster', 'configure', cluster, '--proxy-user', 'USER', '--proxy-password-stdin'],
+  ],
+  addReceiver: ({ cluster, receiver: { name, kind } = { name: 'NAME', kind: 'webhook' } }) => {
+    const mail = ['--mail', 'ADDRESSES', '--smtp', 'SERVER', '--user', 'USER', '--password-stdin'];
+    return [
+      `To add ${name} again`,
+      ['alert', 'add', cluster, '--name', name, ...(kind === 'mail' ? mail : [`--${kind}`, '-'])],
+    ];
+  },
   restoreBackup: () => ['To restore it', ['cluster', 'restore', 'FILE', '--name', 'NEW', '--hosts', 'HOSTS']],
   restoreInPlace: ({ cluster }) => ['To restore a backup', ['cluster', 'restore', 'FILE', '--into', cluster]],
   restoreRevision: ({ revision }) => [

@@ -40,9 +40,13 @@ export async function partialS3LoginOf(given: OptionValues<typeof s3Options>): P
   };
 }
 
+/** Stdin can be read only once. */
+const readLogins = new WeakMap<object, Partial<S3Login>>();
+
 /** undefined: none was given. Throws UsageError. */
 export async function s3LoginOf(given: OptionValues<typeof s3Options>): Promise<S3Login | undefined> {
-  const parts = await partialS3LoginOf(given);
+  const parts = readLogins.get(given) ?? (await partialS3LoginOf(given));
+  readLogins.set(given, parts);
   if (Object.keys(parts).length === 0) return undefined;
   if (parts.accessKey === undefined || parts.secretKey === undefined)
     throw new UsageError('S3 credentials require both --s3-access-key and --s3-secret-stdin');

@@ -6,6 +6,8 @@ import { newClusterRequestSchema } from './clusters.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from '../model/model.ts';
 import { operationStartedSchema } from '../state/operations.ts';
 import { s3LoginSchema, scheduledBackupsSchema } from '../model/scheduled-backups.ts';
+import { clusterDefinitionSchema } from '../../../cluster-node/shared/contract/cluster/definition.ts';
+import type { Remedy } from '../model/remedies.ts';
 
 /** How a backup was made from an earlier one and the log after it. */
 const replayedSchema = z.object({
@@ -38,6 +40,8 @@ export const backupManifestSchema = z.object({
   snapshotSha256: z.string().regex(/^[0-9a-f]{64}$/),
   /** Set if the backup was made for a point-in-time restore. `createdAtUnixMs` is then the restore point. */
   replayed: replayedSchema.optional(),
+  /** Missing: the backup has none that this release can read. Its data is still usable. */
+  definition: clusterDefinitionSchema.optional().catch(undefined),
 });
 export type BackupManifest = z.infer<typeof backupManifestSchema>;
 
@@ -106,8 +110,18 @@ export const restoreRequestSchema = newClusterRequestSchema.extend({
   path: localPathSchema,
   /** Raises the revision by this amount and marks all earlier ones as compacted. 0 keeps revision and history. */
   revisionBump: revisionBumpSchema.default(0),
+  /** The login that has read the backup. The restored cluster keeps it if its destination has the same access key. */
+  login: s3LoginSchema.optional(),
 });
 export type RestoreRequest = z.infer<typeof restoreRequestSchema>;
+
+export interface RestoredCluster {
+  readonly manifest: BackupContent;
+  readonly firstRevision: number;
+  /** What was restored besides the data, and what is missing. */
+  readonly notes: string[];
+  readonly remedies?: readonly Remedy[] | undefined;
+}
 
 export const backupFetchRequestSchema = z.object({
   /** The name of a scheduled backup, the location of one of its copies, or a file on the engine's computer. */

@@ -39,6 +39,8 @@ export const remedySchema = z.object({
     'giveS3Ca',
     'giveS3Login',
     'setProxy',
+    'setProxyPassword',
+    'addReceiver',
     'restoreBackup',
     'restoreInPlace',
     'restoreRevision',
@@ -108,6 +110,7 @@ export const remedySchema = z.object({
   /** The setting to raise, and its advised value. */
   setting: capacitySettingsSchema.keyof().optional(),
   value: z.number().optional(),
+  receiver: z.object({ name: z.string(), kind: z.enum(['alertmanager', 'webhook', 'heartbeat', 'mail']) }).optional(),
   operationId: z.string().optional(),
   runbook: runbookSchema.optional(),
   /** The restore or recovery that is to be continued. */

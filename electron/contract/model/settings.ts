@@ -170,6 +170,19 @@ const rows = {
       isSettingLowered(now.maxConnections, before.maxConnections, DEFAULT_MAX_CONNECTIONS) &&
       'a node refuses clients beyond that limit',
   },
+  clientCertificates: {
+    flag: '--client-certificates <required|optional>',
+    label: 'Client certificates',
+    meaning: 'whether a client needs a certificate, or may log in with only a password while authentication is enabled',
+    forms: 'required or optional',
+    choices: ['required', 'optional'],
+    read: (text) => (text === 'required' ? null : text),
+    show: ({ clientCertificates = 'required' }) => clientCertificates,
+    lossOf: ({ clientCertificates }) =>
+      clientCertificates
+        ? 'anyone who reaches a client port can try to log in'
+        : 'clients without a certificate can no longer connect',
+  },
   backupEveryMs: {
     flag: '--backup-every <time>',
     label: 'Backup every',

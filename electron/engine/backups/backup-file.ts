@@ -20,7 +20,8 @@ export const BACKUP_MAGIC_BYTES = Buffer.from(BACKUP_MAGIC);
 const END = Buffer.from(BACKUP_END_MAGIC);
 const DIGEST_BYTES = 32;
 const TRAILER_BYTES = MANIFEST_LENGTH_BYTES + DIGEST_BYTES + END.length;
-const MAX_MANIFEST_BYTES = 64 * 1024;
+/** The definition may have many certificates and revocations. */
+const MAX_MANIFEST_BYTES = 8 * 2 ** 20;
 
 /** Writes a backup to an open, empty file. */
 export class BackupWriter {
@@ -104,6 +105,17 @@ export async function readBackup(
     return manifest;
   } finally {
     await file.close();
+  }
+}
+
+/** Does not verify the file. null: it is an etcd snapshot, or `readBackup` would refuse it. */
+export async function readBackupManifest(path: string): Promise<BackupManifest | null> {
+  try {
+    if (!(await stat(path)).isFile()) return null;
+    const file = await open(path, 'r');
+    return (await manifestOf(file, path).finally(() => file.close())).manifest;
+  } catch {
+    return null;
   }
 }
 

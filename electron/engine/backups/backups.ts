@@ -21,6 +21,7 @@ import { refuseExistingFile } from './backup-place.ts';
 import { firstBytesOf } from './file-chunks.ts';
 import { type BackupWriteOptions, takeBackup } from './take-backup.ts';
 import { formatZonedTime } from '../../shared/times.ts';
+import { definitionOfCluster } from './definition.ts';
 
 const TAKEN = { kind: 'backup', schema: takenBackupSchema, limit: 100 };
 const MAX_NAMED = 5;
@@ -90,7 +91,7 @@ async function take(
 ): Promise<Taken> {
   const { store, routes, nodes, clock, fromDisks } = deps;
   const { cluster, clusterId, asKnownBy, generation = null } = order;
-  const file = { ...order, nowUnixMs: clock() };
+  const file = { ...order, definition: await definitionOfCluster(deps, cluster), nowUnixMs: clock() };
   const node = asKnownBy === null ? null : store.getMember(asKnownBy);
   if (generation !== null || node?.former) return fromDisks({ ...file, generation, node: node?.name ?? null }, at);
   const members = inOrder(deps, clusterId).filter(({ nodeId }) => asKnownBy === null || nodeId === asKnownBy);

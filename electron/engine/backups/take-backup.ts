@@ -30,6 +30,7 @@ export interface BackupRequest {
   readonly recipients?: readonly string[];
   /** Called after a failure. Returns advice for a cluster that will never have a majority again, or null. */
   readonly lastResort?: () => Advice | null;
+  readonly definition?: BackupManifest['definition'];
   readonly nowUnixMs: number;
 }
 
@@ -94,11 +95,14 @@ async function takeFrom(
   }
 }
 
-export type BackupWriteOptions = Pick<BackupRequest, 'cluster' | 'path' | 'force' | 'recipients' | 'nowUnixMs'>;
+export type BackupWriteOptions = Pick<
+  BackupRequest,
+  'cluster' | 'path' | 'force' | 'recipients' | 'definition' | 'nowUnixMs'
+>;
 
 /** `fill` writes the snapshot and returns its description. The file is created atomically. */
 export async function writeBackup(
-  { cluster, path, force, recipients = [], nowUnixMs }: BackupWriteOptions,
+  { cluster, path, force, recipients = [], definition, nowUnixMs }: BackupWriteOptions,
   fill: (
     writer: Pick<BackupWriter, 'add' | 'hashSoFar'>,
   ) => Promise<Pick<BackupManifest, 'nodeName' | 'slot' | 'revision'>>,
@@ -122,6 +126,7 @@ export async function writeBackup(
         slot,
         revision,
         createdAtUnixMs: nowUnixMs,
+        definition,
       })
       .catch(writeErrorHandler(path));
   });

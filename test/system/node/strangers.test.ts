@@ -1,145 +1,154 @@
-import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
-import { connect } from 'node:net';
+/** Real nodes whose client certificates are optional. */
+import { execFile } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import http2 from 'node:http2';
 import { join } from 'node:path';
-import tls from 'node:tls';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import {
-  decodePeerFrame,
-  encodePeerFrame,
-  type PeerFrame,
-  type HelloFrame,
-  PEER_PROTOCOL_VERSION,
-} from '../../../cluster-node/server/peer/codec.ts';
-import { FrameSplitter } from '../../../cluster-node/server/peer/frame-splitter.ts';
-import { releaseAlpnOptions } from '../../../cluster-node/server/peer/release.ts';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { createClientServer } from '../../../cluster-node/server/api/client-server.ts';
+import { gatewayCalls } from '../../../cluster-node/server/api/transport/http/gateway-calls.ts';
+import { grpcFrame } from '../../../cluster-node/server/api/transport/grpc/framing.ts';
+import { CONSOLE_USER } from '../../../cluster-node/shared/contract/clients/console-user.ts';
 import {
   createCertificateAuthority,
   issueCertificate,
-  type KeyPair,
-  operatorLeafRequest,
-  peerLeafRequest,
+  userLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
-import { expectQuick } from '../../fixtures/measured.ts';
-import { createTestCluster, type TestCluster } from '../../fixtures/test-cluster.ts';
+import { endpointOf } from '../../../electron/engine/state/store/records.ts';
+import { AnyClient, base64, enableAuth } from '../../fixtures/etcd/any-call.ts';
+import { clientOf } from '../../fixtures/etcd/node-clients.ts';
+import { ETCDCTL } from '../../fixtures/etcd/real-etcd.ts';
+import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
+import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 
-// Real processes on a machine that may be busy.
-vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
+vi.setConfig({ testTimeout: 180_000, hookTimeout: 90_000 });
+
+const WAIT_MS = 60_000;
+const own = { key: base64('a/1') };
+const OPEN = ['Authenticate', 'MemberList', 'Status'];
 
 let cluster: TestCluster;
-
+let node: TestNode;
 beforeAll(async () => {
-  cluster = await createTestCluster(3);
-  await cluster.begin();
+  cluster = await createTestCluster(3, { electionTimeoutMs: 1500, clientCertificates: 'optional' });
+  node = await cluster.begin(WAIT_MS);
 });
 afterAll(() => cluster.close());
 
-const hello: HelloFrame = {
-  kind: 'hello',
-  protocolVersion: PEER_PROTOCOL_VERSION,
-  clusterId: 'c-test0001',
-  nodeId: 'n-test0002',
-  memberSlot: 2,
-  purpose: 'messages',
-  address: '127.0.0.1',
-  peerPort: 1,
-  incarnation: '0123456789abcdef',
-  syncedUpTo: 0,
-};
-
-/** Connects to node 1 with this certificate, sends these bytes, and returns what comes back until the connection ends. */
-function call(pair: KeyPair, bytes: Buffer): Promise<PeerFrame[]> {
-  const { address, peerPort } = cluster.node(1).member;
-  return new Promise((resolve, reject) => {
-    const frames: PeerFrame[] = [];
-    const splitter = new FrameSplitter();
-    const socket = tls.connect({
-      ...releaseAlpnOptions,
-      host: address,
-      port: peerPort,
-      ca: cluster.authority.certificate,
-      cert: pair.certificate,
-      key: pair.key,
-      checkServerIdentity: () => undefined,
-    });
-    socket.setTimeout(5000, () => socket.destroy(new Error('the connection stayed open')));
-    socket.on('secureConnect', () => socket.write(bytes));
-    socket.on('data', (chunk: Buffer) => {
-      for (const body of splitter.push(chunk)) frames.push(decodePeerFrame(body));
-    });
-    socket.on('error', reject);
-    socket.on('close', () => resolve(frames));
-  });
+function stranger(to = node, pair = { certificate: '', key: '' }): AnyClient {
+  const tls = { ca: cluster.authority.certificate, cert: pair.certificate, key: pair.key };
+  const client = new AnyClient({ endpoint: endpointOf(to.member), tls });
+  onTestFinished(() => client.close());
+  return client;
 }
 
-const ofMember = (memberSlot: number): KeyPair => {
-  const dir = join(cluster.node(memberSlot).dir, 'tls');
-  return { certificate: readFileSync(join(dir, 'peer.pem'), 'utf8'), key: readFileSync(join(dir, 'peer.key'), 'utf8') };
-};
-
-async function expectRefused(pair: KeyPair, bytes: Buffer, reason: RegExp): Promise<void> {
-  const [frame] = await call(pair, bytes);
-  expect(frame).toMatchObject({ kind: 'refused', reason: expect.stringMatching(reason) });
-  await until('a line in the log', () => reason.test(cluster.node(1).log));
+/** The gRPC status of an empty request, or the HTTP status of a page. */
+function statusOf(path: string, isGrpc: boolean): Promise<unknown> {
+  const session = http2.connect(endpointOf(node.member), { ca: cluster.authority.certificate });
+  const headers = isGrpc && { ':method': 'POST', 'content-type': 'application/grpc', 'user-agent': 'test' };
+  return new Promise((resolve) => {
+    const stream = session.on('error', () => resolve('closed')).request({ ':path': path, ...headers });
+    stream.on('response', (first) =>
+      isGrpc ? first['grpc-status'] && resolve(first['grpc-status']) : resolve(first[':status']),
+    );
+    stream
+      .on('data', () => resolve('answered'))
+      .on('error', () => resolve('closed'))
+      .on('close', () => resolve('closed'));
+    if (isGrpc) stream.end(grpcFrame(new Uint8Array()));
+  }).finally(() => session.destroy());
 }
 
-test('a certificate of another authority does not come in', async () => {
-  const foreign = await createCertificateAuthority('c-test0001', Date.now());
-  const pair = await issueCertificate(foreign, peerLeafRequest('n-test0002', '127.0.0.1'), Date.now());
-  await expectRefused(pair, encodePeerFrame(hello), /its certificate is not of this cluster/);
+test('while authentication is off, a connection without a certificate gets nothing', async () => {
+  expect([await statusOf('/version', false), await statusOf('/etcdserverpb.KV/Range', true)]).toEqual([
+    'closed',
+    'closed',
+  ]);
 });
 
-test('a certificate of the cluster that is no node’s does not come in', async () => {
-  const operator = await issueCertificate(cluster.authority, operatorLeafRequest(), Date.now());
-  await expectRefused(operator, encodePeerFrame(hello), /its certificate is for no node/);
+test('authentication cannot be disabled through the API', async () => {
+  const first = await clientOf(cluster, node);
+  await until('all members known', () => first.must('auth/role/add', { name: `r${Date.now()}` }), WAIT_MS);
+  await enableAuth(first);
+  const root = await clientOf(cluster, node, CONSOLE_USER);
+  expect(await root.call('auth/disable')).toMatchObject({ code: 9, message: expect.stringContaining('optional') });
 });
 
-test('a node that says it is another, or of another cluster, or of another protocol is refused', async () => {
-  await expectRefused(
-    ofMember(3),
-    encodePeerFrame(hello),
-    /says it is n-test0002 but its certificate is for n-test0003/,
-  );
-  await expectRefused(
-    ofMember(2),
-    encodePeerFrame({ ...hello, clusterId: 'c-other001' }),
-    /clusterId is c-other001 there/,
-  );
-  await expectRefused(ofMember(2), encodePeerFrame({ ...hello, memberSlot: 3 }), /memberSlot is 3 there/);
-  await expectRefused(ofMember(2), encodePeerFrame({ ...hello, protocolVersion: 7 }), /protocolVersion is 7 there/);
-  await expectRefused(
-    ofMember(2),
-    encodePeerFrame({ ...hello, nodeId: 'n-nobody01' }),
-    /says it is n-nobody01 but its certificate is for n-test0002/,
-  );
+test.for([undefined, '999999.1.cm9vdA.forged'])(
+  'with the token %s, only the first calls of a library pass',
+  async (token) => {
+    const client = stranger();
+    const passed = new Set<string>();
+    for (const [path, { rpc }] of gatewayCalls)
+      for (const way of path.startsWith('/v3/') ? (['grpc', 'json'] as const) : []) {
+        const { message } = await client.call(path.slice('/v3/'.length), {}, { way, token });
+        if (!/user name is empty|invalid auth token/.test(String(message))) passed.add(rpc.split('/').at(-1) ?? '');
+      }
+    expect([...passed].toSorted()).toEqual(OPEN);
+  },
+);
+
+test("no other method of the node's own list answers, and the metrics are withheld", async () => {
+  const port = new SingleMachinePort();
+  await createClientServer(port, null).close(0);
+  const paths = [...port.meter.methods.keys()].filter((path) => path.startsWith('/'));
+  expect(paths).toEqual(expect.arrayContaining(['/etcdserverpb.Maintenance/Snapshot', '/synod.Inspection/Access']));
+  const answering = [];
+  for (const path of paths) if ((await statusOf(path, true)) === 'answered') answering.push(path);
+  expect(answering.toSorted()).toEqual([
+    '/etcdserverpb.Cluster/MemberList',
+    '/etcdserverpb.Maintenance/Status',
+    '/grpc.health.v1.Health/Check',
+    '/grpc.health.v1.Health/Watch',
+  ]);
+  expect([await statusOf('/version', false), await statusOf('/metrics', false)]).toEqual([200, 403]);
 });
 
-test('frames that break the protocol end the connection and nothing else', async () => {
-  await expectRefused(ofMember(2), encodePeerFrame({ kind: 'ping', syncedUpTo: 0 }), /a ping came before the hello/);
-  await expectRefused(ofMember(2), Buffer.from([1, 0, 0, 0, 250]), /frame type 250 is unknown/);
-  await expectRefused(
-    ofMember(2),
-    Buffer.from([0xff, 0xff, 0xff, 0x7f, 1]),
-    /a frame of 2147483647 bytes is not allowed/,
-  );
-  const client = cluster.client(cluster.node(1));
-  await client.put('after', 'all that');
-  client.close();
-  await cluster.level();
+test('a certificate that no trusted CA has signed is refused, whatever it names', async () => {
+  const foreign = await createCertificateAuthority('c-foreign1', Date.now());
+  const pair = await issueCertificate(foreign, userLeafRequest(CONSOLE_USER), Date.now());
+  await expect(stranger(node, pair).must('kv/range', own, { way: 'json' })).rejects.toThrow(/ECONNRESET|hang up|EPIPE/);
 });
 
-test('a node stops at once though strangers hold connections on which TLS was never begun', async () => {
-  const node = cluster.node(2);
-  const { address, peerPort, clientPort } = node.member;
-  const silent = [peerPort, clientPort].map((port) => connect(port, address).on('error', () => {}));
-  await Promise.all(silent.map((socket) => once(socket, 'connect')));
-  const began = performance.now();
-  node.signal('SIGTERM');
-  expect(await node.exited()).toBe(0);
-  // The supervisor would kill it after five seconds.
-  expectQuick('stop beside silent connections', performance.now() - began, { limitMs: 3000, failedMs: 5000 });
-  for (const socket of silent) socket.destroy();
-  node.start();
-  await cluster.level();
+test('a large request needs a token, and a client with an old token is told to log in', async () => {
+  const client = stranger();
+  const large = { ...own, value: base64('x'.repeat(1_200_000)) };
+  const token = await client.login('alice', 'secret of alice');
+  for (const way of ['grpc', 'json'] as const) {
+    await client.must('kv/put', large, { way, token });
+    expect(await client.call('auth/authenticate', { name: 'x'.repeat(1_200_000) }, { way })).toMatchObject({ code: 8 });
+  }
+  expect(await client.call('kv/put', large, { way: 'json', token: 'old' })).toMatchObject({ code: 16 });
+  expect(await client.call('kv/range', { key: base64('b/1') }, { token })).toMatchObject({ code: 7 });
+});
+
+test('etcdctl needs only the CA file and a password, also after the leader is killed', async () => {
+  const ca = join(node.dir, 'only-ca.pem');
+  writeFileSync(ca, cluster.authority.certificate);
+  const endpoints = cluster.nodes.map(({ member }) => endpointOf(member)).join();
+  const flags = [`--endpoints=${endpoints}`, `--cacert=${ca}`, '--user=alice:secret of alice'];
+  const etcdctl = async (...words: string[]) =>
+    (await promisify(execFile)(ETCDCTL, [...flags, ...words])).stdout.trim();
+  expect(await etcdctl('lock', 'a/lock', 'echo', 'held')).toBe('held');
+  await node.kill();
+  node = await cluster.leader(
+    cluster.nodes.filter((one) => one !== node),
+    WAIT_MS,
+  );
+  expect(await until('a put', () => etcdctl('put', 'a/2', 'x'), WAIT_MS)).toBe('OK');
+});
+
+test('wrong passwords are slowed, but not the clients that are logged in or have a certificate', async () => {
+  const [client, known] = [stranger(), await clientOf(cluster, node)];
+  const token = await client.login('alice', 'secret of alice');
+  const guess = () => client.call('auth/authenticate', { name: 'nobody', password: 'guess' });
+  for (let count = 0; count < 12; count++) await guess();
+  const answers: unknown[] = [];
+  const flood = Array.from({ length: 30 }, async () => answers.push((await guess())['code']));
+  await client.must('kv/put', own, { token });
+  await known.login('alice', 'secret of alice');
+  expect(answers.length).toBeLessThan(10);
+  await Promise.all(flood);
+  expect(answers.filter((code) => code === 8).length).toBeGreaterThanOrEqual(18);
 });

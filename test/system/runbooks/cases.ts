@@ -116,8 +116,8 @@ type Place = readonly [node: string, host: string];
 
 let stopCalling = () => {};
 
-/** A reinstalled host needs its own users and host key, so reinstalled.test.ts follows that runbook. */
-export const cases: Readonly<Record<Exclude<Runbook, 'host-reinstalled'>, RunbookCase>> = {
+/** The runbooks for a reinstalled host and a lost site need other hosts, so each has its own test file. */
+export const cases: Readonly<Record<Exclude<Runbook, 'host-reinstalled' | 'site-lost'>, RunbookCase>> = {
   'keys-deleted': {
     // In test/release/clients/namespace-undo.test.ts.
     elsewhere: ['If a Kubernetes namespace was deleted'],

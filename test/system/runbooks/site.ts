@@ -40,7 +40,7 @@ export class Site {
   readonly #labDir = makeStateDir();
   readonly #addresses = new LabAddresses(this.#labDir);
   /** The hosts' names, in the order of the lab. null: it has none now. */
-  #names = ['db1', 'db2', 'db3', 'db4', null];
+  #names: readonly (string | null)[];
   /** Keyed by the lab's name. */
   readonly #ports = new Map<string, number>();
   readonly #env: NodeJS.ProcessEnv = {
@@ -56,6 +56,22 @@ export class Site {
   #consoles = 0;
   /** The small disk as seen from here: it is mounted only in the lab's namespace. null: there is none. */
   smallDisk: string | null = null;
+
+  constructor(names: readonly (string | null)[] = ['db1', 'db2', 'db3', 'db4', null]) {
+    this.#names = names;
+  }
+
+  /** Without the small disk. All hosts can lose their power. */
+  async openPlain(): Promise<void> {
+    const names = this.#names.filter((name) => name !== null);
+    mkdirSync(join(this.dir, 'bin'));
+    this.#install(lightDist);
+    await this.succeeds(`synod --state ${this.#labDir} lab up --hosts ${names.length}`);
+    this.#lab = (await labStatus(labRootFor(this.#labDir))).state;
+    for (const host of names) await this.powerOn(host);
+    await this.openNewConsole();
+    await this.addHosts(names);
+  }
 
   async open(): Promise<void> {
     for (const folder of ['bin', 'small', 'large']) mkdirSync(join(this.dir, folder));
@@ -95,9 +111,13 @@ export class Site {
   }
 
   /** A console with an empty state folder takes the place of the one before. */
-  async openNewConsole(): Promise<void> {
+  openNewConsole(): Promise<void> {
+    return this.useConsole(join(this.dir, `state-${++this.#consoles}`));
+  }
+
+  async useConsole(stateDir: string): Promise<void> {
     await this.#closeConsole();
-    this.#env['SYNOD_STATE'] = join(this.dir, `state-${++this.#consoles}`);
+    this.#env['SYNOD_STATE'] = stateDir;
     await this.startConsole();
   }
 

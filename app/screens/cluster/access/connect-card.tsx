@@ -4,7 +4,14 @@ import { Fragment } from 'react';
 import { clientEndpointOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { AccessState } from '../../../../electron/contract/keys/users.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
-import { type ClientAccess, etcdctlStatusCommand } from '../../../../electron/shared/client-call.ts';
+import {
+  chooseLogin,
+  type ClientAccess,
+  type ClientLogin,
+  describeLogin,
+  etcdctlStatusCommand,
+  withLoginFiles,
+} from '../../../../electron/shared/client-call.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { engineCalls, refetchOnChange, refreshQueries } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
@@ -15,12 +22,21 @@ import { TextField } from '../../../ui/field.tsx';
 import { MessageList } from '../../../ui/message-list.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 
-export function ClientConnectionCard({ cluster, onCertificate }: { cluster: ClusterView; onCertificate?: () => void }) {
-  const { clusterId, nodes, keys } = cluster;
+interface ClientConnectionCardProps {
+  readonly cluster: ClusterView;
+  readonly onCertificate?: () => void;
+}
+
+export function ClientConnectionCard({ cluster, onCertificate }: ClientConnectionCardProps) {
+  const { clusterId, nodes, keys, settings, lastApplied } = cluster;
   const occasion = JSON.stringify([keys, nodes.map(clientEndpointOf)]);
   const { data, error } = useQuery(
     refetchOnChange(occasion, engineCalls.clusters.access.queryOptions({ input: { clusterId } })),
   );
+  const { data: state } = useQuery(engineCalls.users.get.queryOptions({ input: { clusterId, asKnownBy: null } }));
+  const { data: certificates } = useQuery(engineCalls.users.certificates.queryOptions({ input: { clusterId } }));
+  const needsCertificate = (lastApplied?.settings ?? settings)?.clientCertificates === undefined;
+  const login = state && certificates ? chooseLogin({ state, certificates, needsCertificate }) : null;
   const endpoints = nodes.map((node) => `https://${clientEndpointOf(node)}`);
   const issue = onCertificate && (
     <Button needsEngine size="sm" disabled={data === undefined} data-testid="user-certificate" onClick={onCertificate}>
@@ -30,15 +46,21 @@ export function ClientConnectionCard({ cluster, onCertificate }: { cluster: Clus
   return (
     <Card title="Connect a client" aside={issue} testId="connect">
       {/* The endpoints are known without the authority's key. */}
-      <Connection access={data ?? { endpoints, tls: null }} />
+      <Connection access={data ?? { endpoints, tls: null }} login={login} />
       <FailureNote failure={error} className="mt-2" />
     </Card>
   );
 }
 
-function Connection({ access }: { access: ClientAccess }) {
-  const { endpoints, tls } = access;
-  const rows = { endpoints: endpoints.join(','), ...(tls && { CA: tls.ca, certificate: tls.cert, key: tls.key }) };
+function Connection({ access, login = null }: { access: ClientAccess; login?: ClientLogin | null }) {
+  const { endpoints, tls } = withLoginFiles(access, login);
+  const needsCertificate = login?.kind !== 'password' || login.needsCertificate;
+  const rows = {
+    endpoints: endpoints.join(','),
+    ...(tls && { CA: tls.ca }),
+    ...(tls && needsCertificate && { certificate: tls.cert, key: tls.key }),
+    ...(login?.kind === 'password' && { user: login.user }),
+  };
   return (
     <>
       <dl className="grid grid-cols-[5rem_minmax(0,1fr)] items-baseline gap-1">
@@ -52,11 +74,13 @@ function Connection({ access }: { access: ClientAccess }) {
         ))}
       </dl>
       <p className="mt-1.5 flex items-center gap-1 border-t border-line pt-1.5 text-dim">
-        <span className="mr-auto">{tls && 'The files are on the computer where Synod runs.'}</span>
+        <span className="mr-auto">
+          {tls && 'The files are on the computer where Synod runs.'} {login && describeLogin(login)}
+        </span>
         endpoints <CopyButton label="Copy the endpoints" text={rows.endpoints} />
         {tls && (
           <>
-            etcdctl <CopyButton label="Copy an etcdctl command" text={etcdctlStatusCommand(access)} />
+            etcdctl <CopyButton label="Copy an etcdctl command" text={etcdctlStatusCommand(access, login)} />
           </>
         )}
       </p>

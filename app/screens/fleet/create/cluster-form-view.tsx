@@ -2,7 +2,7 @@
 import { useState } from 'react';
 import type { NewClusterRequest } from '../../../../electron/contract/changes/clusters.ts';
 import type { HostView } from '../../../../electron/contract/model/model.ts';
-import { newClusterSettings } from '../../../../electron/contract/model/settings.ts';
+import { type ClusterSettings, newClusterSettings } from '../../../../electron/contract/model/settings.ts';
 import { CaChoice } from '../../../dialogs/cas/ca-choice.tsx';
 import { CertificateFilesField } from '../../../dialogs/cas/certificate-files-field.tsx';
 import { folderFieldProblem, nameFieldProblem, portFieldProblem } from '../../../dialogs/field-problems.ts';
@@ -21,7 +21,14 @@ const places = {
     'Installs into system directories; systemd runs the nodes as the user synod. Needs root or sudo on each host.',
 };
 
-export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: readonly HostView[] }) {
+interface ClusterFormViewProps {
+  readonly form: ClusterForm;
+  readonly hosts: readonly HostView[];
+  /** The settings that the cluster gets unless they are edited. */
+  readonly settings?: ClusterSettings | undefined;
+}
+
+export function ClusterFormView({ form, hosts, settings: before = newClusterSettings }: ClusterFormViewProps) {
   const { values: fields, set } = form;
   return (
     <div className="grid gap-4">
@@ -55,11 +62,7 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
         </div>
       </Collapsible>
       <Collapsible title="Compaction, quota, metrics and additional names" testId="settings-of-cluster">
-        <SettingsFields
-          before={newClusterSettings}
-          typed={fields.settings}
-          onChange={(settings) => set({ settings })}
-        />
+        <SettingsFields before={before} typed={fields.settings} onChange={(settings) => set({ settings })} />
       </Collapsible>
       <Collapsible
         title="Company CA"

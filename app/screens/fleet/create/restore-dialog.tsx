@@ -28,7 +28,9 @@ export function RestoreNewClusterDialog({ onClose }: { onClose: () => void }) {
   const hosts = useHosts();
   const form = useClusterForm();
   const description =
-    'The new cluster gets the keys, leases and users from a backup, a point in time or an etcd snapshot. The old cluster is not changed.';
+    'Under its own name, a lost cluster comes back with its settings, certificates, backups and alerts. Another name makes a copy, and leaves the original as it is.';
+  const manifest = verified.data && 'clusterName' in verified.data ? verified.data : undefined;
+  const login = kind === 'pointInTime' ? restorePoint.login : source.picked?.login;
   const frame = { onClose, size: 'lg', description } as const;
   if (!hasFile || path === null)
     return (
@@ -43,7 +45,10 @@ export function RestoreNewClusterDialog({ onClose }: { onClose: () => void }) {
             variant: 'primary',
             disabled: !verified.isSuccess,
             testId: 'restore-next',
-            onClick: () => setHasFile(true),
+            onClick: () => {
+              if (manifest?.definition?.place === 'system') form.set({ place: 'system' });
+              setHasFile(true);
+            },
           },
         ]}
       >
@@ -70,7 +75,7 @@ export function RestoreNewClusterDialog({ onClose }: { onClose: () => void }) {
       verb="Restore"
       testId="restore-run"
       formButton={{ label: 'Back', onClick: () => setHasFile(false) }}
-      request={form.order && { kind: 'clusterRestoreAsNew', ...form.order, path, revisionBump }}
+      request={form.order && { kind: 'clusterRestoreAsNew', ...form.order, path, revisionBump, login }}
       preview={{
         ...planPreview,
         button: { label: 'Show the plan', testId: 'restore-next' },
@@ -78,7 +83,7 @@ export function RestoreNewClusterDialog({ onClose }: { onClose: () => void }) {
           <>
             <PlanView plan={plan} />
             <p className="text-dim">
-              The plan creates the new cluster. Synod also copies the data from{' '}
+              Synod also copies the data from{' '}
               {kind === 'pointInTime' ? restorePoint.replayed?.name : source.picked?.from} to each host. If a host
               changes before you click Restore, Synod adjusts the plan automatically.
             </p>
@@ -86,7 +91,7 @@ export function RestoreNewClusterDialog({ onClose }: { onClose: () => void }) {
         ),
       }}
     >
-      <ClusterFormView form={form} hosts={hosts} />
+      <ClusterFormView form={form} hosts={hosts} settings={manifest?.definition?.settings} />
     </RequestDialog>
   );
 }

@@ -15,6 +15,8 @@ import { TaskThrottle, TimeSliceQueue } from './time-slices.ts';
 const EXCESSIVE_RATIO = 0.4;
 /** Fewer connections than this are never reported as excessive, however low the limit is. */
 const MIN_EXCESSIVE_CONNECTIONS = 16;
+/** What all connections without a certificate may hold before they log in. */
+const STRANGER_BYTES = 16 << 20;
 
 interface Capacities {
   readonly connections: number;
@@ -23,13 +25,14 @@ interface Capacities {
   readonly lastingBytes: number;
 }
 
-type Share = Record<keyof Capacities, FairByteBudget> & { readonly timeSlices: TimeSliceQueue };
+type Share = Record<keyof Capacities | 'strangerBytes', FairByteBudget> & { readonly timeSlices: TimeSliceQueue };
 
-function subShareOf({ connections, bytes, lastingBytes, timeSlices }: Share): Share {
+function subShareOf({ connections, bytes, lastingBytes, strangerBytes, timeSlices }: Share): Share {
   return {
     connections: connections.part(),
     bytes: bytes.part(),
     lastingBytes: lastingBytes.part(),
+    strangerBytes: strangerBytes.part(),
     timeSlices: new TimeSliceQueue(timeSlices),
   };
 }
@@ -65,6 +68,7 @@ export class ClientResourceAccounts {
       connections: new FairByteBudget(capacities.connections, 15),
       bytes: new FairByteBudget(capacities.bytes, 15),
       lastingBytes: new FairByteBudget(capacities.lastingBytes, 7),
+      strangerBytes: new FairByteBudget(STRANGER_BYTES, 7),
       timeSlices: new TimeSliceQueue(new TaskThrottle()),
     };
   }

@@ -7,12 +7,15 @@ import type { ConnectionResources } from '../transport/grpc/call-stages.ts';
 import { type BudgetAccount, ByteBudget, ByteAccount } from './byte-budget.ts';
 import type { ClientResourceAccount, ClientResourceAccounts } from './client-accounts.ts';
 import { TimeSliceQueue } from './time-slices.ts';
+import { isStranger } from '../identity/strangers.ts';
 
 /** Share of a byte budget that long-lived streams may use; the rest is left to calls. */
 export const STREAM_BUDGET_SHARE = 0.5;
 
 /** A connection with at most this many calls counts as unused: a leaked one has usually carried a login and one request. */
 const MAX_CALLS_OF_UNUSED = 2;
+/** The budget of a connection without a certificate, for requests without a valid token. */
+const BYTES_BEFORE_LOGIN = 1 << 20;
 
 /** The budgets for the requests of one client on one connection. */
 interface Binding {
@@ -35,6 +38,7 @@ export class ClientConnection implements ConnectionResources {
   readonly isWithinShare: boolean;
   readonly #accounts: ClientResourceAccounts;
   readonly #maxBytes: number;
+  readonly #isStranger: boolean;
   readonly #origin: Omit<Client, 'user'>;
   readonly #bindings = new Map<string | null, Binding>();
   readonly #connectionShare: BudgetAccount;
@@ -44,6 +48,7 @@ export class ClientConnection implements ConnectionResources {
   constructor(socket: Socket, accounts: ClientResourceAccounts, maxBytes: number) {
     this.#accounts = accounts;
     this.#maxBytes = maxBytes;
+    this.#isStranger = isStranger(socket);
     this.#origin = {
       address: remoteAddressOf(socket),
       certificate: commonNameOf(socket).slice(0, MAX_CALLER_NAME_LENGTH) || null,
@@ -103,7 +108,11 @@ export class ClientConnection implements ConnectionResources {
 
   #bind(user: string | null): Binding {
     const account = this.#accounts.acquire({ ...this.#origin, user: user?.slice(0, MAX_CALLER_NAME_LENGTH) ?? null });
-    const budget = new ByteBudget(this.#maxBytes, account.share.bytes);
+    const { bytes, strangerBytes } = account.share;
+    const budget =
+      this.#isStranger && user === null
+        ? new ByteBudget(BYTES_BEFORE_LOGIN, strangerBytes, bytes)
+        : new ByteBudget(this.#maxBytes, bytes);
     const lasting = new ByteBudget(this.#maxBytes * STREAM_BUDGET_SHARE, budget, account.share.lastingBytes);
     const binding = { account, budget, lasting, timeSlices: new TimeSliceQueue(account.share.timeSlices) };
     this.#bindings.set(user, binding);

@@ -25,12 +25,14 @@ import { throwEtcdError } from '../transport/grpc/errors.ts';
 import type { RequestHeaders } from '../transport/http2/header-decoder.ts';
 import { isUnixSocket } from '../transport/local-socket.ts';
 import { type AuthTokenClaims, authTokenSlotOf, type AuthTokens } from './tokens.ts';
+import { isStranger } from './strangers.ts';
 
 interface Connection {
   readonly backend: Pick<ClientApiBackend, 'machine'>;
   readonly tokens: AuthTokens;
   readonly commonName: () => string;
   readonly authorOf: (user: string | null) => EncodedAuthor;
+  readonly isStranger?: boolean;
 }
 
 /** Longer names of certificates and users are cut, so that samples and stamps stay small. */
@@ -54,7 +56,7 @@ export function createCallerResolver(
       };
     return last.author;
   };
-  const connection = { ...node, commonName: () => name, authorOf };
+  const connection = { ...node, commonName: () => name, authorOf, isStranger: isStranger(socket) };
   const usual = new ApiCaller(connection, null, true);
   return (headers) => {
     const token = headers.get('token') ?? headers.get('authorization');
@@ -103,6 +105,14 @@ export class ApiCaller {
     this.#token = token;
   }
 
+  get hasToken(): boolean {
+    return this.#token !== null;
+  }
+
+  get isStranger(): boolean {
+    return this.#connection.isStranger === true;
+  }
+
   /** The token comes from a node that had applied more of the log than this one has. */
   get isAhead(): boolean {
     return this.#token !== null && authTokenSlotOf(this.#token) > this.#connection.backend.machine.appliedUpTo;
@@ -130,7 +140,7 @@ export class ApiCaller {
   /** Decides by this node's applied state; null: permitted. */
   denial(need: PermissionCheck): EtcdError | null {
     const { admin } = this.#connection.backend.machine;
-    if (!admin.auth.isEnabled) return null;
+    if (!admin.auth.isEnabled) return this.isStranger ? authErrors.invalidToken : null;
     const name = this.#name();
     return name === null ? authErrors.invalidToken : admin.denial(name, need);
   }
@@ -149,8 +159,9 @@ export class ApiCaller {
       this.#login ??= tokens.read(this.#token);
       return this.#login !== null && tokens.isStillValid(this.#login) ? this.#login.user : null;
     }
-    // Every client has a certificate. If it names no known user, return an empty name: the resulting error, "user name is
-    // empty", makes client libraries log in.
+    if (this.isStranger) return null;
+    // If the certificate names no known user, return an empty name: the resulting error, "user name is empty", makes client
+    // libraries log in.
     const name = commonName();
     return name === CONSOLE_USER || auth.users.get(name) !== undefined ? name : '';
   }

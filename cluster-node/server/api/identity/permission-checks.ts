@@ -11,6 +11,7 @@ import { rethrowAsGrpcError, budgetExhaustedError } from '../transport/grpc/erro
 import type { BidiHandler } from '../transport/grpc/methods.ts';
 import type { ApiCaller } from './caller.ts';
 import type { BidiMethod, BidiStream, UnaryMethod, StreamingMethod, GrpcMethods } from './identified-call.ts';
+import { OPEN_METHODS } from './strangers.ts';
 
 /** These methods check permissions themselves, because the request decides what is needed. */
 const SELF_CHECKING = [
@@ -22,13 +23,6 @@ const SELF_CHECKING = [
   '/v3lockpb.Lock/',
   '/v3electionpb.Election/',
 ];
-/** Clients call these to find a node before they log in. */
-const OPEN = new Set([
-  '/etcdserverpb.Cluster/MemberList',
-  '/etcdserverpb.Maintenance/Status',
-  '/grpc.health.v1.Health/Check',
-  '/grpc.health.v1.Health/Watch',
-]);
 /** These methods diagnose a node, and back up data that only this node has. */
 const FOR_OPERATORS = [
   '/etcdserverpb.Maintenance/Alarm',
@@ -91,7 +85,9 @@ function wrap<Method>(
     needsRoot: !SELF_CHECKING.some((prefix) => path.startsWith(prefix)),
     isServing: !FOR_OPERATORS.some((prefix) => path.startsWith(prefix)),
   });
-  return new Map([...table].map(([path, method]) => [path, OPEN.has(path) ? method : guard(method, kindOf(path))]));
+  return new Map(
+    [...table].map(([path, method]) => [path, OPEN_METHODS.has(path) ? method : guard(method, kindOf(path))]),
+  );
 }
 
 /** Holds back the client's messages, in order, until `ready` resolves. */

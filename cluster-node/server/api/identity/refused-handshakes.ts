@@ -33,10 +33,17 @@ export function watchHandshakes(server: Server, { onRefused, onAlert, wasTurnedA
   });
 }
 
-function reasonOf(code: string, socket: TLSSocket, raw: Socket): HandshakeRefusal | null {
+/** Why TLS has not verified the client's certificate. null: it has, or has not come that far. */
+export function verificationFlawOf(socket: TLSSocket): 'expired' | 'untrusted' | null {
   // Despite its type, this is OpenSSL's code.
   const flaw: unknown = socket.authorizationError;
-  if (typeof flaw === 'string') return OUT_OF_DATE.has(flaw) ? 'expired' : 'untrusted';
+  if (!flaw) return null;
+  return typeof flaw === 'string' && OUT_OF_DATE.has(flaw) ? 'expired' : 'untrusted';
+}
+
+function reasonOf(code: string, socket: TLSSocket, raw: Socket): HandshakeRefusal | null {
+  const flaw = verificationFlawOf(socket);
+  if (flaw !== null) return flaw;
   if (code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') return 'noCertificate';
   if (HUNG_UP.has(code)) return raw.bytesRead > 0 ? 'aborted' : null;
   return ALERT.test(code) ? 'aborted' : 'protocol';

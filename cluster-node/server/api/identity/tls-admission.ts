@@ -1,4 +1,4 @@
-/** Checks the client certificates that TLS has verified, and checks them again whenever the node's trust settings change. */
+/** Checks the certificates of clients, and checks them again whenever the node's trust settings change. */
 import type { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
@@ -7,7 +7,8 @@ import { remoteAddressOf } from '../../net/address.ts';
 import { parseCertificates, isSignedByAny, presentedChainOf, type TlsPems } from '../../net/current-tls.ts';
 import { nodeIdsOf } from '../../peer/identity.ts';
 import { commonNameOf } from './caller.ts';
-import type { OnRefusedHandshake } from './refused-handshakes.ts';
+import { type OnRefusedHandshake, verificationFlawOf } from './refused-handshakes.ts';
+import { isStranger } from './strangers.ts';
 
 const NODE_ID = /^n-[a-z0-9]{8}$/;
 
@@ -18,15 +19,23 @@ export interface TlsAdmission {
   readonly recheck: () => void;
 }
 
+interface AdmissionDeps {
+  readonly onRefused: OnRefusedHandshake;
+  readonly isMember: (nodeId: string) => boolean;
+  /** Whether connections without a certificate are admitted now. */
+  readonly admitsStrangers?: () => boolean;
+}
+
 export function createTlsAdmission(
   texts: TlsPems,
-  { onRefused, isMember }: { onRefused: OnRefusedHandshake; isMember: (nodeId: string) => boolean },
+  { onRefused, isMember, admitsStrangers }: AdmissionDeps,
 ): TlsAdmission {
   const open = new Set<TLSSocket>();
   let trust = parseTlsTrust(texts);
   const admitOrClose = (socket: TLSSocket) => {
     const nodeId = nodeIdOf(socket, trust);
-    const refusal = refusalOf(socket, trust);
+    const ofStranger = admitsStrangers?.() ? null : 'noCertificate';
+    const refusal = isStranger(socket) ? ofStranger : (verificationFlawOf(socket) ?? refusalOf(socket, trust));
     if (refusal === null && (nodeId === null || isMember(nodeId))) return true;
     // A removed node that still runs keeps probing this port. It is no client, so it is not reported as locked out.
     if (refusal !== null) onRefused(remoteAddressOf(socket), refusal, commonNameOf(socket));

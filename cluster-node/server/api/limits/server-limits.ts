@@ -29,6 +29,8 @@ export interface ClientServerLimits extends RequestLimits {
   readonly newcomerMs: number;
   /** Interval of progress notifications to idle watchers that request them. */
   readonly progressMs: number;
+  /** Admits connections without a certificate while authentication is on. */
+  readonly admitsStrangers?: boolean;
 }
 
 export const defaultClientServerLimits: ClientServerLimits = {
@@ -51,5 +53,6 @@ export function clientServerLimitsOf(settings: ClusterSettings): ClientServerLim
     maxTxnOps = DEFAULT_MAX_TXN_OPS,
     maxRequestBytes = DEFAULT_MAX_REQUEST_BYTES,
   } = settings;
-  return { ...defaultClientServerLimits, progressMs, connections, maxTxnOps, maxRequestBytes };
+  const admitsStrangers = settings.clientCertificates === 'optional';
+  return { ...defaultClientServerLimits, progressMs, connections, maxTxnOps, maxRequestBytes, admitsStrangers };
 }

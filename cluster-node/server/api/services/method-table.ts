@@ -44,7 +44,7 @@ export function serviceMethods(
       healthCheckMethod(backend),
       ...memberMethods(backend, clientScheme),
       ...alarmMethods(backend),
-      ...authMethods(backend, tokens),
+      ...authMethods(backend, tokens, limits),
       ...inspectionMethods(backend),
       writeIfUnchangedMethod(backend, limits),
       revokeClientLeasesMethod(backend),

@@ -16,7 +16,8 @@ const KEY_EXCHANGE_GROUPS = '?X25519MLKEM768:?SecP384r1MLKEM1024/?X25519:P-256:P
 const MAX_SOCKET_LISTENERS = 20;
 
 interface SocketHandlers {
-  /** Decides on a connection whose certificate TLS has verified. */
+  /** TLS then completes every handshake, and `admits` must refuse certificates that it could not verify. */
+  readonly isCertificateOptional: boolean;
   readonly admits: (socket: TLSSocket) => boolean;
   readonly onHttp1: (socket: Socket) => void;
   readonly onHttp2: (socket: Socket) => void;
@@ -30,7 +31,7 @@ interface SocketHandlers {
  */
 export function createSocketServer(
   tlsTexts: TlsPems | null,
-  { admits, onHttp1, onHttp2, onReport, onWrongProtocol }: SocketHandlers,
+  { isCertificateOptional, admits, onHttp1, onHttp2, onReport, onWrongProtocol }: SocketHandlers,
   filter: ClientFaultFilter,
 ): Server {
   const onSocket = (socket: Socket, agreed: 'h2' | 'http/1.1' | null): void => {
@@ -50,7 +51,7 @@ export function createSocketServer(
   if (!tlsTexts) return createServer((socket) => onSocket(socket.resume(), null));
   const options = {
     requestCert: true,
-    rejectUnauthorized: true,
+    rejectUnauthorized: !isCertificateOptional,
     minVersion: 'TLSv1.2',
     ecdhCurve: KEY_EXCHANGE_GROUPS,
     ALPNProtocols: ['h2', 'http/1.1', VITALS_ALPN_PROTOCOL],

@@ -74,6 +74,8 @@ export const clusterSettingsSchema = z.object({
   maxRequestBytes: z.number().int().min(65_536).max(MAX_REQUEST_BYTES).optional(),
   /** Connections of clients to one node. Absent: `DEFAULT_MAX_CONNECTIONS`. A node's unit allows 65,536 open files. */
   maxConnections: z.number().int().min(64).max(60_000).optional(),
+  /** While authentication is on, clients without a certificate may log in. Absent: every client needs one. */
+  clientCertificates: z.literal('optional').optional(),
   /** How often the nodes take a backup (backups.ts). Absent: never. */
   backupEveryMs: z
     .number()

@@ -4,6 +4,7 @@ import * as z from 'zod';
 export const runbookSchema = z.enum([
   'no-quorum',
   'majority-lost',
+  'site-lost',
   'clients-not-served',
   'keys-deleted',
   'certificates-expired',
@@ -20,6 +21,7 @@ export type Runbook = z.infer<typeof runbookSchema>;
 export const runbookTitles: Readonly<Record<Runbook, string>> = {
   'no-quorum': 'No quorum',
   'majority-lost': 'The majority is lost',
+  'site-lost': 'The site is lost',
   'clients-not-served': 'Clients are not served',
   'keys-deleted': 'Keys were deleted by mistake',
   'certificates-expired': 'Certificates have expired',

@@ -19,6 +19,7 @@ import { proxyWithLoginOf, proxyWithLoginSchema } from './outbound.ts';
 import { segmentChecksumsSchema, archivedSegmentNameSchema, archivedSegmentSchema } from './segments.ts';
 import { logPointSchema, archiveHeadsSchema } from './archiving.ts';
 import { backupChainSchema, encryptionKeyIdSchema } from './verification.ts';
+import { clusterDefinitionSchema } from '../cluster/definition.ts';
 
 const destinationWithLoginSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('folder'), path: z.string() }),
@@ -104,6 +105,8 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     about: backupMetadataSchema.omit({ snapshotBytes: true, fileBytes: true, fileSha256: true }),
     nodeVersion: z.string(),
     slot: z.number(),
+    /** A backup without a definition is better than none. */
+    definition: clusterDefinitionSchema.optional().catch(undefined),
     recipients: z.array(z.string()),
   }),
   /** Gets a backup from another member. */

@@ -1,7 +1,7 @@
 /** The changes that install a cluster's desired state. Their previews examine the hosts, as the first steps of a run do. */
 import { isDeepStrictEqual } from 'node:util';
 import type * as z from 'zod';
-import type { BackupContent, RestoreRequest } from '../../../contract/changes/backup.ts';
+import type { RestoredCluster, RestoreRequest } from '../../../contract/changes/backup.ts';
 import type { applyRequestSchema, ClusterPlan } from '../../../contract/changes/clusters.ts';
 import type { Operation } from '../../../contract/model/model.ts';
 import { readBackup } from '../../backups/backup-file.ts';
@@ -12,14 +12,23 @@ import { refusalError } from '../runner/admission.ts';
 import type { ChangeCalls } from '../runner/change-calls.ts';
 import { beginChange } from '../runner/runner.ts';
 import { withWantedSettings } from './cluster-acts.ts';
-import { createClusterChange, previewClusterCreation, restoreAsNewClusterChange } from './new-cluster.ts';
+import { createClusterChange, previewClusterCreation } from './new-cluster.ts';
 import { clusterApplyChange, previewApply, withRestartRisks } from './provisioning.ts';
+import {
+  findBegunCluster,
+  inspectRestore,
+  previewRestoreAsNew,
+  restoreAsNewClusterChange,
+} from './restore/restore-as-new.ts';
+import { describeInheritance } from './restore/notes.ts';
+import { refuseUnacceptedRisks } from '../runner/risks.ts';
+import { refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 
 type Started = ReturnType<typeof started>;
 type Calls<Order, Result = Started> = ChangeCalls<Order, ProvisioningDeps, ClusterPlan, Result>;
 
 export const clusterCreationCalls: Calls<ParsedNewClusterRequest> = {
-  preview: previewClusterCreation,
+  preview: (deps, order) => previewClusterCreation(deps, order),
   begin: async (deps, request) => started(await beginChange(deps, createClusterChange, request)),
 };
 
@@ -56,19 +65,30 @@ export const clusterApplyCalls: Calls<z.output<typeof applyRequestSchema>> = {
   },
 };
 
-export const restoreAsNewCalls: Calls<RestoreRequest, Started & { manifest: BackupContent; firstRevision: number }> = {
+export const restoreAsNewCalls: Calls<RestoreRequest, Started & RestoredCluster> = {
   async preview(deps, order) {
-    const begun = findCluster(deps, order.name);
-    if (begun?.lifecycle !== 'incomplete') return previewClusterCreation(deps, order);
+    const begun = findBegunCluster(deps, order.name);
+    if (begun?.lifecycle !== 'incomplete') return previewRestoreAsNew(deps, order);
     return withRestartRisks(await previewApply(deps, begun), deps.nodes.status(begun.clusterId));
   },
   async begin(deps, request) {
     const manifest = await readBackup(request.order.path);
-    const order = { ...request.order, manifest };
-    const begin = () => beginChange(deps, restoreAsNewClusterChange, { ...request, order });
-    const begun = started(await deps.seeds.newClusters(begin));
-    const { revisionBump = 0 } = deps.seeds.of(deps.store.cluster(begun.clusterId)) ?? {};
-    return { ...begun, manifest, firstRevision: manifest.revision + revisionBump };
+    return deps.seeds.newClusters(async () => {
+      const isResumed = findBegunCluster(deps, request.order.name) !== undefined;
+      const { inheritance, refusals, risks } = await inspectRestore(deps, request.order);
+      // Checked here, because the change writes keys before it is admitted.
+      if (refusals.length > 0) throw refusalError(refusalAndWarningFields(refusals, []));
+      refuseUnacceptedRisks(risks, request.risks ?? []);
+      const begun = started(
+        await beginChange(deps, restoreAsNewClusterChange, { ...request, order: { inheritance, manifest } }),
+      );
+      const cluster = deps.store.cluster(begun.clusterId);
+      const { revisionBump = 0 } = deps.seeds.of(cluster) ?? {};
+      // The notes would describe a new console, and not the one that began the next generation.
+      const said = isResumed && cluster.generation ? [] : describeInheritance(inheritance);
+      const { warnings: notes, remedies } = refusalAndWarningFields([], said);
+      return { ...begun, manifest, firstRevision: manifest.revision + revisionBump, notes, remedies };
+    });
   },
 };
 

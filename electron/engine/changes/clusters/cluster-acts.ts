@@ -10,6 +10,7 @@ import { signingRefusalsForNames } from '../install/cluster/planned-cas.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { refusalError } from '../runner/admission.ts';
 import { refuseIfUnfinished, refuseIfConflicting } from '../runner/conflicts.ts';
+import { refusalsWithoutAuth } from '../install/cluster/new-settings.ts';
 
 /**
  * Stores new timeouts and settings, for the next apply. `askedBy`: the running operation that asks. Throws FailureError
@@ -24,6 +25,10 @@ export async function configureCluster(deps: ClusterContext, wanted: ConfigureCl
     describeSettingChanges(before, withWantedSettings(before, wanted)),
   );
   await refuseUnsignable(deps, wanted);
+  const refusals = wanted.settings?.clientCertificates
+    ? await refusalsWithoutAuth(deps, withWantedSettings(before, wanted))
+    : [];
+  if (refusals.length > 0) throw refusalError(refusalAndWarningFields(refusals, []));
   const put = () => {
     const cluster = store.cluster(clusterId);
     refuseIfConflicting(operations, { cluster, askedBy });

@@ -8,9 +8,11 @@ import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { SeedFile } from '../install/plan/desired.ts';
 import { fleetContext, storedExample } from '../runner/fleet-under-test.ts';
 import { restoreAsNewCalls } from './apply-calls.ts';
-import { restoreAsNewClusterChange } from './new-cluster.ts';
 
-vi.mock('../../backups/backup-file.ts', () => ({ readBackup: async () => manifest }));
+vi.mock('../../backups/backup-file.ts', () => ({
+  readBackup: async () => manifest,
+  readBackupManifest: async () => null,
+}));
 vi.mock('../install/cluster/planning.ts', () => ({
   planNewCluster: ({ store }: ProvisioningDeps) => ({
     hash: 'h',
@@ -23,7 +25,6 @@ vi.mock('../install/cluster/planning.ts', () => ({
 
 const manifest = { snapshotSha256: 'a' } as BackupContent;
 const request = { name: 'orders', hostIds: ['h2', 'h1'], revisionBump: 9, path: 'first' } as RestoreRequest;
-const order = { ...request, manifest };
 const seed: SeedFile = { slot: 1, sha256: 'a', bytes: 1, revisionBump: 9, isPlanted: false };
 
 function setUp(stored: SeedFile | null = null) {
@@ -56,8 +57,7 @@ it('a restore as a new cluster continues the cluster that the same request left 
 });
 
 it.for<{ cluster?: Partial<StoredCluster>; stored?: Partial<SeedFile> | null; given?: Partial<RestoreRequest> }>([
-  { cluster: { lifecycle: 'provisioned' } },
-  { cluster: { generation: { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 } } },
+  { cluster: { lifecycle: 'destroying' } },
   { stored: null },
   { stored: { isPlanted: true } },
   { stored: { sha256: 'b' } },
@@ -69,7 +69,7 @@ it.for<{ cluster?: Partial<StoredCluster>; stored?: Partial<SeedFile> | null; gi
   async ({ cluster, stored = {}, given }) => {
     const { deps } = setUp(stored && { ...seed, ...stored });
     deps.store.putCluster({ ...storedExample, lifecycle: 'incomplete', ...cluster });
-    await expect(restoreAsNewClusterChange.observe(deps, { ...order, ...given })).rejects.toThrow('It exists.');
+    await expect(restoreAsNewCalls.begin(deps, { order: { ...request, ...given } })).rejects.toThrow('It exists.');
   },
 );
 
@@ -79,6 +79,8 @@ it("refuses further restores at the same time before they can write the first on
     ['first', 'second', 'third'].map((path) => restoreAsNewCalls.begin(deps, { order: { ...request, path } })),
   );
   expect(ends.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'rejected']);
-  expect(seeds.take.mock.calls).toEqual([[storedExample.clusterId, { path: 'first', revisionBump: 9 }]]);
+  expect(seeds.take.mock.calls).toEqual([
+    [storedExample.clusterId, { path: 'first', revisionBump: 9 }, { generation: 1 }],
+  ]);
   expect(seeds.put.mock.calls).toEqual([[storedExample.clusterId, seed]]);
 });

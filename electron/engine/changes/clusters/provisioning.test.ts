@@ -132,7 +132,7 @@ describe('an apply', () => {
 });
 
 describe('a creation', () => {
-  const facts = { ...factsOf(), members: [], ca: undefined };
+  const facts = { ...factsOf(), members: [], issuer: null };
 
   it.for([
     [true, 'abcd'],

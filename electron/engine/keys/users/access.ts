@@ -92,7 +92,9 @@ async function applyAccessChange(
 async function planAccess(deps: AccessChangeDeps, { clusterId, change }: AccessChangeRequest) {
   const nodes = await deps.nodesFor({ clusterId });
   const before = await stateOf(nodes, false);
-  const plan = planAccessChange(before, change);
+  const { settings, lastApplied } = deps.store.cluster(clusterId);
+  const admitsStrangers = [settings, lastApplied?.settings].some((one) => one?.clientCertificates === 'optional');
+  const plan = planAccessChange({ ...before, admitsStrangers }, change);
   const missingKey =
     grantsAccess(change) && (await catchRefusal(deps.keysOf(clusterId).refuseWithoutKey(nodes.cluster)));
   return { nodes, before, plan, refusals: missingKey ? [missingKey] : plan.refusals };

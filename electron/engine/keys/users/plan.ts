@@ -22,13 +22,16 @@ type Of<Kind extends AccessChange['kind']> = Extract<AccessChange, { kind: Kind 
 
 const KEEPS_ROOT = 'While authentication is on, the user root must keep the role root.';
 
-export function planAccessChange(rules: AccessRules, change: AccessChange): AccessPlan {
+/** `admitsStrangers`: client certificates are optional. */
+type Rules = AccessRules & { readonly admitsStrangers?: boolean };
+
+export function planAccessChange(rules: Rules, change: AccessChange): AccessPlan {
   const { title, steps, refusals = [], warnings = [] } = draftOf(rules, change);
   const said = (sentences: (string | false)[]) => sentences.filter((one) => one !== false);
   return { title, steps, refusals: said(refusals), warnings: said(warnings) };
 }
 
-function draftOf(rules: AccessRules, change: AccessChange): Draft {
+function draftOf(rules: Rules, change: AccessChange): Draft {
   switch (change.kind) {
     case 'authEnable':
       return enabling(rules, change);
@@ -36,6 +39,11 @@ function draftOf(rules: AccessRules, change: AccessChange): Draft {
       return {
         title: 'Turn authentication off',
         steps: rules.isEnabled ? [step.setAuthEnabled(false)] : [],
+        refusals: [
+          rules.isEnabled &&
+            rules.admitsStrangers === true &&
+            'Client certificates are optional, so authentication must stay on. Require them again and apply that setting first.',
+        ],
         warnings: [
           rules.isEnabled &&
             'Every client with a certificate for the cluster will then have full access. Users and roles are kept.',

@@ -114,6 +114,8 @@ export interface ObservedCluster extends OtherConsoleActivity {
   readonly storedChanges?: readonly UnfinishedChange[];
   /** When a restore rehearsal of this console found damaged or missing files. */
   readonly backupDamageFoundAtUnixMs?: number | undefined;
+  /** Up to when the backup destination had all writes, when this console last heard of it. */
+  readonly recoveryPointUnixMs?: number | undefined;
   /** This console's own process has recently stalled. */
   readonly isConsoleSlow?: boolean;
   readonly trends?: IncidentTrends | undefined;

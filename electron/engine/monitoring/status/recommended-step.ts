@@ -19,6 +19,7 @@ import { type MemberStatus, isVotingMember } from './member-status.ts';
 import { possiblyActiveFaults } from './observed-cluster.ts';
 import { managedChangeOf } from './own-change.ts';
 import { healthVerdictOf } from './verdict.ts';
+import { adviceIfSiteLost } from './site-lost.ts';
 
 type Cure = 'healFaults' | 'startNode' | 'restartNode';
 
@@ -51,7 +52,8 @@ export function recommendedStepOf(status: ClusterStatus, diagnoses: readonly Dia
     change?.state === 'blocking' ||
     (change?.state === 'running' && (diagnoses.length === 0 || healthVerdictOf(status).level !== 'bad'));
   const repair = goesFirst ? null : firstRepair(status, diagnoses);
-  const next = repair ?? change?.advice;
+  const all = [repair ?? change?.advice, adviceIfSiteLost(status)].flatMap((one) => one ?? []);
+  const next = all.length > 1 ? joinAdvice(all) : all[0];
   return next === undefined
     ? undefined
     : { nextStep: adviceText(next), ...remediesOf([next]), isOfChange: repair === null };

@@ -83,6 +83,8 @@ const generationStartSchema = z.object({
   membersBefore: z.number().int(),
   /** The generation is known to have accepted a write. Until then it supersedes nothing and is not an undo target. */
   hasServed: z.boolean(),
+  /** The cluster had lost all its hosts, so the generation's nodes are installed as for a new cluster. */
+  isOnNewHosts: z.literal(true).optional(),
   /** Only for a recovery, until it or a later generation has served. */
   origin: seedOriginSchema.optional(),
 });

@@ -2,6 +2,7 @@
  * etcdserverpb.Auth: users, roles and logins. The node that receives a password hashes it, so no password reaches the
  * log.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { AuthChange } from '../../../../kv/admin/admin-change.ts';
 import type { AuthStore } from '../../../../kv/admin/auth-store.ts';
 import { etcdPermission, storedPermissionOf } from '../../../../kv/admin/etcd-auth.ts';
@@ -17,16 +18,24 @@ import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.
 import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
 import { type Decoder, unaryMethod, methodsOf } from '../basics/unary-method.ts';
 import { proposeAdminChange } from './propose-admin-change.ts';
+import { LoginThrottle } from '../../limits/login-throttle.ts';
+import type { ClientServerLimits } from '../../limits/server-limits.ts';
 
 /** bcrypt ignores any further bytes. */
 const MAX_PASSWORD_BYTES = 72;
 /** Up to cost 15. Each step doubles the time for which one login holds up the others. */
 const BCRYPT_HASH = /^\$2[aby]\$(0[4-9]|1[0-5])\$[./A-Za-z0-9]{53}$/;
 
-export function authMethods(backend: ClientApiBackend, tokens: AuthTokens): [string, UnaryMethod][] {
+type Strangers = Pick<ClientServerLimits, 'admitsStrangers'>;
+
+export function authMethods(
+  backend: ClientApiBackend,
+  tokens: AuthTokens,
+  limits: Strangers = {},
+): [string, UnaryMethod][] {
   return methodsOf('etcdserverpb.Auth', {
     Authenticate: login(backend, tokens),
-    ...changes(backend),
+    ...changes(backend, limits),
     ...queries(backend),
   });
 }
@@ -34,21 +43,36 @@ export function authMethods(backend: ClientApiBackend, tokens: AuthTokens): [str
 function login(backend: ClientApiBackend, tokens: AuthTokens): UnaryMethod {
   const headers = new EtcdResponseHeaders(backend);
   const codecs = { request: pb.AuthenticateRequest, response: pb.AuthenticateResponse };
-  return unaryMethod(codecs, async ({ name, password }, { timeoutMs, caller, counted }) => {
-    await backend.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
-    const { auth } = backend.machine.admin;
-    if (!auth.isEnabled) throwEtcdError(etcdErrors.authNotEnabled);
-    const hash = name === CONSOLE_USER ? undefined : auth.users.get(name)?.passwordHash;
+  const throttle = new LoginThrottle(() => performance.now());
+  const verifiedHashOf = async ({ name, password }: pb.AuthenticateRequest, { counted }: GrpcCall) => {
+    const hash = name === CONSOLE_USER ? undefined : backend.machine.admin.auth.users.get(name)?.passwordHash;
     if (hash === null) throwEtcdError(authErrors.noPasswordUser);
     const owner = { key: counted.who.key, client: { ...counted.who.client, user: name } };
     if (hash === undefined || !(await backend.passwords.matches(password, hash, owner).catch(rethrowAsGrpcError)))
       throwEtcdError(authErrors.failed);
-    const token = await tokens.issue(name, hash).catch(rethrowAsGrpcError);
+    return hash;
+  };
+  return unaryMethod(codecs, async (request, call) => {
+    const { timeoutMs, caller, counted } = call;
+    const { address } = counted.who.client;
+    // etcd's library logs in again for each new stream, which must not wait for a flood from its address.
+    if (caller.isStranger && caller.loggedInUser() !== request.name) {
+      const { waitMs, mayTry } = throttle.takeTurn(address);
+      if (waitMs > 0) await sleep(waitMs, null, { ref: false });
+      if (!mayTry) throwEtcdError(etcdErrors.tooManyRequests);
+    }
+    await backend.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
+    if (!backend.machine.admin.auth.isEnabled) throwEtcdError(etcdErrors.authNotEnabled);
+    const hash = await verifiedHashOf(request, call).catch((error: unknown) => {
+      if (caller.isStranger) throttle.onFailure(address);
+      throw error;
+    });
+    const token = await tokens.issue(request.name, hash).catch(rethrowAsGrpcError);
     return { header: headers.now(), token };
   });
 }
 
-function changes(backend: ClientApiBackend): Record<string, UnaryMethod> {
+function changes(backend: ClientApiBackend, { admitsStrangers }: Strangers): Record<string, UnaryMethod> {
   const headers = new EtcdResponseHeaders(backend);
   // Every change's response contains only a header, so one codec serves them all.
   const change = <Request>(
@@ -61,7 +85,9 @@ function changes(backend: ClientApiBackend): Record<string, UnaryMethod> {
     });
   return {
     AuthEnable: change(pb.AuthEnableRequest, () => ({ verb: 'auth enable' })),
-    AuthDisable: change(pb.AuthDisableRequest, () => ({ verb: 'auth disable' })),
+    AuthDisable: change(pb.AuthDisableRequest, () =>
+      admitsStrangers ? throwEtcdError(authErrors.certificatesOptional) : { verb: 'auth disable' },
+    ),
     UserAdd: change(pb.AuthUserAddRequest, async (request, call) => {
       const passwordHash = request.options?.noPassword ? null : await hashOf(backend, request, call);
       return { verb: 'user add', user: request.name, passwordHash };

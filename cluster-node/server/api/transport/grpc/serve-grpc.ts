@@ -67,7 +67,7 @@ export function serveGrpc<C extends CallContext>(
   const counted = stages.beginCall(path, headers, caller);
   if (!method && !streaming && !bidiMethod)
     return endWithStatus(stream, counted, { code: grpcCode.unimplemented, message: `unknown method ${path}` });
-  const refusal = stages.refusalOf(headers);
+  const refusal = stages.refusalOf(headers, path, caller);
   if (refusal) return endWithStatus(stream, counted, refusal);
   const { connection, openBidiCalls, maxMessageBytes } = stages;
   const room = connection.openRoom();

@@ -25,6 +25,7 @@ import { answerGatewayRequest, refuseGatewayBody } from './gateway.ts';
 const IDLE_MS = 90_000;
 /** Also matches paths that name no call, so they are answered as over HTTP/1.1, not as invalid gRPC. */
 const API_PATH = /^\/v\d(beta)?\//;
+const NEEDS_CERTIFICATE_PAGE = Buffer.from('A client certificate is required\n');
 
 /** Pages outside the API, such as /health. */
 export interface HttpPages {
@@ -49,6 +50,7 @@ export class HttpEndpoint<C extends CallContext> {
     if (connection === undefined) return void response.destroy();
     const { stages, open } = connection;
     const handle = this.#handlerFor(stages);
+    stages.beforeBody?.(headersOf(request));
     answerHttp1(
       { request, response },
       {
@@ -78,6 +80,7 @@ export class HttpEndpoint<C extends CallContext> {
   }
 
   serveStream(stream: Http2Stream, headers: RequestHeaders, stages: CallStages<C>): void {
+    stages.beforeBody?.(headers);
     answerHttp2(
       { stream, headers },
       {
@@ -105,6 +108,7 @@ export class HttpEndpoint<C extends CallContext> {
 
   #handlerFor(stages: CallStages<C>): HttpHandler {
     return (request, answer) => {
+      if (stages.hidesPage?.(request.path)) return answer.sendWhole(403, TEXT_CONTENT_TYPE, NEEDS_CERTIFICATE_PAGE);
       if (this.#options.pages.answer(request, answer) || answerGatewayRequest(stages, request, answer)) return;
       answer.sendWhole(404, TEXT_CONTENT_TYPE, NOT_FOUND_PAGE);
     };

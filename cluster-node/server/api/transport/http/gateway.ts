@@ -64,7 +64,7 @@ export function answerGatewayRequest<C extends CallContext>(
     const askedMs = parseGatewayTimeout(headers.get('grpc-timeout'));
     if (askedMs < 1) throw deadlineExceededError();
     counted.deadlineMs = counted.startedAtMs + askedMs;
-    const refusal = stages.refusalOf(headers);
+    const refusal = stages.refusalOf(headers, call.rpc, caller);
     if (refusal) throwEtcdError(refusal);
     const messages = messagesIn(call, request.body);
     for (const { length } of messages) counted.received(length);
@@ -88,8 +88,13 @@ export function refuseGatewayBody<C extends CallContext>(
   status: number,
 ): Buffer {
   const call = gatewayCalls.get(request.path);
-  const error = status === HTTP_TOO_LARGE ? etcdErrors.requestTooLarge : etcdErrors.tooManyRequests;
-  if (call !== undefined) beginCall(stages, call, request.headers).counted.failed(error);
+  let error = status === HTTP_TOO_LARGE ? etcdErrors.requestTooLarge : etcdErrors.tooManyRequests;
+  if (call !== undefined) {
+    const { headers, caller, counted } = beginCall(stages, call, request.headers);
+    // A client whose token has expired must learn that, because it has little memory until it logs in again.
+    error = stages.refusalOf(headers, call.rpc, caller) ?? error;
+    counted.failed(error);
+  }
   return Buffer.from(JSON.stringify(bodyOf(grpcErrorOf(error))));
 }
 

@@ -75,9 +75,13 @@ function changed({ duties, secrets }: WantedDuties, change: AlertChange, context
   switch (change.kind) {
     case 'add': {
       const { receiver, secrets: own } = splitReceiverSecrets(change.receiver);
-      refuseAnother(alerts.receivers, receiver, cluster);
+      // A restore brings a receiver back without its secret. Adding it again supplies that.
+      const isSupplied = receiverSecretNameOf(receiver) in own && !(receiverSecretNameOf(receiver) in secrets);
+      const needsSecret = (one: AlertReceiver) => one.kind !== 'mail' || one.user !== undefined;
+      const others = alerts.receivers.filter((one) => !(one.name === receiver.name && isSupplied && needsSecret(one)));
+      refuseAnother(others, receiver, cluster);
       return {
-        duties: withAlerts({ receivers: [...alerts.receivers, receiver] }),
+        duties: withAlerts({ receivers: [...others, receiver] }),
         secrets: { ...secrets, ...own },
       };
     }

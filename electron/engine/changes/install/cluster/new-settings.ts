@@ -9,8 +9,12 @@ import type { StoredCluster } from '../../../state/store/records.ts';
 import { awaitHostReports } from '../../runner/follow.ts';
 import type { ClusterContext } from '../host/context.ts';
 import type { Risk } from '../../../../contract/changes/risks.ts';
+import { EtcdClient } from '../../../hosts/etcd/client.ts';
 
 type Configured = Pick<StoredCluster, 'electionTimeoutMs' | 'settings' | 'lastApplied'>;
+
+export const NEEDS_AUTH =
+  'Client certificates can be optional only while authentication is enabled. Add users and enable authentication first, then change this setting.';
 
 export function settingRisks({ settings: now = {}, lastApplied }: Configured): Risk[] {
   return settingNames.flatMap((name) => {
@@ -54,12 +58,26 @@ export function settingRefusals(
   ].filter((refusal) => refusal !== false);
 }
 
-export async function checkPendingSettings({ nodes }: ClusterContext, cluster: StoredCluster, signal?: AbortSignal) {
+/** If no node answers, the setting is accepted: a node admits nobody without a certificate while authentication is off. */
+export async function refusalsWithoutAuth(
+  { store, routes }: ClusterContext,
+  cluster: StoredCluster,
+): Promise<Advice[]> {
+  const { clusterId, settings, lastApplied = cluster } = cluster;
+  if (!settings?.clientCertificates || lastApplied.settings?.clientCertificates) return [];
+  for (const route of await routes.asConsole(cluster, store.listMembers(clusterId))) {
+    const client = new EtcdClient(route);
+    const access = await client.inspect('Access', { serializable: false }).catch(() => null);
+    client.close();
+    if (access !== null) return access.isEnabled ? [] : [NEEDS_AUTH];
+  }
+  return [];
+}
+
+export async function checkPendingSettings(deps: ClusterContext, cluster: StoredCluster, signal?: AbortSignal) {
   const { clusterId, settings, lastApplied } = cluster;
   if (lastApplied === undefined && settings?.quotaBytes === undefined) return [];
   // An engine that has just started has no samples from the nodes yet.
-  return settingRefusals(
-    await awaitHostReports(nodes, { clusterId, signal }, (now) => isServing(now) !== null),
-    cluster,
-  );
+  const status = await awaitHostReports(deps.nodes, { clusterId, signal }, (now) => isServing(now) !== null);
+  return [...settingRefusals(status, cluster), ...(await refusalsWithoutAuth(deps, cluster))];
 }

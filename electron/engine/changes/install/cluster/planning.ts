@@ -63,7 +63,7 @@ import {
 } from '../plan/plan-record.ts';
 import { isSettingsStep } from '../plan/settings-step.ts';
 import { mapHostsInParallel } from './all-hosts.ts';
-import { checkPendingSettings, settingRisks } from './new-settings.ts';
+import { checkPendingSettings, NEEDS_AUTH, settingRisks } from './new-settings.ts';
 import { plannedCas, signingRefusals } from './planned-cas.ts';
 import { upgradeOutageRisk } from './examine-hosts.ts';
 
@@ -73,9 +73,19 @@ export type ParsedNewClusterRequest = z.output<typeof newClusterRequestSchema>;
 const PLANS = 'plan';
 const PLANS_SEARCHED = 50;
 
-/** Plans a new cluster. */
-export async function planNewCluster(deps: ClusterContext, request: ParsedNewClusterRequest): Promise<ClusterPlan> {
-  const judged = await judge(deps, request);
+export interface NewClusterOptions {
+  /** The data comes from a backup, so authentication may be on. */
+  readonly isRestore?: boolean;
+  /** Set if the nodes replace those of a lost cluster with this name, whose numbers they continue. */
+  readonly firstSlot?: number;
+}
+
+export async function planNewCluster(
+  deps: ClusterContext,
+  request: ParsedNewClusterRequest,
+  options: NewClusterOptions = {},
+): Promise<ClusterPlan> {
+  const judged = await judge(deps, request, options);
   if (judged.refusals.length > 0) return refusedPlan(judged, []);
   const plain = draftOf(deps, request, judged);
   const nodes = { members: plain.members, tlsSans: plain.settings?.tlsSans, nowUnixMs: deps.clock() };
@@ -207,7 +217,11 @@ export function findStoredPlan(deps: ClusterContext, name: string, hash: string 
   return plans[0] ?? null;
 }
 
-async function judge(deps: ClusterContext, request: ParsedNewClusterRequest) {
+async function judge(
+  deps: ClusterContext,
+  request: ParsedNewClusterRequest,
+  { isRestore, firstSlot }: NewClusterOptions,
+) {
   const { hosts, store, resources } = deps;
   for (const hostId of request.hostIds) hosts.get(hostId);
   // Errors are ignored here: a host that fails is marked unreachable, and the plan is refused for that reason.
@@ -230,11 +244,13 @@ async function judge(deps: ClusterContext, request: ParsedNewClusterRequest) {
     place,
     mayStayDown: request.place === 'home',
     settings: applySettingsChange(newClusterSettings, request.settings),
-    takenNames: store.listClusters().map((cluster) => cluster.name),
+    takenNames: firstSlot === undefined ? store.listClusters().map((cluster) => cluster.name) : [],
+    firstSlot,
     runtimeVersion: resources.runtimeVersion,
     releaseVersion: resources.nodeBundleVersion,
   });
-  const refusals = [...judged.refusals, ...elsewhere, ...unsafe.flat().map(adviceText)];
+  const withoutAuth = request.settings?.clientCertificates && !isRestore ? [NEEDS_AUTH] : [];
+  const refusals = [...judged.refusals, ...withoutAuth, ...elsewhere, ...unsafe.flat().map(adviceText)];
   return { ...judged, refusals, ...remediesOf([judged, ...unsafe.flat()]) };
 }
 

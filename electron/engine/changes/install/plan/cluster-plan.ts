@@ -65,6 +65,8 @@ export interface ClusterPlanInput {
   readonly hosts: readonly PlannedHost[];
   /** Names of existing clusters. */
   readonly takenNames: readonly string[];
+  /** The number of the first node. Default: 1. */
+  readonly firstSlot?: number | undefined;
   readonly place: 'home' | 'system';
   /** The operator has accepted nodes that stay down after a reboot. */
   readonly mayStayDown: boolean;
@@ -77,7 +79,7 @@ export function planCluster(input: ClusterPlanInput): PreliminaryPlan {
   const members = input.hosts.map((host, at) => ({
     hostId: host.view.hostId,
     host: host.view.name,
-    nodeName: `node-${at + 1}`,
+    nodeName: nodeNameAt(input, at),
     ...nodeAddressesOf(host.view),
     peerPort: host.peerPort,
     clientPort: host.clientPort,
@@ -102,6 +104,8 @@ export function planCluster(input: ClusterPlanInput): PreliminaryPlan {
   };
 }
 
+const nodeNameAt = ({ firstSlot = 1 }: ClusterPlanInput, at: number) => `node-${firstSlot + at}`;
+
 function namedTwice({ hosts }: ClusterPlanInput): string[] {
   const names = hosts.map(({ view }) => view.name);
   const repeated = new Set(names.filter((name, at) => names.indexOf(name) < at));
@@ -114,7 +118,7 @@ function putsOf(input: ClusterPlanInput): string[] {
   return input.hosts.flatMap((host, at) => [
     `${host.view.name}: the Node ${input.runtimeVersion} runtime in ${place.runtime(input.runtimeVersion)}`,
     `${host.view.name}: the node program ${input.releaseVersion} in ${place.release(input.releaseVersion)}`,
-    `${host.view.name}: node-${at + 1} with its configuration, certificates${isHome ? ', log and data' : ''} in ${place.nodesDir}/`,
+    `${host.view.name}: ${nodeNameAt(input, at)} with its configuration, certificates${isHome ? ', log and data' : ''} in ${place.nodesDir}/`,
     `${host.view.name}: ${isHome ? 'one supervisor and one node process' : 'one systemd unit'}, listening on ${describePorts(host)}${alsoListening(input, host)}`,
     ...(isHome ? alsoAtBoot(host) : []),
   ]);

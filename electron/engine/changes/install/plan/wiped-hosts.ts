@@ -46,7 +46,8 @@ interface KnownCluster
 /** The members whose files are all gone, if any of them may have voted. They must not be reinstalled. */
 export function wipedMembers<Member extends SeenMember>(known: KnownCluster, members: readonly Member[]): Member[] {
   const { lifecycle, founders, beginnings, wasProvisioned } = known;
-  const isCreation = lifecycle !== 'provisioned' && wasProvisioned !== true && beginnings === undefined;
+  const start = beginnings?.at(-1);
+  const isCreation = start ? start.isOnNewHosts && !start.hasServed : lifecycle !== 'provisioned' && !wasProvisioned;
   // Creating a cluster starts no node until a majority is installed.
   if (isCreation && members.every(({ holds }) => holds?.data === false)) return [];
   const isLeft = ({ config, data, seed, generationId = generationIdOf(known) }: NodeFilesOnHost) =>

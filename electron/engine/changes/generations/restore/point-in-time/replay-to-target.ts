@@ -96,7 +96,7 @@ export async function replayToTarget(
     );
     if (result.kind === 'notRecorded') throw timeNotRecordedError(wanted, result.revision);
     if (result.kind === 'reached') {
-      const { slot, revision, pieces, revisionAtUnixMs, nodeVersion } = result;
+      const { slot, revision, pieces, revisionAtUnixMs, nodeVersion, definition } = result;
       const { clusterId, clusterName, nodeName, name: backup } = plan.backup;
       const isDiscarded = isSlotDiscarded({ ...plan.end, slot }, discardedHistories(all.backups));
       const doubts = [
@@ -109,7 +109,7 @@ export async function replayToTarget(
       const madeAtUnixMs = target.kind === 'revision' ? revisionAtUnixMs : null;
       const createdAtUnixMs = target.kind === 'time' ? target.atUnixMs : (madeAtUnixMs ?? plan.end.atUnixMs);
       const replayed = { from: all.location, backup, pieces, revisionAtUnixMs, doubts: doubts.slice(0, MAX_DOUBTS) };
-      const origin = { clusterId, clusterName, nodeName, nodeVersion };
+      const origin = { clusterId, clusterName, nodeName, nodeVersion, definition };
       const description = { formatVersion: 1, ...origin, slot, revision, createdAtUnixMs, replayed } as const;
       const generationId = generationOfHistory(plan.end.generationId, all.backups);
       return { description, keys: result.keys, route: plan, generationId, isDiscarded };
@@ -136,7 +136,7 @@ export async function runReplayPlan<Outcome extends { readonly kind: 'reached' |
   { backup, pieces }: Pick<LocatedPlan, 'backup' | 'pieces'>,
   { snapshotOf, run }: Replayer<Outcome>,
   work: ArchiveFetchContext,
-): Promise<(Outcome & { readonly nodeVersion: string }) | LeftOut> {
+): Promise<(Outcome & Pick<BackupManifest, 'nodeVersion' | 'definition'>) | LeftOut> {
   const { folder, identity, signal, show } = work;
   const encrypted = [backup, ...pieces].find(({ isEncrypted }) => isEncrypted);
   if (encrypted !== undefined && identity === '') throw ageIdentityNeededError(encrypted.name);
@@ -165,6 +165,8 @@ export async function runReplayPlan<Outcome extends { readonly kind: 'reached' |
     case 'notRecorded':
     case 'loaded':
     case 'reached':
-      return { ...outcome, nodeVersion: 'nodeVersion' in content ? content.nodeVersion : '' };
+      return 'nodeVersion' in content
+        ? { ...outcome, nodeVersion: content.nodeVersion, definition: content.definition }
+        : { ...outcome, nodeVersion: '' };
   }
 }

@@ -1,0 +1,27 @@
+/** What to do if all hosts of a cluster stay silent. Pure. */
+import { formatBackupDestination } from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { formatZonedTime } from '../../../shared/times.ts';
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import { isBlockingFailure } from './observed-cluster.ts';
+
+/** null: a host responds, or the cluster has never served. */
+export function adviceIfSiteLost({ cluster, members, hosts, recoveryPointUnixMs }: ClusterStatus): Advice | null {
+  const isSilent = members.every(({ fresh, hostId }) => {
+    const failure = hosts.get(hostId)?.failure;
+    return !fresh && failure && !isBlockingFailure(failure);
+  });
+  const hasServed =
+    cluster.lifecycle === 'provisioned' || (cluster.lifecycle === 'incomplete' && cluster.wasProvisioned);
+  if (!isSilent || !hasServed || members.length === 0) return null;
+  const store = cluster.duties?.backups?.store;
+  const point = !store
+    ? 'It has no backup destination, so the recovery point is your last backup file.'
+    : recoveryPointUnixMs === undefined
+      ? `The recovery point is unknown until you list the backups at ${formatBackupDestination(store)}.`
+      : `The recovery point is ${formatZonedTime(recoveryPointUnixMs)} or later, at ${formatBackupDestination(store)}.`;
+  return advice(`If all hosts are permanently lost, restore the cluster on other hosts. ${point}`, {
+    kind: 'readRunbook',
+    runbook: 'site-lost',
+  });
+}
