@@ -25,7 +25,7 @@ import { Http2Connection } from './transport/http2/connection.ts';
 import { readHttp2Preface } from './transport/http2/preface.ts';
 import { listenOnUnixSocket } from './transport/local-socket.ts';
 import { createSocketServer } from './transport/socket-server.ts';
-import { isStranger } from './identity/strangers.ts';
+import { isStranger } from './identity/caller.ts';
 
 export type ClientTls = TlsPems;
 

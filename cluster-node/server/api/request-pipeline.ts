@@ -4,14 +4,14 @@
  * identifies the caller.
  */
 import type { Socket } from 'node:net';
-import { authErrors, etcdErrors } from '../../kv/errors.ts';
+import { etcdErrors } from '../../kv/errors.ts';
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
 import { sumResourceUse } from '../../shared/contract/clients/resource-use.ts';
 import { createCallMetering } from './accounting/call-counting.ts';
 import { ClientResourceAccounts } from './accounting/client-accounts.ts';
 import { STREAM_BUDGET_SHARE, type ClientConnection } from './accounting/client-connection.ts';
 import { type ClientApiBackend, MAX_CALL_TIMEOUT_MS } from './backend/backend.ts';
-import { createCallerResolver, hasRequireLeaderHeader } from './identity/caller.ts';
+import { createCallerResolver, hasRequireLeaderHeader, isStranger } from './identity/caller.ts';
 import type { IdentifiedCall, GrpcMethods, BidiStream } from './identity/identified-call.ts';
 import { withPermissionChecks } from './identity/permission-checks.ts';
 import { AuthTokens } from './identity/tokens.ts';
@@ -24,7 +24,7 @@ import { serviceMethods } from './services/method-table.ts';
 import { BidiCall } from './transport/grpc/bidi-call.ts';
 import type { CallStages } from './transport/grpc/call-stages.ts';
 import type { RequestHeaders } from './transport/http2/header-decoder.ts';
-import { isStranger, refusalBeforeLogin } from './identity/strangers.ts';
+import { createStrangerStages } from './stranger-stages.ts';
 
 /** As in etcd, a message may be this much longer than a request. */
 const MESSAGE_OVERHEAD_BYTES = 512 * 1024;
@@ -71,24 +71,7 @@ export function createRequestPipeline(
     maxTimeoutMs,
     ...methods,
   });
-  /** Without a certificate, stage 3 also refuses most calls that have no valid token. */
-  const withLoginCheck = (stages: CallStages<IdentifiedCall>, connection: ClientConnection, onLogin: () => void) => {
-    const isAuthOff = () => !backend.machine.admin.auth.isEnabled;
-    let hasLoggedIn = false;
-    return {
-      ...stages,
-      beforeBody: (headers) => void connection.identify(stages.callerOf(headers).loggedInUser()),
-      // The metrics name clients and key prefixes.
-      hidesPage: (path) => path === '/metrics' || isAuthOff(),
-      refusalOf(headers, path, caller) {
-        if (isAuthOff()) return authErrors.invalidToken;
-        if (caller.loggedInUser() === null) return refusalBeforeLogin(path, caller) ?? refusalOf(headers);
-        if (!hasLoggedIn) onLogin();
-        hasLoggedIn = true;
-        return refusalOf(headers);
-      },
-    } satisfies CallStages<IdentifiedCall>;
-  };
+  const forStranger = createStrangerStages(backend);
   // Each interceptor wraps every method once, here, so that a request allocates nothing to pass through the list.
   const interceptors: ((next: GrpcMethods) => GrpcMethods)[] = [
     // 5. limits/: wait for the client's rate limit, and then for its fair share of the node.
@@ -117,7 +100,7 @@ export function createRequestPipeline(
       const connection = openConnections.add(socket);
       if (!connection.isWithinShare) return null;
       const stages = stagesOf(connection, socket);
-      return isStranger(socket) ? withLoginCheck(stages, connection, onLogin) : stages;
+      return isStranger(socket) ? forStranger(stages, { socket, connection, onLogin }) : stages;
     },
     /** Call it every few seconds. It ends the calls and connections that this node should no longer serve. */
     checkOpenCalls: () => {

@@ -52,7 +52,7 @@ export async function benchLogins(): Promise<void> {
         await sleep(2000);
         ratios.push((await medianPutMs()) / aloneMs);
         await flood.terminate();
-        await sleep(6000);
+        await sleep(10_000);
       }
       process.stdout.write(`${guesses} guesses in flight: ${medianOf(ratios).toFixed(2)} times the median put alone\n`);
       if (medianOf(ratios) > MAX_RATIO) process.exitCode = 1;

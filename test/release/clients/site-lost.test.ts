@@ -104,7 +104,7 @@ test('applications outlive the loss of all hosts', { timeout: 600_000 }, async (
   ).toBe('app/order\n1\n');
   await synod(`node kill ${/node-\d(?=.* leader)/.exec(await synod('status orders'))?.[0]} --yes`);
   // A new hash of the same password ends the tokens, with the error that their expiry gives.
-  await synod('auth user passwd app --password-stdin --yes', 'sesame');
+  await synod('auth user passwd app --yes', 'sesame');
   await expectServed(2);
 
   await synod('backup test orders');

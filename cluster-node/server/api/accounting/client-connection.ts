@@ -2,12 +2,11 @@
 import type { Socket } from 'node:net';
 import { type Client, isConsoleClient } from '../../../shared/contract/clients/client-calls.ts';
 import { remoteAddressOf } from '../../net/address.ts';
-import { commonNameOf, MAX_CALLER_NAME_LENGTH } from '../identity/caller.ts';
+import { commonNameOf, isStranger, MAX_CALLER_NAME_LENGTH } from '../identity/caller.ts';
 import type { ConnectionResources } from '../transport/grpc/call-stages.ts';
 import { type BudgetAccount, ByteBudget, ByteAccount } from './byte-budget.ts';
 import type { ClientResourceAccount, ClientResourceAccounts } from './client-accounts.ts';
 import { TimeSliceQueue } from './time-slices.ts';
-import { isStranger } from '../identity/strangers.ts';
 
 /** Share of a byte budget that long-lived streams may use; the rest is left to calls. */
 export const STREAM_BUDGET_SHARE = 0.5;

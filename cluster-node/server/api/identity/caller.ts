@@ -25,7 +25,6 @@ import { throwEtcdError } from '../transport/grpc/errors.ts';
 import type { RequestHeaders } from '../transport/http2/header-decoder.ts';
 import { isUnixSocket } from '../transport/local-socket.ts';
 import { type AuthTokenClaims, authTokenSlotOf, type AuthTokens } from './tokens.ts';
-import { isStranger } from './strangers.ts';
 
 interface Connection {
   readonly backend: Pick<ClientApiBackend, 'machine'>;
@@ -89,6 +88,11 @@ export function hasRequireLeaderHeader(headers: RequestHeaders): boolean {
 export function commonNameOf(socket: Socket): string {
   if (isUnixSocket(socket)) return CONSOLE_USER;
   return socket instanceof TLSSocket ? (lastCommonName(presentedChainOf(socket)[0]?.subject) ?? '') : '';
+}
+
+/** A stranger is a connection without a certificate, which the setting `clientCertificates` allows. */
+export function isStranger(socket: Socket): boolean {
+  return socket instanceof TLSSocket && presentedChainOf(socket).length === 0;
 }
 
 export class ApiCaller {

@@ -11,7 +11,6 @@ import { rethrowAsGrpcError, budgetExhaustedError } from '../transport/grpc/erro
 import type { BidiHandler } from '../transport/grpc/methods.ts';
 import type { ApiCaller } from './caller.ts';
 import type { BidiMethod, BidiStream, UnaryMethod, StreamingMethod, GrpcMethods } from './identified-call.ts';
-import { OPEN_METHODS } from './strangers.ts';
 
 /** These methods check permissions themselves, because the request decides what is needed. */
 const SELF_CHECKING = [
@@ -23,6 +22,13 @@ const SELF_CHECKING = [
   '/v3lockpb.Lock/',
   '/v3electionpb.Election/',
 ];
+/** Clients call these to find a node before they log in. */
+export const OPEN_METHODS = new Set([
+  '/etcdserverpb.Cluster/MemberList',
+  '/etcdserverpb.Maintenance/Status',
+  '/grpc.health.v1.Health/Check',
+  '/grpc.health.v1.Health/Watch',
+]);
 /** These methods diagnose a node, and back up data that only this node has. */
 const FOR_OPERATORS = [
   '/etcdserverpb.Maintenance/Alarm',

@@ -6,9 +6,8 @@ import { isCertificateRevoked, EMPTY_TRUST_STORE } from '../../../shared/contrac
 import { remoteAddressOf } from '../../net/address.ts';
 import { parseCertificates, isSignedByAny, presentedChainOf, type TlsPems } from '../../net/current-tls.ts';
 import { nodeIdsOf } from '../../peer/identity.ts';
-import { commonNameOf } from './caller.ts';
+import { commonNameOf, isStranger } from './caller.ts';
 import { type OnRefusedHandshake, verificationFlawOf } from './refused-handshakes.ts';
-import { isStranger } from './strangers.ts';
 
 const NODE_ID = /^n-[a-z0-9]{8}$/;
 

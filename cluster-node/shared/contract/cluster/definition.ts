@@ -10,7 +10,7 @@ import { boundedIntSchema, type MemberAddress, paxosTimingBounds } from './node-
 import { MAX_REVOKED_CERTIFICATES, revokedCertificateSchema } from './trust.ts';
 
 const portSchema = z.number().int().min(1).max(65_535);
-const certificatesSchema = z.array(z.string().startsWith('-----BEGIN CERTIFICATE-----')).max(100);
+const certificatesSchema = z.array(z.string()).max(100);
 
 export const clusterDefinitionSchema = z.object({
   place: z.enum(['home', 'system']),

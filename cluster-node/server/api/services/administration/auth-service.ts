@@ -18,7 +18,7 @@ import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.
 import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
 import { type Decoder, unaryMethod, methodsOf } from '../basics/unary-method.ts';
 import { proposeAdminChange } from './propose-admin-change.ts';
-import { LoginThrottle } from '../../limits/login-throttle.ts';
+import { AddressThrottle } from '../../limits/address-throttle.ts';
 import type { ClientServerLimits } from '../../limits/server-limits.ts';
 
 /** bcrypt ignores any further bytes. */
@@ -43,7 +43,8 @@ export function authMethods(
 function login(backend: ClientApiBackend, tokens: AuthTokens): UnaryMethod {
   const headers = new EtcdResponseHeaders(backend);
   const codecs = { request: pb.AuthenticateRequest, response: pb.AuthenticateResponse };
-  const throttle = new LoginThrottle(() => performance.now());
+  // Only failures use up turns. Then a right password waits too, or its quick answer would give it away.
+  const throttle = new AddressThrottle({ turnMs: 500, freeTurns: 10, nowMs: () => performance.now() });
   const verifiedHashOf = async ({ name, password }: pb.AuthenticateRequest, { counted }: GrpcCall) => {
     const hash = name === CONSOLE_USER ? undefined : backend.machine.admin.auth.users.get(name)?.passwordHash;
     if (hash === null) throwEtcdError(authErrors.noPasswordUser);
@@ -57,14 +58,14 @@ function login(backend: ClientApiBackend, tokens: AuthTokens): UnaryMethod {
     const { address } = counted.who.client;
     // etcd's library logs in again for each new stream, which must not wait for a flood from its address.
     if (caller.isStranger && caller.loggedInUser() !== request.name) {
-      const { waitMs, mayTry } = throttle.takeTurn(address);
+      const { waitMs, mayTry } = throttle.queue(address);
       if (waitMs > 0) await sleep(waitMs, null, { ref: false });
       if (!mayTry) throwEtcdError(etcdErrors.tooManyRequests);
     }
     await backend.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
     if (!backend.machine.admin.auth.isEnabled) throwEtcdError(etcdErrors.authNotEnabled);
     const hash = await verifiedHashOf(request, call).catch((error: unknown) => {
-      if (caller.isStranger) throttle.onFailure(address);
+      if (caller.isStranger) throttle.charge(address);
       throw error;
     });
     const token = await tokens.issue(request.name, hash).catch(rethrowAsGrpcError);

@@ -1,0 +1,55 @@
+/** The stages of a connection without a certificate. Without a valid token, it may only find the nodes and log in. */
+import type { Socket } from 'node:net';
+import { authErrors } from '../../kv/errors.ts';
+import type { ClientConnection } from './accounting/client-connection.ts';
+import type { ClientApiBackend } from './backend/backend.ts';
+import type { IdentifiedCall } from './identity/identified-call.ts';
+import { OPEN_METHODS } from './identity/permission-checks.ts';
+import { AddressThrottle } from './limits/address-throttle.ts';
+import type { CallStages } from './transport/grpc/call-stages.ts';
+
+const LOGIN_METHOD = '/etcdserverpb.Auth/Authenticate';
+
+type Stages = CallStages<IdentifiedCall>;
+
+interface Stranger {
+  readonly socket: Socket;
+  readonly connection: ClientConnection;
+  /** Called at the connection's first valid token. */
+  readonly onLogin: () => void;
+}
+
+export function createStrangerStages(backend: Pick<ClientApiBackend, 'machine'>) {
+  const isAuthOff = () => !backend.machine.admin.auth.isEnabled;
+  // Enough for a thousand clients behind one address that start together.
+  const throttle = new AddressThrottle({ turnMs: 5, freeTurns: 5000, nowMs: () => performance.now() });
+  return (stages: Stages, { socket, connection, onLogin }: Stranger): Stages => {
+    const { address } = connection.current.account.client;
+    let hasLoggedIn = false;
+    /** Even a refusal costs time, so the node stops reading from a connection that floods it. */
+    const noteCall = (user: string | null) => {
+      if (hasLoggedIn) return;
+      hasLoggedIn = user !== null;
+      if (hasLoggedIn) return onLogin();
+      throttle.charge(address);
+      const waitMs = socket.isPaused() ? 0 : throttle.queue(address).waitMs;
+      if (waitMs === 0) return;
+      socket.pause();
+      setTimeout(() => socket.resume(), waitMs).unref();
+    };
+    return {
+      ...stages,
+      beforeBody: (headers) => noteCall(connection.identify(stages.callerOf(headers).loggedInUser()).client.user),
+      // The metrics name clients and key prefixes.
+      hidesPage: (path) => path === '/metrics' || isAuthOff(),
+      refusalOf(headers, path, caller) {
+        const user = caller.loggedInUser();
+        noteCall(user);
+        const isAllowed = !isAuthOff() && (user !== null || path === LOGIN_METHOD || OPEN_METHODS.has(path));
+        if (isAllowed) return stages.refusalOf(headers, path, caller);
+        // Both errors make client libraries log in.
+        return caller.hasToken ? authErrors.invalidToken : authErrors.userEmpty;
+      },
+    };
+  };
+}
