@@ -25,7 +25,7 @@ import { streamLatestValues } from './state/basics/latest.ts';
 import { generationOf, type StoredCluster } from './state/store/records.ts';
 import { unfinishedChangesOf } from './state/store/unfinished-change.ts';
 import { upgradeNeedOf } from './state/store/upgrade-need.ts';
-import { lastRecoveryPoint, saveRecoveryPoint } from './monitoring/telemetry/recovery-points.ts';
+import { lastRecoveryPoint, saveLastSeen } from './monitoring/telemetry/last-seen.ts';
 
 const SECOND_MS = 1000;
 /** Milliseconds between two snapshots, so that a sample is on the screen within 400 ms. */
@@ -35,7 +35,7 @@ const EARLY_PERIOD_MS = 2000;
 /** If its timer fires this late, the console counts as slow until its hosts have had time to report again. */
 const LATE_MS = 1500;
 const RECOVERY_MS = 8000;
-const RECOVERY_POINT_MS = 10_000;
+const LAST_SEEN_MS = 10_000;
 const ENDED_OPERATIONS_SHOWN = 20;
 
 interface LiveFleetOptions extends LiveFleetContext {
@@ -107,8 +107,8 @@ export class LiveFleet {
     ];
     for (const stop of [...stops, () => this.#unmonitored.clear()]) background.onStop(stop);
     background.every(SECOND_MS, 'record the metrics for this second', () => this.#everySecond());
-    background.every(RECOVERY_POINT_MS, 'save the recovery points', () => this.#saveRecoveryPoints());
-    background.onStop(() => this.#saveRecoveryPoints());
+    background.every(LAST_SEEN_MS, 'save what a restore must know', () => this.#saveLastSeen());
+    background.onStop(() => this.#saveLastSeen());
     if (isOnDemand) for (const { clusterId } of store.listClusters()) this.#unmonitored.add(clusterId);
     else for (const host of store.listHosts()) this.#attach(host.hostId);
   }
@@ -243,13 +243,12 @@ export class LiveFleet {
     this.#changed();
   }
 
-  #saveRecoveryPoints(): void {
+  #saveLastSeen(): void {
     const { store, log } = this.#options;
     try {
-      for (const cluster of this.monitored())
-        if (cluster.duties?.backups?.store) saveRecoveryPoint(store, clusterStatusOf(this.#observedOf(cluster)));
+      for (const cluster of this.monitored()) saveLastSeen(store, clusterStatusOf(this.#observedOf(cluster)));
     } catch (err) {
-      log.warn({ err }, 'could not save the recovery points');
+      log.warn({ err }, 'could not save what a restore must know');
     }
   }
 

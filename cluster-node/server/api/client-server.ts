@@ -1,6 +1,6 @@
 /**
  * The client port: accepts connections and connects the transport to request-pipeline.ts. With TLS, clients need a certificate
- * of a trusted CA, unless the settings admit strangers. Without TLS, the port speaks HTTP/2 in the clear (h2c).
+ * of a trusted CA, unless the settings make it optional. Without TLS, the port speaks HTTP/2 in the clear (h2c).
  */
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
@@ -25,7 +25,7 @@ import { Http2Connection } from './transport/http2/connection.ts';
 import { readHttp2Preface } from './transport/http2/preface.ts';
 import { listenOnUnixSocket } from './transport/local-socket.ts';
 import { createSocketServer } from './transport/socket-server.ts';
-import { isStranger } from './identity/caller.ts';
+import { isAnonymous } from './identity/caller.ts';
 
 export type ClientTls = TlsPems;
 
@@ -73,7 +73,7 @@ export function createClientServer(
     return null;
   };
   // A library keeps unused connections to the other nodes. They may stay until their places are needed.
-  const onReady = (socket: Socket) => (isStranger(socket) ? newcomers.waiveDeadline(socket) : newcomers.admit(socket));
+  const onReady = (socket: Socket) => (isAnonymous(socket) ? newcomers.waiveDeadline(socket) : newcomers.admit(socket));
   const http = new HttpEndpoint<IdentifiedCall>({
     pages: new StatusPages(backend),
     onRequest: onReady,
@@ -98,12 +98,12 @@ export function createClientServer(
     socket.on('close', () => connections.delete(connection));
   };
   let answerReport = (socket: TLSSocket): void => void socket.destroy();
-  const onReport = (socket: TLSSocket) => (isStranger(socket) ? void socket.destroy() : answerReport(socket));
+  const onReport = (socket: TLSSocket) => (isAnonymous(socket) ? void socket.destroy() : answerReport(socket));
   const onWrongProtocol = (address: string) => onRefused(address, 'protocol');
   const isMember = (nodeId: string) => backend.members.some((member) => member.nodeId === nodeId);
-  const isCertificateOptional = bounds.admitsStrangers === true;
-  const admitsStrangers = () => isCertificateOptional && backend.machine.admin.auth.isEnabled;
-  const admission = tlsTexts && createTlsAdmission(tlsTexts, { onRefused, isMember, admitsStrangers });
+  const { isCertificateOptional = false } = bounds;
+  const admitsAnonymous = () => isCertificateOptional && backend.machine.admin.auth.isEnabled;
+  const admission = tlsTexts && createTlsAdmission(tlsTexts, { onRefused, isMember, admitsAnonymous });
   const admits = admission?.admits ?? (() => true);
   const filter = new ClientFaultFilter();
   const handlers = { isCertificateOptional, admits, onHttp1, onHttp2, onReport, onWrongProtocol };
@@ -142,7 +142,7 @@ export function createClientServer(
   let local: Server | null = null;
   const rounds = setInterval(() => {
     pipeline.checkOpenCalls();
-    if (isCertificateOptional && !admitsStrangers()) admission?.recheck();
+    if (isCertificateOptional && !admitsAnonymous()) admission?.recheck();
     for (const connection of connections) connection.resetStalled(STALL_ROUNDS);
   }, bounds.stalledMs / STALL_ROUNDS).unref();
   return {

@@ -11,7 +11,7 @@ import { createCallMetering } from './accounting/call-counting.ts';
 import { ClientResourceAccounts } from './accounting/client-accounts.ts';
 import { STREAM_BUDGET_SHARE, type ClientConnection } from './accounting/client-connection.ts';
 import { type ClientApiBackend, MAX_CALL_TIMEOUT_MS } from './backend/backend.ts';
-import { createCallerResolver, hasRequireLeaderHeader, isStranger } from './identity/caller.ts';
+import { createCallerResolver, hasRequireLeaderHeader, isAnonymous } from './identity/caller.ts';
 import type { IdentifiedCall, GrpcMethods, BidiStream } from './identity/identified-call.ts';
 import { withPermissionChecks } from './identity/permission-checks.ts';
 import { AuthTokens } from './identity/tokens.ts';
@@ -24,7 +24,7 @@ import { serviceMethods } from './services/method-table.ts';
 import { BidiCall } from './transport/grpc/bidi-call.ts';
 import type { CallStages } from './transport/grpc/call-stages.ts';
 import type { RequestHeaders } from './transport/http2/header-decoder.ts';
-import { createStrangerStages } from './stranger-stages.ts';
+import { createAnonymousStages } from './anonymous-stages.ts';
 
 /** As in etcd, a message may be this much longer than a request. */
 const MESSAGE_OVERHEAD_BYTES = 512 * 1024;
@@ -71,7 +71,7 @@ export function createRequestPipeline(
     maxTimeoutMs,
     ...methods,
   });
-  const forStranger = createStrangerStages(backend);
+  const forAnonymous = createAnonymousStages(backend);
   // Each interceptor wraps every method once, here, so that a request allocates nothing to pass through the list.
   const interceptors: ((next: GrpcMethods) => GrpcMethods)[] = [
     // 5. limits/: wait for the client's rate limit, and then for its fair share of the node.
@@ -95,12 +95,12 @@ export function createRequestPipeline(
   return {
     sharing,
     connectedClients: () => openConnections.size,
-    /** null: the client has used up its share of the connections. `onLogin`: a stranger has shown a valid token. */
+    /** null: the client has used up its share of the connections. `onLogin`: an anonymous connection has shown a valid token. */
     connect: (socket: Socket, onLogin: () => void): CallStages<IdentifiedCall> | null => {
       const connection = openConnections.add(socket);
       if (!connection.isWithinShare) return null;
       const stages = stagesOf(connection, socket);
-      return isStranger(socket) ? forStranger(stages, { socket, connection, onLogin }) : stages;
+      return isAnonymous(socket) ? forAnonymous(stages, { socket, connection, onLogin }) : stages;
     },
     /** Call it every few seconds. It ends the calls and connections that this node should no longer serve. */
     checkOpenCalls: () => {

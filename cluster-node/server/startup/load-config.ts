@@ -31,7 +31,7 @@ export interface SeedSnapshot {
 
 export interface LoadedNodeConfig {
   readonly config: NodeConfig;
-  /** When the file was last changed. */
+  /** When the file, the duties or the trust store was last changed. */
   readonly writtenAtUnixMs: number;
   readonly self: MemberAddress;
   /** What the two ports are bound to. */
@@ -70,7 +70,11 @@ export function loadNodeConfig(path: string): LoadedNodeConfig {
   const certificates = loadCertificates(path, config.tls);
   return {
     config,
-    writtenAtUnixMs: statSync(path).mtimeMs,
+    writtenAtUnixMs: Math.max(
+      ...[resolve(path), nodeLayout.duties, join(dirname(config.tls.ca), TRUST_STORE_FILE)].map(
+        (file) => statSync(at(file), { throwIfNoEntry: false })?.mtimeMs ?? 0,
+      ),
+    ),
     self,
     listen: listenAddressesOf({ ...config, ...self }),
     contacts: named,

@@ -168,6 +168,7 @@ export function briefNodeSample(sources: NodeSampleSources): BriefNodeSample {
     dataBytes: storage.dataBytes,
     residentBytes: process.residentBytes,
     store: { bytes: machine.held.totalBytes, quotaBytes: sources.quotaBytes, limitedBy },
+    isAuthEnabled: machine.admin.auth.isEnabled,
     growth: meters.growth,
     dutiesRevision: sources.duties.revision,
     knowsProxy: true,

@@ -25,7 +25,7 @@ export interface VoterMemoryDeps {
 
 export class VoterMemory {
   readonly #deps: VoterMemoryDeps;
-  /** The last report of each member. It stays while the member is away, so that the member can return. */
+  /** The last report of each member. It stays while the member is away and this node runs, so that the member can return. */
   readonly #rooms = new Map<MemberSlot, MemoryRoom>();
   readonly #sent = new Map<MemberSlot, { readonly spareBytes: number; readonly atMs: number }>();
   #limit: VoterLimit | null = null;
@@ -59,7 +59,7 @@ export class VoterMemory {
     this.#deps.send(to, own);
   }
 
-  /** A program that takes the memory of a minority must not stop all puts, so those hosts count with their full size. */
+  /** A program that takes the memory of a minority must not stop all puts, so those hosts count with their full size, as absent hosts do. */
   #lowestLimit(heldBytes: number): VoterLimit | null {
     const { membership, self } = this.#deps;
     const { voters } = membership;
@@ -74,7 +74,10 @@ export class VoterMemory {
       .map(([memberSlot, room]) => ({
         memberSlot,
         name: membership.nameOf(memberSlot),
-        bytes: isTolerated && isCrowdedOut(room) ? room.capacityBytes : room.spareBytes,
+        bytes:
+          (isTolerated && isCrowdedOut(room)) || !this.#deps.isConnected(memberSlot)
+            ? room.capacityBytes
+            : room.spareBytes,
       }));
     return limits.sort((a, b) => a.bytes - b.bytes)[0] ?? null;
   }

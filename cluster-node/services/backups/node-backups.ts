@@ -359,7 +359,11 @@ export class NodeBackups {
         { kind: 'take', ...own, about, nodeVersion: VERSION, slot: source.slot, recipients, definition },
         { input: source.bytes, ...this.#limits(this.#deps.stateBytes() / DISK_BYTES_PER_MS) },
       );
-      const note = { ...backupMetadataSchema.parse(JSON.parse(printed)), checksum: source.checksum };
+      const note = {
+        ...backupMetadataSchema.parse(JSON.parse(printed)),
+        checksum: source.checksum,
+        revocations: definition?.revoked.length || undefined,
+      };
       await writeBackupMetadata(this.#own.store, note);
       logger.info({ backup: note.name, revision: note.revision, bytes: note.fileBytes }, 'took a backup');
       return note;

@@ -40,18 +40,21 @@ import { describeBackupContent, generationOption } from './backup.ts';
 import { remedyHintsFor } from '../printing/hints.ts';
 
 const deletingOptions = { ...consentOptions('name'), ...auditReasonOption };
+const replacingOptions = {
+  '--disable-auth': 'proceed even if the restored data turns authentication off; --confirm alone is not enough',
+  ...deletingOptions,
+};
 const inPlaceOptions = {
   ...outageOption,
-  '--disable-auth': 'proceed even if the restored data turns authentication off; --confirm alone is not enough',
   ...downgradeOption,
-  ...deletingOptions,
+  ...replacingOptions,
 };
 const intoOptions = { '--into <cluster>': 'replace the data of this cluster', ...inPlaceOptions };
 const asNewOptions = {
   '--name <name>':
     'restore on the hosts of --hosts: the original name replaces a lost cluster, and another name makes a copy',
   ...newClusterOptions,
-  ...deletingOptions,
+  ...replacingOptions,
 };
 const restoreOptions = {
   ...intoOptions,
@@ -258,7 +261,7 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
 
 /** Throws UsageError unless the options describe either a restore in place or a new cluster. */
 function refuseMixed(into: string | undefined, { name, hosts, flags }: CommandArgs<typeof restoreOptions>): void {
-  const foreign = Object.keys(into ? asNewOptions : intoOptions).filter((one) => !(one in deletingOptions));
+  const foreign = Object.keys(into ? asNewOptions : intoOptions).filter((one) => !(one in replacingOptions));
   const stray = flags.find((flag) => foreign.some((one) => one.split(' ')[0] === flag));
   if (stray && into)
     throw new UsageError(`${stray} applies only to a new cluster; --into keeps everything but the data`);

@@ -234,7 +234,7 @@ const byFailure: Readonly<Partial<Record<Failure['kind'], Hint>>> = {
   lossNotAccepted: ['To accept it', { '--accept-loss': true }],
   s3LoginNeeded: ['Run', { '--s3-access-key': 'ID', '--s3-secret-stdin': true }],
   sudoPasswordNeeded: ['In a script', { '--sudo-password-stdin': true }],
-  whichCluster: ['Run', { '--cluster': 'NAME' }],
+  whichCluster: ['Run', { '--cluster': 'NAME_OR_ID' }],
 };
 
 function lineOf([lead, command]: Hint, typed?: readonly string[]): string {

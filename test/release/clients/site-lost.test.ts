@@ -46,6 +46,7 @@ test('applications outlive the loss of all hosts', { timeout: 600_000 }, async (
   await synod('auth user add kube --role root --yes');
   const optional = 'cluster configure orders --client-certificates optional --apply --yes';
   await expect(synod(optional)).rejects.toThrow(/only while authentication is enabled/);
+  await synod('cluster backup orders --to open.backup');
   await synod('auth enable --yes --refuse-clients');
   await synod(optional);
   await expect(synod('auth disable --yes')).rejects.toThrow(/must stay on/);
@@ -109,6 +110,8 @@ test('applications outlive the loss of all hosts', { timeout: 600_000 }, async (
 
   await synod('backup test orders');
   for (const host of LOST) await site.cutPower(host);
+  const reopening = 'cluster restore open.backup --name orders --hosts db4 --confirm orders';
+  await expect(synod(reopening)).rejects.toThrow(/--disable-auth/);
   await site.openNewConsole();
   await site.addHosts(['db4']);
   await synod('cluster import-keys orders.keys --passphrase-stdin', 'a long passphrase');

@@ -129,6 +129,15 @@ describe.runIf(hasEtcdctl)('a lost site', { timeout: 400_000 }, () => {
     await site.succeeds('synod cluster destroy orders --confirm orders --accept-loss');
   });
 
+  it('keeps a later revocation in a restore to an earlier revision', async () => {
+    const [first = ''] = globSync(join(backups, '*.backup')).toSorted((a, b) => (a.slice(-28) < b.slice(-28) ? -1 : 1));
+    expect(readFileSync(first, 'latin1')).not.toContain('"serial"');
+    const { revision } = JSON.parse(readFileSync(`${first}.json`, 'utf8')) as { revision: number };
+    const { said } = await site.run(`synod cluster restore ${first} --revision ${revision} --name past --hosts db4`);
+    expect(said).toMatch(/settings and 1 revocation/);
+    await site.succeeds('synod cluster destroy past --confirm past');
+  });
+
   it('comes back without the CA key, and names the file that clients need', async () => {
     await site.openNewConsole();
     await site.addHosts(NEW);

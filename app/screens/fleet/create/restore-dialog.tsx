@@ -81,12 +81,11 @@ export function RestoreNewClusterDialog({ onClose }: { onClose: () => void }) {
         button: { label: 'Show the plan', testId: 'restore-next' },
         render: (plan) => (
           <>
-            <PlanView plan={plan} />
             <p className="text-dim">
-              Synod also copies the data from{' '}
-              {kind === 'pointInTime' ? restorePoint.replayed?.name : source.picked?.from} to each host. If a host
-              changes before you click Restore, Synod adjusts the plan automatically.
+              Synod copies the data from {kind === 'pointInTime' ? restorePoint.replayed?.name : source.picked?.from} to
+              each host. If a host changes before you click Restore, Synod adjusts the plan automatically.
             </p>
+            <PlanView plan={plan} />
           </>
         ),
       }}

@@ -16,7 +16,7 @@ const EXCESSIVE_RATIO = 0.4;
 /** Fewer connections than this are never reported as excessive, however low the limit is. */
 const MIN_EXCESSIVE_CONNECTIONS = 16;
 /** What all connections without a certificate may hold before they log in. */
-const STRANGER_BYTES = 16 << 20;
+const MAX_ANONYMOUS_BYTES = 16 << 20;
 
 interface Capacities {
   readonly connections: number;
@@ -25,14 +25,14 @@ interface Capacities {
   readonly lastingBytes: number;
 }
 
-type Share = Record<keyof Capacities | 'strangerBytes', FairByteBudget> & { readonly timeSlices: TimeSliceQueue };
+type Share = Record<keyof Capacities | 'anonymousBytes', FairByteBudget> & { readonly timeSlices: TimeSliceQueue };
 
-function subShareOf({ connections, bytes, lastingBytes, strangerBytes, timeSlices }: Share): Share {
+function subShareOf({ connections, bytes, lastingBytes, anonymousBytes, timeSlices }: Share): Share {
   return {
     connections: connections.part(),
     bytes: bytes.part(),
     lastingBytes: lastingBytes.part(),
-    strangerBytes: strangerBytes.part(),
+    anonymousBytes: anonymousBytes.part(),
     timeSlices: new TimeSliceQueue(timeSlices),
   };
 }
@@ -68,7 +68,7 @@ export class ClientResourceAccounts {
       connections: new FairByteBudget(capacities.connections, 15),
       bytes: new FairByteBudget(capacities.bytes, 15),
       lastingBytes: new FairByteBudget(capacities.lastingBytes, 7),
-      strangerBytes: new FairByteBudget(STRANGER_BYTES, 7),
+      anonymousBytes: new FairByteBudget(MAX_ANONYMOUS_BYTES, 7),
       timeSlices: new TimeSliceQueue(new TaskThrottle()),
     };
   }

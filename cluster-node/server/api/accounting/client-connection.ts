@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import { type Client, isConsoleClient } from '../../../shared/contract/clients/client-calls.ts';
 import { remoteAddressOf } from '../../net/address.ts';
-import { commonNameOf, isStranger, MAX_CALLER_NAME_LENGTH } from '../identity/caller.ts';
+import { commonNameOf, isAnonymous, MAX_CALLER_NAME_LENGTH } from '../identity/caller.ts';
 import type { ConnectionResources } from '../transport/grpc/call-stages.ts';
 import { type BudgetAccount, ByteBudget, ByteAccount } from './byte-budget.ts';
 import type { ClientResourceAccount, ClientResourceAccounts } from './client-accounts.ts';
@@ -14,7 +14,7 @@ export const STREAM_BUDGET_SHARE = 0.5;
 /** A connection with at most this many calls counts as unused: a leaked one has usually carried a login and one request. */
 const MAX_CALLS_OF_UNUSED = 2;
 /** The budget of a connection without a certificate, for requests without a valid token. */
-const BYTES_BEFORE_LOGIN = 1 << 20;
+const MAX_BYTES_BEFORE_LOGIN = 1 << 20;
 
 /** The budgets for the requests of one client on one connection. */
 interface Binding {
@@ -37,7 +37,7 @@ export class ClientConnection implements ConnectionResources {
   readonly isWithinShare: boolean;
   readonly #accounts: ClientResourceAccounts;
   readonly #maxBytes: number;
-  readonly #isStranger: boolean;
+  readonly #isAnonymous: boolean;
   readonly #origin: Omit<Client, 'user'>;
   readonly #bindings = new Map<string | null, Binding>();
   readonly #connectionShare: BudgetAccount;
@@ -47,7 +47,7 @@ export class ClientConnection implements ConnectionResources {
   constructor(socket: Socket, accounts: ClientResourceAccounts, maxBytes: number) {
     this.#accounts = accounts;
     this.#maxBytes = maxBytes;
-    this.#isStranger = isStranger(socket);
+    this.#isAnonymous = isAnonymous(socket);
     this.#origin = {
       address: remoteAddressOf(socket),
       certificate: commonNameOf(socket).slice(0, MAX_CALLER_NAME_LENGTH) || null,
@@ -107,10 +107,10 @@ export class ClientConnection implements ConnectionResources {
 
   #bind(user: string | null): Binding {
     const account = this.#accounts.acquire({ ...this.#origin, user: user?.slice(0, MAX_CALLER_NAME_LENGTH) ?? null });
-    const { bytes, strangerBytes } = account.share;
+    const { bytes, anonymousBytes } = account.share;
     const budget =
-      this.#isStranger && user === null
-        ? new ByteBudget(BYTES_BEFORE_LOGIN, strangerBytes, bytes)
+      this.#isAnonymous && user === null
+        ? new ByteBudget(MAX_BYTES_BEFORE_LOGIN, anonymousBytes, bytes)
         : new ByteBudget(this.#maxBytes, bytes);
     const lasting = new ByteBudget(this.#maxBytes * STREAM_BUDGET_SHARE, budget, account.share.lastingBytes);
     const binding = { account, budget, lasting, timeSlices: new TimeSliceQueue(account.share.timeSlices) };

@@ -31,7 +31,7 @@ interface Connection {
   readonly tokens: AuthTokens;
   readonly commonName: () => string;
   readonly authorOf: (user: string | null) => EncodedAuthor;
-  readonly isStranger?: boolean;
+  readonly isAnonymous?: boolean;
 }
 
 /** Longer names of certificates and users are cut, so that samples and stamps stay small. */
@@ -55,7 +55,7 @@ export function createCallerResolver(
       };
     return last.author;
   };
-  const connection = { ...node, commonName: () => name, authorOf, isStranger: isStranger(socket) };
+  const connection = { ...node, commonName: () => name, authorOf, isAnonymous: isAnonymous(socket) };
   const usual = new ApiCaller(connection, null, true);
   return (headers) => {
     const token = headers.get('token') ?? headers.get('authorization');
@@ -90,8 +90,8 @@ export function commonNameOf(socket: Socket): string {
   return socket instanceof TLSSocket ? (lastCommonName(presentedChainOf(socket)[0]?.subject) ?? '') : '';
 }
 
-/** A stranger is a connection without a certificate, which the setting `clientCertificates` allows. */
-export function isStranger(socket: Socket): boolean {
+/** An anonymous connection has no certificate, which the setting `clientCertificates` allows. */
+export function isAnonymous(socket: Socket): boolean {
   return socket instanceof TLSSocket && presentedChainOf(socket).length === 0;
 }
 
@@ -113,8 +113,8 @@ export class ApiCaller {
     return this.#token !== null;
   }
 
-  get isStranger(): boolean {
-    return this.#connection.isStranger === true;
+  get isAnonymous(): boolean {
+    return this.#connection.isAnonymous === true;
   }
 
   /** The token comes from a node that had applied more of the log than this one has. */
@@ -144,7 +144,7 @@ export class ApiCaller {
   /** Decides by this node's applied state; null: permitted. */
   denial(need: PermissionCheck): EtcdError | null {
     const { admin } = this.#connection.backend.machine;
-    if (!admin.auth.isEnabled) return this.isStranger ? authErrors.invalidToken : null;
+    if (!admin.auth.isEnabled) return this.isAnonymous ? authErrors.invalidToken : null;
     const name = this.#name();
     return name === null ? authErrors.invalidToken : admin.denial(name, need);
   }
@@ -163,7 +163,7 @@ export class ApiCaller {
       this.#login ??= tokens.read(this.#token);
       return this.#login !== null && tokens.isStillValid(this.#login) ? this.#login.user : null;
     }
-    if (this.isStranger) return null;
+    if (this.isAnonymous) return null;
     // If the certificate names no known user, return an empty name: the resulting error, "user name is empty", makes client
     // libraries log in.
     const name = commonName();

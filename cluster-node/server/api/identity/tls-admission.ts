@@ -6,7 +6,7 @@ import { isCertificateRevoked, EMPTY_TRUST_STORE } from '../../../shared/contrac
 import { remoteAddressOf } from '../../net/address.ts';
 import { parseCertificates, isSignedByAny, presentedChainOf, type TlsPems } from '../../net/current-tls.ts';
 import { nodeIdsOf } from '../../peer/identity.ts';
-import { commonNameOf, isStranger } from './caller.ts';
+import { commonNameOf, isAnonymous } from './caller.ts';
 import { type OnRefusedHandshake, verificationFlawOf } from './refused-handshakes.ts';
 
 const NODE_ID = /^n-[a-z0-9]{8}$/;
@@ -22,19 +22,19 @@ interface AdmissionDeps {
   readonly onRefused: OnRefusedHandshake;
   readonly isMember: (nodeId: string) => boolean;
   /** Whether connections without a certificate are admitted now. */
-  readonly admitsStrangers?: () => boolean;
+  readonly admitsAnonymous?: () => boolean;
 }
 
 export function createTlsAdmission(
   texts: TlsPems,
-  { onRefused, isMember, admitsStrangers }: AdmissionDeps,
+  { onRefused, isMember, admitsAnonymous }: AdmissionDeps,
 ): TlsAdmission {
   const open = new Set<TLSSocket>();
   let trust = parseTlsTrust(texts);
   const admitOrClose = (socket: TLSSocket) => {
     const nodeId = nodeIdOf(socket, trust);
-    const ofStranger = admitsStrangers?.() ? null : 'noCertificate';
-    const refusal = isStranger(socket) ? ofStranger : (verificationFlawOf(socket) ?? refusalOf(socket, trust));
+    const ofAnonymous = admitsAnonymous?.() ? null : 'noCertificate';
+    const refusal = isAnonymous(socket) ? ofAnonymous : (verificationFlawOf(socket) ?? refusalOf(socket, trust));
     if (refusal === null && (nodeId === null || isMember(nodeId))) return true;
     // A removed node that still runs keeps probing this port. It is no client, so it is not reported as locked out.
     if (refusal !== null) onRefused(remoteAddressOf(socket), refusal, commonNameOf(socket));

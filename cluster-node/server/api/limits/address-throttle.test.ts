@@ -3,7 +3,7 @@ import { AddressThrottle } from './address-throttle.ts';
 
 function afterFailures(count: number) {
   const clock = { nowMs: 0 };
-  const throttle = new AddressThrottle({ turnMs: 500, freeTurns: 10, nowMs: () => clock.nowMs });
+  const throttle = new AddressThrottle({ intervalMs: 500, burst: 10, nowMs: () => clock.nowMs });
   for (let at = 0; at < count; at++) throttle.charge('10.0.0.7');
   return { clock, throttle };
 }
@@ -13,7 +13,7 @@ it('lets any number of clients log in beside a few failures', () => {
   expect(Array.from({ length: 1000 }, () => throttle.queue('10.0.0.7').waitMs).filter(Boolean)).toEqual([]);
 });
 
-it('gives the logins of a failing address turns, refuses those beyond, and spares other addresses', () => {
+it('gives the logins of a failing address a queue, refuses those beyond, and spares other addresses', () => {
   const { throttle } = afterFailures(11);
   const turns = Array.from({ length: 12 }, () => throttle.queue('10.0.0.7'));
   expect(turns.slice(0, 3).map(({ waitMs }) => waitMs)).toEqual([500, 1000, 1500]);

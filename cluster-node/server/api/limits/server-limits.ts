@@ -30,7 +30,7 @@ export interface ClientServerLimits extends RequestLimits {
   /** Interval of progress notifications to idle watchers that request them. */
   readonly progressMs: number;
   /** Admits connections without a certificate while authentication is on. */
-  readonly admitsStrangers?: boolean;
+  readonly isCertificateOptional?: boolean;
 }
 
 export const defaultClientServerLimits: ClientServerLimits = {
@@ -53,6 +53,6 @@ export function clientServerLimitsOf(settings: ClusterSettings): ClientServerLim
     maxTxnOps = DEFAULT_MAX_TXN_OPS,
     maxRequestBytes = DEFAULT_MAX_REQUEST_BYTES,
   } = settings;
-  const admitsStrangers = settings.clientCertificates === 'optional';
-  return { ...defaultClientServerLimits, progressMs, connections, maxTxnOps, maxRequestBytes, admitsStrangers };
+  const isCertificateOptional = settings.clientCertificates === 'optional';
+  return { ...defaultClientServerLimits, progressMs, connections, maxTxnOps, maxRequestBytes, isCertificateOptional };
 }

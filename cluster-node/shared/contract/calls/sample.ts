@@ -107,6 +107,7 @@ export const nodeSampleSchema = z.object({
   generation: z.number().int().min(1).optional(),
   /** See `hasServed` in generation.ts. Missing in the first generation. */
   hasServed: z.boolean().optional(),
+  isAuthEnabled: z.boolean().optional(),
   /** Why this node does not keep up with what is decided, in words; null when it does. */
   behind: z.string().nullable(),
   work: reportedWorkProgressSchema,

@@ -80,6 +80,8 @@ export const alertSettingsSchema = z.object({
 });
 export type AlertSettings = z.infer<typeof alertSettingsSchema>;
 
+export const needsSecret = (receiver: AlertReceiver) => receiver.kind !== 'mail' || receiver.user !== undefined;
+
 export function receiverSecretNameOf({ name }: Pick<AlertReceiver, 'name'>): string {
   return `alerts/${name}`;
 }

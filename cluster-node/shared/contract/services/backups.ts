@@ -154,6 +154,8 @@ export const backupMetadataSchema = z.object({
   fork: historyForkSchema.optional(),
   /** The keys that the backup is encrypted to. Missing: not recorded. */
   keyId: encryptionKeyIdSchema.optional(),
+  /** The number of revocations in the backup's definition. Missing: none, or not recorded. */
+  revocations: z.number().int().optional(),
   /** Only at the destination: the member slot of the node that has sent it there. */
   sentBy: z.number().int().optional(),
   snapshotBytes: z.number().int().min(1),

@@ -39,13 +39,18 @@ export function describeKeepingBackups({ name }: StoredMember): string {
 /** Throws FailureError `lossNotAccepted` if the last copy of a backup would be deleted. */
 export async function keepBackupsOf(work: ClusterStepContext, leaving: StoredMember): Promise<void> {
   const [from] = await listHolders(work, [leaving]);
-  if (from === undefined || from.notes.length === 0) return;
+  if (from?.notes.length === 0) return;
   const { deps, cluster, run } = work;
   const { voters } = deps.nodes.status(cluster.clusterId);
   const staying = deps.store
     .listMembers(cluster.clusterId)
     .filter(({ nodeId, memberSlot }) => nodeId !== leaving.nodeId && voters.includes(memberSlot));
   const holders = await listHolders(work, staying);
+  if (from === undefined) {
+    // A failing disk is an ordinary reason to replace a node, and its backups have second copies.
+    if (cluster.settings?.backupEveryMs === undefined || holders.some(({ notes }) => notes.length > 0)) return;
+    return refuseLoss(work, leaving, `The backups of ${leaving.name} cannot be listed, and no other node has any.`);
+  }
   await run.step(stepNameOnHost(deps.hosts.get(leaving.hostId), 'Copy backups to other nodes'), async (report) => {
     for (const [at, note] of from.notes.entries()) {
       report.progress(at / from.notes.length);
@@ -86,12 +91,17 @@ async function spread(
       reason = `${to.member.name} could not store it: ${errorReasonOf(error)}`;
     }
   }
-  if (holders.some(has) || isRiskAccepted({ kind: 'loss' }, work.accepted)) return;
+  if (!holders.some(has))
+    refuseLoss(work, from.member, `${from.member.name} has the last copy of the backup ${note.name}, and ${reason}.`);
+}
+
+function refuseLoss({ accepted, cluster }: ClusterStepContext, { name }: StoredMember, message: string): void {
+  if (isRiskAccepted({ kind: 'loss' }, accepted)) return;
   throw new FailureError({
     kind: 'lossNotAccepted',
-    message: `${from.member.name} has the last copy of the backup ${note.name}, and ${reason}.`,
+    message,
     nextStep: 'Fix the cause, or save the backup on this computer.',
-    remedies: [{ kind: 'removeNodeWithLoss', cluster: work.cluster.name, node: from.member.name }],
+    remedies: [{ kind: 'removeNodeWithLoss', cluster: cluster.name, node: name }],
   });
 }
 

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { temporaryDisk } from '../../../../test/fixtures/temporary-disk.ts';
 import { type DrillReport, drillReportSchema } from '../../../contract/drills/drills.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { ProbeCallStats } from '../probe/probe-log.ts';
@@ -94,7 +95,7 @@ it('tells late writes that were counted from those that are unknown', () => {
 });
 
 it('opens a report that 0.1.1 stored', () => {
-  const store = new FleetStore({ path: ':memory:', clock: () => 0 });
+  const store = new FleetStore({ path: join(temporaryDisk(), 'fleet.db'), clock: () => 0 });
   const { writeGaps: _gaps, lateWrites: _late, ...old } = figures;
   const { clientWays: _ways, ...rest } = { ...report, figures: old };
   const stored = { ...rest, prediction: { ...rest, limits: [] }, previous: { ...rest, isSameFile: true } };

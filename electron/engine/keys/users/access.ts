@@ -22,6 +22,7 @@ import { refuseIfConflicting } from '../../changes/runner/conflicts.ts';
 import { refuseUnacceptedRisks } from '../../changes/runner/risks.ts';
 import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { updateLastSeen } from '../../monitoring/telemetry/last-seen.ts';
 
 export interface AccessChangeDeps extends KvDeps, Pick<LiveFleetContext, 'store' | 'operations' | 'keysOf'> {
   readonly trafficOf: (question: ClientTrafficQuery) => Promise<ClientTrafficReport>;
@@ -84,6 +85,8 @@ async function applyAccessChange(
       await make(nodes, step, order.password ?? '').catch((error: unknown) => {
         throw at === 0 ? error : stoppedAt(at, steps, error);
       });
+    const { isEnabled } = steps.reduce((rules: AccessRules, step) => step.after(rules), planned.before);
+    updateLastSeen(deps.store, order.clusterId, { isAuthEnabled: isEnabled });
     return `Done: ${textOf(steps)}`;
   });
   return { outcome };
@@ -93,8 +96,8 @@ async function planAccess(deps: AccessChangeDeps, { clusterId, change }: AccessC
   const nodes = await deps.nodesFor({ clusterId });
   const before = await stateOf(nodes, false);
   const { settings, lastApplied } = deps.store.cluster(clusterId);
-  const admitsStrangers = [settings, lastApplied?.settings].some((one) => one?.clientCertificates === 'optional');
-  const plan = planAccessChange({ ...before, admitsStrangers }, change);
+  const isCertificateOptional = [settings, lastApplied?.settings].some((one) => one?.clientCertificates === 'optional');
+  const plan = planAccessChange({ ...before, isCertificateOptional }, change);
   const missingKey =
     grantsAccess(change) && (await catchRefusal(deps.keysOf(clusterId).refuseWithoutKey(nodes.cluster)));
   return { nodes, before, plan, refusals: missingKey ? [missingKey] : plan.refusals };

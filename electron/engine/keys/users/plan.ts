@@ -22,8 +22,8 @@ type Of<Kind extends AccessChange['kind']> = Extract<AccessChange, { kind: Kind 
 
 const KEEPS_ROOT = 'While authentication is on, the user root must keep the role root.';
 
-/** `admitsStrangers`: client certificates are optional. */
-type Rules = AccessRules & { readonly admitsStrangers?: boolean };
+/** `isCertificateOptional`: client certificates are optional. */
+type Rules = AccessRules & { readonly isCertificateOptional?: boolean };
 
 export function planAccessChange(rules: Rules, change: AccessChange): AccessPlan {
   const { title, steps, refusals = [], warnings = [] } = draftOf(rules, change);
@@ -41,7 +41,7 @@ function draftOf(rules: Rules, change: AccessChange): Draft {
         steps: rules.isEnabled ? [step.setAuthEnabled(false)] : [],
         refusals: [
           rules.isEnabled &&
-            rules.admitsStrangers === true &&
+            rules.isCertificateOptional === true &&
             'Client certificates are optional, so authentication must stay on. Require them again and apply that setting first.',
         ],
         warnings: [

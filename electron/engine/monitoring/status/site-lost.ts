@@ -3,13 +3,24 @@ import { formatBackupDestination } from '../../../../cluster-node/shared/contrac
 import { formatZonedTime } from '../../../shared/times.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
-import { isBlockingFailure } from './observed-cluster.ts';
+import type { Failure } from '../../../contract/model/model.ts';
+
+const SILENCES: ReadonlySet<Failure['kind']> = new Set([
+  'unreachable',
+  'refused',
+  'timeout',
+  'connectionLost',
+  'silent',
+]);
+
+/** Any other failure, such as a refused login, says nothing against a host that works. */
+export const isSilence = ({ kind }: Failure) => SILENCES.has(kind);
 
 /** null: a host responds, or the cluster has never served. */
 export function adviceIfSiteLost({ cluster, members, hosts, recoveryPointUnixMs }: ClusterStatus): Advice | null {
   const isSilent = members.every(({ fresh, hostId }) => {
     const failure = hosts.get(hostId)?.failure;
-    return !fresh && failure && !isBlockingFailure(failure);
+    return !fresh && failure && isSilence(failure);
   });
   const hasServed =
     cluster.lifecycle === 'provisioned' || (cluster.lifecycle === 'incomplete' && cluster.wasProvisioned);

@@ -153,7 +153,7 @@ export class FleetStore {
   removeCluster(clusterId: string): void {
     this.#write("DELETE FROM documents WHERE kind = 'plan' AND doc ->> '$.draft.clusterId' = ?", [clusterId]);
     this.#write(
-      "DELETE FROM documents WHERE kind IN ('completeUpTo', 'historyBacklog', 'watchedPorts', 'brokenPaths', 'rehearsal', 'recoveryPoint', 'auditCopies', 'memberships') AND key = ?",
+      "DELETE FROM documents WHERE kind IN ('completeUpTo', 'historyBacklog', 'watchedPorts', 'brokenPaths', 'rehearsal', 'lastSeen', 'auditCopies', 'memberships') AND key = ?",
       [clusterId],
     );
     this.putUnfinishedChanges(clusterId, []);

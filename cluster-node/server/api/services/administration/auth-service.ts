@@ -3,6 +3,7 @@
  * log.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import pLimit from 'p-limit';
 import type { AuthChange } from '../../../../kv/admin/admin-change.ts';
 import type { AuthStore } from '../../../../kv/admin/auth-store.ts';
 import { etcdPermission, storedPermissionOf } from '../../../../kv/admin/etcd-auth.ts';
@@ -26,12 +27,12 @@ const MAX_PASSWORD_BYTES = 72;
 /** Up to cost 15. Each step doubles the time for which one login holds up the others. */
 const BCRYPT_HASH = /^\$2[aby]\$(0[4-9]|1[0-5])\$[./A-Za-z0-9]{53}$/;
 
-type Strangers = Pick<ClientServerLimits, 'admitsStrangers'>;
+type CertificatePolicy = Pick<ClientServerLimits, 'isCertificateOptional'>;
 
 export function authMethods(
   backend: ClientApiBackend,
   tokens: AuthTokens,
-  limits: Strangers = {},
+  limits: CertificatePolicy = {},
 ): [string, UnaryMethod][] {
   return methodsOf('etcdserverpb.Auth', {
     Authenticate: login(backend, tokens),
@@ -43,8 +44,8 @@ export function authMethods(
 function login(backend: ClientApiBackend, tokens: AuthTokens): UnaryMethod {
   const headers = new EtcdResponseHeaders(backend);
   const codecs = { request: pb.AuthenticateRequest, response: pb.AuthenticateResponse };
-  // Only failures use up turns. Then a right password waits too, or its quick answer would give it away.
-  const throttle = new AddressThrottle({ turnMs: 500, freeTurns: 10, nowMs: () => performance.now() });
+  // Only failures are charged. Then a right password waits too, or its quick answer would give it away.
+  const throttle = new AddressThrottle({ intervalMs: 500, burst: 10, nowMs: () => performance.now() });
   const verifiedHashOf = async ({ name, password }: pb.AuthenticateRequest, { counted }: GrpcCall) => {
     const hash = name === CONSOLE_USER ? undefined : backend.machine.admin.auth.users.get(name)?.passwordHash;
     if (hash === null) throwEtcdError(authErrors.noPasswordUser);
@@ -53,27 +54,33 @@ function login(backend: ClientApiBackend, tokens: AuthTokens): UnaryMethod {
       throwEtcdError(authErrors.failed);
     return hash;
   };
+  // One at a time, so that guesses which arrive together are not all tried before the first has failed.
+  const inOrder = pLimit(1);
+  const throttledHashOf = async (request: pb.AuthenticateRequest, call: GrpcCall) => {
+    const { address } = call.counted.who.client;
+    const { waitMs, mayTry } = throttle.queue(address);
+    if (waitMs > 0) await sleep(waitMs, null, { ref: false });
+    return await inOrder(async () => {
+      if (!mayTry || (waitMs === 0 && throttle.waitMs(address) > 0)) throwEtcdError(etcdErrors.tooManyRequests);
+      return await verifiedHashOf(request, call).catch((error: unknown) => {
+        throttle.charge(address);
+        throw error;
+      });
+    });
+  };
   return unaryMethod(codecs, async (request, call) => {
-    const { timeoutMs, caller, counted } = call;
-    const { address } = counted.who.client;
-    // etcd's library logs in again for each new stream, which must not wait for a flood from its address.
-    if (caller.isStranger && caller.loggedInUser() !== request.name) {
-      const { waitMs, mayTry } = throttle.queue(address);
-      if (waitMs > 0) await sleep(waitMs, null, { ref: false });
-      if (!mayTry) throwEtcdError(etcdErrors.tooManyRequests);
-    }
+    const { timeoutMs, caller } = call;
     await backend.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
     if (!backend.machine.admin.auth.isEnabled) throwEtcdError(etcdErrors.authNotEnabled);
-    const hash = await verifiedHashOf(request, call).catch((error: unknown) => {
-      if (caller.isStranger) throttle.charge(address);
-      throw error;
-    });
+    // etcd's library logs in again for each new stream, which must not wait for a flood from its address.
+    const isThrottled = caller.isAnonymous && caller.loggedInUser() !== request.name;
+    const hash = await (isThrottled ? throttledHashOf : verifiedHashOf)(request, call);
     const token = await tokens.issue(request.name, hash).catch(rethrowAsGrpcError);
     return { header: headers.now(), token };
   });
 }
 
-function changes(backend: ClientApiBackend, { admitsStrangers }: Strangers): Record<string, UnaryMethod> {
+function changes(backend: ClientApiBackend, { isCertificateOptional }: CertificatePolicy): Record<string, UnaryMethod> {
   const headers = new EtcdResponseHeaders(backend);
   // Every change's response contains only a header, so one codec serves them all.
   const change = <Request>(
@@ -87,7 +94,7 @@ function changes(backend: ClientApiBackend, { admitsStrangers }: Strangers): Rec
   return {
     AuthEnable: change(pb.AuthEnableRequest, () => ({ verb: 'auth enable' })),
     AuthDisable: change(pb.AuthDisableRequest, () =>
-      admitsStrangers ? throwEtcdError(authErrors.certificatesOptional) : { verb: 'auth disable' },
+      isCertificateOptional ? throwEtcdError(authErrors.certificatesOptional) : { verb: 'auth disable' },
     ),
     UserAdd: change(pb.AuthUserAddRequest, async (request, call) => {
       const passwordHash = request.options?.noPassword ? null : await hashOf(backend, request, call);

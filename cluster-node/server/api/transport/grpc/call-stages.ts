@@ -8,8 +8,8 @@ export interface CallStages<C extends CallContext> extends GrpcMethodsOf<C> {
   readonly beginCall: (path: string, headers: RequestHeaders, caller: C['caller']) => C['counted'];
   /** Returns why a call with these headers is refused outright, or null. */
   readonly refusalOf: (headers: RequestHeaders, path: string, caller: C['caller']) => EtcdError | null;
-  /** Called before the gateway reads a body, if the headers decide how much memory that may take. */
-  readonly beforeBody?: (headers: RequestHeaders) => void;
+  /** Called first for every request, if its headers decide how much memory and time it may take. */
+  readonly onHeaders?: (headers: RequestHeaders) => void;
   /** Whether a status page is withheld from this connection. */
   readonly hidesPage?: (path: string) => boolean;
   /** After `beginCall`, these are the resources of the call's client. */

@@ -58,6 +58,7 @@ export function serveGrpc<C extends CallContext>(
   headers: RequestHeaders,
   stages: CallStages<C>,
 ): void {
+  stages.onHeaders?.(headers);
   if (!headers.get('content-type')?.startsWith('application/grpc')) return stream.end(notGrpcBlock);
   const path = methodOf(headers);
   const method = stages.methods.get(path);

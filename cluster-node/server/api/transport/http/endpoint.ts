@@ -50,7 +50,7 @@ export class HttpEndpoint<C extends CallContext> {
     if (connection === undefined) return void response.destroy();
     const { stages, open } = connection;
     const handle = this.#handlerFor(stages);
-    stages.beforeBody?.(headersOf(request));
+    stages.onHeaders?.(headersOf(request));
     answerHttp1(
       { request, response },
       {
@@ -80,7 +80,7 @@ export class HttpEndpoint<C extends CallContext> {
   }
 
   serveStream(stream: Http2Stream, headers: RequestHeaders, stages: CallStages<C>): void {
-    stages.beforeBody?.(headers);
+    stages.onHeaders?.(headers);
     answerHttp2(
       { stream, headers },
       {

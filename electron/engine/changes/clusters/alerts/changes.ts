@@ -5,6 +5,7 @@ import {
   MAX_ALERT_RECEIVERS,
   type AlertReceiver,
   type AlertSilence,
+  needsSecret,
   receiverSecretNameOf,
   receiverTokenNameOf,
 } from '../../../../../cluster-node/shared/contract/services/alert-settings.ts';
@@ -77,7 +78,6 @@ function changed({ duties, secrets }: WantedDuties, change: AlertChange, context
       const { receiver, secrets: own } = splitReceiverSecrets(change.receiver);
       // A restore brings a receiver back without its secret. Adding it again supplies that.
       const isSupplied = receiverSecretNameOf(receiver) in own && !(receiverSecretNameOf(receiver) in secrets);
-      const needsSecret = (one: AlertReceiver) => one.kind !== 'mail' || one.user !== undefined;
       const others = alerts.receivers.filter((one) => !(one.name === receiver.name && isSupplied && needsSecret(one)));
       refuseAnother(others, receiver, cluster);
       return {

@@ -41,6 +41,8 @@ export interface Inheritance {
 export interface InheritedService {
   /** The lost cluster, if this console knows it. The restore then begins its next generation. */
   readonly known: StoredCluster | null;
+  /** Names the backup's cluster, if that is not the known one. */
+  readonly otherSource: string | null;
   /** null: the CA key is not on this computer. */
   readonly pair: KeyPair | null;
   readonly authorities: readonly string[];
@@ -64,6 +66,8 @@ export async function findInheritance(
   const source = known ?? (manifest?.clusterName === order.name ? manifest : null);
   const service = source && {
     known,
+    otherSource:
+      manifest && manifest.clusterId !== source.clusterId ? `${manifest.clusterName} (${manifest.clusterId})` : null,
     ...(await findKeys(deps, definition, source.clusterId)),
     secrets: known
       ? ((await loadDuties(deps.keysOf(known.clusterId).dir, known))?.secrets ?? {})

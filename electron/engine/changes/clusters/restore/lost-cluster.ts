@@ -8,6 +8,12 @@ import type { FleetStore } from '../../../state/store/store.ts';
 import { probeClientPorts } from '../../generations/recover/ask-ports.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 import type { SeedFile } from '../../install/plan/desired.ts';
+import { isSilence } from '../../../monitoring/status/site-lost.ts';
+import { failureOf } from '../../../state/failures/failure.ts';
+import { lastSeenOf } from '../../../monitoring/telemetry/last-seen.ts';
+import { readBackup } from '../../../backups/backup-file.ts';
+import { keysOfBackup } from '../../../backups/backup-keys.ts';
+import { AUTH_OFF_RISK } from '../../generations/restore/objections.ts';
 
 /** A host that responds may have newer data than any backup. */
 export async function refusalsUnlessLost(deps: ClusterContext, known: StoredCluster): Promise<Advice[]> {
@@ -21,24 +27,28 @@ export async function refusalsUnlessLost(deps: ClusterContext, known: StoredClus
     hasKey ? keys.consoleTls().then((tls) => probeClientPorts(members, tls)) : null,
   ]);
   const responding = members
-    .filter((_, at) => ends[at]?.status === 'fulfilled')
+    .filter((_, at) => ends[at]?.status !== 'rejected' || !isSilence(failureOf(ends[at].reason)))
     .map(({ hostId }) => hosts.get(hostId).name);
-  const alive = responding.length > 0 ? responding : (ports?.serving ?? []);
+  const alive = responding.length > 0 ? responding : [...(ports?.serving ?? []), ...(ports?.unasked ?? [])];
   if (alive.length === 0) return [];
   return [
     advice(
-      `A cluster named ${cluster} already exists, and is not lost: ${formatList(alive)} ${alive.length === 1 ? 'responds' : 'respond'}. Choose another name for a copy, restore the backup in place, or recover the cluster from the remaining hosts.`,
+      `A cluster named ${cluster} already exists, and is not lost: ${formatList(alive)} ${alive.length === 1 ? 'responds' : 'respond'}, or cannot be asked. Choose another name for a copy, restore the backup in place, or recover the cluster from the remaining hosts.`,
       { kind: 'restoreInPlace', cluster },
       { kind: 'recoverCluster', cluster },
     ),
   ];
 }
 
-export const lostClusterRisk = ({ name }: StoredCluster): Risk => ({
-  kind: 'deletion',
-  subject: name,
-  text: `This gives up the present hosts of ${name}, and all writes after the backup.`,
-});
+/** Throws FailureError `badBackup`, so that nobody confirms a restore that cannot run. */
+export async function lostClusterRisks({ store }: ClusterContext, known: StoredCluster, path: string): Promise<Risk[]> {
+  const { name, clusterId, settings } = known;
+  const text = `This gives up the present hosts of ${name}, and all writes after the backup.`;
+  const wasAuthEnabled = lastSeenOf(store, clusterId).isAuthEnabled ?? settings?.clientCertificates === 'optional';
+  const content = await readBackup(path);
+  const turnsAuthOff = wasAuthEnabled && !(await keysOfBackup(path, content)).isAuthEnabled;
+  return [{ kind: 'deletion', subject: name, text }, ...(turnsAuthOff ? [AUTH_OFF_RISK] : [])];
+}
 
 /** Member slots are not used again, so the new nodes are numbered from this one. */
 export function firstFreeSlotOf(store: FleetStore, known: StoredCluster): number {

@@ -1,6 +1,9 @@
 /** Says what a restore on new hosts brings back, what it cannot, and how to supply that. Pure. */
 import { formatList, pluralize } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { receiverSecretNameOf } from '../../../../../cluster-node/shared/contract/services/alert-settings.ts';
+import {
+  needsSecret,
+  receiverSecretNameOf,
+} from '../../../../../cluster-node/shared/contract/services/alert-settings.ts';
 import {
   formatBackupDestination,
   S3_KEY_SECRET_NAME,
@@ -41,7 +44,8 @@ export function describeInheritance(inheritance: Inheritance): Advice[] {
     ...(duties?.alerts?.receivers ?? []).map((receiver) => `the receiver ${receiver.name}`),
   ];
   return [
-    `${name} keeps its ${formatList(restored)}, as ${service.known ? 'this console knows them' : 'they were when the backup was taken'}.`,
+    `${name} keeps its ${formatList(restored)}, as ${service.known ? 'this console knows them' : 'they were when the backup was taken. Repeat any later change or revocation'}.`,
+    ...(service.otherSource ? [`The backup is from another cluster: ${service.otherSource}.`] : []),
     describeKeys(inheritance),
     ...lacking,
     ...describeMissingSecrets(name, duties, service),
@@ -69,7 +73,7 @@ function describeMissingSecrets(cluster: string, duties: NodeDuties | undefined,
   const store = duties?.backups?.store;
   const lacks = (secret: string) => secrets[secret] === undefined;
   const silent = (duties?.alerts?.receivers ?? []).filter(
-    (one) => (one.kind !== 'mail' || one.user !== undefined) && lacks(receiverSecretNameOf(one)),
+    (one) => needsSecret(one) && lacks(receiverSecretNameOf(one)),
   );
   const all: (Advice | false)[] = [
     store?.kind === 's3' &&

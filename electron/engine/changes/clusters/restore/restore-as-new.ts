@@ -20,7 +20,7 @@ import { findInheritance, type Inheritance, type InheritedService } from './inhe
 import {
   asNextGeneration,
   firstFreeSlotOf,
-  lostClusterRisk,
+  lostClusterRisks,
   refusalsUnlessLost,
   storeNextGeneration,
 } from './lost-cluster.ts';
@@ -55,7 +55,11 @@ export async function inspectRestore(deps: ClusterContext, order: RestoreRequest
     ...(known ? await refusalsUnlessLost(deps, known) : []),
     ...(request.ca === undefined ? await signingRefusals(service?.issuer ?? null, { ...nodes, members }) : []),
   ];
-  return { inheritance, refusals, risks: known ? [lostClusterRisk(known)] : [] };
+  return {
+    inheritance,
+    refusals,
+    risks: known && refusals.length === 0 ? await lostClusterRisks(deps, known, order.path) : [],
+  };
 }
 
 const planOptionsOf = ({ store }: ClusterContext, { service }: Inheritance) => ({

@@ -43,13 +43,17 @@ export function restoreRefusals({ cluster, members, away, isExpired, behind }: R
 
 export const AUTH_OFF_RISK: Risk = {
   kind: 'exposure',
-  text: 'Authentication is off in the restored data, but is currently on. After the restore, every client with a certificate has full access.',
+  text: 'Authentication is off in the restored data, but is currently on. After the restore, every client with a certificate has full access, and clients without one are refused.',
 };
 
 function describeAuth({ now, after }: RestoreFacts['auth']): Advice[] {
   const text = `Authentication is on in the restored data${now === null ? '' : ', but is currently off'}. After the restore, clients that do not match a user in that data are refused.`;
   if (after === true && now !== true) return [now === null ? text : { kind: 'consequence', text }];
-  return now && after !== true ? [{ ...AUTH_OFF_RISK, ...(after === null && { isPossible: true }) }] : [];
+  const perhaps = {
+    text: 'Authentication is currently on, and may be off in the restored data.',
+    isPossible: true,
+  } as const;
+  return now && after !== true ? [{ ...AUTH_OFF_RISK, ...(after === null && perhaps) }] : [];
 }
 
 export function restoreWarnings({ cluster, source, auth, away, stopped, releaseVersion }: RestoreFacts): Advice[] {

@@ -160,7 +160,7 @@ ${diskShellFunction}
 ${Object.entries(disks)
   .map(
     ([name, folders]) =>
-      `for at in ${folders.map(shellQuote).join(' ')}; do [ ! -e "$at" ] || { disk ${name} "$at"; break; }; done`,
+      `for at in ${folders.map(shellQuote).join(' ')}; do [ ! -d "$at" ] || { disk ${name} "$at"; break; }; done`,
   )
   .join('\n')}
 ${resolvePeersScript(peers)}

@@ -147,8 +147,15 @@ function bootResources(input: DesiredStateInput, launch: { runtime: string; rele
   const { place, member } = input;
   const start = bootStartOf(input.login.life, input.runsWithoutUnit);
   if (start === 'none') return [];
+  // Cron may have started the node so far.
+  const noCron = { phase: 'Configuration', kind: 'cron', nodeId: member.nodeId, line: null } as const;
   if (start !== 'cron')
-    return [...(start === 'linger' ? [linger(input)] : []), ...versionLinks(input), ...unit(input, login(0o644))];
+    return [
+      ...(input.runsWithoutUnit && input.login.life.hasCron ? [noCron] : []),
+      ...(start === 'linger' ? [linger(input)] : []),
+      ...versionLinks(input),
+      ...unit(input, login(0o644)),
+    ];
   const { line, script } = cronStartOf(place, member.nodeId, launch);
   const path = place.node(member.nodeId).bootScript;
   // The line comes first: an agent reads the crontab as soon as it finds the script, and then rarely.

@@ -45,7 +45,7 @@ export interface HostFitnessInput {
 export function judgeHostFitness(input: HostFitnessInput): HostCheckFinding[] {
   const { gathered, programs, data, ports } = input;
   const withData = data ?? programs;
-  const missing = `The data directory ${data?.path} does not exist`;
+  const missing = `The data directory ${data?.path} does not exist, or is not a directory`;
   const make = 'Correct the path, mount the disk there or create the directory.';
   return [
     ...platformFindings(gathered.facts),

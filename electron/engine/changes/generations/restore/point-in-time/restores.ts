@@ -24,7 +24,7 @@ import type { FetchedBackups } from '../../../../backups/fetched.ts';
 import type { ScheduledBackupDeps } from '../../../../backups/scheduled.ts';
 import type { ClusterContext } from '../../../install/host/context.ts';
 import { findUnfinishedRestore, recordReplay, restoreSourceNameOf } from './unfinished.ts';
-import type { ArchiveFetchProgress, ArchiveFetchContext } from './fetch.ts';
+import { type ArchiveFetchProgress, type ArchiveFetchContext, fetchSnapshot } from './fetch.ts';
 import { findStoredArchive, type StoredArchive } from './find-store.ts';
 import { generationPositionsAt } from './pure/replay-plan.ts';
 import { missingArchiveFilesProblem } from './pure/verdict.ts';
@@ -98,6 +98,9 @@ export class PointInTimeRestores {
       { resources: deps.resources, target, to: snapshot },
       { ...work, folder },
     );
+    // A console that knows the cluster has the revocations itself.
+    if (deps.store.getCluster(description.clusterId) === null)
+      await addLaterRevocations(description, stored, { ...work, folder });
     await rm(folder, { recursive: true });
     if (isDiscarded && target.kind === 'revision') {
       const end = await confirmedLogEnd(deps, generationId);
@@ -120,6 +123,21 @@ export class PointInTimeRestores {
       await rm(old, { recursive: true, force: true }).catch(() => undefined);
     return { path, name: restoreSourceNameOf(manifest), manifest };
   }
+}
+
+/** A restore to an earlier time must not undo a revocation. Fetches another backup only if that has more of them. */
+async function addLaterRevocations(
+  description: BackupDescription,
+  { backups }: StoredArchive,
+  work: ArchiveFetchContext,
+) {
+  const { definition, replayed } = description;
+  const [latest] = backups.toSorted((a, b) => (b.revocations ?? 0) - (a.revocations ?? 0));
+  if (!definition || !latest || (latest.revocations ?? 0) <= definition.revoked.length) return;
+  const content = await fetchSnapshot(latest, join(work.folder, 'latest'), work);
+  if ('definition' in content && content.definition) definition.revoked = content.definition.revoked;
+  else
+    replayed?.doubts.push(`${latest.name} has later revocations, but cannot be read. Revoke those certificates again.`);
 }
 
 async function writeBackup(

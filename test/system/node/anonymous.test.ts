@@ -36,7 +36,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-function stranger(to = node, pair = { certificate: '', key: '' }): AnyClient {
+function anonymous(to = node, pair = { certificate: '', key: '' }): AnyClient {
   const tls = { ca: cluster.authority.certificate, cert: pair.certificate, key: pair.key };
   const client = new AnyClient({ endpoint: endpointOf(to.member), tls });
   onTestFinished(() => client.close());
@@ -78,7 +78,7 @@ test('authentication cannot be disabled through the API', async () => {
 test.for([undefined, '999999.1.cm9vdA.forged'])(
   'with the token %s, only the first calls of a library pass',
   async (token) => {
-    const client = stranger();
+    const client = anonymous();
     const passed = new Set<string>();
     for (const [path, { rpc }] of gatewayCalls)
       for (const way of path.startsWith('/v3/') ? (['grpc', 'json'] as const) : []) {
@@ -108,11 +108,13 @@ test("no other method of the node's own list answers, and the metrics are withhe
 test('a certificate that no trusted CA has signed is refused, whatever it names', async () => {
   const foreign = await createCertificateAuthority('c-foreign1', Date.now());
   const pair = await issueCertificate(foreign, userLeafRequest(CONSOLE_USER), Date.now());
-  await expect(stranger(node, pair).must('kv/range', own, { way: 'json' })).rejects.toThrow(/ECONNRESET|hang up|EPIPE/);
+  await expect(anonymous(node, pair).must('kv/range', own, { way: 'json' })).rejects.toThrow(
+    /ECONNRESET|hang up|EPIPE/,
+  );
 });
 
 test('a large request needs a token, and a client with an old token is told to log in', async () => {
-  const client = stranger();
+  const client = anonymous();
   const large = { ...own, value: base64('x'.repeat(1_200_000)) };
   const token = await client.login('alice', 'secret of alice');
   for (const way of ['grpc', 'json'] as const) {
@@ -140,7 +142,7 @@ test('etcdctl needs only the CA file and a password, also after the leader is ki
 });
 
 test('wrong passwords are slowed, but not the clients that are logged in or have a certificate', async () => {
-  const [client, known] = [stranger(), await clientOf(cluster, node)];
+  const [client, known] = [anonymous(), await clientOf(cluster, node)];
   const token = await client.login('alice', 'secret of alice');
   const guess = () => client.call('auth/authenticate', { name: 'nobody', password: 'guess' });
   for (let count = 0; count < 12; count++) await guess();

@@ -12,18 +12,18 @@ const LOGIN_METHOD = '/etcdserverpb.Auth/Authenticate';
 
 type Stages = CallStages<IdentifiedCall>;
 
-interface Stranger {
+interface AnonymousConnection {
   readonly socket: Socket;
   readonly connection: ClientConnection;
   /** Called at the connection's first valid token. */
   readonly onLogin: () => void;
 }
 
-export function createStrangerStages(backend: Pick<ClientApiBackend, 'machine'>) {
+export function createAnonymousStages(backend: Pick<ClientApiBackend, 'machine'>) {
   const isAuthOff = () => !backend.machine.admin.auth.isEnabled;
   // Enough for a thousand clients behind one address that start together.
-  const throttle = new AddressThrottle({ turnMs: 5, freeTurns: 5000, nowMs: () => performance.now() });
-  return (stages: Stages, { socket, connection, onLogin }: Stranger): Stages => {
+  const throttle = new AddressThrottle({ intervalMs: 5, burst: 5000, nowMs: () => performance.now() });
+  return (stages: Stages, { socket, connection, onLogin }: AnonymousConnection): Stages => {
     const { address } = connection.current.account.client;
     let hasLoggedIn = false;
     /** Even a refusal costs time, so the node stops reading from a connection that floods it. */
@@ -39,12 +39,13 @@ export function createStrangerStages(backend: Pick<ClientApiBackend, 'machine'>)
     };
     return {
       ...stages,
-      beforeBody: (headers) => noteCall(connection.identify(stages.callerOf(headers).loggedInUser()).client.user),
+      onHeaders: (headers) => noteCall(connection.identify(stages.callerOf(headers).loggedInUser()).client.user),
       // The metrics name clients and key prefixes.
       hidesPage: (path) => path === '/metrics' || isAuthOff(),
       refusalOf(headers, path, caller) {
         const user = caller.loggedInUser();
-        noteCall(user);
+        // The gateway also takes a token from headers that `onHeaders` does not read.
+        if (user !== null) noteCall(user);
         const isAllowed = !isAuthOff() && (user !== null || path === LOGIN_METHOD || OPEN_METHODS.has(path));
         if (isAllowed) return stages.refusalOf(headers, path, caller);
         // Both errors make client libraries log in.
