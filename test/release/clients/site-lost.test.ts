@@ -119,11 +119,12 @@ test('applications outlive the loss of all hosts', { timeout: 600_000 }, async (
   const moved = (await access()).endpoints;
   job.kill('SIGKILL');
   startJob(moved);
-  for (const [at, port] of patroni.restPorts.entries()) {
-    const path = join(dir, `pg${at + 1}.json`);
+  await patroni.stop();
+  for (const name of ['pg1', 'pg2']) {
+    const path = join(dir, `${name}.json`);
     writeFileSync(path, JSON.stringify({ ...JSON.parse(read(path)), ...storeAt(moved) }));
-    await fetch(`http://127.0.0.1:${port}/reload`, { method: 'POST' });
   }
+  await patroni.start();
   const { api } = await startApiServer({ files, endpoints: async () => [...moved, ...moved, ...moved] }, context);
   expect((await api.get(`${MAPS}/kept`)).metadata.name).toBe('kept');
   await api.create('afterwards');

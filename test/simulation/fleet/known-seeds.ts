@@ -12,7 +12,7 @@ export const KNOWN_SEEDS: Readonly<Record<string, readonly [seed: number, broken
   everyRecoveryLoses: [1_000_000_002, 'only a loss needs consent'],
   finishingIgnoresReturnedWrites: [241, 'acknowledged writes are kept'],
   interruptedRecoveryForgotten: [1_000_000_011, 'acknowledged writes are kept'],
-  leasesOutliveRestore: [37, 'one holder of the lock'],
+  leasesOutliveRestore: [43, 'one holder of the lock'],
   lossDatedTooLate: [3, 'acknowledged writes are kept'],
   outageCalledUnknown: [122, 'the verdict is what clients see'],
   progressIgnored: [8, 'no command fails for slowness'],

@@ -149,6 +149,11 @@ describe.runIf(hasEtcdctl)('a lost site', { timeout: 400_000 }, () => {
     );
     expect([await verdicts[0]?.(), await verdicts[1]?.(), await verdicts[2]?.()]).toEqual([[false], [true], [false]]);
 
+    const [cert = '', key = ''] = ['pem', 'key'].map((type) =>
+      readFileSync(join(site.nodeDirOn('db1'), `tls/peer.${type}`), 'utf8'),
+    );
+    expect(await admits('orders', { ca, cert, key })).toEqual([false]);
+
     await site.succeeds(`synod cluster restore ${backup} --name copy --hosts db5`);
     const { backups: destination, alerts, settings } = await fileOf('copy');
     expect({ destination, alerts, settings }).toEqual({ settings: Reflect.get(before, 'settings') });

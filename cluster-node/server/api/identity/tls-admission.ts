@@ -61,8 +61,10 @@ function nodeIdOf(socket: TLSSocket, { own }: ReturnType<typeof parseTlsTrust>):
   const [shown] = presentedChainOf(socket);
   const names = shown?.subjectAltName;
   if (names === undefined) return null;
-  const nodeId = nodeIdsOf(names)[0] ?? commonNameOf(socket);
-  return NODE_ID.test(nodeId) && isSignedByAny(shown, own) ? nodeId : null;
+  // After a restore without the CA key, a client CA has signed the peer certificates of the lost nodes.
+  const [claimed] = nodeIdsOf(names);
+  const name = commonNameOf(socket);
+  return claimed ?? (NODE_ID.test(name) && isSignedByAny(shown, own) ? name : null);
 }
 
 export function parseTlsTrust({ ca, trust: { revoked, clientCas } = EMPTY_TRUST_STORE }: TlsPems) {

@@ -117,8 +117,10 @@ async function prepare(deps: ClusterContext, order: RestoreOrder): Promise<NewCl
   return { ...blank, before: cluster, wanted: cluster, members, issuer, seed };
 }
 
+/** Without its key, the old CA can no longer sign for nodes or consoles, and becomes a client CA. */
 function withInheritance(cluster: StoredCluster, { definition, revoked, service }: Inheritance): StoredCluster {
-  const clientCas = [...new Set([...((service && definition?.clientCas) ?? []), ...(cluster.trust?.clientCas ?? [])])];
+  const inherited = service ? [...(definition?.clientCas ?? []), ...(service.pair ? [] : service.authorities)] : [];
+  const clientCas = [...new Set([...inherited, ...(cluster.trust?.clientCas ?? [])])];
   const hasTrust = cluster.trust ?? service?.issuer ?? clientCas.length + revoked.length > 0;
   return {
     ...cluster,
@@ -127,20 +129,16 @@ function withInheritance(cluster: StoredCluster, { definition, revoked, service 
   };
 }
 
-/** Without the old CA's key, a new CA signs, and the nodes trust both. */
 async function saveKeys({ keysOf }: ClusterContext, { clusterId, duties }: StoredCluster, service: InheritedService) {
   const { known, pair, authorities, secrets, issuer } = service;
   const keys = keysOf(clusterId);
-  if (known === null) {
+  if (known === null || (await keys.authorityHere()).pair === null) {
     await mkdir(keys.dir, { recursive: true, mode: 0o700 });
-    await saveAuthorities(keys, authorities);
-    if (duties) await saveDutySecrets(keys.dir, { duties, secrets }, () => undefined);
+    await saveAuthorities(keys, pair ? authorities : []);
+    if (pair) await keys.keepKey(pair).then(() => keys.noteCopied(pair));
   }
+  if (known === null && duties) await saveDutySecrets(keys.dir, { duties, secrets }, () => undefined);
   keys.issuers.begin(issuer);
-  if (pair === null) return keys.addOwnAuthority();
-  if (known !== null && (await keys.authorityHere()).pair !== null) return;
-  await keys.keepKey(pair);
-  await keys.noteCopied(pair);
 }
 
 /** Nodes pass a limit on to each other, so one node is enough. */
