@@ -59,7 +59,13 @@ describe.skipIf(!hasSshd)(
         const fingerprint = added.reachability.offeredKey?.fingerprint ?? '';
         const { hostId } = await client.hosts.trustKey({ hostId: added.hostId, fingerprint });
         const ports = { peerPort: await freePort(), clientPort: await freePort() };
-        return previewChange(client, { kind: 'clusterCreate', name: 'solo', hostIds: [hostId], ...ports });
+        return previewChange(client, {
+          kind: 'clusterCreate',
+          name: 'solo',
+          hostIds: [hostId],
+          place: 'home',
+          ...ports,
+        });
       });
       const warnings = [expect.stringContaining('tolerates no failure'), expect.stringContaining('after a reboot')];
       expect(plan).toMatchObject({ refusals: [], warnings });

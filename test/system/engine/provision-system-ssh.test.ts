@@ -65,7 +65,7 @@ describe.skipIf(!canRun)("a cluster over the system's ssh", { timeout: 120_000 }
     const { client } = under;
     const hostIds = await Promise.all(places.map(addHost));
     const request = { name: 'trio', hostIds, peerPort: await freePort(), clientPort: await freePort() };
-    const { operationId, clusterId } = await runChange(client, { kind: 'clusterCreate', ...request });
+    const { operationId, clusterId } = await runChange(client, { kind: 'clusterCreate', ...request, place: 'home' });
     await succeeded(client, operationId);
     const isFine = await snapshotWhere(client, (one) => one.clusters[0]?.health.level === 'ok');
     expect(isFine.clusters[0]?.quorum).toMatchObject({ size: 2, working: 3 });

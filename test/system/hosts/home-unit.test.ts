@@ -51,6 +51,7 @@ describe.skipIf(obstacle !== null)(`units of a login (skipped: ${obstacle})`, { 
           ...solo,
           hostIds: [hostId],
           place: 'system',
+          allowUnsafeDisk: true,
           dataFolders,
         })
       ).refusals;
