@@ -201,10 +201,17 @@ test('connections that the node turns away count once', async () => {
   });
   onTestFinished(() => server.close(10));
   const port = await server.listen({ host: '127.0.0.1', port: 0 });
-  const slow = net.connect({ host: '127.0.0.1', port }).on('error', () => {});
-  slow.write(Buffer.from([22, 3, 1, 0, 100, 1]));
-  const extra = net.connect({ host: '127.0.0.1', port }).on('error', () => {});
-  await Promise.all([slow, extra].map((socket) => new Promise((resolve) => socket.resume().on('close', resolve))));
+  const turnedAway = async () => {
+    const socket = net.connect({ host: '127.0.0.1', port }).on('error', () => {});
+    socket.write(Buffer.from([22, 3, 1, 0, 100, 1]));
+    await new Promise((resolve) => socket.resume().on('close', resolve));
+  };
+  await turnedAway();
   await until('no connection', () => meter.connections === 0);
+  // Only a client keeps its place against a new connection.
+  const client = new AnyClient({ endpoint: `https://127.0.0.1:${port}`, tls: texts(api) });
+  onTestFinished(() => client.close());
+  await client.must('maintenance/status');
+  await turnedAway();
   expect(meter.totals().refusedHandshakes).toEqual({ slow: 1, overLimit: 1 });
 });
