@@ -33,6 +33,8 @@ export async function exportClusterFile(deps: ClusterFilePlanContext, clusterId:
     ...those(nodeEntries(member), false),
   }));
   const entries = clusterFileSettingsOf(cluster);
+  // A file that leaves this setting out keeps certificates required, so only the exception is written.
+  if (cluster.settings?.clientCertificates === undefined) entries.delete('client-certificates');
   const settings = [...entries].map(([name, text]) => [name, /^\d+$/.test(text) ? Number(text) : text]);
   const { ca, clientCas } = await deps.calls.cas.ofCluster({ clusterId });
   const file: z.input<typeof clusterFileSchema> = {
