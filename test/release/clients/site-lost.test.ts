@@ -88,8 +88,10 @@ test('applications outlive the loss of all hosts', { timeout: 600_000 }, async (
     await until(
       'a primary that writes',
       async () => (await fetch(`http://127.0.0.1:${await primary()}/config`, patch)).ok,
-      180_000,
-    );
+      90_000,
+    ).catch((cause: unknown) => {
+      throw new Error(['pg1', 'pg2'].map((name) => read(join(dir, `${name}.log`)).slice(-3000)).join('\n'), { cause });
+    });
     expect(JSON.parse(await valueOf('/service/orders/config'))).toMatchObject({ mark });
   }
   await expectServed(1);

@@ -43,6 +43,8 @@ export class HostPrivileges {
   readonly #prompts: PromptQueue;
   /** Keyed by host id. Several callers wait for the same result, so that nobody is asked twice. */
   readonly #known = new Map<string, Promise<PrivilegeElevation>>();
+  /** Why sudo refused the password in `hasPassword`. The next caller gets this error, because a retry may lock the account. */
+  readonly #unreported = new Map<string, unknown>();
 
   constructor(deps: { hosts: Pick<HostRegistry, 'connection' | 'get'>; secrets: SecretStore; prompts: PromptQueue }) {
     this.#hosts = deps.hosts;
@@ -88,6 +90,8 @@ export class HostPrivileges {
 
   /** How commands get root rights. Otherwise like `root`. */
   async elevation(hostId: string, signal?: AbortSignal): Promise<PrivilegeElevation> {
+    const refusal = this.#unreported.get(hostId);
+    if (this.#unreported.delete(hostId)) throw refusal;
     const found = this.#known.get(hostId) ?? this.#begin(hostId);
     return await raceWithAbort(found, signal);
   }
@@ -103,15 +107,19 @@ export class HostPrivileges {
   async provide(hostId: string, password: string): Promise<void> {
     await this.#secrets.set(sudoSecretOf(hostId), password);
     this.#known.delete(hostId);
+    this.#unreported.delete(hostId);
   }
 
   /** Whether sudo accepts a password that was given or saved for it. Without one, neither sudo nor a person is asked. */
   async hasPassword(hostId: string): Promise<boolean> {
     if ((await this.#stored(hostId)) === null) return false;
-    return await this.elevation(hostId).then(
-      () => true,
-      () => false,
-    );
+    try {
+      await this.elevation(hostId);
+      return true;
+    } catch (error) {
+      if ((await this.#stored(hostId)) === null) this.#unreported.set(hostId, error);
+      return false;
+    }
   }
 
   async #stored(hostId: string): Promise<string | null> {
@@ -169,6 +177,7 @@ export class HostPrivileges {
   /** Called when the host has changed or is reached in another way. Its secrets must not be sent elsewhere. */
   async forget(hostId: string): Promise<void> {
     this.#known.delete(hostId);
+    this.#unreported.delete(hostId);
     await this.#secrets.delete(sudoSecretOf(hostId));
     await this.#secrets.delete(keptSecretOf(hostId));
   }
