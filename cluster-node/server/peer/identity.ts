@@ -1,6 +1,7 @@
 /** Identifies the other end: the node id is in the certificate as the URI `synod:<nodeId>` (SAN). */
 import { X509Certificate } from 'node:crypto';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
+import { nodeIdsOf } from '../../shared/contract/cluster/trust.ts';
 import type { TlsPems } from '../net/current-tls.ts';
 
 export type PeerTls = TlsPems;
@@ -8,12 +9,6 @@ export type PeerTls = TlsPems;
 /** The DER that precedes the authority key identifier in Synod's certificates. Node has no accessor for it. */
 const BEFORE_CA_KEY_ID = Buffer.from('0603551d23041830168014', 'hex');
 const KEY_ID_BYTES = 20;
-
-/** Every identity that the certificate claims. Its chain was verified by TLS already. */
-export function nodeIdsOf(subjectAltName: string | undefined): string[] {
-  const names = (subjectAltName ?? '').split(', ');
-  return names.filter((name) => name.startsWith('URI:synod:')).map((name) => name.slice('URI:synod:'.length));
-}
 
 export function peerNodeIds(socket: TLSSocket): string[] {
   return nodeIdsOf(socket.getPeerX509Certificate()?.subjectAltName);

@@ -3,11 +3,10 @@ import { dirname, join } from 'node:path';
 import type { Logger } from 'pino';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { rawCodec, StateFile } from '../../storage/state-file.ts';
-import type { LoadedNodeConfig } from '../startup/load-config.ts';
 
 /** Call the returned function periodically. */
 export function createAuthMarker(
-  { loaded, logger }: { loaded: Pick<LoadedNodeConfig, 'firstStartPath'>; logger: Pick<Logger, 'warn'> },
+  { loaded, logger }: { loaded: { firstStartPath: string }; logger: Pick<Logger, 'warn'> },
   isEnabled: () => boolean,
 ): () => void {
   const file = new StateFile(join(dirname(loaded.firstStartPath), nodeLayout.authMarker), rawCodec, logger);

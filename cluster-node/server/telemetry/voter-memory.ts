@@ -2,7 +2,6 @@
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
 import type { MemoryRoom } from '../../shared/contract/cluster/store-memory.ts';
-import type { NodeMembership } from '../members/membership.ts';
 import { REPEAT_MS } from '../process/periodic-work.ts';
 
 /** Growth stops at a voter's limit. So a database this much larger means that other programs have taken its memory. */
@@ -17,7 +16,11 @@ export interface VoterLimit {
 }
 
 export interface VoterMemoryDeps {
-  readonly membership: Pick<NodeMembership, 'voters' | 'slots' | 'nameOf'>;
+  readonly membership: {
+    readonly voters: readonly MemberSlot[];
+    readonly slots: readonly MemberSlot[];
+    nameOf(member: MemberSlot): string;
+  };
   readonly self: MemberSlot;
   readonly isConnected: (member: MemberSlot) => boolean;
   readonly send: (to: MemberSlot, room: MemoryRoom) => void;

@@ -50,7 +50,7 @@ import { sendToBackupDestination } from './sender.ts';
 import type { LogArchiver } from './archiver.ts';
 import { removeBackup, writeBackupMetadata } from './store.ts';
 import { describeHistoryFork } from './verification-problems.ts';
-import type { ClusterDefinition } from '../../shared/contract/cluster/definition.ts';
+import type { ClusterDefinition } from '../../shared/contract/services/definition.ts';
 
 export interface DefinitionSource {
   readonly read: () => ClusterDefinition | undefined;

@@ -8,7 +8,7 @@ import {
   type ClusterDefinition,
   lastingClientLimits,
   sharedPortsOf,
-} from '../../shared/contract/cluster/definition.ts';
+} from '../../shared/contract/services/definition.ts';
 import { clientAddressOf } from '../../shared/contract/cluster/node-addresses.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import { EMPTY_TRUST_STORE } from '../../shared/contract/cluster/trust.ts';
@@ -67,8 +67,8 @@ function definitionOf({ loaded, membership: { members }, limits }: Deps): Cluste
   const [own, ...chain] = parseCertificates(clientTls?.cert ?? '');
   const root = parseCertificates(roots.join('')).find((one) => chain.at(-1)?.checkIssued(one));
   // The configuration omits the additional names, so that a change of them restarts no node.
-  const unasked = [clientAddressOf(self), ...(root ? [] : LOOPBACK_NAMES)];
-  const tlsSans = hostNamesIn(own).filter((name) => !unasked.includes(name));
+  const unasked = new Set([clientAddressOf(self), ...(root ? [] : LOOPBACK_NAMES)]);
+  const tlsSans = hostNamesIn(own).filter((name) => !unasked.has(name));
   return {
     place: dutiesPath.startsWith(`${hostPaths('system').nodesDir}/`) ? 'system' : 'home',
     ports: sharedPortsOf(members),

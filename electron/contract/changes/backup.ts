@@ -6,7 +6,7 @@ import { newClusterRequestSchema } from './clusters.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from '../model/model.ts';
 import { operationStartedSchema } from '../state/operations.ts';
 import { s3LoginSchema, scheduledBackupsSchema } from '../model/scheduled-backups.ts';
-import { clusterDefinitionSchema } from '../../../cluster-node/shared/contract/cluster/definition.ts';
+import { clusterDefinitionSchema } from '../../../cluster-node/shared/contract/services/definition.ts';
 import type { Remedy } from '../model/remedies.ts';
 
 /** How a backup was made from an earlier one and the log after it. */

@@ -3,7 +3,7 @@ import {
   type ClusterDefinition,
   lastingClientLimits,
   sharedPortsOf,
-} from '../../../cluster-node/shared/contract/cluster/definition.ts';
+} from '../../../cluster-node/shared/contract/services/definition.ts';
 import { activeClientLimitsIn } from '../../../cluster-node/shared/contract/clients/serving.ts';
 import type { LiveFleetContext } from '../monitoring/live/context.ts';
 import type { ClusterStatus } from '../monitoring/status/cluster-status.ts';

@@ -2,10 +2,9 @@
 import type { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
-import { isCertificateRevoked, EMPTY_TRUST_STORE } from '../../../shared/contract/cluster/trust.ts';
+import { isCertificateRevoked, EMPTY_TRUST_STORE, nodeIdsOf } from '../../../shared/contract/cluster/trust.ts';
 import { remoteAddressOf } from '../../net/address.ts';
 import { parseCertificates, isSignedByAny, presentedChainOf, type TlsPems } from '../../net/current-tls.ts';
-import { nodeIdsOf } from '../../peer/identity.ts';
 import { commonNameOf, isAnonymous } from './caller.ts';
 import { type OnRefusedHandshake, verificationFlawOf } from './refused-handshakes.ts';
 

@@ -17,7 +17,7 @@ it('gives the logins of a failing address a queue, refuses those beyond, and spa
   const { throttle } = afterFailures(11);
   const turns = Array.from({ length: 12 }, () => throttle.queue('10.0.0.7'));
   expect(turns.slice(0, 3).map(({ waitMs }) => waitMs)).toEqual([500, 1000, 1500]);
-  expect(turns.filter(({ mayTry }) => !mayTry)).toEqual(Array(2).fill({ waitMs: 5000, mayTry: false }));
+  expect(turns.filter(({ mayTry }) => !mayTry)).toEqual([5000, 5000].map((waitMs) => ({ waitMs, mayTry: false })));
   expect(throttle.queue('10.0.0.8').waitMs).toBe(0);
 });
 

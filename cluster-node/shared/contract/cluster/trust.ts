@@ -53,6 +53,12 @@ export function lastCommonName(subject = ''): string | undefined {
     );
 }
 
+/** The nodes that a certificate claims to be, by the URIs `synod:<nodeId>`. */
+export function nodeIdsOf(subjectAltName: string | undefined): string[] {
+  const names = (subjectAltName ?? '').split(', ');
+  return names.filter((name) => name.startsWith('URI:synod:')).map((name) => name.slice('URI:synod:'.length));
+}
+
 export function isCertificateRevoked(
   revoked: readonly RevokedCertificate[],
   shown: { serialNumber: string; issuer: string | null },

@@ -19,7 +19,7 @@ import { proxyWithLoginOf, proxyWithLoginSchema } from './outbound.ts';
 import { segmentChecksumsSchema, archivedSegmentNameSchema, archivedSegmentSchema } from './segments.ts';
 import { logPointSchema, archiveHeadsSchema } from './archiving.ts';
 import { backupChainSchema, encryptionKeyIdSchema } from './verification.ts';
-import { clusterDefinitionSchema } from '../cluster/definition.ts';
+import { clusterDefinitionSchema } from './definition.ts';
 
 const destinationWithLoginSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('folder'), path: z.string() }),

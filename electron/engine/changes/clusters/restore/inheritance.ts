@@ -5,7 +5,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import type { ClusterDefinition } from '../../../../../cluster-node/shared/contract/cluster/definition.ts';
+import type { ClusterDefinition } from '../../../../../cluster-node/shared/contract/services/definition.ts';
 import { isCertificateRevoked } from '../../../../../cluster-node/shared/contract/cluster/trust.ts';
 import {
   S3_KEY_SECRET_NAME,

@@ -13,6 +13,7 @@ import { refusedPlan } from '../../install/cluster/planning.ts';
 import type { ClusterStep, ProvisioningDeps } from '../../install/cluster/rollout.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 import type { Change } from '../../runner/change.ts';
+import { joinChangeOutcomes } from '../../runner/outcomes.ts';
 import { saveAuthorities } from '../../sharing/adoption/adopted-keys.ts';
 import { type NewClusterFacts, observeNew, planned, planNew, previewClusterCreation } from '../new-cluster.ts';
 import { type ClusterApplyFacts, planApply, readClusterApplyFacts } from '../provisioning.ts';
@@ -92,7 +93,8 @@ export const restoreAsNewClusterChange: Change<RestoreOrder, NewClusterFacts | C
     const outcome: typeof plan.outcome = async (work) => {
       const { ca } = work.deps.keysOf(work.cluster.clusterId).access();
       const needsFile = inheritance.service !== null && 'members' in facts && !keepsCaFile(inheritance);
-      return needsFile ? `${await plan.outcome(work)} Give its clients the new CA file ${ca}` : plan.outcome(work);
+      const done = await plan.outcome(work);
+      return needsFile ? joinChangeOutcomes([done, `Give its clients the new CA file ${ca}`]) : done;
     };
     if (!('members' in facts) || !inheritance.service?.known) return { ...plan, steps, outcome };
     const admit = ({ store }: ProvisioningDeps) => storeNextGeneration(store, { ...facts, cluster: facts.before });

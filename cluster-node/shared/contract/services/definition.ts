@@ -4,10 +4,10 @@
  */
 import * as z from 'zod';
 import { clientLimitRequestSchema } from '../clients/client-limits.ts';
-import { nodeDutiesSchema } from '../services/duties.ts';
-import { clusterSettingsSchema } from './cluster-settings.ts';
-import { boundedIntSchema, type MemberAddress, paxosTimingBounds } from './node-config.ts';
-import { MAX_REVOKED_CERTIFICATES, revokedCertificateSchema } from './trust.ts';
+import { clusterSettingsSchema } from '../cluster/cluster-settings.ts';
+import { boundedIntSchema, type MemberAddress, paxosTimingBounds } from '../cluster/node-config.ts';
+import { MAX_REVOKED_CERTIFICATES, revokedCertificateSchema } from '../cluster/trust.ts';
+import { nodeDutiesSchema } from './duties.ts';
 
 const portSchema = z.number().int().min(1).max(65_535);
 const certificatesSchema = z.array(z.string()).max(100);
