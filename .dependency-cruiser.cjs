@@ -38,6 +38,7 @@ const ordersWithin = {
   changes: [
     'cluster-file',
     'hosts',
+    'standby',
     'clusters',
     'members',
     'generations',
@@ -66,7 +67,7 @@ const nodeOrder = ['main', 'programs', 'services', 'server', 'monitoring', 'kv',
 
 const nodeOrdersWithin = {
   programs: ['simulator', 'maintenance', 'agent', 'supervisor', 'inspect'],
-  services: ['alerts', 'backups'],
+  services: ['alerts', 'backups', 'standby'],
   server: [
     'admin',
     'warm-up',

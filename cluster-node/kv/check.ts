@@ -48,6 +48,8 @@ export function checkKvOperation(operation: KvOperation): EtcdError | null {
     case 'leaseEnd':
     case 'admin':
     case 'clock':
+    case 'follow':
+    case 'standby':
       return null;
   }
 }

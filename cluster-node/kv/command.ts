@@ -9,7 +9,7 @@
  *   bytes 16-21  acknowledgedBelow
  *   then         in format 3: the time in 6 bytes (Unix milliseconds), the length of the author in 2, and the author
  *   then         if a user is named: the length of the name in 4 bytes, and the name in UTF-8
- *   then         the request: etcd's, or what lease-request.ts or admin/admin-change.ts says
+ *   then         the request: etcd's, or what lease-request.ts, standby.ts or admin/admin-change.ts says
  *
  * Numbers are big-endian and unsigned. The envelope lets every node apply a request once, however often it was proposed.
  */
@@ -24,7 +24,7 @@ import {
 } from '../shared/contract/etcd/rpc.ts';
 import type { RequestId } from '../shared/contract/cluster/peer.ts';
 import type { EncodedAuthor } from '../shared/contract/clients/stamp.ts';
-import { type AdminChange, adminChangeSchema } from './admin/admin-change.ts';
+import { type AdminChange, adminChangeSchema, type StandbyChange, standbyChangeSchema } from './admin/admin-change.ts';
 import {
   decodeLeaseExpiries,
   decodeLeaseRenewals,
@@ -36,6 +36,7 @@ import {
 } from './lease-request.ts';
 import { decodePut, encodePut } from './put-request.ts';
 import type { StoredStamp } from './stamps.ts';
+import { decodeFollowedRevision, encodeFollowedRevision, type FollowedRevision } from './standby.ts';
 
 /** A change of keys or leases, requested by a client or, for expired leases, by a node's clock. */
 export type KvOperation = Change & {
@@ -59,7 +60,10 @@ type Change =
    * Corrects the clock. If the last stamp's time is still `wrongUnixMs`, all stamps later than this command's are set
    * back to its time.
    */
-  | { readonly kind: 'clock'; readonly request: { readonly wrongUnixMs: number } };
+  | { readonly kind: 'clock'; readonly request: { readonly wrongUnixMs: number } }
+  /** Only the log of a standby has these two. */
+  | { readonly kind: 'follow'; readonly request: FollowedRevision }
+  | { readonly kind: 'standby'; readonly request: StandbyChange };
 
 export interface CommandEnvelope {
   readonly request: RequestId;
@@ -102,6 +106,8 @@ const kinds = [
   'leaseEnd',
   'admin',
   'clock',
+  'follow',
+  'standby',
 ] as const;
 
 /** The bytes to propose. Never empty: an empty value is the log's no-op. */
@@ -132,7 +138,10 @@ export function encodeCommand(envelope: CommandEnvelope, operation: KvOperation)
       return Buffer.concat([head, encodeLeaseRenewals(operation.request)]);
     case 'leaseEnd':
       return Buffer.concat([head, encodeLeaseExpiries(operation.request)]);
+    case 'follow':
+      return encodeFollowedRevision(operation.request, head);
     case 'admin':
+    case 'standby':
       return Buffer.concat([head, Buffer.from(JSON.stringify(operation.request))]);
     case 'clock': {
       const time = Buffer.allocUnsafe(TIME_BYTES);
@@ -261,6 +270,10 @@ function decodeRequest(kind: KvOperation['kind'] | undefined, bytes: Uint8Array,
       case 'clock':
         if (body.length !== TIME_BYTES) throw new RangeError(`it has ${body.length} bytes`);
         return { kind, request: { wrongUnixMs: numberAt(body, 0, TIME_BYTES) } };
+      case 'follow':
+        return { kind, request: decodeFollowedRevision(body) };
+      case 'standby':
+        return { kind, request: standbyChangeSchema.parse(JSON.parse(Buffer.from(body).toString())) };
       case undefined:
         throw new CommandFormatError('the command has an unknown kind');
     }

@@ -57,6 +57,8 @@ export const etcdErrors = {
   requestTooLarge: failure(grpcCode.invalidArgument, 'request is too large'),
   noSpace: failure(grpcCode.resourceExhausted, 'mvcc: database space exceeded'),
   corrupt: failure(grpcCode.dataLoss, 'corrupt cluster'),
+  /** Specific to Synod. Only a console gets this far. */
+  standby: failure(grpcCode.failedPrecondition, 'a standby accepts no changes until it is promoted'),
   tooManyRequests: failure(grpcCode.resourceExhausted, 'too many requests'),
   authNotEnabled: failure(grpcCode.failedPrecondition, 'authentication is not enabled'),
   notLeader: failure(grpcCode.failedPrecondition, 'not leader'),

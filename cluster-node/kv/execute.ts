@@ -21,6 +21,7 @@ import { type EtcdError, etcdErrors } from './errors.ts';
 import type { LeaseExpiry } from './lease-request.ts';
 import { type AdmitResponse, revisionHeader } from './range.ts';
 import type { StoredStamp } from './stamps.ts';
+import { applyFollowedRevision, applyStandbyChange, type FollowedRevision, type StandbyOutcome } from './standby.ts';
 import type { WorkSteps } from './steps.ts';
 import type { MvccStore } from './store.ts';
 import {
@@ -43,6 +44,10 @@ export type KvOperationResult =
   | { readonly kind: 'leaseRenew'; readonly response: LeaseRenewalsResult }
   | { readonly kind: 'leaseEnd' | 'clock'; readonly response: { readonly header: ResponseHeader } }
   | { readonly kind: 'admin'; readonly response: { readonly header: ResponseHeader; readonly hasChanged: boolean } }
+  | {
+      readonly kind: 'standby';
+      readonly response: { readonly header: ResponseHeader; readonly outcome: StandbyOutcome };
+    }
   | { readonly kind: 'error'; readonly error: EtcdError };
 
 export interface LeaseRenewalsResult {
@@ -108,7 +113,19 @@ export function executeKvOperation(
         stamps.lowerTimesTo(unixMs);
       return { kind: 'clock', response: { header: revisionHeader(revision) } };
     }
+    case 'follow':
+      return follow(operation.request, entry);
+    case 'standby':
+      return standbyResult(applyStandbyChange(operation.request, entry), store);
   }
+}
+
+function* follow(revision: FollowedRevision, entry: Entry): WorkSteps<KvOperationResult> {
+  return standbyResult(yield* applyFollowedRevision(revision, entry), entry.store);
+}
+
+function standbyResult(outcome: StandbyOutcome, store: MvccStore): KvOperationResult {
+  return { kind: 'standby', response: { header: revisionHeader(store.visibleRevision), outcome } };
 }
 
 function* deleteKeys(store: MvccStore, request: DeleteRangeRequest): WorkSteps<KvOperationResult> {

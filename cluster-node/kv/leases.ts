@@ -40,6 +40,7 @@ export interface LeaseTableEntry extends Lease {
    */
   grantor: LeaseGrantor;
   grantedAt: Slot;
+  ttl: number;
   renewedAt: Slot;
   reckoning: LocalRenewalTime | null;
   readonly keys: Set<KeyText>;
@@ -126,6 +127,14 @@ export class LeaseTable {
     if (lease === undefined) return null;
     lease.renewedAt = slot;
     return lease.ttl;
+  }
+
+  /** Only for a standby, which may learn a lease's time to live after its first key. */
+  setTimeToLive(id: bigint, ttl: number): void {
+    const lease = this.#leases.get(id);
+    if (lease === undefined) return;
+    this.checksum ^= checksumOf(id, lease.ttl) ^ checksumOf(id, ttl);
+    lease.ttl = ttl;
   }
 
   /** Returns the keys that were attached to the lease. */

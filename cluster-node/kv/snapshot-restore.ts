@@ -24,6 +24,7 @@ import {
   BASE_SNAPSHOT_FORMAT,
   SnapshotFormatError,
   STAMPED_SNAPSHOT_FORMAT,
+  STANDBY_SNAPSHOT_FORMAT,
 } from '../shared/formats/snapshot-format.ts';
 import type { SnapshotSchedule } from './snapshot-schedule.ts';
 import { SnapshotStampReader } from './snapshot-stamps.ts';
@@ -85,6 +86,7 @@ class Builder {
   #adminChunks: Buffer[] | null = null;
   /** null: the format has no stamps. */
   #stamps: SnapshotStampReader | null = null;
+  #mayHaveStamps = false;
   #key: Uint8Array | null = null;
   #keyText: KeyText = '';
   /** The key's version that was read last; null before its first. */
@@ -165,6 +167,7 @@ class Builder {
       case snapshotRecordKinds.author:
       case snapshotRecordKinds.stamps:
       case snapshotRecordKinds.clock:
+        if (this.#mayHaveStamps) this.#stamps ??= new SnapshotStampReader(this.#parts.store.stamps, this.#revision);
         return this.#stamps === null ? 'stamps are out of place' : this.#stamps.take(kind, payload);
       case snapshotRecordKinds.end:
         return this.#end(payload);
@@ -176,9 +179,9 @@ class Builder {
   #header(payload: Buffer): string | null {
     if (payload.length < 4) return 'the header is too short';
     const format = payload.readUInt32LE(0);
-    if (format === ADMIN_SNAPSHOT_FORMAT || format === STAMPED_SNAPSHOT_FORMAT) this.#adminChunks = [];
+    if (format >= ADMIN_SNAPSHOT_FORMAT && format <= STANDBY_SNAPSHOT_FORMAT) this.#adminChunks = [];
     else if (format !== BASE_SNAPSHOT_FORMAT)
-      return `it has format ${format}, and this version of Synod reads formats ${BASE_SNAPSHOT_FORMAT} to ${STAMPED_SNAPSHOT_FORMAT}`;
+      return `it has format ${format}, and this version of Synod reads formats ${BASE_SNAPSHOT_FORMAT} to ${STANDBY_SNAPSHOT_FORMAT}`;
     if (payload.length !== SNAPSHOT_HEADER_BYTES) return 'the header has a wrong length';
     const slot = u64(payload, 4);
     const revision = u64(payload, 12);
@@ -195,6 +198,7 @@ class Builder {
     this.#compactedUpTo = compacted - 1;
     const { store, schedule } = this.#parts;
     if (format === STAMPED_SNAPSHOT_FORMAT) this.#stamps = new SnapshotStampReader(store.stamps, revision);
+    this.#mayHaveStamps = format === STANDBY_SNAPSHOT_FORMAT;
     store.restoreState({ revision, compactedUpTo: compacted - 1, hash: payload.readUInt32LE(28), storedBytes });
     schedule.restore({ lastDueSlot, bytesThen, bytesSince });
     return null;

@@ -22,6 +22,7 @@ import {
   SESSION_RECORD_BYTES,
   BASE_SNAPSHOT_FORMAT,
   STAMPED_SNAPSHOT_FORMAT,
+  STANDBY_SNAPSHOT_FORMAT,
 } from '../shared/formats/snapshot-format.ts';
 import type { SnapshotScheduleState } from './snapshot-schedule.ts';
 import { writeSnapshotStamps } from './snapshot-stamps.ts';
@@ -109,7 +110,8 @@ export class MachineSnapshot {
     const { revision, compactedUpTo, hash, storedBytes } = this.#view;
     const { lastDueSlot, bytesThen, bytesSince } = this.#schedule;
     const unstamped = this.#admin === null ? BASE_SNAPSHOT_FORMAT : ADMIN_SNAPSHOT_FORMAT;
-    const format = this.#stamps === null ? unstamped : STAMPED_SNAPSHOT_FORMAT;
+    const ordinary = this.#stamps === null ? unstamped : STAMPED_SNAPSHOT_FORMAT;
+    const format = this.#admin?.standby ? STANDBY_SNAPSHOT_FORMAT : ordinary;
     out.record(snapshotRecordKinds.header, SNAPSHOT_HEADER_BYTES).u32(format).u64(this.slot).u64(revision);
     out
       .u64(compactedUpTo + 1)

@@ -59,6 +59,7 @@ import { startServingGate } from './start-gate.ts';
 import { startMaintenanceLock } from './start-maintenance-lock.ts';
 import { startFlightRecording } from './start-recording.ts';
 import { startFairSharing } from './start-sharing.ts';
+import { startStandby } from './start-standby.ts';
 
 const HANDOVER_ON_STOP_MS = 1000;
 const CLIENT_GRACE_MS = 500;
@@ -103,6 +104,7 @@ export class SynodNode {
   readonly #backups: ReturnType<typeof startBackups>;
   readonly #locks: ReturnType<typeof startMaintenanceLock>;
   readonly #sharing: ReturnType<typeof startFairSharing>;
+  readonly #standby: ReturnType<typeof startStandby>;
   readonly #ticker: CoreTicker;
   #closeMetrics: (() => void) | null = null;
   #isStopping = false;
@@ -139,12 +141,13 @@ export class SynodNode {
     const later = { links: () => this.#links, loop: () => this.#loop, port: () => this.#port };
     const { check, gate, pending } = startServingGate(parts, later);
     [this.#check, this.#gate, this.#pending] = [check, gate, pending];
+    const revocations = new CertificateRevocations({ ...loaded, logger: parts.logger });
     this.#links = new PeerLinks({
       ...parts,
       check,
       self,
       tls: loaded.peerTls,
-      revocations: new CertificateRevocations({ ...loaded, logger: parts.logger }),
+      revocations,
       promised: recovered.core.promised,
       filter,
       logDisk: this.#logDisk,
@@ -187,7 +190,11 @@ export class SynodNode {
       pending,
       peers: this.#links.transport,
       ticker: this.#ticker,
-      onApplied: (slot) => this.#port.onApplied(slot),
+      onApplied: (slot) => {
+        // Before watchers are notified, because a standby may lack a lease expiry that was decided after its freeze.
+        if (this.#state.machine.admin.freeze !== null) this.#clients.endTurnedAway();
+        this.#port.onApplied(slot);
+      },
       fitsInMemory: (fileBytes) => hasRoomForSecondState(this.#state.machine, this.#memory, fileBytes),
       // Check for lost files before exiting: if the log file was truncated, the entry's only copy is in memory.
       onEntryDamaged: (damage) => void this.#files.recheck().then((wasLost) => wasLost || parts.onEntryDamaged(damage)),
@@ -245,12 +252,21 @@ export class SynodNode {
       memberChanges,
       handover: this.#handover,
       placement: this.#placement,
-      metricSources: () => ({ host: parts.host, probes: this.#serving.report().probes, loaded }),
+      revoked: () => loaded.certificates.revoked,
+      isLeaseHeld: (id) => this.#standby.holdsLease(id),
+      metricSources: () => ({ host: parts.host, serving: this.#serving.report(), loaded }),
     });
+    this.#standby = startStandby(parts, { port: this.#port, loop: this.#loop, revocations });
     this.#clients = createClientServer(this.#port, loaded.clientTls, clientServerLimitsOf(config));
     this.#descriptors = new FileDescriptorMonitor(this.#clients.listener, alarms);
     this.#sharing = startFairSharing(parts, { sharing: this.#clients.sharing, loop: this.#loop, links: this.#links });
-    this.#serving = new ServingMonitor({ ...parts, status: following.status, limits: this.#clients.sharing.limits });
+    this.#serving = new ServingMonitor({
+      ...parts,
+      status: following.status,
+      limits: this.#clients.sharing.limits,
+      admin: () => this.#state.machine.admin,
+      standby: () => this.#standby.report(),
+    });
     this.#sampler = startFlightRecording(parts, { boot: this.#boot, port: this.#port }, () => ({
       core: this.#loop.status(),
       ...this.#port.takeFigures(),
@@ -330,6 +346,7 @@ export class SynodNode {
         glance: () => this.#glance(),
         serving: this.#serving,
         backups: this.#backups,
+        standby: this.#standby,
         port: this.#port,
         status: () => this.#loop.status(),
       }),
@@ -359,6 +376,7 @@ export class SynodNode {
     this.#closeMetrics?.();
     this.#alerts.close();
     this.#backups?.close();
+    this.#standby.close();
     this.#pending.stop();
     this.#loop.stop();
     // End injected faults first, because a stalled disk would keep the log from closing.

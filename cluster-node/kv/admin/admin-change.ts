@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { memberAddressSchema } from '../../shared/contract/cluster/node-config.ts';
+import { standbyEditSchema, standbyStateSchema } from './standby-state.ts';
 
 const name = z.string();
 /** A bcrypt hash in text form. Empty: no password matches. */
@@ -65,9 +66,18 @@ const authContentSchema = z.object({
 });
 export type AuthStateData = z.infer<typeof authContentSchema>;
 
+/** Users and roles as they move between clusters. */
+export const authDataSchema = authContentSchema.omit({ signers: true });
+export type AuthData = z.infer<typeof authDataSchema>;
+
+export const standbyChangeSchema = standbyEditSchema.extend({ auth: authDataSchema.optional() });
+export type StandbyChange = z.infer<typeof standbyChangeSchema>;
+
 export const adminStateDataSchema = z.object({
   auth: authContentSchema,
   alarms: z.array(alarmSchema),
   places: z.array(placeSchema),
+  /** Missing: the cluster was never a standby. */
+  standby: standbyStateSchema.optional(),
 });
 export type AdminStateData = z.infer<typeof adminStateDataSchema>;

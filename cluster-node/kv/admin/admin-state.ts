@@ -3,14 +3,23 @@
  * here, in the order of the log.
  */
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
+import {
+  AFTER_PROMOTION,
+  type Freeze,
+  type FreezeAlarm,
+  isStandbyStage,
+  parseFreezeAlarm,
+} from '../../shared/contract/clients/standby.ts';
+import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import { AlarmType } from '../../shared/contract/etcd/rpc.ts';
 import type { KvOperation } from '../command.ts';
 import { authErrors, type EtcdError, etcdErrors } from '../errors.ts';
 import type { LeaseTable } from '../leases.ts';
 import { txnHasPut } from '../transaction.ts';
-import type { AdminChange, AdminStateData, StoredAlarm, MemberEndpoint } from './admin-change.ts';
+import type { AdminChange, AdminStateData, StandbyChange, StoredAlarm, MemberEndpoint } from './admin-change.ts';
 import { AuthStore, type AuthChangeOutcome, ROOT_USER_AND_ROLE } from './auth-store.ts';
 import { type PermissionCheck, UserRights } from './rights.ts';
+import type { StandbyState } from './standby-state.ts';
 
 const MAX_ALARMS = 256;
 const PASS_ALARMS = new Set<KvOperation['kind']>(['admin', 'leaseRenew', 'leaseEnd', 'clock']);
@@ -23,6 +32,8 @@ export class AdminState {
   #alarms: StoredAlarm[] = [];
   #places: MemberEndpoint[] = [];
   #isUsed = false;
+  #standby: StandbyState | null = null;
+  #freeze: Freeze | null = null;
 
   constructor(leases: Pick<LeaseTable, 'get'>) {
     this.#leases = leases;
@@ -41,18 +52,43 @@ export class AdminState {
     return this.#places;
   }
 
-  /** null if the state is unused. Later changes do not affect the returned value. */
-  content(): AdminStateData | null {
-    return this.#isUsed ? { auth: this.auth.content(), alarms: this.#alarms, places: this.#places } : null;
+  /** null: the cluster was never a standby. */
+  get standby(): StandbyState | null {
+    return this.#standby;
+  }
+  /** null: no standby has frozen this cluster. */
+  get freeze(): Freeze | null {
+    return this.#freeze;
+  }
+  /** The cluster serves no clients, because it is a standby or a standby has frozen it. */
+  get isClosed(): boolean {
+    return this.#freeze !== null || isStandbyStage(this.#standby?.stage);
   }
 
-  /** Requires that `isUsed` is false. */
+  /** null if the state is unused. Later changes do not affect the returned value. */
+  content(): AdminStateData | null {
+    if (!this.#isUsed) return null;
+    const standby = this.#standby && { standby: this.#standby };
+    return { auth: this.auth.content(), alarms: this.#alarms, places: this.#places, ...standby };
+  }
+
+  /** Only for a machine that has not been used yet. */
   restore(content: AdminStateData | null): void {
     if (content === null) return;
     this.#isUsed = true;
     this.auth.restore(content.auth);
-    this.#alarms = content.alarms;
+    this.#setAlarms(content.alarms);
     this.#places = content.places;
+    this.#standby = content.standby ?? null;
+  }
+
+  changeStandby({ set, auth }: StandbyChange, slot: Slot): void {
+    const before = this.#standby as StandbyState;
+    const openedAt = set?.stage === 'promoted' ? slot : before.openedAt;
+    this.#standby = Object.assign({ ...before }, set, { version: before.version + 1, openedAt });
+    if (auth === undefined) return;
+    this.#rights.clear();
+    this.auth.restore({ ...auth, signers: [] });
   }
 
   change(change: AdminChange): AuthChangeOutcome {
@@ -84,6 +120,8 @@ export class AdminState {
   /** The error with which a decided operation is refused; null if it may be executed. */
   refusal(operation: KvOperation, user: string | undefined): EtcdError | null {
     if (!this.#isUsed) return null;
+    if (operation.kind === 'follow' || operation.kind === 'standby') return null;
+    if (isStandbyStage(this.#standby?.stage) && !isOwnBusiness(operation)) return etcdErrors.standby;
     const isChecked = user !== undefined || !isHousekeeping(operation);
     const denial = isChecked ? this.denial(user ?? '', (rights) => rights.mayExecute(operation)) : null;
     return denial ?? this.#alarmAgainst(operation);
@@ -113,8 +151,20 @@ export class AdminState {
     if (alarms.length > MAX_ALARMS) return etcdErrors.tooManyRequests;
     const hasChanged = alarms.length !== this.#alarms.length;
     this.#alarms = alarms;
+    const attempts = alarms.flatMap((alarm) => freezeAlarmOf(alarm)?.attempt ?? []);
+    this.#freeze = attempts.length === 0 ? null : attempts.includes(AFTER_PROMOTION) ? 'replaced' : 'frozen';
     return hasChanged;
   }
+}
+
+/** null: a client has activated the alarm for another purpose. */
+export function freezeAlarmOf({ memberId, type }: StoredAlarm): FreezeAlarm | null {
+  return type === AlarmType.CORRUPT ? parseFreezeAlarm(BigInt(memberId)) : null;
+}
+
+/** The operations that leave a standby equal to its source. */
+function isOwnBusiness({ kind, request }: KvOperation): boolean {
+  return kind === 'clock' || (kind === 'admin' && (request.verb === 'signer add' || request.verb === 'member update'));
 }
 
 /** Operations that nodes propose on behalf of no user. */

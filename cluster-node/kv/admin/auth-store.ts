@@ -42,13 +42,13 @@ export class AuthStore {
     return { isEnabled, revision, users: this.users.all(), roles: this.roles.all(), signers: this.#signers };
   }
 
-  /** The store must be empty. */
+  /** Replaces all users and roles. */
   restore({ isEnabled, revision, users, roles, signers }: AuthStateData): void {
     this.#isEnabled = isEnabled;
     this.#revision = revision;
     this.#signers = signers;
-    for (const user of users) this.users.set(user);
-    for (const role of roles) this.roles.set(role);
+    this.users.replace(users);
+    this.roles.replace(roles);
   }
 
   change(change: AuthChange): AuthChangeOutcome {
@@ -213,6 +213,12 @@ class NamedTable<Entry extends { readonly name: string }> {
   set(entry: Entry): void {
     this.#bytes += bytesOf(entry) - bytesOf(this.get(entry.name));
     this.#entries.set(entry.name, entry);
+  }
+
+  replace(entries: readonly Entry[]): void {
+    this.#entries.clear();
+    this.#bytes = 0;
+    for (const entry of entries) this.set(entry);
   }
 
   delete(name: string): void {

@@ -1,7 +1,7 @@
 /** Users and roles as etcd stores them, so that they move in and out with their passwords. */
 import type * as authpb from '../../shared/contract/etcd/auth.ts';
 import type { EtcdDatabaseMetadata } from '../../shared/formats/etcd-buckets.ts';
-import { type AdminStateData, adminStateDataSchema, type StoredPermission } from './admin-change.ts';
+import { type AdminStateData, type AuthData, authDataSchema, type StoredPermission } from './admin-change.ts';
 import { keyRangeAsText } from './rights.ts';
 
 type EtcdAuth = EtcdDatabaseMetadata['auth'];
@@ -26,10 +26,15 @@ export function etcdAuthOf(content: AdminStateData | null): EtcdAuth {
 }
 
 /** null: there are no users and no roles. Throws for a permission of an unknown type. */
-export function adminStateDataOf({ isEnabled, revision, users, roles }: EtcdAuth): AdminStateData | null {
-  if (users.length === 0 && roles.length === 0) return null;
+export function adminStateDataOf(auth: EtcdAuth): AdminStateData | null {
+  if (auth.users.length === 0 && auth.roles.length === 0) return null;
+  return { auth: { ...authDataOf(auth), signers: [] }, alarms: [], places: [] };
+}
+
+/** Throws for a permission of an unknown type. */
+export function authDataOf({ isEnabled, revision, users, roles }: EtcdAuth): AuthData {
   const text = (bytes: Uint8Array) => Buffer.from(bytes).toString();
-  const auth = {
+  return authDataSchema.parse({
     isEnabled,
     revision: Math.max(1, revision),
     users: users.map((user) => ({
@@ -41,9 +46,7 @@ export function adminStateDataOf({ isEnabled, revision, users, roles }: EtcdAuth
       name: text(name),
       permissions: keyPermission.map(storedPermissionOf),
     })),
-    signers: [],
-  };
-  return adminStateDataSchema.parse({ auth, alarms: [], places: [] } satisfies AdminStateData);
+  } satisfies AuthData);
 }
 
 export function etcdPermission({ type, key, rangeEnd }: StoredPermission): authpb.Permission {

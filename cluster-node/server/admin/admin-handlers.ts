@@ -11,6 +11,7 @@ import {
 import { faultName, type NodeFault } from '../../shared/contract/faults/fault.ts';
 import type { AlertTestOutcome } from '../../shared/contract/services/alerts.ts';
 import type { MaintenanceLockResult, MaintenanceLockRequest } from '../../shared/contract/services/maintenance.ts';
+import type { PromotionOrder, PromotionResult } from '../../shared/contract/services/standby.ts';
 import type { StoredSlotReader } from '../../storage/stored-slot-reader.ts';
 import type { NodeStorage } from '../../storage/storage.ts';
 import { AdminCallError, type AdminHandlers } from './admin-socket.ts';
@@ -45,6 +46,7 @@ export interface AdminHandlerDeps extends AcceptorSources {
   readonly glance: () => BriefNodeSample;
   readonly port: Pick<ClientApiBackend, 'meter' | 'machine'>;
   readonly serving: Pick<ServingMonitor, 'unwatchBroken'>;
+  readonly standby: { promote(order: PromotionOrder, timeoutMs: number): Promise<PromotionResult> };
   /** null: the cluster takes no scheduled backups. */
   readonly backups: { readonly test: AdminHandlers['testBackup']; readonly copy: AdminHandlers['copyBackup'] } | null;
 }
@@ -79,6 +81,7 @@ export function adminHandlers(deps: AdminHandlerDeps): AdminHandlers {
     testAlerts: async ({ receiver, testId }) => ({ results: await deps.alerts.test(receiver, testId) }),
     testBackup: (params) => deps.backups?.test(params) ?? NO_BACKUPS,
     copyBackup: (params) => deps.backups?.copy(params) ?? NO_BACKUPS,
+    promoteStandby: ({ timeoutMs, ...order }) => deps.standby.promote(order, timeoutMs),
     takeTurn: ({ forNodeId, ...request }) => deps.locks.take(forNodeId, request),
     releaseTurn: ({ forNodeId, isForced, turnId }) => deps.locks.release(forNodeId, isForced, turnId),
     acceptDrives: ({ seen }) => deps.host.acceptDrives(seen),

@@ -77,6 +77,7 @@ function shownConfiguration({ configId, members }: Configuration): DisplaySlotVa
 
 function shownOperations(operation: KvOperation): Pick<CommandView, 'condition' | 'operations' | 'operationCount'> {
   if (operation.kind === 'txn') return shownTransaction(operation.request);
+  if (operation.kind === 'follow') return shownTransaction(operation.request.txn);
   return {
     condition: null,
     operations: [{ branch: 'always', operation: shownOperation(operation) }],
@@ -95,7 +96,7 @@ function shownTransaction({ compare, success, failure }: TxnRequest) {
   };
 }
 
-function shownOperation(operation: Exclude<KvOperation, { kind: 'txn' }>): DisplayKvOperation {
+function shownOperation(operation: Exclude<KvOperation, { kind: 'txn' | 'follow' }>): DisplayKvOperation {
   switch (operation.kind) {
     case 'put':
       return put(operation.request);
@@ -118,6 +119,10 @@ function shownOperation(operation: Exclude<KvOperation, { kind: 'txn' }>): Displ
       };
     case 'admin':
       return { kind: 'other', name: describeChange(operation.request) };
+    case 'standby': {
+      const stage = operation.request.set?.stage;
+      return { kind: 'other', name: stage ? `standby: ${stage}` : "copy the source's leases, users or progress" };
+    }
     case 'leaseEnd': {
       const { request: ends } = operation;
       const [first] = ends;

@@ -43,6 +43,8 @@ export interface ClientServer {
   onReportAsked(answer: (socket: TLSSocket) => void): void;
   /** Call this when the members change: the certificates of former members are refused. */
   recheckCertificates(): void;
+  /** Ends the watches and renewals of clients, once a standby has frozen the cluster. */
+  endTurnedAway(): void;
   /** Stops accepting and ends open connections; calls in progress get `graceMs` to finish. */
   close(graceMs?: number): Promise<void>;
 }
@@ -150,6 +152,7 @@ export function createClientServer(
     filter,
     sharing: pipeline.sharing,
     recheckCertificates: () => admission?.recheck(),
+    endTurnedAway: pipeline.endTurnedAway,
     onReportAsked: (answer) => (answerReport = answer),
     listen: async (address) => {
       await listenOn(listener, address, LISTEN_BACKLOG);

@@ -108,6 +108,7 @@ export function createRequestPipeline(
       else openBidiCalls.endAll();
       openConnections.closeSurplus(isBlocked);
     },
+    endTurnedAway: () => openBidiCalls.endTurnedAway(),
     /** Sends the clients of waiting and streaming calls to another node. */
     close: () => {
       sharing.gate.close();

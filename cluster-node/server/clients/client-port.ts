@@ -1,4 +1,6 @@
 /** The node as the client API (api/) sees it. Requests wait here until they are answered. */
+import { freezeAlarmOf } from '../../kv/admin/admin-state.ts';
+import type { RevokedCertificate } from '../../shared/contract/cluster/trust.ts';
 import {
   type ClientCall,
   type ClientApiBackend,
@@ -86,8 +88,11 @@ export interface NodeApiBackendDeps {
   readonly memberChanges: Pick<MemberChangeForwarder, 'request'>;
   /** Without the saved ages, periodic compaction starts over at each restart. */
   readonly revisionAges?: RevisionAgeStore;
+  readonly revoked?: () => readonly RevokedCertificate[];
+  /** Whether a former source may still renew a lease whose time is up here. */
+  readonly isLeaseHeld?: (id: bigint) => boolean;
   /** What only the metrics need. */
-  readonly metricSources: () => Pick<NodeMetricSources, 'host' | 'probes'> & {
+  readonly metricSources: () => Pick<NodeMetricSources, 'host' | 'serving'> & {
     loaded: Pick<LoadedNodeConfig, 'certificates'>;
   };
 }
@@ -108,12 +113,18 @@ export class NodeClientApiBackend implements ClientApiBackend {
     report: (hasLocalReaders) => this.#tellPeers({ hasLocalReaders }),
   });
   readonly #leads = () => mayProposeHousekeeping(this.#deps.loop.status(), this.#deps.config);
+  /** A standby's source decides about its leases and history. */
+  readonly #leadsOpenly = () => !this.machine.admin.isClosed && this.#leads();
 
   constructor(deps: NodeApiBackendDeps) {
     this.#deps = deps;
     this.leases = new LeaseExpirer(this, {
-      ballot: () => (isOnlyServingGeneration(this.machine.appliedUpTo, deps.config) ? this.leaderBallot : 0),
-      leads: this.#leads,
+      ballot: () =>
+        isOnlyServingGeneration(this.machine.appliedUpTo, deps.config) && !this.machine.admin.isClosed
+          ? this.leaderBallot
+          : 0,
+      leads: this.#leadsOpenly,
+      isHeld: (id) => deps.isLeaseHeld?.(id) ?? false,
       tellPeers: (call) => this.#tellPeers(call),
     });
     this.stamper = new RevisionStamper(this, {
@@ -142,7 +153,7 @@ export class NodeClientApiBackend implements ClientApiBackend {
       expireLeases: (nowMs) => this.leases.tick(nowMs),
       exchangeClocks: (nowMs) => this.stamper.tick(nowMs),
       fetchGrantors: (nowMs) => this.grantors.tick(nowMs),
-      compactHistory: (nowMs) => this.#compactor?.compactIfDue(nowMs, this.#leads),
+      compactHistory: (nowMs) => this.#compactor?.compactIfDue(nowMs, this.#leadsOpenly),
       proveCaughtUp: () => this.#caughtUp.prove(),
       reportLocalReaders: (nowMs) => this.#localReaders.repeat(nowMs),
       checkClientAlarms: () => this.#checkAlarms(),
@@ -163,7 +174,8 @@ export class NodeClientApiBackend implements ClientApiBackend {
 
   #checkAlarms(): void {
     const { alarms } = this.#deps;
-    if (this.machine.admin.alarms.length === 0)
+    // A freeze has a condition of its own.
+    if (this.machine.admin.alarms.every(freezeAlarmOf))
       alarms.clear({ kind: 'activated', text: "a client's alarm was disarmed" });
     else alarms.raise(clientActivatedAlarm);
     if (this.#deps.links.isOvertaken) alarms.raise(formerQuorumAlarm);
@@ -194,7 +206,12 @@ export class NodeClientApiBackend implements ClientApiBackend {
   }
 
   get takenBackTo(): Slot {
-    return this.#deps.config.generation?.takenBackTo ?? 0;
+    const { standby } = this.machine.admin;
+    return Math.max(this.#deps.config.generation?.takenBackTo ?? 0, standby?.isLossy ? standby.openedAt : 0);
+  }
+
+  get revoked(): readonly RevokedCertificate[] {
+    return this.#deps.revoked?.() ?? [];
   }
 
   get self(): MemberAddress {
@@ -333,7 +350,7 @@ export class NodeClientApiBackend implements ClientApiBackend {
 
   metrics(): string {
     const { self, state, meters, pending, loop, storage, logDisk } = this.#deps;
-    const { host, probes, loaded } = this.#deps.metricSources();
+    const { host, serving, loaded } = this.#deps.metricSources();
     return renderNodeMetrics({
       clusterId: this.clusterId,
       self,
@@ -346,7 +363,7 @@ export class NodeClientApiBackend implements ClientApiBackend {
       quotaBytes: this.#deps.memory.quotaBytes,
       isDiskFull: logDisk.isFull,
       host,
-      probes,
+      serving,
       certificatesEndAtUnixMs: loaded.certificates.loaded.expireAtUnixMs,
     });
   }
@@ -391,7 +408,8 @@ export class NodeClientApiBackend implements ClientApiBackend {
 
   #refusalOfChange({ kind, request }: KvOperation): NodeUnavailableError | null {
     const { logDisk, memory, state, loop } = this.#deps;
-    const isPut = kind === 'put' || (kind === 'txn' && txnHasPut(request));
+    const isPut =
+      kind === 'put' || (kind === 'txn' && txnHasPut(request)) || (kind === 'follow' && txnHasPut(request.txn));
     // Requests that free space are admitted. So is one put after a full compaction: the next compaction needs a newer revision.
     const isTooMuch = memory.isShort && (kind === 'leaseGrant' || (isPut && !state.machine.isCurrentRevisionCompacted));
     const isRefused = isTooMuch || (logDisk.isFull && loop.status().role === 'leader');

@@ -12,6 +12,8 @@ interface LeaseExpirerDeps {
   /** The leader's ballot; 0 while the time of leases must not pass. */
   readonly ballot: () => Ballot;
   readonly leads: () => boolean;
+  /** Whether a lease must stay although its time is up. */
+  readonly isHeld?: (id: bigint) => boolean;
   readonly tellPeers: (call: LeaseTimingCall) => void;
 }
 
@@ -44,7 +46,7 @@ export class LeaseExpirer {
   tick(nowMs: number): void {
     const { ballot, leads, tellPeers } = this.#deps;
     const { leases } = this.#port.machine;
-    const ended = this.clock.poll(leases, ballot(), nowMs);
+    const due = this.clock.poll(leases, ballot(), nowMs);
     if (leases.size > 0 && nowMs - this.#reportedAtMs >= REPEAT_MS.leaseAges) {
       this.#reportedAtMs = nowMs;
       tellPeers({ leaseAges: this.clock.ages() });
@@ -54,7 +56,9 @@ export class LeaseExpirer {
       this.#announcedAtMs = nowMs;
       tellPeers({ leaseGrace: true });
     }
-    if (ended.length === 0 || this.#isProposing || !leads()) return;
+    if (due.length === 0 || this.#isProposing || !leads()) return;
+    const ended = due.filter(({ id }) => !this.#deps.isHeld?.(id));
+    if (ended.length === 0) return;
     this.#isProposing = true;
     const notes = ended.map(({ id }) => prepareLeaseExpiryEvent(this.#port, id));
     // A failed proposal is repeated after the next check.

@@ -1,5 +1,7 @@
 /** Probes the peers' client ports, and reports what this node knows about whether clients are served. */
 import type { Logger } from 'pino';
+import type { AdminState } from '../../kv/admin/admin-state.ts';
+import type { StandbyReport } from '../../shared/contract/clients/standby.ts';
 import { isStoppedByAlarm } from '../../shared/contract/common/alarms.ts';
 import { clientAddressOf } from '../../shared/contract/cluster/node-addresses.ts';
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
@@ -32,6 +34,8 @@ export interface ServingMonitorDeps {
   readonly status: () => PaxosCoreStatus;
   readonly limits: Pick<ClientLimits, 'report'>;
   readonly meters: Pick<NodeMeters, 'tally'>;
+  readonly admin: () => Pick<AdminState, 'isClosed' | 'freeze'>;
+  readonly standby: () => StandbyReport | undefined;
 }
 
 export class ServingMonitor {
@@ -76,6 +80,27 @@ export class ServingMonitor {
   }
 
   report(): ClientServiceReport {
+    const { isClosed, freeze } = this.#deps.admin();
+    const standby = this.#deps.standby();
+    const role = { ...(standby && { standby }), ...(freeze && { freeze }) };
+    if (!isClosed) return { ...this.#reportOnClients(), ...role };
+    // Clients are refused on purpose.
+    const { stalledMs } = this.#stall;
+    return {
+      probes: this.#prober.paths,
+      servedMsAgo: null,
+      refusal: null,
+      refusesPuts: this.#refusesPuts(),
+      stalledMs,
+      ...role,
+    };
+  }
+
+  #refusesPuts(): boolean {
+    return isStoppedByAlarm(this.#deps.alarms.list(), 'puts');
+  }
+
+  #reportOnClients(): ClientServiceReport {
     const { clients } = this.#deps.meters.tally;
     const counted = { ...clients.sample(0), series: clients.failureSeries() };
     const failures = clients.lockouts.report(clients.nowMs());
@@ -90,7 +115,7 @@ export class ServingMonitor {
       probes: this.#prober.paths,
       servedMsAgo: counted.servedMsAgo,
       refusal: isOfStrangers || isOfTypos ? null : refusal,
-      refusesPuts: isStoppedByAlarm(this.#deps.alarms.list(), 'puts'),
+      refusesPuts: this.#refusesPuts(),
       stalledMs: this.#stall.stalledMs,
       ...failures,
       ...(expiringCertificates.length > 0 && { expiringCertificates }),

@@ -51,9 +51,14 @@ export class CertificateRevocations {
 
   /** Resolves once the frame's new revocations are on disk. They take effect before that. */
   hear({ json }: MemberCallFrame): Promise<void> {
+    return this.add(tryParseJson(listSchema, json)?.revoked ?? []);
+  }
+
+  /** Like `hear`, for the revocations of a standby's source. */
+  add(revoked: readonly RevokedCertificate[]): Promise<void> {
     const { certificates, logger } = this.#deps;
-    if (!certificates.revoke(tryParseJson(listSchema, json)?.revoked ?? [])) return this.#file.settled();
-    logger.info({ revoked: certificates.revoked.length }, 'learned of revoked certificates from a peer');
+    if (!certificates.revoke(revoked)) return this.#file.settled();
+    logger.info({ revoked: certificates.revoked.length }, 'learned of revoked certificates');
     void this.#file.write({ revoked: [...certificates.revoked] });
     return this.#file.settled();
   }

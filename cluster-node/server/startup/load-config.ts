@@ -2,6 +2,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import * as z from 'zod';
+import { type SeedReading, seedReadingOf } from '../../shared/contract/cluster/generation.ts';
 import { CLIENT_API_SOCKET_FILE, nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { listenAddressesOf } from '../../shared/contract/cluster/node-addresses.ts';
 import {
@@ -21,12 +22,11 @@ export class ConfigError extends Error {
   override readonly name = 'ConfigError';
 }
 
-export interface SeedSnapshot {
+export interface SeedSnapshot extends SeedReading {
   /** Absolute. */
   readonly path: string;
   readonly slot: number;
   readonly sha256: string;
-  readonly revisionBump: number;
 }
 
 export interface LoadedNodeConfig {
@@ -85,7 +85,10 @@ export function loadNodeConfig(path: string): LoadedNodeConfig {
     devicesPath: join(dirname(at(config.birthFile)), nodeLayout.devices),
     adminSocket,
     apiSocket: resolve(dirname(adminSocket), CLIENT_API_SOCKET_FILE),
-    seed: config.seed === undefined ? null : { ...config.seed, path: at(config.seed.file) },
+    seed:
+      config.seed === undefined
+        ? null
+        : { ...config.seed, ...seedReadingOf(config.seed, config.generation), path: at(config.seed.file) },
     certificates,
     peerTls: certificates.peer,
     clientTls: certificates.client,

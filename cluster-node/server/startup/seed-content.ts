@@ -2,7 +2,11 @@
 import { readSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { freezeAlarmOf } from '../../kv/admin/admin-state.ts';
+import { NEW_STANDBY, type StandbyState } from '../../kv/admin/standby-state.ts';
 import { importEtcdDatabase } from '../../kv/etcd-database/import.ts';
+import { isStandbyStage } from '../../shared/contract/clients/standby.ts';
+import type { SeedReading } from '../../shared/contract/cluster/generation.ts';
 import { hasBoltHeader, boltMetaOffsets } from '../../shared/formats/bolt-format.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { readSnapshotFile } from '../../storage/snapshot-file.ts';
@@ -11,22 +15,31 @@ import { countChunkProgress } from '../telemetry/work-meter.ts';
 /** Throws an error that says what is wrong with the file. */
 export async function loadSeedMachine(
   path: string,
-  revisionBump: number,
+  reading: SeedReading,
   work = { done: 0 },
 ): Promise<KeyValueMachine> {
   return prepareSeedMachine(
-    await KeyValueMachine.restore(countChunkProgress(chunksOf(path, revisionBump === 0), work)),
-    revisionBump,
+    await KeyValueMachine.restore(countChunkProgress(chunksOf(path, reading.revisionBump === 0), work)),
+    reading,
   );
 }
 
 /** Changes the machine that a seed holds into the one that a new generation begins with. */
-export function prepareSeedMachine(machine: KeyValueMachine, revisionBump: number): KeyValueMachine {
+export function prepareSeedMachine(machine: KeyValueMachine, { revisionBump, purpose }: SeedReading): KeyValueMachine {
   if (revisionBump > 0) machine.raiseRevision(revisionBump);
+  const { admin } = machine;
+  const standby = purpose === 'standby' ? NEW_STANDBY : purpose && recovered(admin.standby);
+  if (!admin.isUsed && standby === undefined) return machine;
   // Drop the alarms, addresses and token-signing keys, which belong to the members of the old cluster.
-  const admin = machine.admin.content();
-  if (admin !== null) machine.admin.restore({ auth: { ...admin.auth, signers: [] }, alarms: [], places: [] });
+  const alarms = purpose === 'recovery' ? admin.alarms.filter((alarm) => freezeAlarmOf(alarm) !== null) : [];
+  admin.restore({ auth: { ...admin.auth.content(), signers: [] }, alarms, places: [], ...(standby && { standby }) });
   return machine;
+}
+
+/** A recovery may have lost revisions or a promotion, so a standby must not go on as if it had not. */
+function recovered(standby: StandbyState | null): StandbyState | undefined {
+  if (standby === null) return undefined;
+  return isStandbyStage(standby.stage) ? { ...standby, stage: 'following', stop: 'recovered' } : standby;
 }
 
 /**

@@ -100,5 +100,5 @@ test("a seed keeps authentication on, but not the old members' alarms, addresses
     places: [{ nodeId: 'n-test0001', address: '10.0.0.1', peerPort: 1 }],
   });
   const cleaned = { auth: { ...auth, signers: [] }, alarms: [], places: [] };
-  expect(prepareSeedMachine(machine, 0).admin.content()).toEqual(cleaned);
+  expect(prepareSeedMachine(machine, { revisionBump: 0 }).admin.content()).toEqual(cleaned);
 });

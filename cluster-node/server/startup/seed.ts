@@ -50,7 +50,7 @@ export async function installSeedSnapshot({
 }
 
 async function read(
-  { path, slot, sha256, revisionBump }: SeedSnapshot,
+  { path, slot, sha256, ...reading }: SeedSnapshot,
   work: WorkProgressMeter,
 ): Promise<KeyValueMachine> {
   const hash = createHash('sha256');
@@ -62,11 +62,9 @@ async function read(
     throw unusable(path, `it cannot be read: ${(cause as Error).message}`, cause as Error);
   }
   if (hash.digest('hex') !== sha256) throw unusable(path, 'its SHA-256 does not match the configuration');
-  const machine = await loadSeedMachine(path, revisionBump, work.begin('import', checked.total)).catch(
-    (cause: Error) => {
-      throw unusable(path, `its content is refused: ${cause.message}`, cause);
-    },
-  );
+  const machine = await loadSeedMachine(path, reading, work.begin('import', checked.total)).catch((cause: Error) => {
+    throw unusable(path, `its content is refused: ${cause.message}`, cause);
+  });
   // The configured slot decides, because all nodes of a generation must begin at the same slot.
   if (slot === 1) advancePastSlotZero(machine);
   if (machine.appliedUpTo !== slot) throw unusable(path, `it is at slot ${machine.appliedUpTo}, not ${slot}`);

@@ -3,9 +3,10 @@
  * mean the same as in etcd have etcd's names, so that its dashboards and alerts work. The number of series depends
  * only on the number of members, of the API's methods, and of the host's drives and sensors.
  */
+import { isStandbyStage } from '../../shared/contract/clients/standby.ts';
 import { etcdMemberIdOf } from '../api/services/basics/etcd-ids.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
-import type { ProbedPath } from '../../shared/contract/clients/probes.ts';
+import type { ClientServiceReport } from '../../shared/contract/clients/serving.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import { PrometheusExposition } from '../../monitoring/metrics/exposition.ts';
 import type { PaxosCoreStatus } from '../../paxos/interface.ts';
@@ -28,7 +29,7 @@ export interface NodeMetricSources {
   readonly quotaBytes: number | null;
   readonly isDiskFull: boolean;
   readonly host: HostMonitor;
-  readonly probes: readonly ProbedPath[];
+  readonly serving: Pick<ClientServiceReport, 'probes' | 'standby'>;
   readonly certificatesEndAtUnixMs: number;
 }
 
@@ -38,7 +39,8 @@ export function renderNodeMetrics(sources: NodeMetricSources): string {
   putConsensus(text, sources);
   putClients(text, sources);
   writeCallMetrics(text, sources.meters.tally.clients);
-  writeProbeMetrics(text, sources.probes);
+  writeProbeMetrics(text, sources.serving.probes);
+  putStandby(text, sources);
   putPeers(text, sources);
   putLinks(text, sources);
   putStorage(text, sources);
@@ -100,6 +102,23 @@ function putClients(text: PrometheusExposition, { meters, machine, watchers }: N
   text.gauge('etcd_debugging_mvcc_current_revision', 'Revision.', machine.revision);
   text.gauge('etcd_debugging_mvcc_watcher_total', 'Watchers of keys at this node.', watchers);
   text.gauge('synod_leases', 'Leases that have not expired or been revoked.', machine.leases.size);
+}
+
+function putStandby(text: PrometheusExposition, { serving: { standby } }: NodeMetricSources): void {
+  if (standby === undefined || !isStandbyStage(standby.stage)) return;
+  const { lagMs, verifiedMsAgo, stop } = standby;
+  const seconds = (ms: number | null) => (ms === null ? null : ms / 1000);
+  text.gauge(
+    'synod_standby_lag_seconds',
+    "Age of the standby's data. The leader has the lowest value.",
+    seconds(lagMs),
+  );
+  text.gauge(
+    'synod_standby_verified_seconds',
+    "Time since the keys were found equal to the source's.",
+    seconds(verifiedMsAgo),
+  );
+  text.gauge('synod_standby_stopped', 'Whether the standby has stopped following for good.', Number(stop !== null));
 }
 
 function putPeers(text: PrometheusExposition, { core }: NodeMetricSources): void {

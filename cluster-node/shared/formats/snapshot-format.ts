@@ -15,7 +15,7 @@
  *   key        its bytes; keys ascend
  *   pair       revision u64, createRevision u64, version u64, lease i64, then the value; the versions of a key, newest first
  *   deletion   revision u64
- *   author     in format 3, after the keys: its text (contract/clients/stamp.ts); each is numbered from 0 for the next record of stamps
+ *   author     from format 3 on, after the keys: its text (contract/clients/stamp.ts); each is numbered from 0 for the next record of stamps
  *   stamps     revision u64, Unix milliseconds u64, author u16 each, up to 4096 of them; revisions ascend
  *   clock      after the stamps: the latest time that one has had, u64
  *   end        keys u64, versions u64, CRC-32 u32 of all bytes before this record
@@ -28,6 +28,8 @@ export const BASE_SNAPSHOT_FORMAT = 1;
 export const ADMIN_SNAPSHOT_FORMAT = 2;
 /** Written only by a state machine that has executed a stamped command. It need not have `admin` records. */
 export const STAMPED_SNAPSHOT_FORMAT = 3;
+/** Written only by a cluster that is or was a standby. It has `admin` records, and need not have stamps. */
+export const STANDBY_SNAPSHOT_FORMAT = 4;
 export const SNAPSHOT_RECORD_HEADER_BYTES = 5;
 export const SNAPSHOT_HEADER_BYTES = 64;
 export const SESSION_RECORD_BYTES = 18;

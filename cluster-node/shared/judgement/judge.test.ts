@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { closeStandby } from '../contract/calls/sample-under-test.ts';
+import type { StandbyReport } from '../contract/clients/standby.ts';
 import { isLinkRefusal, type LinkProblem, linkProblemSchema } from '../contract/cluster/link-problems.ts';
 import type { AlarmKind } from '../contract/common/alarms.ts';
 import { isOutage, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
@@ -84,6 +86,7 @@ const flawed = (flaw: LinkProblem) => ({
   pathFlaws: [1, 2].map((memberSlot) => ({ memberSlot, flaw, agoMs: 0 })),
 });
 const third = (node: Node) => [{}, {}, node];
+const following = (changes: Partial<StandbyReport>) => [serving({ standby: { ...closeStandby, ...changes } }), {}, {}];
 
 /** Every condition needs an example here: the nodes, level and headline, and other evidence. */
 const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvidence>?]> = {
@@ -110,6 +113,11 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
     ['stopped', 'unreachable', 'unreachable'],
     'unknown The state is unknown: this console sees too few nodes.',
   ],
+  frozenByStandby: [[serving({ freeze: 'frozen' }), {}, {}], 'bad Frozen for the promotion of a standby.'],
+  replacedByStandby: [[serving({ freeze: 'replaced' }), {}, {}], 'warn Serves no clients.'],
+  standbyStopped: [following({ stop: 'compacted' }), 'warn Fine, but the cluster has stopped following its source.'],
+  standbyBehind: [following({ lagMs: 60_000 }), 'warn Fine, but the cluster is falling behind its source.'],
+  sourceNotFrozen: [following({ stage: 'promoted' }), 'ok Fine.'],
   diskFull: [third(under('diskFull', false)), 'warn Fine, but node-3 has a full disk.'],
   alarmStopsVotes: [third(under('logDiffers', false)), 'warn Fine, but node-3 cannot vote.'],
   alarmStopsPuts: [third(full), 'warn Some puts are refused: node-3 has reached the quota.'],

@@ -20,8 +20,16 @@ import { networkPathConditions } from './link-conditions.ts';
 import { nodeConditions } from './node-conditions.ts';
 import { refusedLinksIn } from './peer-refusals.ts';
 import { type QuorumStatus, quorumStatusOf } from './quorum.ts';
+import { frozenConditions, standbyConditions } from './standby-conditions.ts';
 
-const table = { ...outageConditions, ...overridingConditions, ...nodeConditions, ...warningConditions };
+const table = {
+  ...outageConditions,
+  ...frozenConditions,
+  ...overridingConditions,
+  ...nodeConditions,
+  ...standbyConditions,
+  ...warningConditions,
+};
 /** Incidents and alerts store these names. */
 export type HealthConditionName = keyof typeof table;
 

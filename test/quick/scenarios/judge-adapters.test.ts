@@ -3,9 +3,10 @@
  * send alerts. All three get the same trouble, as the nodes' samples. Each gap has its reason.
  */
 import { expect, it } from 'vitest';
-import { hourlyBackups } from '../../../cluster-node/shared/contract/calls/sample-under-test.ts';
+import { hourlyBackups, closeStandby } from '../../../cluster-node/shared/contract/calls/sample-under-test.ts';
 import { healthEvidenceFromVitals } from '../../../cluster-node/services/alerts/findings.ts';
 import { nodeVitalsOf } from '../../../cluster-node/services/alerts/report.ts';
+import type { StandbyReport } from '../../../cluster-node/shared/contract/clients/standby.ts';
 import type { LinkProblem } from '../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import { type AlarmKind, isStoppedByAlarm } from '../../../cluster-node/shared/contract/common/alarms.ts';
 import { recordedSampleSchema } from '../../../cluster-node/shared/contract/calls/recording.ts';
@@ -110,6 +111,11 @@ const backup = (condition: 'backupFailed' | 'backupOverdue'): Example => ({
   gaps: { record: LASTS },
 });
 
+const following = (changes: Partial<StandbyReport>): Example => ({
+  nodes: [serving({ standby: { ...closeStandby, ...changes } })],
+  gaps: { record: LASTS },
+});
+
 const filling = { bytesPerDay: 5, limitBytes: 100, fullInMs: 9e8, observedMs: 9e8 };
 
 const examples: Record<HealthConditionName, Example> = {
@@ -126,6 +132,11 @@ const examples: Record<HealthConditionName, Example> = {
   },
   consoleSlow: { nodes: all(unheard), known: () => ({ isConsoleSlow: true }), gaps: ofConsole },
   silence: { nodes: all(unheard) },
+  frozenByStandby: { nodes: all(serving({ freeze: 'frozen' })), gaps: { record: LASTS } },
+  replacedByStandby: { nodes: all(serving({ freeze: 'replaced' })), gaps: { record: LASTS } },
+  standbyStopped: following({ stop: 'compacted' }),
+  standbyBehind: following({ lagMs: 60_000 }),
+  sourceNotFrozen: following({ stage: 'promoted' }),
   diskFull: under('diskFull'),
   alarmStopsVotes: under('logDiffers'),
   alarmStopsPuts: under('memoryShort'),

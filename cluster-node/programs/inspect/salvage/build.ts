@@ -17,10 +17,10 @@ export async function buildSalvagedSnapshotFile(order: SalvageBuildRequest): Pro
   return { revision, keys, ...(await writeSeedSnapshot(machine.snapshot(), order.to)) };
 }
 
-async function firstState({ snapshot, revisionBump }: SalvageBuildRequest): Promise<KeyValueMachine> {
+async function firstState({ snapshot, revisionBump, purpose }: SalvageBuildRequest): Promise<KeyValueMachine> {
   if (snapshot === null) return new KeyValueMachine();
   if (revisionBump === undefined) return KeyValueMachine.restore(readSnapshotFile(snapshot));
-  const machine = await loadSeedMachine(snapshot, revisionBump);
+  const machine = await loadSeedMachine(snapshot, { revisionBump, purpose });
   advancePastSlotZero(machine);
   return machine;
 }

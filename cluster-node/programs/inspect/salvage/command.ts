@@ -19,6 +19,7 @@ const options = {
   slots: text,
   snapshot: text,
   'revision-bump': text,
+  purpose: text,
   entries: { type: 'string', multiple: true },
   empty: text,
   'up-to': text,
@@ -46,8 +47,9 @@ export async function runSalvageCommand(argv: readonly string[]): Promise<number
         return { path: path.join(':'), slots: parseSlotRanges(slots) };
       });
       const revisionBump = bump === undefined ? undefined : Number(bump);
+      const purpose = (['standby', 'recovery'] as const).find((one) => one === values.purpose);
       const order = { snapshot, entries, empty: parseSlotRanges(empty), upTo: Number(given('up-to')), to: given('to') };
-      return print([JSON.stringify(await buildSalvagedSnapshotFile({ ...order, revisionBump }))]);
+      return print([JSON.stringify(await buildSalvagedSnapshotFile({ ...order, revisionBump, purpose }))]);
     }
     default:
       throw new Error('expected survey, entries or build');

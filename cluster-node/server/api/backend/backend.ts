@@ -15,6 +15,7 @@ import type { WatchRegistry } from '../../../kv/watches.ts';
 import type { ClientMeter } from '../../../monitoring/metrics/clients/client-meter.ts';
 import type { KeyedClient } from '../../../monitoring/metrics/clients/counted-call.ts';
 import type { UnavailableReason } from '../../../monitoring/recorder/tally.ts';
+import type { RevokedCertificate } from '../../../shared/contract/cluster/trust.ts';
 
 /** The wait for a leader ends this long before the deadline, so that the client learns that nothing has happened. */
 export const TIME_TO_ANSWER_MS = 250;
@@ -106,6 +107,7 @@ export interface ClientApiBackend {
   /** Watchers of keys. They stay when the machine is replaced. */
   readonly watches: WatchRegistry;
   readonly passwords: PasswordHasher;
+  readonly revoked: readonly RevokedCertificate[];
   /** The release that the member ran when it last connected to this node; null if it never has. */
   releaseOf(member: MemberSlot): PeerRelease | null;
   /** The minimum duration of a lease. */

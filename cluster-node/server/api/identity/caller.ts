@@ -17,6 +17,7 @@ import {
   OPERATOR_HEADER,
   CHANGE_REASON_HEADER,
 } from '../../../shared/contract/clients/stamp.ts';
+import { STANDBY_HEADER } from '../../../shared/contract/clients/standby.ts';
 import { lastCommonName } from '../../../shared/contract/cluster/trust.ts';
 import { remoteAddressOf } from '../../net/address.ts';
 import { presentedChainOf } from '../../net/current-tls.ts';
@@ -32,6 +33,7 @@ interface Connection {
   readonly commonName: () => string;
   readonly authorOf: (user: string | null) => EncodedAuthor;
   readonly isAnonymous?: boolean;
+  readonly isStandby?: boolean;
 }
 
 /** Longer names of certificates and users are cut, so that samples and stamps stay small. */
@@ -65,8 +67,9 @@ export function createCallerResolver(
       return new ApiCaller({ ...connection, authorOf }, null, isPatient);
     }
     if (!token && isPatient) return usual;
+    const own = headers.has(STANDBY_HEADER) ? { ...connection, isStandby: true } : connection;
     // Some clients send the header twice. As in etcd, the first counts.
-    return new ApiCaller(connection, token ? token.replace(/^Bearer |,.*/g, '') : null, isPatient);
+    return new ApiCaller(own, token ? token.replace(/^Bearer |,.*/g, '') : null, isPatient);
   };
 }
 
@@ -115,6 +118,12 @@ export class ApiCaller {
 
   get isAnonymous(): boolean {
     return this.#connection.isAnonymous === true;
+  }
+
+  /** The cluster is a standby or frozen, and then answers only consoles and its own standbys. */
+  get isTurnedAway(): boolean {
+    const { backend, commonName, isStandby } = this.#connection;
+    return backend.machine.admin.isClosed && !isStandby && commonName() !== CONSOLE_USER;
   }
 
   /** The token comes from a node that had applied more of the log than this one has. */

@@ -7,7 +7,7 @@
 import { rootOnly } from '../../../kv/admin/rights.ts';
 import { LOCAL_SNAPSHOT_METHOD } from '../../../shared/contract/cluster/snapshot-preamble.ts';
 import { type ClientApiBackend, MAX_CALL_TIMEOUT_MS } from '../backend/backend.ts';
-import { rethrowAsGrpcError, budgetExhaustedError } from '../transport/grpc/errors.ts';
+import { rethrowAsGrpcError, budgetExhaustedError, tryAnotherNodeError } from '../transport/grpc/errors.ts';
 import type { BidiHandler } from '../transport/grpc/methods.ts';
 import type { ApiCaller } from './caller.ts';
 import type { BidiMethod, BidiStream, UnaryMethod, StreamingMethod, GrpcMethods } from './identified-call.ts';
@@ -48,6 +48,7 @@ export function withPermissionChecks(
     backend.readBarrier(Math.min(timeoutMs, MAX_CALL_TIMEOUT_MS), caller).catch(rethrowAsGrpcError);
   /** What a call must wait for; null: nothing. */
   const waitFor = (caller: ApiCaller, timeoutMs: number, isServing: boolean): Promise<void> | null => {
+    if (isServing && caller.isTurnedAway) return Promise.reject(tryAnotherNodeError());
     const admission = isServing ? backend.admission() : null;
     if (admission !== null)
       return admission.then(() => (caller.isAhead ? catchUp(caller, timeoutMs) : undefined), rethrowAsGrpcError);

@@ -53,6 +53,12 @@ export class OpenBidiCalls implements BidiCallRegistry<IdentifiedCall> {
     }
   }
 
+  /** A standby has frozen the cluster. Probes go on, and report that it does not serve. */
+  endTurnedAway(): void {
+    for (const bidiCall of this.#needsLeader.keys())
+      if (bidiCall.caller.isTurnedAway && bidiCall.counted.counts) bidiCall.fail(grpcErrorOf(etcdErrors.stopped));
+  }
+
   /** The node is stopping or is no longer a member. */
   endAll(): void {
     for (const bidiCall of this.#needsLeader.keys()) bidiCall.fail(grpcErrorOf(etcdErrors.stopped));

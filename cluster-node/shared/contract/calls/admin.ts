@@ -17,6 +17,7 @@ import {
   maintenanceLockResultSchema,
 } from '../services/maintenance.ts';
 import { reportedWorkProgressSchema } from '../common/node-work.ts';
+import { promotionOrderSchema, promotionResultSchema } from '../services/standby.ts';
 import { briefNodeSampleSchema, nodeSampleSchema } from './sample.ts';
 import { prefixSizesSchema, clientTrafficSchema } from '../clients/traffic.ts';
 import { driveBaselineSchema } from '../host/hardware.ts';
@@ -162,6 +163,11 @@ export const adminCalls = {
       z.object({ state: z.enum(['running', 'copied']) }),
       z.object({ state: z.literal('failed'), reason: z.string() }),
     ]),
+  },
+  /** Only the leader promotes. Repeat the call while the answer is `running`. */
+  promoteStandby: {
+    params: promotionOrderSchema.extend({ timeoutMs: z.number().int().min(50).max(30_000) }),
+    result: promotionResultSchema,
   },
   /** Acquires or releases the cluster's maintenance lock. Both calls can be repeated. */
   takeTurn: { params: acquireMaintenanceLockSchema, result: maintenanceLockResultSchema },

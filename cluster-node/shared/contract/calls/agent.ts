@@ -56,6 +56,7 @@ export const forwardedAdminCalls = {
   testAlerts: passedOn(adminCalls.testAlerts),
   testBackup: passedOn(adminCalls.testBackup),
   copyBackup: passedOn(adminCalls.copyBackup),
+  promoteStandby: passedOn(adminCalls.promoteStandby),
   takeTurn: passedOn(adminCalls.takeTurn),
   releaseTurn: passedOn(adminCalls.releaseTurn),
   acceptDrives: passedOn(adminCalls.acceptDrives),

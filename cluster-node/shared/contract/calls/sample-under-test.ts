@@ -1,4 +1,5 @@
 /** The sample of a node that has just started alone. Tests override the fields that matter to them. */
+import type { StandbyReport } from '../clients/standby.ts';
 import { summarizeBackupSettings } from '../services/backups.ts';
 import type { NodeSample } from './sample.ts';
 
@@ -70,4 +71,15 @@ export const idleNodeSample: NodeSample = {
   peers: [],
   refusals: [],
   faults: [],
+};
+
+export const closeStandby: StandbyReport = {
+  source: 'old',
+  stage: 'following',
+  lagMs: 200,
+  verifiedMsAgo: 240_000,
+  stop: null,
+  failure: null,
+  isSourceFrozen: false,
+  isFirstHand: true,
 };

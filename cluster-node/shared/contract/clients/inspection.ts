@@ -4,6 +4,7 @@
  * are written as etcdctl writes them.
  */
 import * as z from 'zod';
+import { revokedCertificateSchema } from '../cluster/trust.ts';
 import { clientSchema } from './client-calls.ts';
 import {
   writeActivityBucketSchema,
@@ -297,6 +298,11 @@ export const inspectionCalls = {
       users: z.array(z.object({ name: z.string(), hasPassword: z.boolean(), roles: z.array(z.string()) })),
       roles: z.array(z.object({ name: z.string(), permissions: z.array(permissionSchema) })),
     }),
+  },
+  /** What a standby of this cluster cannot learn from etcd's API. `auth` has the users as a snapshot stores them. */
+  ForStandby: {
+    request: reading.extend({ withUsers: z.boolean() }),
+    answer: z.object({ isStandby: z.boolean(), revoked: z.array(revokedCertificateSchema), auth: z.unknown() }),
   },
 } as const;
 

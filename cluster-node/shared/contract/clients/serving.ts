@@ -7,6 +7,7 @@ import { type ProbePathState, probePathStates, probedPathSchema } from './probes
 import { type Client, clientSchema } from './client-calls.ts';
 import { type ActiveClientLimit, activeClientLimitSchema } from './client-limits.ts';
 import { clientResourceUseSchema } from './resource-use.ts';
+import { freezeSchema, standbyReportSchema } from './standby.ts';
 
 /** Why a client keeps failing. Flight records store a reason as its index, so add new ones at the end. */
 export const clientRefusalReasons = [
@@ -110,6 +111,10 @@ export const clientServiceReportSchema = z.object({
   limits: z.array(activeClientLimitSchema).optional(),
   /** Connected Kubernetes API servers. A flight record omits them. */
   apiServers: z.array(clientSchema).optional(),
+  /** Missing: the cluster was never a standby. A flight record omits it. */
+  standby: standbyReportSchema.optional(),
+  /** Missing: no standby has frozen the cluster. A flight record omits it. */
+  freeze: freezeSchema.optional(),
 });
 export type ClientServiceReport = z.infer<typeof clientServiceReportSchema>;
 

@@ -78,6 +78,20 @@ export function isLaterGeneration(other: string, own: string): boolean {
   return theirs.number === ours.number ? theirs.startedAtUnixMs > ours.startedAtUnixMs : theirs.number > ours.number;
 }
 
+/** How a node reads its seed. */
+export interface SeedReading {
+  readonly revisionBump: number;
+  /** `standby`: the cluster begins to follow. `recovery`: it stays a standby, or frozen, if it was. Missing: it serves. */
+  readonly purpose?: 'standby' | 'recovery' | undefined;
+}
+
+export function seedReadingOf(
+  { revisionBump, isStandby }: { readonly revisionBump: number; readonly isStandby?: boolean | undefined },
+  generation: Generation | undefined,
+): SeedReading {
+  return { revisionBump, purpose: isStandby ? 'standby' : generation?.formerQuorum ? 'recovery' : undefined };
+}
+
 /**
  * Whether a generation has served clients, as far as this node knows. Only then does it supersede earlier generations.
  * The log shows this: a write is acknowledged only after it is decided, and only a client's request adds an entry after

@@ -74,6 +74,8 @@ export const nodeConfigSchema = z
         sha256: z.string().regex(/^[0-9a-f]{64}$/),
         /** Raises the seed's revision by this much and marks all earlier ones as compacted. */
         revisionBump: z.number().int().min(0).default(0),
+        /** The seed is a snapshot of the source that the cluster follows. */
+        isStandby: z.literal(true).optional(),
       })
       .optional(),
     /** PEM files, read again while the node runs. The peer certificate is for mutual TLS between nodes, the client one for the client API. */

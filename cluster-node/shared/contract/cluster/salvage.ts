@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { configurationSchema } from './configuration.ts';
+import type { SeedReading } from './generation.ts';
 import { displaySlotValueSchema } from './stored-slots.ts';
 
 /** Replaces the superblock in a former member's data folder, so that no release can start a node from that folder. */
@@ -80,6 +81,7 @@ export interface SalvageBuildRequest {
   readonly snapshot: string | null;
   /** Set if `snapshot` is a seed. It is then read as a node reads it at its first start. */
   readonly revisionBump?: number | undefined;
+  readonly purpose?: SeedReading['purpose'];
   /** Files with the output of `entries`, and the slots to take from each: all after the snapshot but the `empty` ones. */
   readonly entries: readonly { readonly path: string; readonly slots: readonly SlotRange[] }[];
   readonly empty: readonly SlotRange[];
@@ -96,11 +98,12 @@ export const salvageArguments = {
     ...sourceArguments(source),
     `--slots=${formatSlotRanges(slots)}`,
   ],
-  build: ({ snapshot, revisionBump, entries, empty, upTo, to }: SalvageBuildRequest) => [
+  build: ({ snapshot, revisionBump, purpose, entries, empty, upTo, to }: SalvageBuildRequest) => [
     'salvage',
     'build',
     ...(snapshot === null ? [] : [`--snapshot=${snapshot}`]),
     ...(revisionBump === undefined ? [] : [`--revision-bump=${revisionBump}`]),
+    ...(purpose === undefined ? [] : [`--purpose=${purpose}`]),
     ...entries.map(({ path, slots }) => `--entries=${formatSlotRanges(slots)}:${path}`),
     `--empty=${formatSlotRanges(empty)}`,
     `--up-to=${upTo}`,

@@ -13,6 +13,7 @@ export const incidentKinds = [
   'backup',
   'host',
   'growth',
+  'standby',
 ] as const;
 export type IncidentKind = (typeof incidentKinds)[number];
 

@@ -28,7 +28,8 @@ export const clusterDefinitionSchema = z.object({
   clientLimits: z.array(
     clientLimitRequestSchema.pick({ client: true, rate: true }).extend({ untilUnixMs: z.number() }),
   ),
-  duties: nodeDutiesSchema.optional(),
+  /** A cluster that is restored from a standby's backup is no standby. */
+  duties: nodeDutiesSchema.omit({ standby: true }).optional(),
 });
 export type ClusterDefinition = z.infer<typeof clusterDefinitionSchema>;
 

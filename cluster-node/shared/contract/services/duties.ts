@@ -6,6 +6,7 @@ import * as z from 'zod';
 import { alertSettingsSchema } from './alert-settings.ts';
 import { backupSettingsSchema } from './backups.ts';
 import { proxySchema } from './outbound.ts';
+import { standbySourceSchema } from './standby.ts';
 
 /** Holds no secret, so it may be shown. */
 export const nodeDutiesSchema = z.object({
@@ -14,6 +15,8 @@ export const nodeDutiesSchema = z.object({
   alerts: alertSettingsSchema.optional(),
   backups: backupSettingsSchema.optional(),
   proxy: proxySchema.optional(),
+  /** The source that a standby follows, and keeps frozen after its promotion. */
+  standby: standbySourceSchema.optional(),
 });
 export type NodeDuties = z.infer<typeof nodeDutiesSchema>;
 

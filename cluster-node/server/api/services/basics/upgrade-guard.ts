@@ -19,6 +19,9 @@ export const peerReleaseNeededFor: Record<KvOperation['kind'], PeerRelease> = {
   leaseEnd: 8,
   admin: 8,
   clock: 8,
+  // A standby is created with all its members on a release that has these.
+  follow: 8,
+  standby: 8,
 };
 
 /** null: all members are known to run `needed` or a later release. */

@@ -1,4 +1,5 @@
 /** The checks behind /livez, /readyz and /health, with etcd's names, parameters and words. */
+import { isStandbyStage } from '../../../../shared/contract/clients/standby.ts';
 import { isMajority } from '../../../../shared/contract/cluster/configuration.ts';
 import { AlarmType } from '../../../../shared/contract/etcd/rpc.ts';
 import { etcdErrors } from '../../../../kv/errors.ts';
@@ -46,6 +47,7 @@ export class HealthChecks {
     const alarm = alarmsAffectingClients(this.#node).find((name) => !query.getAll('exclude').includes(name));
     if (alarm !== undefined) return `ALARM ${alarm}`;
     if (query.get('serializable') === 'true') return '';
+    if (this.#isStandby) return 'STANDBY';
     if (this.#node.status().believedLeader === 0) return 'RAFT NO LEADER';
     const failure = await this.#read();
     return failure === null ? '' : `RANGE ERROR:${failure}`;
@@ -61,12 +63,17 @@ export class HealthChecks {
         // Always passes: the store is in memory, on the same thread that answers this check.
         return null;
       case 'linearizable_read':
+        if (this.#isStandby) return 'this cluster is a standby';
         return this.#node.status().believedLeader === 0 ? etcdErrors.noLeader.message : this.#read();
       case 'non_learner':
         return members.some(({ nodeId, role }) => nodeId === self.nodeId && role === 'learner')
           ? 'not supported for learner'
           : null;
     }
+  }
+
+  get #isStandby(): boolean {
+    return isStandbyStage(this.#node.machine.admin.standby?.stage);
   }
 
   #read(): Promise<string | null> {

@@ -23,7 +23,8 @@ export function isInService({ members, self, isShut }: ClientApiBackend): boolea
 }
 
 function statusOf(backend: ClientApiBackend): Status {
-  return isInService(backend) && backend.status().believedLeader !== 0 ? Status.SERVING : Status.NOT_SERVING;
+  const isOpen = isInService(backend) && !backend.machine.admin.isClosed;
+  return isOpen && backend.status().believedLeader !== 0 ? Status.SERVING : Status.NOT_SERVING;
 }
 
 export function healthCheckMethod(backend: ClientApiBackend): [string, UnaryMethod] {

@@ -13,6 +13,7 @@ import {
   formatLeaseId,
   type TailedKeyChange,
 } from '../../../../shared/contract/clients/inspection.ts';
+import { isStandbyStage } from '../../../../shared/contract/clients/standby.ts';
 import { leaseClients } from '../../accounting/lease-clients.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
 import type { UnaryMethod } from '../../identity/identified-call.ts';
@@ -76,6 +77,11 @@ export function inspectionMethods(backend: ClientApiBackend): [string, UnaryMeth
     method('Locks', inspectionCalls.Locks.request, listLocks),
     method('LeaseClients', inspectionCalls.LeaseClients.request, leaseClients),
     method('Access', inspectionCalls.Access.request, accessOf),
+    method('ForStandby', inspectionCalls.ForStandby.request, ({ machine: { admin }, revoked }, { withUsers }) => ({
+      isStandby: isStandbyStage(admin.standby?.stage),
+      revoked: [...revoked],
+      auth: withUsers ? admin.auth.content() : null,
+    })),
   ];
 }
 

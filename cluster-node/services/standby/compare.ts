@@ -1,0 +1,61 @@
+/** Compares all keys with the source's at one revision, in pages. etcd's own hash differs from Synod's. */
+import type { KeyValueMachine } from '../../kv/machine.ts';
+import type { KeyText } from '../../kv/ordered-map.ts';
+import { NO_VERSION } from '../../kv/versions.ts';
+import type { KeyValue } from '../../shared/contract/etcd/kv.ts';
+import { type StandbyDeps, StandbyStopError } from './source.ts';
+
+const PAGE_KEYS = 1000;
+const PAGE_BYTES = 1 << 20;
+/** After each page, the comparison rests this many times as long as the page took, to spare the source. */
+const REST_FACTOR = 3;
+/** As a key, the lowest. As the end of a range, no end. */
+const ZERO: KeyText = '\0';
+
+/** false: a compaction came in between. Throws StandbyStopError if the keys differ. */
+export async function compareKeys({ source, node, clock, signal }: StandbyDeps): Promise<boolean> {
+  const { revision } = node.machine;
+  for (let from: KeyText | null = ZERO; from !== null; ) {
+    signal.throwIfAborted();
+    const beganAtMs = clock.nowMs();
+    if (node.machine.history.compactedUpTo > revision) return false;
+    const { pairs, next } = pageOf(node.machine, from, revision);
+    const [key, rangeEnd] = [Buffer.from(from, 'latin1'), Buffer.from(next ?? ZERO, 'latin1')];
+    const theirs = await source.range({ key, rangeEnd, revision: BigInt(revision), limit: BigInt(pairs.length + 1) });
+    if (theirs === null) return false;
+    if (theirs.length !== pairs.length || !theirs.every((pair, at) => isSame(pairs[at], pair, node.machine)))
+      throw new StandbyStopError('differs', `the keys differ at revision ${revision}`);
+    from = next;
+    await clock.sleep(REST_FACTOR * (clock.nowMs() - beganAtMs));
+  }
+  return true;
+}
+
+/** The pairs are copies. `next`: the first key after them; null: there is none. */
+function pageOf({ keys }: KeyValueMachine, from: KeyText, revision: number) {
+  const page: { pairs: KeyValue[]; next: KeyText | null } = { pairs: [], next: null };
+  let [visited, bytes] = [0, 0];
+  keys.forEachFrom(from, (newest, key) => {
+    if (visited++ === PAGE_KEYS || bytes >= PAGE_BYTES) page.next = key;
+    const ref = page.next === null ? keys.versions.at(newest, revision) : NO_VERSION;
+    if (ref !== NO_VERSION && !keys.versions.isDeletion(ref)) {
+      const pair = keys.versions.pair(ref);
+      page.pairs.push({ ...pair, key: Buffer.from(pair.key), value: Buffer.from(pair.value) });
+      bytes += pair.value.length;
+    }
+    return page.next === null;
+  });
+  return page;
+}
+
+function isSame(own: KeyValue | undefined, theirs: KeyValue, { leases }: KeyValueMachine): boolean {
+  if (own === undefined) return false;
+  // etcd may keep a key whose lease is gone. The import of its snapshot has detached such a key.
+  const isOrphan = own.lease === 0n && leases.get(theirs.lease) === undefined;
+  return (
+    (own.lease === theirs.lease || isOrphan) &&
+    (['createRevision', 'modRevision', 'version'] as const).every((field) => own[field] === theirs[field]) &&
+    Buffer.compare(own.key, theirs.key) === 0 &&
+    Buffer.compare(own.value, theirs.value) === 0
+  );
+}

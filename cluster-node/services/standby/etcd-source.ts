@@ -1,0 +1,76 @@
+/** A standby's source, through etcd's API. */
+import { isDeepStrictEqual } from 'node:util';
+import { authDataSchema } from '../../kv/admin/admin-change.ts';
+import { grpcCode } from '../../kv/errors.ts';
+import { inspectionCalls, inspectionMethodPath } from '../../shared/contract/clients/inspection.ts';
+import * as pb from '../../shared/contract/etcd/rpc.ts';
+import { hasGrpcCode, REVISION_REQUEST, type SourceClient } from './source-client.ts';
+import { haveUsersChanged, readUsersFromSnapshot } from './source-users.ts';
+import type { SourceAccess } from './source.ts';
+
+const RANGE = '/etcdserverpb.KV/Range';
+const ALL_KEYS = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
+const { GET, ACTIVATE, DEACTIVATE } = pb.AlarmRequest_AlarmAction;
+
+/** `scratchPath`: where a snapshot of the source may be stored for a moment. */
+export function createEtcdSource(client: SourceClient, scratchPath: string): SourceAccess {
+  const alarm = async (action: pb.AlarmRequest_AlarmAction, memberID: bigint) => {
+    const request = pb.AlarmRequest.encode({ action, memberID, alarm: pb.AlarmType.CORRUPT }).finish();
+    return pb.AlarmResponse.decode(await client.unary('/etcdserverpb.Maintenance/Alarm', request)).alarms;
+  };
+  const askSynod = async (withUsers: boolean) => {
+    const request = Buffer.from(JSON.stringify({ serializable: false, withUsers }));
+    try {
+      const answer = await client.unary(inspectionMethodPath('ForStandby'), request);
+      return inspectionCalls.ForStandby.answer.parse(JSON.parse(Buffer.from(answer).toString()));
+    } catch (error) {
+      if (hasGrpcCode(error, grpcCode.unimplemented)) return null;
+      throw error;
+    }
+  };
+  return {
+    id: client.etcdClusterId,
+    revision: async () => Number(pb.RangeResponse.decode(await client.unary(RANGE, REVISION_REQUEST)).header?.revision),
+    async *watch(fromRevision) {
+      const value = { ...ALL_KEYS, startRevision: BigInt(fromRevision), fragment: true };
+      const request = pb.WatchRequest.fromPartial({ requestUnion: { $case: 'createRequest', value } });
+      const connection = await client.connection();
+      for await (const message of connection.stream(
+        '/etcdserverpb.Watch/Watch',
+        pb.WatchRequest.encode(request).finish(),
+      ))
+        yield pb.WatchResponse.decode(message);
+    },
+    async range(request) {
+      try {
+        const encoded = pb.RangeRequest.encode(pb.RangeRequest.create(request)).finish();
+        return pb.RangeResponse.decode(await client.unary(RANGE, encoded)).kvs;
+      } catch (error) {
+        if (hasGrpcCode(error, grpcCode.outOfRange)) return null;
+        throw error;
+      }
+    },
+    leaseIds: () =>
+      client.use(async (connection) => {
+        // etcd lists the leases that the member knows, so a read must first bring that member up to date.
+        await connection.unary(RANGE, REVISION_REQUEST);
+        const answer = await connection.unary('/etcdserverpb.Lease/LeaseLeases', new Uint8Array(0));
+        return pb.LeaseLeasesResponse.decode(answer).leases.map(({ ID }) => ID);
+      }),
+    async lease(ID) {
+      const request = pb.LeaseTimeToLiveRequest.encode({ ID, keys: false }).finish();
+      const answer = await client.unary('/etcdserverpb.Lease/LeaseTimeToLive', request);
+      const { grantedTTL, TTL } = pb.LeaseTimeToLiveResponse.decode(answer);
+      return grantedTTL === 0n ? null : { ttl: Number(grantedTTL), leftSeconds: Number(TTL) };
+    },
+    async changedUsers(known, { isThorough }) {
+      if (!((await haveUsersChanged(client, known)) ?? isThorough)) return null;
+      const ofSynod = await askSynod(true);
+      const auth = ofSynod ? authDataSchema.parse(ofSynod.auth) : await readUsersFromSnapshot(client, scratchPath);
+      return isDeepStrictEqual(auth, known) ? null : auth;
+    },
+    corruptAlarms: async () => (await alarm(GET, 0n)).map(({ memberID }) => memberID),
+    setCorruptAlarm: async (memberId, isActive) => void (await alarm(isActive ? ACTIVATE : DEACTIVATE, memberId)),
+    synodFacts: () => askSynod(false),
+  };
+}

@@ -1,0 +1,131 @@
+/** Runs a standby's work while this node leads, and reports on it. In any other cluster it does nothing. */
+import { setMaxListeners } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import type { Logger } from 'pino';
+import type { StandbyState } from '../../kv/admin/standby-state.ts';
+import type { StandbyReport } from '../../shared/contract/clients/standby.ts';
+import type { DutiesFile } from '../../shared/contract/services/duties.ts';
+import {
+  type PromotionOrder,
+  type PromotionResult,
+  STANDBY_KEY_SECRET_NAME,
+  STANDBY_PASSWORD_SECRET_NAME,
+} from '../../shared/contract/services/standby.ts';
+import { createEtcdSource } from './etcd-source.ts';
+import { SourceClient } from './source-client.ts';
+import type { StandbyClock, StandbyNodeAccess } from './source.ts';
+import { StandbyLeader } from './standby-leader.ts';
+
+const POLL_MS = 200;
+const RUNNING: PromotionResult = { state: 'running' };
+
+const clock: StandbyClock = {
+  nowMs: () => performance.now(),
+  nowUnixMs: () => Date.now(),
+  sleep: (ms) => sleep(ms, undefined, { ref: false }),
+};
+
+export interface NodeStandbyDeps {
+  /** The name of the source is the author of its revisions. */
+  readonly nodeFor: (source: string) => StandbyNodeAccess;
+  readonly machine: () => StandbyNodeAccess['machine'];
+  readonly leads: () => boolean;
+  readonly scratchPath: string;
+  readonly logger: Logger;
+}
+
+export class NodeStandby {
+  readonly #deps: NodeStandbyDeps;
+  #duty: ReturnType<typeof dutyOf> = null;
+  #timer: NodeJS.Timeout | undefined;
+  #term: { readonly leader: StandbyLeader; readonly end: AbortController } | null = null;
+  #promotion: { readonly requestId: string; readonly result: Promise<PromotionResult> } | null = null;
+
+  constructor(deps: NodeStandbyDeps) {
+    this.#deps = deps;
+  }
+
+  onDuties(file: DutiesFile | null): void {
+    const duty = dutyOf(file);
+    if (isDeepStrictEqual(duty, this.#duty)) return;
+    this.close();
+    this.#duty = duty;
+    if (duty !== null) this.#timer = setInterval(() => this.#poll(), POLL_MS).unref();
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+    this.#endTerm();
+  }
+
+  /** undefined: the cluster was never a standby. */
+  report(): StandbyReport | undefined {
+    const state = this.#deps.machine().admin.standby;
+    if (state === null) return undefined;
+    const leader = this.#term?.leader;
+    const { stop, syncedAtUnixMs, verifiedAtUnixMs } = leader?.findings ?? state;
+    const since = (unixMs: number | null) => (unixMs === null ? null : Math.max(0, clock.nowUnixMs() - unixMs));
+    return {
+      source: this.#duty?.source.name ?? 'its source',
+      stage: state.stage,
+      lagMs: since(syncedAtUnixMs),
+      verifiedMsAgo: since(verifiedAtUnixMs),
+      stop,
+      failure: leader?.failure ?? null,
+      isSourceFrozen: state.isSourceFrozen,
+      isFirstHand: leader !== undefined,
+    };
+  }
+
+  /** Whether the former source may still renew this lease, whose time is up here. */
+  holdsLease(id: bigint): boolean {
+    if (!this.#hasWork(this.#deps.machine().admin.standby)) return false;
+    return this.#term?.leader.guard.holdsLease(id) ?? true;
+  }
+
+  /** The promotion goes on after the timeout, and whether or not the caller asks again. */
+  async promote(order: PromotionOrder, timeoutMs: number): Promise<PromotionResult> {
+    const leader = this.#term?.leader;
+    if (leader && this.#promotion?.requestId !== order.requestId)
+      this.#promotion = { requestId: order.requestId, result: leader.promote(order) };
+    const promotion = this.#promotion;
+    if (promotion?.requestId !== order.requestId) return RUNNING;
+    const result = await Promise.race([promotion.result, sleep(timeoutMs, null, { ref: false })]);
+    // The leadership has ended meanwhile, so the next call begins anew.
+    if (result?.state === 'running' && this.#promotion === promotion) this.#promotion = null;
+    return result ?? RUNNING;
+  }
+
+  #poll(): void {
+    const { nodeFor, machine, leads, scratchPath, logger } = this.#deps;
+    if (this.#duty === null || !this.#hasWork(machine().admin.standby) || !leads()) return this.#endTerm();
+    if (this.#term !== null) return;
+    const { source, secrets } = this.#duty;
+    const end = new AbortController();
+    const { signal } = end;
+    setMaxListeners(0, signal);
+    const access = createEtcdSource(new SourceClient(source, secrets, signal), scratchPath);
+    const leader = new StandbyLeader({ source: access, node: nodeFor(source.name), clock, signal }, (task, error) =>
+      logger.warn({ task, source: source.name }, `standby: ${error.message}`),
+    );
+    this.#term = { leader, end };
+  }
+
+  #hasWork(state: StandbyState | null): boolean {
+    const id = this.#duty?.source.etcdClusterId;
+    return id !== undefined && state !== null && state.stage !== 'released' && (state.sourceId ?? id) === id;
+  }
+
+  #endTerm(): void {
+    this.#term?.end.abort();
+    this.#term = null;
+  }
+}
+
+function dutyOf(file: DutiesFile | null) {
+  const source = file?.duties.standby;
+  if (source === undefined) return null;
+  const isOwn = ([name]: [string, string]) => name === STANDBY_KEY_SECRET_NAME || name === STANDBY_PASSWORD_SECRET_NAME;
+  return { source, secrets: Object.fromEntries(Object.entries(file?.secrets ?? {}).filter(isOwn)) };
+}

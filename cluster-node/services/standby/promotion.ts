@@ -1,0 +1,101 @@
+/**
+ * Promotes a standby: freeze the source, drain, copy leases and users, and open.
+ *
+ * The log decides whether an attempt opens the standby or is given up, and only an attempt that was given up is thawed.
+ * So the two sides never both accept writes, whichever leader fails at whichever step.
+ */
+import { freezeMemberId, parseFreezeAlarm } from '../../shared/contract/clients/standby.ts';
+import type { PromotionOrder } from '../../shared/contract/services/standby.ts';
+import type { LagMeter } from './lag-meter.ts';
+import { mirrorAccess } from './mirror.ts';
+import { type StandbyDeps, StandbyStopError } from './source.ts';
+import type { StandbyEditor } from './state-editor.ts';
+
+/** A standby that needs longer than this to reach a revision is too far behind to freeze its source. */
+const CATCH_UP_MS = 3000;
+const MAX_FROZEN_MS = 10_000;
+const POLL_MS = 5;
+
+export class RivalStandbyError extends Error {
+  override readonly name = 'RivalStandbyError';
+  override readonly message = 'another standby has frozen the source';
+}
+
+export interface Promotion extends StandbyDeps {
+  readonly editor: StandbyEditor;
+  readonly lag: LagMeter;
+}
+
+/** Returns how long the source was frozen before the standby opened. After an error, call `abandonPromotion`. */
+export async function promoteStandby(promotion: Promotion, { bumpIfLossy }: PromotionOrder): Promise<number> {
+  const { source, node, clock, editor } = promotion;
+  let isLossy = false;
+  const orLose = (step: Promise<void>) =>
+    step.catch((error: unknown) => {
+      if (bumpIfLossy === null || error instanceof RivalStandbyError) throw error;
+      isLossy = true;
+    });
+  await orLose(prepare(promotion));
+  const attempt = editor.state.attempt + 1;
+  await editor.change({ set: { stage: 'promoting', attempt } });
+  const frozenAtMs = clock.nowMs();
+  const freeze = freezeMemberId({ standby: node.freezeId, attempt });
+  // Even a promotion that loses writes first tries to freeze the source.
+  await orLose(source.setCorruptAlarm(freeze, true).then(() => checkFreeze(promotion, freeze)));
+  if (!isLossy) await orLose(Promise.race([drain(promotion, freeze), timeOut(promotion)]));
+  promotion.signal.throwIfAborted();
+  await editor.change({
+    set: { stage: 'promoted', isLossy, isSourceFrozen: !isLossy },
+    revisionBump: isLossy ? (bumpIfLossy ?? undefined) : undefined,
+  });
+  return clock.nowMs() - frozenAtMs;
+}
+
+/** Does the slow work while the source still serves. */
+async function prepare(promotion: Promotion): Promise<void> {
+  const { stop } = promotion.editor.state;
+  if (stop !== null) throw new StandbyStopError(stop, 'the standby has stopped following');
+  await mirrorAccess(promotion, promotion.editor, { isThorough: true });
+  await catchUp(promotion);
+}
+
+async function drain(promotion: Promotion, freeze: bigint): Promise<void> {
+  const revision = await catchUp(promotion);
+  await mirrorAccess(promotion, promotion.editor, { isThorough: false });
+  if ((await promotion.lag.probe()) !== revision) throw new Error('the source has changed although it was frozen');
+  await checkFreeze(promotion, freeze);
+}
+
+/** Returns the source's revision, once the standby has it. */
+async function catchUp({ node, clock, lag }: Promotion): Promise<number> {
+  const revision = await lag.probe();
+  for (const endMs = clock.nowMs() + CATCH_UP_MS; node.machine.revision < revision; await clock.sleep(POLL_MS))
+    if (clock.nowMs() > endMs) throw new Error(`the standby is ${revision - node.machine.revision} revisions behind`);
+  return revision;
+}
+
+/** If two standbys freeze the source together, at least one of them sees the other's alarm. */
+async function checkFreeze({ source, node }: Promotion, freeze: bigint): Promise<void> {
+  const alarms = await source.corruptAlarms();
+  if (alarms.some((id) => (parseFreezeAlarm(id)?.standby ?? node.freezeId) !== node.freezeId))
+    throw new RivalStandbyError();
+  if (!alarms.includes(freeze)) throw new Error('somebody has disarmed the alarm that freezes the source');
+}
+
+async function timeOut({ clock }: Promotion): Promise<never> {
+  await clock.sleep(MAX_FROZEN_MS);
+  throw new Error(`the standby was not ready ${MAX_FROZEN_MS / 1000} s after the freeze`);
+}
+
+/** Gives up an attempt that has not opened the standby, and thaws the source. Also ends a freeze that arrived late. */
+export async function abandonPromotion({ source, node }: StandbyDeps, editor: StandbyEditor): Promise<void> {
+  if (editor.state.stage === 'promoting') await editor.change({ set: { stage: 'following' } });
+  const { attempt, stop } = editor.state;
+  // A recovery may have lost the entry that opened the standby.
+  if (attempt === 0 || stop === 'recovered') return;
+  for (const id of await source.corruptAlarms()) {
+    const alarm = parseFreezeAlarm(id);
+    if (alarm?.standby === node.freezeId && alarm.attempt > 0 && alarm.attempt <= attempt)
+      await source.setCorruptAlarm(id, false);
+  }
+}

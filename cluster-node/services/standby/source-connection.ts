@@ -1,0 +1,135 @@
+/** A gRPC connection to one endpoint of a standby's source. It closes when the source falls silent during a call. */
+import { once } from 'node:events';
+import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
+import { unescape } from 'node:querystring';
+import { grpcCode } from '../../kv/errors.ts';
+import { VERSION } from '../../shared/basics/version.ts';
+import { STANDBY_HEADER } from '../../shared/contract/clients/standby.ts';
+import { framedGrpcMessage, splitGrpcMessages } from '../../shared/formats/grpc-messages.ts';
+
+/** Name resolution takes several seconds for each name server that is down. */
+const RESOLVE_MS = 30_000;
+const SILENCE_MS = 3000;
+const CALL_MS = 10_000;
+const STREAM_WINDOW_BYTES = 4 << 20;
+/** A list of leases comes in one message. */
+const MAX_MESSAGE_BYTES = 256 << 20;
+
+export class SourceCallError extends Error {
+  override readonly name = 'SourceCallError';
+  /** gRPC status code. null: the source sent none. */
+  readonly code: number | null;
+  constructor(message: string, code: number | null) {
+    super(message);
+    this.code = code;
+  }
+}
+
+export interface SourceTls {
+  readonly ca?: string | undefined;
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
+}
+
+export class SourceConnection {
+  readonly endpoint: string;
+  /** Sent with every call, once the user has logged in. */
+  token: string | undefined;
+  readonly #session: ClientHttp2Session;
+  #heardAtMs = 0;
+  #failure = 'the connection was closed';
+
+  private constructor(endpoint: string, session: ClientHttp2Session) {
+    this.endpoint = endpoint;
+    this.#session = session;
+    session.on('error', (error) => (this.#failure = error.message.trim() || String(error.code)));
+  }
+
+  /** Rejects with SourceCallError. The signal closes the connection, also after it has opened. */
+  static async open(endpoint: string, tls: SourceTls, signal: AbortSignal): Promise<SourceConnection> {
+    // Only a standby loads this module.
+    const { connect } = await import('node:http2');
+    const settings = { initialWindowSize: STREAM_WINDOW_BYTES };
+    const session = connect(endpoint, { ...tls, settings, maxSessionMemory: 256 });
+    const connection = new SourceConnection(endpoint, session);
+    const close = () => session.destroy();
+    signal.addEventListener('abort', close);
+    session.once('close', () => signal.removeEventListener('abort', close));
+    const giveUpAfter = (ms: number) => setTimeout(() => session.destroy(new Error('no connection in time')), ms);
+    let timer = giveUpAfter(RESOLVE_MS);
+    session.socket.once('connectionAttempt', () => {
+      clearTimeout(timer);
+      timer = giveUpAfter(SILENCE_MS);
+    });
+    await Promise.race([once(session, 'remoteSettings'), once(session, 'close')]).catch(() => undefined);
+    clearTimeout(timer);
+    if (signal.aborted) close();
+    if (!connection.isOpen) throw new SourceCallError(`${endpoint}: ${connection.#failure}`, null);
+    // A watch that waits for the standby's log must leave room for the other calls.
+    session.setLocalWindowSize(4 * STREAM_WINDOW_BYTES);
+    return connection;
+  }
+
+  get isOpen(): boolean {
+    return !this.#session.closed && !this.#session.destroyed;
+  }
+
+  close(): void {
+    this.#session.destroy();
+  }
+
+  /** Rejects with SourceCallError. */
+  async unary(path: string, request: Uint8Array): Promise<Uint8Array> {
+    const askedAtMs = performance.now();
+    // Deferred, so that an answer is read first if this process was the one that stalled.
+    const silence = setInterval(() => setImmediate(checkSilence), SILENCE_MS / 3);
+    const checkSilence = () => {
+      if (performance.now() - Math.max(askedAtMs, this.#heardAtMs) >= SILENCE_MS)
+        this.#session.destroy(new Error(`no response within ${SILENCE_MS / 1000} s`));
+    };
+    let answer: Uint8Array | undefined;
+    try {
+      for await (const message of this.stream(path, request, { 'grpc-timeout': `${CALL_MS}m` })) answer = message;
+    } finally {
+      clearInterval(silence);
+    }
+    if (answer === undefined) throw new SourceCallError(`${this.endpoint}: an empty response`, null);
+    return answer;
+  }
+
+  /** Throws SourceCallError. A stream has no timeout, but ends when another call finds the source silent. */
+  async *stream(path: string, request: Uint8Array, headers = {}): AsyncGenerator<Uint8Array, void, void> {
+    let status: IncomingHttpHeaders = {};
+    try {
+      const stream = this.#session.request({
+        ':method': 'POST',
+        ':path': path,
+        'content-type': 'application/grpc',
+        te: 'trailers',
+        // With this header, a Synod cluster sends etcd's database as its snapshot.
+        'user-agent': `synod-standby/${VERSION}`,
+        // A member that has lost its leader then ends the watch.
+        hasleader: 'true',
+        [STANDBY_HEADER]: '1',
+        ...(this.token !== undefined && { token: this.token }),
+        ...headers,
+      });
+      for (const event of ['response', 'trailers']) stream.on(event, (sent: IncomingHttpHeaders) => (status = sent));
+      stream.end(framedGrpcMessage(request));
+      yield* splitGrpcMessages(this.#noting(stream), MAX_MESSAGE_BYTES);
+    } catch (error) {
+      throw new SourceCallError(`${this.endpoint}: ${this.isOpen ? (error as Error).message : this.#failure}`, null);
+    }
+    if (status['grpc-status'] === undefined) throw new SourceCallError(`${this.endpoint}: ${this.#failure}`, null);
+    const code = Number(status['grpc-status']);
+    if (code !== grpcCode.ok)
+      throw new SourceCallError(`${this.endpoint}: ${unescape(String(status['grpc-message'] ?? code))}`, code);
+  }
+
+  async *#noting(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, void> {
+    for await (const chunk of chunks) {
+      this.#heardAtMs = performance.now();
+      yield chunk;
+    }
+  }
+}

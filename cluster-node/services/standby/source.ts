@@ -1,0 +1,67 @@
+/** What a standby's leader works with: its source, its own node and a clock. A simulation replaces all three. */
+import type { AuthData } from '../../kv/admin/admin-change.ts';
+import type { KvOperation } from '../../kv/command.ts';
+import type { KeyValueMachine } from '../../kv/machine.ts';
+import type { StandbyOutcome } from '../../kv/standby.ts';
+import type { StandbyStop } from '../../shared/contract/clients/standby.ts';
+import type { RevokedCertificate } from '../../shared/contract/cluster/trust.ts';
+import type { KeyValue } from '../../shared/contract/etcd/kv.ts';
+import type { RangeRequest, WatchResponse } from '../../shared/contract/etcd/rpc.ts';
+
+/** Every call has a timeout, and rejects with an error that names the endpoint and the cause. */
+export interface SourceAccess {
+  readonly id: string;
+  /** The revision that includes every acknowledged write. */
+  revision(): Promise<number>;
+  /** The changes of all keys. The stream ends when its consumer leaves it. */
+  watch(fromRevision: number): AsyncIterable<WatchResponse>;
+  /** null: the revision is compacted. */
+  range(request: Partial<RangeRequest>): Promise<KeyValue[] | null>;
+  leaseIds(): Promise<bigint[]>;
+  /** `leftSeconds` is negative once the lease has expired. null: the source does not have it. */
+  lease(id: bigint): Promise<{ readonly ttl: number; readonly leftSeconds: number } | null>;
+  /** null: the users and roles are as `known`. `isThorough`: also finds a new password at etcd 3.4, by a snapshot. */
+  changedUsers(known: AuthData, options: { isThorough: boolean }): Promise<AuthData | null>;
+  /** The members that have a CORRUPT alarm. */
+  corruptAlarms(): Promise<bigint[]>;
+  setCorruptAlarm(memberId: bigint, isActive: boolean): Promise<void>;
+  /** null: the source is not a Synod cluster. */
+  synodFacts(): Promise<{ readonly isStandby: boolean; readonly revoked: readonly RevokedCertificate[] } | null>;
+}
+
+export interface StandbyNodeAccess {
+  /** It is replaced when a snapshot comes from a peer. */
+  readonly machine: KeyValueMachine;
+  /** Identifies the standby in its freezes. */
+  readonly freezeId: number;
+  /** A rejection leaves open whether the command is applied. */
+  propose(operation: Extract<KvOperation, { kind: 'follow' | 'standby' }>): Promise<StandbyOutcome>;
+  /** Resolves when the machine has applied everything that was decided before the call. */
+  catchUp(): Promise<void>;
+  revoke(certificates: readonly RevokedCertificate[]): void;
+}
+
+export interface StandbyClock {
+  nowMs(): number;
+  nowUnixMs(): number;
+  /** Never rejects. */
+  sleep(ms: number): Promise<void>;
+}
+
+export interface StandbyDeps {
+  readonly source: SourceAccess;
+  readonly node: StandbyNodeAccess;
+  readonly clock: StandbyClock;
+  /** Aborts when the node no longer leads. */
+  readonly signal: AbortSignal;
+}
+
+/** Following cannot go on without replacing the standby's data. */
+export class StandbyStopError extends Error {
+  override readonly name = 'StandbyStopError';
+  readonly stop: StandbyStop;
+  constructor(stop: StandbyStop, message: string) {
+    super(message);
+    this.stop = stop;
+  }
+}

@@ -1,0 +1,68 @@
+/** What a standby and its source report, and how a standby freezes its source. See docs/internals/adr/0035-standby.md. */
+import * as z from 'zod';
+
+/** A standby's calls carry this header. A frozen Synod cluster answers them, although it refuses all clients. */
+export const STANDBY_HEADER = 'synod-standby';
+
+/** Why a standby has stopped following for good. It keeps its data. */
+export const standbyStopSchema = z.enum(['compacted', 'wentBack', 'differs', 'tooLarge', 'recovered']);
+export type StandbyStop = z.infer<typeof standbyStopSchema>;
+
+/** `promoted`: it serves clients, and keeps its source frozen. `released`: it no longer contacts its source. */
+export const standbyStageSchema = z.enum(['following', 'promoting', 'promoted', 'released']);
+export type StandbyStage = z.infer<typeof standbyStageSchema>;
+
+export const isStandbyStage = (stage: StandbyStage | undefined) => stage === 'following' || stage === 'promoting';
+
+export const standbyReportSchema = z.object({
+  /** The name of the source: a cluster, or etcd's first endpoint. */
+  source: z.string(),
+  stage: standbyStageSchema,
+  /** The standby has every write that its source had acknowledged this long ago. null: it has never caught up. */
+  lagMs: z.number().min(0).nullable(),
+  /** Time since all keys were found equal to the source's. null: never. */
+  verifiedMsAgo: z.number().min(0).nullable(),
+  stop: standbyStopSchema.nullable(),
+  /** The last failure of a call to the source, if it persists. */
+  failure: z.string().nullable(),
+  isSourceFrozen: z.boolean(),
+  /** Only the leader talks to the source. The other nodes know what it has logged, which is a few seconds old. */
+  isFirstHand: z.boolean(),
+});
+export type StandbyReport = z.infer<typeof standbyReportSchema>;
+
+/** `frozen`: a standby is being promoted. `replaced`: a standby has been promoted. */
+export const freezeSchema = z.enum(['frozen', 'replaced']);
+export type Freeze = z.infer<typeof freezeSchema>;
+
+type Reports = readonly ({ readonly standby?: StandbyReport | undefined } | null | undefined)[];
+
+/** The most recent of the nodes' reports. undefined: the cluster was never a standby, or no node reports. */
+export function standbyReportIn(reports: Reports): StandbyReport | undefined {
+  const all = reports.flatMap((report) => report?.standby ?? []);
+  const newestFirst = all.toSorted((a, b) => (a.lagMs ?? Number.MAX_VALUE) - (b.lagMs ?? Number.MAX_VALUE));
+  return newestFirst.find(({ isFirstHand }) => isFirstHand) ?? newestFirst[0];
+}
+
+/**
+ * A freeze is a CORRUPT alarm for a member that does not exist. The member's id has three parts: "SYN", 24 bits that
+ * identify the standby, and 16 bits that count its attempts at a promotion. So a late thaw cannot end a later freeze.
+ */
+export interface FreezeAlarm {
+  readonly standby: number;
+  readonly attempt: number;
+}
+
+/** The attempt with which a standby freezes its source after the promotion. */
+export const AFTER_PROMOTION = 0;
+const FREEZE_MARK = 0x53594en;
+
+export function freezeMemberId({ standby, attempt }: FreezeAlarm): bigint {
+  return (FREEZE_MARK << 40n) | (BigInt(standby) << 16n) | BigInt(attempt);
+}
+
+/** null: the alarm of this member is no freeze. */
+export function parseFreezeAlarm(memberId: bigint): FreezeAlarm | null {
+  if (memberId >> 40n !== FREEZE_MARK) return null;
+  return { standby: Number((memberId >> 16n) & 0xffffffn), attempt: Number(memberId & 0xffffn) };
+}

@@ -1,0 +1,45 @@
+/** How a standby's nodes reach their source, and the call that promotes them. */
+import * as z from 'zod';
+
+export const STANDBY_KEY_SECRET_NAME = 'standby/key';
+export const STANDBY_PASSWORD_SECRET_NAME = 'standby/password';
+
+export const standbySourceSchema = z.object({
+  /** For people: a cluster's name, or etcd's first endpoint. */
+  name: z.string(),
+  /** Set if the source is a cluster of the console that has created the standby. */
+  clusterId: z.string().optional(),
+  /** The id in the headers of the source's responses. The nodes follow and freeze no other cluster. */
+  etcdClusterId: z.string().regex(/^\d{1,20}$/),
+  /** "https://host:port" or "http://host:port". */
+  endpoints: z.array(z.string()).min(1),
+  /** PEM. Missing: Node.js's CAs verify the source. */
+  ca: z.string().optional(),
+  cert: z.string().optional(),
+  user: z.string().optional(),
+});
+export type StandbySource = z.infer<typeof standbySourceSchema>;
+
+export const promotionOrderSchema = z.object({
+  /** Calls with the same id ask about the same attempt. */
+  requestId: z.string().max(100),
+  /** Opens the standby even if it cannot get the source's last writes, and then skips this many revisions. null: no loss. */
+  bumpIfLossy: z.number().int().min(1).nullable(),
+});
+export type PromotionOrder = z.infer<typeof promotionOrderSchema>;
+
+export const promotionResultSchema = z.discriminatedUnion('state', [
+  /** Repeat the call, at the leader. */
+  z.object({ state: z.literal('running') }),
+  /** `frozenMs`: from the freeze until the standby opened. null: unknown. */
+  z.object({ state: z.literal('promoted'), isComplete: z.boolean(), frozenMs: z.number().nullable() }),
+  z.object({
+    state: z.literal('failed'),
+    reason: z.string(),
+    /** Another standby has frozen the source, so even accepting a loss does not help. */
+    hasRival: z.boolean(),
+    /** The source may be frozen until the standby reaches it again. */
+    mayBeFrozen: z.boolean(),
+  }),
+]);
+export type PromotionResult = z.infer<typeof promotionResultSchema>;
