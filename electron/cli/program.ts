@@ -1,5 +1,6 @@
 /** All commands and options of `synod`. Each file in `commands/` has some. */
 import { Command, type OutputConfiguration } from 'commander';
+import { standbyCommands } from './commands/standby.ts';
 import { defineCommandGroup } from './parsing/command.ts';
 import { adoptCommands } from './commands/adopt.ts';
 import { alertCommands } from './commands/alert.ts';
@@ -63,6 +64,7 @@ const commands = [
   backupCommands,
   restoreCommands,
   adoptCommands,
+  standbyCommands,
   clientsCommand,
   clientLimitCommand,
   nodeCommands,

@@ -17,6 +17,7 @@ import { type ChangePreview, changePreviewSchema } from './changes/preview.ts';
 import { type recoveryPreviewSchema, recoveryRequestSchema } from './changes/recovery.ts';
 import { deleteSetAsideSchema, restoreInPlaceSchema, type restorePreviewSchema } from './changes/restore.ts';
 import { acceptedSchema } from './changes/risks.ts';
+import { standbyRequestSchema } from './changes/standby.ts';
 import { accessChangeRequestSchema, type accessPreviewSchema } from './keys/users.ts';
 import { baseCall, optionalWhySchema } from './model/call.ts';
 import { certificateRotationRequestSchema } from './model/certificates.ts';
@@ -40,6 +41,8 @@ export const changeRequestSchema = z.discriminatedUnion('kind', [
   request('clusterRestore', restoreInPlaceSchema),
   request('clusterRestoreAsNew', restoreRequestSchema),
   request('clusterRecover', recoveryRequestSchema),
+  request('standbyCreate', standbyRequestSchema),
+  request('standbyPromote', ofCluster),
   request('setAsideDelete', deleteSetAsideSchema),
   request('certificatesRotate', certificateRotationRequestSchema.extend(ofCluster.shape)),
   request('trustChange', trustChangeRequestSchema),

@@ -28,6 +28,8 @@ import { destroyClusterChange } from './changes/install/cluster/removal.ts';
 import { rollingRestartChange } from './changes/install/cluster/restart.ts';
 import { membershipCalls } from './changes/members/members.ts';
 import { type ChangeCalls, callsOf } from './changes/runner/change-calls.ts';
+import { standbyCreationCalls } from './changes/standby/create-standby.ts';
+import { promoteStandbyChange } from './changes/standby/promote-standby.ts';
 import { type AccessChangeDeps, accessChangeCalls } from './keys/users/access.ts';
 
 export type ChangeDeps = ActionContext & ClusterFileDeps & RebootDeps & AccessChangeDeps;
@@ -51,6 +53,8 @@ const changeKinds: { readonly [Kind in Exclude<ChangeKind, Action['kind']>]: Cal
   clusterRestore: restoreInPlaceCalls,
   clusterRestoreAsNew: restoreAsNewCalls,
   clusterRecover: recoveryCalls,
+  standbyCreate: standbyCreationCalls,
+  standbyPromote: callsOf(promoteStandbyChange),
   setAsideDelete: callsOf(deleteOldGenerationsChange),
   certificatesRotate: callsOf(certificateRotationChange),
   trustChange: callsOf(trustChange),

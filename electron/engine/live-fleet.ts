@@ -290,6 +290,7 @@ export class LiveFleet {
       backupDamageFoundAtUnixMs:
         cluster.duties?.backups?.store && backupDamageFoundAt(this.#options, cluster.clusterId),
       recoveryPointUnixMs: lastRecoveryPoint(store, cluster),
+      standbyName: store.listClusters().find(({ duties }) => duties?.standby?.clusterId === cluster.clusterId)?.name,
       isConsoleSlow: this.#isLate(clock()) || clock() < this.#slowUntilUnixMs,
       trends: this.#trends.get(cluster.clusterId),
       isNew: cluster.lifecycle === 'provisioning' && !this.#established.has(cluster.clusterId),

@@ -74,7 +74,7 @@ export const clusterCommands = [
   defineCommand('cluster disarm <cluster>', {
     about:
       'clear the NOSPACE and CORRUPT alarms that a client raised through the etcd API; alarms that Synod raised clear automatically when their cause is resolved',
-    options: auditReasonOption,
+    options: { '--accept-loss': 'also thaw a cluster that a standby has frozen', ...auditReasonOption },
     async run(given, client) {
       const { clusterId } = await awaitObservedCluster(client, given.cluster);
       await makeAndPrintChange(given, client, { request: { kind: 'alarmsDisarm', clusterId } });

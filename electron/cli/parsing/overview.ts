@@ -4,7 +4,7 @@ import { commandPathOf } from './spellings.ts';
 
 const jobs = {
   'Getting started:': ['demo', 'start', 'status', 'help'],
-  'Hosts and clusters:': ['host', 'cluster', 'node', 'failover', 'backup', 'alert'],
+  'Hosts and clusters:': ['host', 'cluster', 'node', 'failover', 'standby', 'backup', 'alert'],
   'Data and access:': ['kv', 'lease', 'locks', 'auth', 'ca'],
   'Troubleshooting:': ['incident', 'runbook', 'clients', 'history', 'audit', 'slots'],
   'Chaos testing:': ['fault', 'drill', 'lab'],
@@ -37,6 +37,11 @@ export const commandExamples: Readonly<Record<string, readonly string[]>> = {
     '--at 14:02 --into orders',
     'orders.backup --name copy --hosts db4',
   ],
+  'standby create': [
+    'orders --hosts db1,db2,db3 --from https://etcd1:2379 --cacert ca.crt --cert root.crt --key root.key',
+    'orders-b --hosts db4,db5,db6 --of orders',
+  ],
+  'standby promote': ['orders-b --confirm orders-b'],
   'backup configure': ['orders --to /mnt/backups --keep 24h,7d,4w'],
   'backup verify': ['--cluster orders', 'orders.backup'],
   'node log': ['node-1 --lines 200'],

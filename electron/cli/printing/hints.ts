@@ -24,6 +24,7 @@ function wordsOf(command: ReseedCommand, cluster: string): string[] {
     return ['cluster', 'recover', cluster, ...optionToArgv('--without', command.without.join() || undefined)];
   if (command.kind === 'undoRestore')
     return ['cluster', 'undo-restore', cluster, '--generation', String(command.generation)];
+  if (command.isStandby) return ['standby', 'create', cluster];
   const bump = command.revisionBump === DEFAULT_REVISION_BUMP ? undefined : String(command.revisionBump);
   const options = ['--into', cluster, ...optionToArgv('--bump-revision', bump)];
   if (command.revision === undefined) return ['cluster', 'restore', ...argvWithLastArgument(command.file, options)];
@@ -142,6 +143,11 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   undoRestore: ({ cluster }) => ['To roll back', ['cluster', 'undo-restore', cluster]],
   showSetAside: ({ cluster }) => ['To see the data that is kept', ['cluster', 'set-aside', cluster]],
   recoverCluster: ({ cluster }) => ['To see what a recovery would keep', ['cluster', 'recover', cluster]],
+  createStandby: ({ cluster, source }) => [
+    source === undefined ? 'To create the standby again' : 'To make it a standby',
+    ['standby', 'create', cluster, ...optionToArgv('--of', source)],
+  ],
+  promoteStandby: ({ cluster }) => ['To promote it', ['standby', 'promote', cluster]],
   adoptCluster: ({ host, cluster, authority }) => [
     'To adopt the cluster',
     [

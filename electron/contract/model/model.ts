@@ -9,6 +9,7 @@ import {
   serviceStateSchema,
 } from '../../../cluster-node/shared/contract/calls/sample.ts';
 import { clientServiceViewSchema } from '../../../cluster-node/shared/contract/clients/client-service.ts';
+import { standbyReportSchema } from '../../../cluster-node/shared/contract/clients/standby.ts';
 import { exitReasonSchema } from '../../../cluster-node/shared/contract/common/exit-codes.ts';
 import { faultKindSchema, linkSchema } from '../../../cluster-node/shared/contract/faults/fault.ts';
 import { faultLayerSchema } from '../../../cluster-node/shared/contract/faults/fault-traffic.ts';
@@ -286,6 +287,8 @@ export const clusterViewSchema = z.object({
   /** The nodes run a release that this console can only upgrade or destroy. `isBlocked`: it can only destroy them. */
   needsUpgrade: z.object({ release: z.string(), isBlocked: z.boolean() }).optional(),
   health: healthSchema,
+  /** Missing: the cluster was never a standby, or no node reports. */
+  standby: standbyReportSchema.optional(),
   /** The keys of the incident symptoms that the health headline describes. */
   symptomKeys: z.array(z.string()).optional(),
   /** Whether clients are served. `health` includes it. */
@@ -389,6 +392,7 @@ export const operationSchema = z.object({
     'clusterRestore',
     'setAsideDelete',
     'clusterRecover',
+    'standbyPromote',
     'nodeStart',
     'nodeStop',
     'nodeRestart',

@@ -48,6 +48,8 @@ export const remedySchema = z.object({
     'undoDeletion',
     'showSetAside',
     'recoverCluster',
+    'createStandby',
+    'promoteStandby',
     'adoptCluster',
     'exportKeys',
     'importKeys',
@@ -88,6 +90,8 @@ export const remedySchema = z.object({
   node: z.string().optional(),
   host: z.string().optional(),
   client: z.string().optional(),
+  /** The cluster that a standby is to follow. Missing: its present source. */
+  source: z.string().optional(),
   hosts: z.array(z.string()).readonly().optional(),
   /** Fingerprint of a certificate authority. */
   authority: z.string().optional(),

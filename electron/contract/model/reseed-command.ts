@@ -10,6 +10,8 @@ export const reseedCommandSchema = z.discriminatedUnion('kind', [
     revisionBump: z.number().int(),
     /** Only for a point-in-time restore, whose `file` is a description: the revision that it has reached. */
     revision: z.number().int().optional(),
+    /** The cluster becomes a standby of the source `file`, whose id is in `sha256`. */
+    isStandby: z.literal(true).optional(),
   }),
   z.object({ kind: z.literal('undoRestore'), generation: z.number().int(), revisionBump: z.number().int() }),
   /** `without`: ids of the nodes that are left out. */

@@ -133,6 +133,12 @@ export const metricDefinitions = {
     },
     keys: { title: 'Keys', unit: 'count', help: 'Keys in the database.' },
     leases: { title: 'Leases', unit: 'count', help: 'Leases that have not expired.' },
+    standbyLagMs: { title: 'Standby lag', unit: 'ms', help: "Age of a standby's data, as its leader measures it." },
+    standbyVerifiedMs: {
+      title: 'Since the last comparison',
+      unit: 'ms',
+      help: "Time since a standby's keys were found equal to the source's.",
+    },
   },
   cluster: {
     writesPerSecond: { unit: 'perSecond', help: 'Writes acknowledged by all nodes.' },

@@ -5,6 +5,7 @@ import {
   sharedPortsOf,
 } from '../../../cluster-node/shared/contract/services/definition.ts';
 import { activeClientLimitsIn } from '../../../cluster-node/shared/contract/clients/serving.ts';
+import { nodeDutiesSchema } from '../../../cluster-node/shared/contract/services/duties.ts';
 import type { LiveFleetContext } from '../monitoring/live/context.ts';
 import type { ClusterStatus } from '../monitoring/status/cluster-status.ts';
 import type { StoredCluster } from '../state/store/records.ts';
@@ -30,6 +31,6 @@ export async function definitionOfCluster(deps: Deps, cluster: StoredCluster): P
     clientCas: trust?.clientCas ?? [],
     revoked: (trust?.revoked ?? []).map(({ serial, issuer }) => ({ serial, issuer })),
     clientLimits: lastingClientLimits(limits, deps.clock()),
-    duties,
+    duties: duties && nodeDutiesSchema.omit({ standby: true }).parse(duties),
   };
 }

@@ -64,7 +64,7 @@ async function synod(from?: string, revisionBump = 0) {
     const pieces: Uint8Array[] = [];
     await readBackup(from, async (bytes) => void pieces.push(bytes));
     writeFileSync(`${from}.seed`, Buffer.concat(pieces));
-    const machine = await loadSeedMachine(`${from}.seed`, revisionBump);
+    const machine = await loadSeedMachine(`${from}.seed`, { revisionBump });
     node.machine = await KeyValueMachine.restore(machine.snapshot().chunks());
   }
   const server = createClientServer(node, null);

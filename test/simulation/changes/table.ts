@@ -35,6 +35,7 @@ type Entry<Kind extends ChangeKind> = Readonly<Record<string, Row<ChangeRequestO
 
 const NO_FAULTS = 'simulated nodes hold no faults';
 const NO_LIMITS = 'simulated clients bypass the request pipeline, which applies the limits';
+const NO_STANDBY = "a standby's work is in its nodes, which have a simulation of their own in ../standby";
 const WITHOUT_PLAN = 'without an agreed plan, the steps also name the restarts that turn out to be needless';
 const faults = Object.fromEntries(faultKinds.map((kind) => [kind, NO_FAULTS])) as Record<FaultKindName, string>;
 
@@ -91,6 +92,8 @@ export const CHANGES = {
   healAll: NO_FAULTS,
   clientLimit: NO_LIMITS,
   clientUnlimit: NO_LIMITS,
+  standbyCreate: NO_STANDBY,
+  standbyPromote: NO_STANDBY,
   hostFix: 'a fix runs shell commands as root, and simulated hosts have no shell',
   nodeStart: {
     'a start of a stopped node': {

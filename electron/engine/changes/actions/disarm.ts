@@ -1,5 +1,6 @@
 /** Ends the alarms that clients have activated. An alarm that a node raises itself ends only with its cause. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { Risk } from '../../../contract/changes/risks.ts';
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
@@ -13,7 +14,7 @@ export const alarmsDisarmAction: ActionKind<ActionOf<'alarmsDisarm'>> = {
   alias: 'nospace corrupt clear puts refused',
   offers: (status) => (isArmed(status) ? [{ kind: 'alarmsDisarm', clusterId: status.cluster.clusterId }] : []),
   consequence: (status) => {
-    const warnings = stayingAlarms(status);
+    const warnings = [...stayingAlarms(status), ...thawRisks(status)];
     return {
       refusals: isServing(status) === false ? ['Only a quorum can disarm an alarm.', ...nextStepsOf(status)] : [],
       warnings: isArmed(status) ? warnings : ['No node reports an alarm that a client has activated.', ...warnings],
@@ -32,7 +33,15 @@ export const alarmsDisarmAction: ActionKind<ActionOf<'alarmsDisarm'>> = {
 };
 
 function isArmed({ members }: ClusterStatus): boolean {
-  return members.some(({ sample }) => sample?.activeAlarms.some(({ kind }) => kind === 'activated'));
+  return members.some(
+    ({ sample }) => sample?.serving.freeze ?? sample?.activeAlarms.some(({ kind }) => kind === 'activated'),
+  );
+}
+
+function thawRisks({ members, cluster }: ClusterStatus): Risk[] {
+  if (!members.some(({ sample }) => sample?.serving.freeze)) return [];
+  const text = `A standby has frozen ${cluster.name}. If that standby was promoted, ${cluster.name} lacks its writes, and clients may write to both until it freezes ${cluster.name} again. Stop or destroy the standby first.`;
+  return [{ kind: 'loss', text }];
 }
 
 function stayingAlarms({ members }: ClusterStatus): string[] {

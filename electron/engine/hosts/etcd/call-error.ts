@@ -2,7 +2,15 @@
 import type { IncomingHttpHeaders } from 'node:http2';
 import { tryOrNull } from '../../state/basics/attempt.ts';
 
-type Refusal = 'noSpace' | 'corrupt' | 'compacted' | 'futureRevision' | 'leaseNotFound' | 'notLeader' | 'tooLarge';
+type Refusal =
+  | 'noSpace'
+  | 'corrupt'
+  | 'compacted'
+  | 'futureRevision'
+  | 'leaseNotFound'
+  | 'notLeader'
+  | 'tooLarge'
+  | 'standby';
 type Details = { code?: number; refusal?: Refusal | undefined; cause?: unknown; isSilence?: boolean };
 
 export class EtcdCallError extends Error {
@@ -55,6 +63,7 @@ const refusals = new Map<string, Refusal>([
   ['etcdserver: request is too large', 'tooLarge'],
   ['etcdserver: not leader', 'notLeader'],
   ['etcdserver: corrupt cluster', 'corrupt'],
+  ['etcdserver: a standby accepts no changes until it is promoted', 'standby'],
   ['etcdserver: mvcc: required revision has been compacted', 'compacted'],
   ['etcdserver: mvcc: required revision is a future revision', 'futureRevision'],
   ['etcdserver: requested lease not found', 'leaseNotFound'],

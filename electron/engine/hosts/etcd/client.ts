@@ -58,6 +58,7 @@ const methods = {
   },
   alarm: { path: '/etcdserverpb.Maintenance/Alarm', request: pb.AlarmRequest, response: pb.AlarmResponse },
   status: { path: '/etcdserverpb.Maintenance/Status', request: pb.StatusRequest, response: pb.StatusResponse },
+  members: { path: '/etcdserverpb.Cluster/MemberList', request: pb.MemberListRequest, response: pb.MemberListResponse },
   snapshot: { path: '/etcdserverpb.Maintenance/Snapshot', request: pb.SnapshotRequest, response: pb.SnapshotResponse },
 } as const;
 
@@ -170,6 +171,10 @@ export class EtcdClient {
   ): Promise<InspectionAnswer<Name>> {
     const answer = await this.#channel.unary(inspectionMethodPath(name), Buffer.from(JSON.stringify(request)));
     return inspectionCalls[name].answer.parse(jsonIn(answer)) as InspectionAnswer<Name>;
+  }
+
+  async members(): Promise<pb.Member[]> {
+    return (await this.#call(methods.members, { linearizable: false })).members;
   }
 
   status(): Promise<pb.StatusResponse> {

@@ -4,7 +4,8 @@ import { type AddressInfo, connect } from 'node:net';
 import { Readable } from 'node:stream';
 import { Worker } from 'node:worker_threads';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { GrpcChannel, splitGrpcMessages } from './grpc-channel.ts';
+import { splitGrpcMessages } from '../../../../cluster-node/shared/formats/grpc-messages.ts';
+import { GrpcChannel } from './grpc-channel.ts';
 import { openEtcdSession, type ConnectionRoute } from './open-session.ts';
 
 const NEVER_ACCEPTS = `

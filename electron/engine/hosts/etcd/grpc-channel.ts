@@ -8,6 +8,11 @@ import { ProgressTimeout } from '../../../../cluster-node/shared/basics/progress
 import { FAIL_FAST_HEADER } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { OPERATOR_HEADER, CHANGE_REASON_HEADER } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  framedGrpcMessage,
+  GRPC_PREFIX_BYTES,
+  splitGrpcMessages,
+} from '../../../../cluster-node/shared/formats/grpc-messages.ts';
 import { reduceFullGcs } from '../../state/computer/garbage.ts';
 import { INITIAL_SEND_WINDOW_BYTES, sendPaced } from '../ssh/basics/paced-send.ts';
 import { type EtcdCallError, errorOfGrpcStatus } from './call-error.ts';
@@ -20,9 +25,6 @@ import {
 } from './open-session.ts';
 import { createReceiveWindowTuner } from './receive-window.ts';
 
-/** Maximum size of a message. */
-const MAX_MESSAGE_BYTES = 4 << 20;
-
 export interface EtcdTimeouts {
   /** How long a call may go without progress. Also sent to the node, as the limit on its wait for a majority. */
   readonly callMs: number;
@@ -32,7 +34,6 @@ export interface EtcdTimeouts {
   readonly isPatient?: boolean;
 }
 
-const PREFIX_BYTES = 5;
 /** A stream fails after this long without data. */
 const STREAM_SILENCE_MS = 20_000;
 /** Until a connection has opened, each attempt without a reply doubles the next timeout, up to this factor. */
@@ -71,7 +72,7 @@ export class GrpcChannel {
   async unary(path: string, message: Uint8Array): Promise<Uint8Array> {
     const connection = await this.#usable();
     const stream = this.#open(connection, path, { 'grpc-timeout': `${Math.ceil(this.#timeouts.callMs)}m` });
-    return this.#exchange(stream, connection, framed(message));
+    return this.#exchange(stream, connection, framedGrpcMessage(message));
   }
 
   /**
@@ -100,7 +101,7 @@ export class GrpcChannel {
         yield chunk;
       }
     }
-    stream.end(framed(message));
+    stream.end(framedGrpcMessage(message));
     try {
       yield* splitGrpcMessages(arriving());
     } catch (cause) {
@@ -135,6 +136,7 @@ export class GrpcChannel {
       [FAIL_FAST_HEADER]: '1',
       ...(operator && { [OPERATOR_HEADER]: encodeURIComponent(operator.toWellFormed()) }),
       ...(why && { [CHANGE_REASON_HEADER]: encodeURIComponent(why.toWellFormed()) }),
+      ...this.#endpoint.headers,
       ...headers,
     });
   }
@@ -241,47 +243,7 @@ function isOpen({ session }: Connection): boolean {
   return !session.closed && !session.destroyed;
 }
 
-function framed(message: Uint8Array): Buffer {
-  const frame = Buffer.allocUnsafe(PREFIX_BYTES + message.length);
-  frame[0] = 0;
-  frame.writeUInt32BE(message.length, 1);
-  frame.set(message, PREFIX_BYTES);
-  return frame;
-}
-
 function unframed(chunks: readonly Buffer[]): Uint8Array {
   const body = chunks.length === 1 && chunks[0] ? chunks[0] : Buffer.concat(chunks);
-  return body.subarray(PREFIX_BYTES);
-}
-
-/**
- * Splits a stream into messages. Throws RangeError if a message is too long, compressed or incomplete, and any error of
- * the stream.
- */
-export async function* splitGrpcMessages(chunks: AsyncIterable<Buffer>): AsyncGenerator<Uint8Array, void, void> {
-  // Joined only when a header or a message is complete, so that a long message is copied once.
-  let parts: Buffer[] = [];
-  let [heldBytes, neededBytes] = [0, PREFIX_BYTES];
-  for await (const chunk of chunks) {
-    parts.push(chunk);
-    heldBytes += chunk.length;
-    if (heldBytes < neededBytes) continue;
-    let rest = parts.length === 1 ? chunk : Buffer.concat(parts);
-    for (neededBytes = frameBytes(rest); rest.length >= neededBytes; neededBytes = frameBytes(rest)) {
-      yield rest.subarray(PREFIX_BYTES, neededBytes);
-      rest = rest.subarray(neededBytes);
-    }
-    parts = rest.length === 0 ? [] : [rest];
-    heldBytes = rest.length;
-  }
-  if (heldBytes > 0) throw new RangeError('the last message is cut off');
-}
-
-/** The size of the first message with its header, or that of a header while it is incomplete. */
-function frameBytes(bytes: Buffer): number {
-  if (bytes.length < PREFIX_BYTES) return PREFIX_BYTES;
-  const length = bytes.readUInt32BE(1);
-  if (bytes[0] !== 0 || length > MAX_MESSAGE_BYTES)
-    throw new RangeError('the data received is not a valid message for this request');
-  return PREFIX_BYTES + length;
+  return body.subarray(GRPC_PREFIX_BYTES);
 }

@@ -5,10 +5,11 @@
  * A session is open after the server's SETTINGS frame. Only then has the server accepted the connection and the
  * client's certificate (with TLS 1.3, the handshake ends earlier for the client).
  */
+import type { X509Certificate } from 'node:crypto';
 import http2 from 'node:http2';
 import { connect, isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { type ConnectionOptions, connect as connectTls } from 'node:tls';
+import { type ConnectionOptions, connect as connectTls, TLSSocket } from 'node:tls';
 import { ProgressTimeout } from '../../../../cluster-node/shared/basics/progress-timeout.ts';
 import { EtcdCallError } from './call-error.ts';
 import { MAX_RECEIVE_WINDOW_BYTES } from './receive-window.ts';
@@ -19,7 +20,9 @@ export interface EtcdEndpoint {
   /** "http://host:port" or "https://host:port". */
   readonly endpoint: string;
   /** PEM texts; null for plain HTTP/2. */
-  readonly tls: { readonly ca: string; readonly cert: string; readonly key: string } | null;
+  readonly tls: { readonly [_ in 'ca' | 'cert' | 'key']: string | undefined } | null;
+  /** Further headers of each call, such as a token. */
+  readonly headers?: Readonly<Record<string, string>>;
   readonly tunnel?: Tunnel;
   /** Who changes keys, and why. Nodes accept these fields only from a console. */
   readonly operator?: string;
@@ -48,6 +51,8 @@ export interface TransportStream {
 export interface OpenedEtcdSession {
   readonly session: http2.ClientHttp2Session;
   readonly route: ConnectionRoute;
+  /** The server's. */
+  readonly certificate?: X509Certificate | undefined;
 }
 
 interface Route {
@@ -105,7 +110,7 @@ async function firstOfBoth(to: EtcdEndpoint, tunnel: Tunnel, limits: Limits): Pr
 }
 
 async function direct(to: EtcdEndpoint, limits: Limits, onReply: () => void): Promise<OpenedEtcdSession> {
-  const { isSecure, ...place } = placeOf(to);
+  const { isSecure, ...place } = endpointAddressOf(to);
   const socket = isSecure ? connectTls({ ...tlsOf(to), ...place }) : connect(place);
   return handshake(socket.once('connect', onReply), { to, route: 'direct' }, limits);
 }
@@ -118,7 +123,11 @@ async function throughTunnel(to: EtcdEndpoint, tunnel: Tunnel, limits: Limits): 
   return handshake(needsTls ? connectTls({ ...tlsOf(to), socket: stream }) : stream, route, limits);
 }
 
-function placeOf({ endpoint }: EtcdEndpoint): { host: string; port: number; isSecure: boolean } {
+export function endpointAddressOf({ endpoint }: Pick<EtcdEndpoint, 'endpoint'>): {
+  host: string;
+  port: number;
+  isSecure: boolean;
+} {
   const { hostname, port, protocol } = new URL(endpoint);
   const isSecure = protocol === 'https:';
   return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || (isSecure ? 443 : 80)), isSecure };
@@ -126,7 +135,7 @@ function placeOf({ endpoint }: EtcdEndpoint): { host: string; port: number; isSe
 
 /** The node's certificate is verified for the endpoint's address, whatever the route. */
 function tlsOf(to: EtcdEndpoint): ConnectionOptions {
-  const { host } = placeOf(to);
+  const { host } = endpointAddressOf(to);
   return { ...to.tls, host, ...(isIP(host) === 0 && { servername: host }), ALPNProtocols: ['h2'] };
 }
 
@@ -162,8 +171,9 @@ function handshake(socket: Duplex, route: Route, { connectMs, signal }: Limits):
     session.on('error', () => {});
     session.on('close', fail).on('error', fail);
     session.once('remoteSettings', () => {
+      const certificate = socket instanceof TLSSocket ? socket.getPeerX509Certificate() : undefined;
       stopWaiting();
-      resolve({ session, route: route.route });
+      resolve({ session, route: route.route, certificate });
     });
     if (signal.aborted) fail();
     else signal.addEventListener('abort', onAbort);

@@ -8,8 +8,14 @@ import { localClientAddressOf } from '../../../../cluster-node/shared/contract/c
 import { localUserAtHost } from '../../state/audit/this-console.ts';
 import type { ClusterTlsKeys, ConsoleTls } from '../../state/certificates/cluster-keys.ts';
 import { endpointOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
-import type { TransportStream, EtcdEndpoint, ConnectionRoute } from '../etcd/open-session.ts';
+import {
+  type TransportStream,
+  type EtcdEndpoint,
+  type ConnectionRoute,
+  endpointAddressOf,
+} from '../etcd/open-session.ts';
 import type { HostRegistry } from './hosts.ts';
+import { interpretedRelayCommand } from './interpreted-relay.ts';
 import type { HostPrivileges } from './privileges.ts';
 import { openRelay, type RelayTarget, relayCommand } from './relay.ts';
 
@@ -85,6 +91,21 @@ export class ClientRoutes {
   /** A connection to the member's client port from its own host. This bypasses network firewalls. */
   fromHost(cluster: StoredCluster, member: StoredMember, signal: AbortSignal): Promise<TransportStream> {
     return this.#relay({ cluster, member, targets: [portOf(member)] }, signal);
+  }
+
+  /** A route to any endpoint as this host reaches it. With `only` null, this computer tries it directly first. */
+  throughHost(hostId: string, endpoint: string, only: 'tunnel' | null): Pick<EtcdEndpoint, 'endpoint' | 'tunnel'> {
+    const { isSecure, ...target } = endpointAddressOf({ endpoint });
+    const how = { command: interpretedRelayCommand(target), asRoot: false };
+    const start = (closed: AbortSignal) => this.#deps.privileges.channel(hostId, how, closed);
+    const tunnel = {
+      name: this.#deps.hosts.get(hostId).name,
+      afterMs: SSH_AFTER_MS,
+      open: async (signal: AbortSignal) => ({ stream: (await openRelay(start, signal)).stream, needsTls: isSecure }),
+      onlyRoute: () => only,
+      onRoute: () => undefined,
+    };
+    return { endpoint, tunnel };
   }
 
   #route(cluster: StoredCluster, member: StoredMember, request: Request): PinnedRoute {

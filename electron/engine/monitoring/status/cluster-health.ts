@@ -2,8 +2,13 @@
 import { activeClientLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { healthHeadlineOf, mainCauseOf, conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
-import { healthConditions, type HealthFinding } from '../../../../cluster-node/shared/judgement/judge.ts';
+import {
+  healthConditions,
+  type HealthFinding,
+  type HealthConditionName,
+} from '../../../../cluster-node/shared/judgement/judge.ts';
 import { healthProblemsOf } from '../../../../cluster-node/shared/judgement/health-problem.ts';
+import { describeStandby } from '../../../../cluster-node/shared/judgement/standby-conditions.ts';
 import type { ClusterView } from '../../../contract/model/model.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';
 import { remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
@@ -32,16 +37,21 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
     remedies.unshift({ kind: 'rotateCertificates', cluster: status.cluster.name });
   for (const { client } of activeClientLimitsIn(status.members.map(({ sample }) => sample?.serving)))
     remedies.push({ kind: 'unlimitClient', cluster: status.cluster.name, client });
+  const has = (...names: HealthConditionName[]) => findings.some(({ condition }) => names.includes(condition));
+  if (has('standbyStopped', 'standbyBehind')) remedies.push({ kind: 'createStandby', cluster: status.cluster.name });
+  if (has('replacedByStandby'))
+    remedies.push({ kind: 'createStandby', cluster: status.cluster.name, source: status.standbyName ?? 'SUCCESSOR' });
   const isFilling = findings.some(({ condition }) => healthConditions[condition].incident?.[0] === 'growth');
   const holders = findings.filter(({ condition }) => condition === 'clientHoldsMuch');
   const busy = overloadIn(findings, status);
+  const [ifServed, ...more] = describeStandby(situation) ?? ['Ready for writes'];
   return {
     level,
     ...(level === 'ok' && (busy.overload || isFilling) && { shownLevel: 'warn' }),
     headline:
       status.behind && status.hasNoRecord
         ? 'Its hosts no longer have this cluster; this console is behind.'
-        : healthHeadlineOf(verdict, 'Ready for writes'),
+        : [healthHeadlineOf(verdict, ifServed), ...(level === 'ok' ? more : [])].join(' '),
     detail: points.join(' '),
     points,
     pointKinds: all.map(({ kind }) => kind),

@@ -3,6 +3,7 @@
  * members work with it.
  */
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { type StandbyReport, standbyReportIn } from '../../../../cluster-node/shared/contract/clients/standby.ts';
 import type { NodeEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { type BelievedLeader, quorumStatusOf } from '../../../../cluster-node/shared/judgement/quorum.ts';
 import type { NodeView } from '../../../contract/model/model.ts';
@@ -195,4 +196,9 @@ export function writesPerSecondOf(status: ClusterStatus): number | null {
 
 export function hostNameOf({ hosts }: Pick<ClusterStatus, 'hosts'>, { hostId }: { readonly hostId: string }): string {
   return hosts.get(hostId)?.name ?? hostId;
+}
+
+/** undefined: the cluster was never a standby, or no node reports. */
+export function standbyReportOf({ members }: ClusterStatus): StandbyReport | undefined {
+  return standbyReportIn(members.map(({ sample }) => sample?.serving));
 }

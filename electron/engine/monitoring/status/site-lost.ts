@@ -17,7 +17,8 @@ const SILENCES: ReadonlySet<Failure['kind']> = new Set([
 export const isSilence = ({ kind }: Failure) => SILENCES.has(kind);
 
 /** null: a host responds, or the cluster has never served. */
-export function adviceIfSiteLost({ cluster, members, hosts, recoveryPointUnixMs }: ClusterStatus): Advice | null {
+export function adviceIfSiteLost(status: ClusterStatus): Advice | null {
+  const { cluster, members, hosts, recoveryPointUnixMs, standbyName } = status;
   const isSilent = members.every(({ fresh, hostId }) => {
     const failure = hosts.get(hostId)?.failure;
     return !fresh && failure && isSilence(failure);
@@ -25,6 +26,12 @@ export function adviceIfSiteLost({ cluster, members, hosts, recoveryPointUnixMs 
   const hasServed =
     cluster.lifecycle === 'provisioned' || (cluster.lifecycle === 'incomplete' && cluster.wasProvisioned);
   if (!isSilent || !hasServed || members.length === 0) return null;
+  if (standbyName !== undefined)
+    return advice(
+      `If the site is lost, promote its standby ${standbyName}, unless that was done.`,
+      { kind: 'promoteStandby', cluster: standbyName },
+      { kind: 'readRunbook', runbook: 'site-lost' },
+    );
   const store = cluster.duties?.backups?.store;
   const point = !store
     ? 'It has no backup destination, so the recovery point is your last backup file.'

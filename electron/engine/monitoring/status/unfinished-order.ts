@@ -19,7 +19,8 @@ export function describeUnfinishedReseed(cluster: Cluster): Advice | null {
   const found = unfinishedReseed(cluster);
   if (found === null || cluster.lifecycle === 'provisioning' || cluster.lifecycle === 'destroying') return null;
   const { kind, stage, sinceUnixMs, command } = found;
-  const [what, effect] = words[kind];
+  const isStandby = command.kind === 'restore' && command.isStandby;
+  const [what, effect] = isStandby ? ['The change to a standby', "replaces all keys with the source's"] : words[kind];
   const ofTime = `${what} (${formatZonedTime(sinceUnixMs, 'UTC')})`;
   const remedy = (to: Remedy['kind']) => ({ kind: to, cluster: cluster.name });
   const [abandon, apply] = [remedy('abandonChange'), remedy('applyPlan')];

@@ -21,6 +21,7 @@ import {
   highestDecidedSlot,
   leaderMember,
   writesPerSecondOf,
+  standbyReportOf,
 } from './cluster-status.ts';
 import { diagnosesOf } from './diagnoses.ts';
 import { leaderSiteOf } from './leader-site.ts';
@@ -194,15 +195,17 @@ function describeNoRecord({ hasNoRecord, runningChange, cluster, members }: Clus
 
 function verdictView(
   status: ClusterStatus,
-): Pick<ClusterView, 'health' | 'symptomKeys' | 'clients' | 'diagnoses' | 'wayOut' | 'change'> {
+): Pick<ClusterView, 'health' | 'standby' | 'symptomKeys' | 'clients' | 'diagnoses' | 'wayOut' | 'change'> {
   const [health, diagnoses, change] = [healthOf(status), diagnosesOf(status), managedChangeOf(status)];
   const wayOut = recommendedStepOf(status, diagnoses);
+  const standby = standbyReportOf(status);
   return {
     health: {
       ...health,
       ...remediesOf([{ remedies: status.runningChange || status.behind ? [] : repairsOf(status) }, health]),
     },
     ...((health.shownLevel ?? health.level) !== 'ok' && { symptomKeys: symptomKeysOf(status) }),
+    ...(standby && { standby }),
     clients: clientsViewOf(status),
     diagnoses,
     ...(wayOut && { wayOut }),

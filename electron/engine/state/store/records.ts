@@ -57,6 +57,8 @@ export const seedSnapshotSchema = z.object({
   bytes: z.number().int(),
   /** The nodes raise the revision by this amount. */
   revisionBump: z.number().int().default(0),
+  /** The seed is a snapshot of the source that the cluster follows. */
+  isStandby: z.literal(true).optional(),
   /** All first members have started with this seed. */
   isPlanted: z.boolean(),
 });

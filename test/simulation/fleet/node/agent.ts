@@ -137,6 +137,7 @@ export class SimulatedAgent {
       heldSlots: notSimulated,
       heldValue: notSimulated,
       prefixSizes: notSimulated,
+      promoteStandby: notSimulated,
     };
   }
 }

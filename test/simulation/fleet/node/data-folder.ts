@@ -10,7 +10,7 @@ import {
   decodeConfiguration,
   firstConfiguration,
 } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { generationIdOf } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { generationIdOf, seedReadingOf } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
   type MemberAddress,
   membersInConfig,
@@ -135,7 +135,10 @@ async function plantSeed({ files, config, dataDir, generationId, at }: Installed
     const unusable = (what: string) => new DataDamagedError(`this node must start from ${path}, but ${what}`);
     if (bytes === null) throw unusable('it cannot be read');
     if (createHash('sha256').update(bytes).digest('hex') !== seed.sha256) throw unusable('its SHA-256 differs');
-    const machine = prepareSeedMachine(await KeyValueMachine.restore(parseSnapshot(bytes).chunks), seed.revisionBump);
+    const machine = prepareSeedMachine(
+      await KeyValueMachine.restore(parseSnapshot(bytes).chunks),
+      seedReadingOf(seed, config.generation),
+    );
     if (seed.slot === 1) advancePastSlotZero(machine);
     if (machine.appliedUpTo !== seed.slot) throw unusable(`it is at slot ${machine.appliedUpTo}, not ${seed.slot}`);
     const first = firstConfiguration(config.members);

@@ -125,12 +125,13 @@ export class SimulatedEtcdChannel implements EtcdChannel {
   /** A console without a key, or one that asks for the tunnel, comes through SSH to the node's own socket. */
   #connect(): Connection | { readonly code: string; readonly afterMs: number } {
     if (this.#connection?.process.isAlive) return this.#connection;
-    const { endpoint, tls, tunnel, connectMs } = this.#to;
+    const { endpoint, tls: given, tunnel, connectMs } = this.#to;
     const { hostname, port } = new URL(endpoint);
     const address = hostname.replace(/^\[|\]$/g, '');
     const process = this.#world.network.connect(this.#origin, 'client', { address, port: Number(port) });
     if (process === 'silent') return { code: 'ETIMEDOUT', afterMs: connectMs };
     if (process === 'refused') return { code: 'ECONNREFUSED', afterMs: DELAY_MS };
+    const tls = given && { ca: given.ca ?? '', cert: given.cert ?? '', key: given.key ?? '' };
     const isDirect = tls !== null && tunnel?.onlyRoute() !== 'tunnel';
     const code = isDirect ? clientTlsErrorOf(process.certificates, tls, address) : null;
     if (code !== null) return { code, afterMs: DELAY_MS };

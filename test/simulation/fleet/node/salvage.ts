@@ -96,6 +96,7 @@ export function snapshotRevisions(files: Files, dataDir: string): number[] {
 export async function build({
   snapshot,
   revisionBump,
+  purpose,
   empty,
   upTo,
   to,
@@ -105,7 +106,8 @@ export async function build({
     snapshot === null
       ? new KeyValueMachine()
       : await KeyValueMachine.restore(parseSnapshot(readFileSync(snapshot)).chunks);
-  if (snapshot !== null && revisionBump !== undefined) advancePastSlotZero(prepareSeedMachine(machine, revisionBump));
+  if (snapshot !== null && revisionBump !== undefined)
+    advancePastSlotZero(prepareSeedMachine(machine, { revisionBump, purpose }));
   const values = new Map(
     order.entries.flatMap(({ path, slots }) =>
       [...valuesIn(readFileSync(path))].filter(([slot]) =>

@@ -51,26 +51,36 @@ export interface InheritedService {
   readonly secrets: DutySecrets;
 }
 
-/** `manifest` null: an etcd snapshot. `known`: the stored cluster that the restore replaces. */
+/**
+ * `manifest` null: an etcd snapshot. `known`: the stored cluster that the restore replaces.
+ * `standbyOf`: the new cluster is the standby of this one, and gets what a successor would.
+ */
 export async function findInheritance(
   deps: ClusterContext,
   order: RestoreRequest,
-  { manifest, known }: { manifest: BackupManifest | null; known: StoredCluster | null },
+  {
+    manifest,
+    known,
+    standbyOf = null,
+  }: { manifest: BackupManifest | null; known: StoredCluster | null; standbyOf?: StoredCluster | null },
 ): Promise<Inheritance> {
   const backedUp = manifest?.definition ?? null;
   const definition = known
     ? { ...(await definitionOfCluster(deps, known)), clientLimits: backedUp?.clientLimits ?? [] }
-    : backedUp;
-  const revoked = revocationsOf(known ?? (manifest && deps.store.getCluster(manifest.clusterId)), manifest);
+    : standbyOf
+      ? withoutHeartbeats(await definitionOfCluster(deps, standbyOf))
+      : backedUp;
+  const stored = known ?? standbyOf;
+  const revoked = revocationsOf(stored ?? (manifest && deps.store.getCluster(manifest.clusterId)), manifest);
   if (definition === null) return { definition, revoked, request: order, unfit: [], service: null };
-  const source = known ?? (manifest?.clusterName === order.name ? manifest : null);
+  const source = stored ?? (manifest?.clusterName === order.name ? manifest : null);
   const service = source && {
     known,
     otherSource:
       manifest && manifest.clusterId !== source.clusterId ? `${manifest.clusterName} (${manifest.clusterId})` : null,
     ...(await findKeys(deps, definition, source.clusterId)),
-    secrets: known
-      ? ((await loadDuties(deps.keysOf(known.clusterId).dir, known))?.secrets ?? {})
+    secrets: stored
+      ? ((await loadDuties(deps.keysOf(stored.clusterId).dir, stored))?.secrets ?? {})
       : s3Secrets(definition, order),
   };
   const unfit = unfitSettings(deps, definition, order);
@@ -91,6 +101,13 @@ export async function findInheritance(
     clientPort: order.clientPort ?? ports?.clientPort ?? null,
   };
   return { definition, revoked, request, unfit, service };
+}
+
+/** A standby's heartbeats would hide the loss of its source. */
+function withoutHeartbeats({ duties, ...definition }: ClusterDefinition): ClusterDefinition {
+  if (duties?.alerts === undefined) return { ...definition, duties };
+  const receivers = duties.alerts.receivers.filter(({ kind }) => kind !== 'heartbeat');
+  return { ...definition, duties: { ...duties, alerts: { ...duties.alerts, receivers } } };
 }
 
 /** The console may know of revocations after the backup, and the backup of some that the console has missed. */

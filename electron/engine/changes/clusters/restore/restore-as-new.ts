@@ -8,6 +8,7 @@ import { readBackupManifest } from '../../../backups/backup-file.ts';
 import { saveDutySecrets } from '../../../state/certificates/duty-secrets.ts';
 import { type Advice, refusalAndWarningFields, remediesOf } from '../../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
+import { type SourceDuty, withSource } from '../../install/cluster/duties.ts';
 import { signingRefusals } from '../../install/cluster/planned-cas.ts';
 import { refusedPlan } from '../../install/cluster/planning.ts';
 import type { ClusterStep, ProvisioningDeps } from '../../install/cluster/rollout.ts';
@@ -32,6 +33,8 @@ const REVISIONS_PER_MS = 10;
 export interface RestoreOrder {
   readonly inheritance: Inheritance;
   readonly manifest: BackupContent;
+  /** The cluster becomes a standby of this source. */
+  readonly standby?: SourceDuty;
 }
 
 /** The unfinished cluster of this name that has never served on its hosts, so that a restore can only continue it. */
@@ -104,7 +107,7 @@ export const restoreAsNewClusterChange: Change<RestoreOrder, NewClusterFacts | C
 
 /** Writes the seed, keys and secrets before the cluster is stored, so that any apply can finish the restore. */
 async function prepare(deps: ClusterContext, order: RestoreOrder): Promise<NewClusterFacts> {
-  const { inheritance, manifest } = order;
+  const { inheritance, manifest, standby } = order;
   const { request, service } = inheritance;
   const known = service?.known;
   const blank = observeNew(deps, await planned(deps, request, planOptionsOf(deps, inheritance)));
@@ -116,7 +119,11 @@ async function prepare(deps: ClusterContext, order: RestoreOrder): Promise<NewCl
   const { cluster, members } = known ? asNextGeneration(deps.store, fresh, { known, seed, revision }) : fresh;
   const issuer = request.ca === undefined ? (service?.issuer ?? null) : deps.cas.get(request.ca);
   if (service) await saveKeys(deps, cluster, { ...service, issuer });
-  return { ...blank, before: cluster, wanted: cluster, members, issuer, seed };
+  if (standby === undefined) return { ...blank, before: cluster, wanted: cluster, members, issuer, seed };
+  const { duties, secrets } = withSource({ duties: cluster.duties ?? {}, secrets: service?.secrets ?? {} }, standby);
+  const following = { ...cluster, duties: { ...duties, revision: 1 } };
+  await saveDutySecrets(deps.keysOf(clusterId).dir, { duties: following.duties, secrets }, () => undefined);
+  return { ...blank, before: following, wanted: following, members, issuer, seed: { ...seed, isStandby: true } };
 }
 
 /** Without its key, the old CA can no longer sign for nodes or consoles, and becomes a client CA. */

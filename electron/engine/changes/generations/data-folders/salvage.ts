@@ -8,6 +8,7 @@ import {
   type Configuration,
   firstConfiguration,
 } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { SeedReading } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
   type SalvageBuildRequest,
   type SalvageSurvey,
@@ -32,7 +33,7 @@ export interface SurveyedDisk {
   readonly source:
     | RemoteDataFolder
     | { readonly backup: string; readonly node: string | null }
-    | { readonly seed: string; readonly revisionBump: number }
+    | { readonly seed: string; readonly reading: SeedReading }
     | { readonly copy: ReturnType<typeof downloadedFiles>; readonly node: string | null };
 }
 
@@ -102,9 +103,9 @@ async function fetchInputs(
   deps: ClusterContext,
   { plan: { base, takes }, work }: { plan: SalvagePlan<SurveyedDisk>; work: string },
   at: ReportedReadOptions,
-): Promise<Pick<SalvageBuildRequest, 'snapshot' | 'revisionBump' | 'entries'>> {
+): Promise<Pick<SalvageBuildRequest, 'snapshot' | 'revisionBump' | 'purpose' | 'entries'>> {
   let snapshot: string | null = null;
-  let revisionBump: number | undefined;
+  let asSeed: SeedReading | undefined;
   const entries: SalvageBuildRequest['entries'][number][] = [];
   const reading = (totalBytes: number | null = null) => {
     const tell = createTransferReporter(at.report);
@@ -113,7 +114,7 @@ async function fetchInputs(
   if (base?.survey.snapshot) {
     const { source } = base;
     snapshot = downloadedFiles(work, 0).snapshot;
-    if ('seed' in source) [snapshot, revisionBump] = [source.seed, source.revisionBump];
+    if ('seed' in source) [snapshot, asSeed] = [source.seed, source.reading];
     else if ('copy' in source) snapshot = source.copy.snapshot;
     else if ('backup' in source) await extract(source.backup, snapshot);
     else
@@ -129,7 +130,7 @@ async function fetchInputs(
     if ('on' in source) await downloadFromDataFolder(deps, { folder: source, what: { slots }, to: path }, reading());
     entries.push({ path, slots });
   }
-  return { snapshot, revisionBump, entries };
+  return { snapshot, ...asSeed, entries };
 }
 
 async function extract(backup: string, to: string): Promise<void> {

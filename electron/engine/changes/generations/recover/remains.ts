@@ -5,6 +5,7 @@ import {
   generationIdOf,
   parseGenerationId,
   isLaterGeneration,
+  seedReadingOf,
 } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { SalvageSurvey } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
@@ -157,7 +158,9 @@ async function snapshotsOnThisComputer(deps: ClusterContext, found: Survey): Pro
   const saved = existsSync(rescued) ? await readBackup(rescued) : null;
   const node = nodes.find(({ member }) => saved !== null && 'nodeName' in saved && member.name === saved.nodeName);
   return [
-    ...(seed ? [snapshotOnly(cluster, { seed: seed.path, revisionBump: seed.revisionBump }, seed.slot)] : []),
+    ...(seed
+      ? [snapshotOnly(cluster, { seed: seed.path, reading: seedReadingOf(seed, cluster.generation) }, seed.slot)]
+      : []),
     ...(saved ? [memoryOf(deps, found, { node, slot: saved.slot })] : []),
   ];
 }

@@ -1,6 +1,8 @@
 /** Reads what a restore in place depends on: its source, the hosts that answer, and any unfinished request. */
 
+import { isStandbyStage } from '../../../../../cluster-node/shared/contract/clients/standby.ts';
 import type { KeyChangeCounts, InPlaceRestoreRequest } from '../../../../contract/changes/restore.ts';
+import { standbyReportOf } from '../../../monitoring/status/cluster-status.ts';
 import { blockingReseedAdvice } from '../../../monitoring/status/unfinished.ts';
 import { describeUnfinishedReseed } from '../../../monitoring/status/unfinished-order.ts';
 import { unfinishedReseed, nodesAwaitingDataRollback } from '../../../state/store/pure/reseed-states.ts';
@@ -19,7 +21,8 @@ import { restoreSourceFromOldGeneration } from './from-set-aside.ts';
 import { answeringNodes, fetchRestoreImpact, isAuthMarkedOnHosts } from './present-data.ts';
 import type { ResolvedRestoreSource } from './source.ts';
 
-export interface RestoreInput extends InPlaceRestoreRequest {
+export interface RestoreInput extends Omit<InPlaceRestoreRequest, 'source'> {
+  readonly source: InPlaceRestoreRequest['source'] | ResolvedRestoreSource;
   /** Only a preview reads all keys to compare them. */
   readonly isPreview?: true;
   /** Ends the reading for a preview. */
@@ -68,7 +71,9 @@ export async function observeRestore(deps: ClusterContext, order: RestoreInput):
   const other = isAnother ? blockingReseedAdvice(deps.nodes.status(cluster.clusterId)) : null;
   const missingKey = await catchRefusal(deps.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name));
   const refusal =
-    missingKey ?? (other === null ? unfinishedAbandonError(deps, cluster, found.away) : unfinishedChangeError(other));
+    missingKey ??
+    (source.storeSource ? null : standbyError(deps, cluster)) ??
+    (other === null ? unfinishedAbandonError(deps, cluster, found.away) : unfinishedChangeError(other));
   const [compared, behind] =
     order.isPreview && refusal === null
       ? await Promise.all([
@@ -78,6 +83,17 @@ export async function observeRestore(deps: ClusterContext, order: RestoreInput):
       : [NOT_COMPARED, null];
   const releaseVersion = deps.resources.nodeBundleVersion;
   return { ...found, ...compared, cluster, generation: generationOf(before), source, behind, refusal, releaseVersion };
+}
+
+/** A restored standby would serve clients beside its source. */
+function standbyError({ nodes }: ClusterContext, { clusterId, name }: StoredCluster): FailureError | null {
+  if (!isStandbyStage(standbyReportOf(nodes.status(clusterId))?.stage)) return null;
+  return new FailureError({
+    kind: 'refused',
+    message: `${name} is a standby, so only its source changes its data.`,
+    nextStep: 'Promote it first, or restore the backup as a new cluster.',
+    remedies: [{ kind: 'promoteStandby', cluster: name }, { kind: 'restoreBackup' }],
+  });
 }
 
 /**
@@ -102,6 +118,7 @@ async function sourceOf(
   cluster: StoredCluster,
   { source, signal }: RestoreInput,
 ): Promise<ResolvedRestoreSource> {
+  if (!('kind' in source)) return source;
   if (source.kind === 'backup') return restoreSourceFromBackup(deps, cluster, source);
   // Report an unfinished change first. Otherwise the error would only say that no data is set aside, and hide the cause.
   if (unfinishedReseed(cluster)?.kind !== 'undoRestore') refuseIfUnfinished(await stillUnfinished(deps, cluster));

@@ -117,6 +117,7 @@ function consentOf(
 function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted: DataLossConsent) {
   const { cluster, source, hosts } = facts;
   const nodes = startedNodes(facts);
+  const { storeSource } = source;
   const [next, handOn] = sharedStepValue<NextGeneration>();
   const command = source.command(revisionBump);
   const { aim, check, upload, fence, begin } = prepareGenerationSteps({
@@ -128,7 +129,7 @@ function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted
   });
   const stop: RolloutStep = {
     ...fence,
-    says: `Stop ${nodes}. Clients get no responses until step 4.`,
+    says: `Stop ${nodes}.${storeSource ? '' : ' Clients get no responses until step 4.'}`,
     // Check the consent here, because this step determines which nodes keep the old data.
     checkConsent: (rollout) => refuseOthersLeft(rollout, accepted),
   };
@@ -138,17 +139,20 @@ function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted
       id: 'createInitialSnapshot',
       title: 'Create the initial snapshot',
       effect: 'none',
-      rows: [READ, FIND_HIGHEST],
+      rows: storeSource ? [READ] : [READ, FIND_HIGHEST],
       run: async (rollout) => handOn(await makeRestoreSeed(rollout, source, revisionBump)),
     },
     aim,
     check,
     { ...upload, says: `Send ${source.name} to the hosts, while ${cluster.name} is still running.` },
     stop,
+    ...(storeSource ? [{ id: 'storeSource', title: 'Store how to reach the source', run: storeSource }] : []),
     begin,
     ...startGenerationSteps({
       setAside: 'Set the current data aside on each host. It is not deleted, and you can roll back to it.',
-      start: `Start ${nodes} at a revision ${revisionBump.toLocaleString('en-US')} above the highest so far, so that watchers resynchronize.`,
+      start: storeSource
+        ? `Start ${nodes} as a standby.`
+        : `Start ${nodes} at a revision ${revisionBump.toLocaleString('en-US')} above the highest so far, so that watchers resynchronize.`,
     }),
     setClusterLifecycleStep('provisioned'),
   ]);
@@ -175,6 +179,7 @@ export async function makeRestoreSeed(
     const { seed, revision } = await source.makeSeed(rollout, { log, report });
     return { state: 'succeeded', detail: `up to revision ${revision}`, seed, revision };
   });
+  if (source.storeSource) return { seed: made.seed, revision: made.revision };
   await refuseTurningAuthOff(rollout, source);
   const highest = await run.step(FIND_HIGHEST, async () => {
     const { revision, from } = await highestRevision(rollout);

@@ -26,4 +26,6 @@ export interface ResolvedRestoreSource {
     rollout: Rollout,
     at: { log: CommandLog; report: StepProgressReporter },
   ) => Promise<{ seed: SeedFile; revision: number }>;
+  /** Set if the cluster becomes a standby, which keeps the seed's revision. Stores how the nodes reach the source. */
+  readonly storeSource?: (rollout: Rollout) => Promise<void>;
 }

@@ -10,6 +10,11 @@ import {
   type DutySecrets,
 } from '../../../../../cluster-node/shared/contract/services/duties.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  STANDBY_KEY_SECRET_NAME,
+  STANDBY_PASSWORD_SECRET_NAME,
+  type StandbySource,
+} from '../../../../../cluster-node/shared/contract/services/standby.ts';
 import { loadDuties, saveDutySecrets } from '../../../state/certificates/duty-secrets.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import type { OperationStepResult } from '../../../state/operations/operations.ts';
@@ -50,6 +55,17 @@ interface DutiesEdit {
   readonly edit: (present: WantedDuties) => WantedDuties;
   /** The first sentences of the outcome. */
   readonly outcome: (edited: WantedDuties) => string;
+}
+
+export interface SourceDuty {
+  readonly source: StandbySource;
+  readonly secrets: DutySecrets;
+}
+
+/** The duties of a standby of this source. */
+export function withSource({ duties, secrets }: WantedDuties, added: SourceDuty): WantedDuties {
+  const { [STANDBY_KEY_SECRET_NAME]: _key, [STANDBY_PASSWORD_SECRET_NAME]: _password, ...others } = secrets;
+  return { duties: { ...duties, standby: added.source }, secrets: { ...others, ...added.secrets } };
 }
 
 /** Returns the duties with their secrets. null: the cluster has no duties. */
@@ -96,7 +112,7 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
         title: 'Store the settings',
         says: 'store the settings on this computer',
         async run(work) {
-          const file = await store(work, edit, await storedOrOnHosts(work, nodes));
+          const file = await storeDuties(work, edit, await storedOrOnHosts(work, nodes));
           Object.assign(stored, { text: serializeDuties(file), revision: file.duties.revision });
           // Other consoles import the duties that the record names.
           await work.claim.recordProgress();
@@ -129,7 +145,11 @@ async function storedOrOnHosts(
   return newestDuties(found.flatMap(({ nodes }) => nodes).filter(({ config }) => config?.clusterId === clusterId));
 }
 
-async function store({ deps, cluster }: ClusterStepContext, edit: DutiesEdit['edit'], before: DutiesFile | null) {
+export async function storeDuties(
+  { deps, cluster }: ClusterStepContext,
+  edit: DutiesEdit['edit'],
+  before: DutiesFile | null,
+) {
   const { dir } = deps.keysOf(cluster.clusterId);
   const { duties, secrets } = edit(before ?? NO_DUTIES);
   const file = { duties: { ...duties, revision: (before?.duties.revision ?? 0) + 1 }, secrets };

@@ -3,7 +3,7 @@
  * stays next to the cluster's keys until all nodes have started from it, so an interrupted restore can resume without
  * the backup.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import pLimit from 'p-limit';
@@ -23,12 +23,16 @@ const SEEDS = 'seed';
 export class SeedSnapshots {
   /** Restores into new clusters start one at a time, because equal plans share a cluster id, and so a seed file. */
   readonly newClusters = pLimit(1);
+  /** Holds a source's snapshot until it has become a seed. What an earlier engine has left there is deleted. */
+  readonly downloadsDir: string;
   readonly #store: FleetStore;
   readonly #clustersDir: string;
 
   constructor(deps: { store: FleetStore; clustersDir: string }) {
     this.#store = deps.store;
     this.#clustersDir = deps.clustersDir;
+    this.downloadsDir = join(deps.clustersDir, '..', 'source-snapshots');
+    rmSync(this.downloadsDir, { recursive: true, force: true });
   }
 
   /** The seed of the cluster's present generation. null: it started without data. */

@@ -131,6 +131,10 @@ export async function verifyServing(
     if (!first) throw new Error('a cluster has members');
     const refusal = await persist({ member: first.member, ...trying }, () => put(first.client, probe));
     if (refusal === 'corrupt') return { state: 'skipped', detail: 'an alarm raised by a client blocks all writes' };
+    if (refusal === 'standby') {
+      isRemoved = true;
+      return { state: 'skipped', detail: 'a standby accepts no writes' };
+    }
     const written = refusal === null ? probe.value : null;
     await Promise.all(
       clients.map(({ member, client }) =>
@@ -164,13 +168,16 @@ function describeRelayed(routes: readonly PinnedRoute[]): string {
 }
 
 /** Returns null if the key was written. */
-async function put(client: EtcdClient, probe: { key: string; value: string }): Promise<'noSpace' | 'corrupt' | null> {
+async function put(
+  client: EtcdClient,
+  probe: { key: string; value: string },
+): Promise<'noSpace' | 'corrupt' | 'standby' | null> {
   try {
     await client.put(probe.key, probe.value);
     return null;
   } catch (error) {
     const refusal = error instanceof EtcdCallError ? error.refusal : undefined;
-    if (refusal === 'noSpace' || refusal === 'corrupt') return refusal;
+    if (refusal === 'noSpace' || refusal === 'corrupt' || refusal === 'standby') return refusal;
     throw error;
   }
 }

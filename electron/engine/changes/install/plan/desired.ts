@@ -332,6 +332,7 @@ function nodeConfigOf(input: DesiredStateInput): NodeConfig {
         slot: input.seed.slot,
         sha256: input.seed.sha256,
         ...(input.seed.revisionBump > 0 && { revisionBump: input.seed.revisionBump }),
+        ...(input.seed.isStandby && { isStandby: true }),
       },
     }),
     tls: {

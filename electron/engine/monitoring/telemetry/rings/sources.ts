@@ -2,6 +2,7 @@
 import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { DiskSample, HostSample, NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { callOutcomes, callOutcomeNames } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { isStandbyStage } from '../../../../../cluster-node/shared/contract/clients/standby.ts';
 import { usedRatioOf } from '../../../../../cluster-node/shared/judgement/host-problems.ts';
 import type { MetricName } from '../../../../contract/monitoring/metrics.ts';
 
@@ -149,6 +150,8 @@ export const nodeMetricSources: Record<MetricName<'node'>, Source<NodeSample, No
   },
   keys: { live: 'keys', recorded: 'keys', prometheus: highest('etcd_debugging_mvcc_keys_total') },
   leases: { live: 'leases', recorded: 'leases', prometheus: highest('synod_leases') },
+  standbyLagMs: { live: (sample) => ownStandbyReport(sample)?.lagMs },
+  standbyVerifiedMs: { live: (sample) => ownStandbyReport(sample)?.verifiedMsAgo },
 };
 
 /** The clock, the sensors and the memory errors come from the host's health checks. */
@@ -217,6 +220,10 @@ export const diskMetricSources: Record<MetricName<'disk'>, Source<DiskSample, Ho
   readBytesPerSecond: { live: 'readBytesPerSecond' },
   writeBytesPerSecond: { live: 'writeBytesPerSecond' },
 };
+
+function ownStandbyReport({ serving: { standby } }: NodeSample) {
+  return standby?.isFirstHand && isStandbyStage(standby.stage) ? standby : undefined;
+}
 
 function slowestOf(peers: readonly { readonly roundTripMs: Value }[]): Value {
   const roundTrips = peers.flatMap(({ roundTripMs }) => roundTripMs ?? []);

@@ -102,7 +102,8 @@ export function withGenerationBegun(
   { isComplete, ...start }: NextGenerationStart,
 ): StoredCluster {
   const { unmanaged: _, ...before } = cluster;
-  const takenBackTo = isComplete ? before.generation?.takenBackTo : start.seed.slot;
+  // A standby's leases are its source's, whose holders have lost nothing.
+  const takenBackTo = start.seed.isStandby ? undefined : isComplete ? before.generation?.takenBackTo : start.seed.slot;
   const { formerQuorum, earlierQuorums = [] } = (isUnprovenGeneration(before) && before.generation) || {};
   const quorums = kind === 'recover' && {
     formerQuorum: majorityOf(start.membersBefore),

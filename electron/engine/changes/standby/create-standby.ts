@@ -1,0 +1,204 @@
+/** Creates a standby on new hosts, or makes an existing cluster one. The source is checked before anything is installed. */
+import { isStandbyStage } from '../../../../cluster-node/shared/contract/clients/standby.ts';
+import { maxDatabaseBytes } from '../../../../cluster-node/shared/contract/cluster/store-memory.ts';
+import { formatBytes, formatDistinctByteSizes } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { StandbyRequest } from '../../../contract/changes/standby.ts';
+import { readBackup } from '../../backups/backup-file.ts';
+import { isServing, standbyReportOf } from '../../monitoring/status/cluster-status.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { type Advice, advice, failureAsAdvice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
+import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import { previewClusterCreation } from '../clusters/new-cluster.ts';
+import { clusterApplyChange } from '../clusters/provisioning.ts';
+import { findInheritance, type Inheritance } from '../clusters/restore/inheritance.ts';
+import { findBegunCluster, restoreAsNewClusterChange } from '../clusters/restore/restore-as-new.ts';
+import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import { refusalError } from '../runner/admission.ts';
+import { type ChangeCalls, callsOf } from '../runner/change-calls.ts';
+import type { Change } from '../runner/change.ts';
+import { awaitHostReports } from '../runner/follow.ts';
+import { beginChange } from '../runner/runner.ts';
+import { endingAsStandby, FOLLOW_LINE } from './await-following.ts';
+import { checkSource, type SourceFacts } from './check-source.ts';
+import { withSourceSnapshot } from './copy-source.ts';
+import { reseedStandbyChange, updateSourceChange } from './existing-standby.ts';
+import { certificateRefusals, fitToSource } from './fit-source.ts';
+import { sourceLoginOf } from './source-login.ts';
+
+/** The same change with a title, and the step that waits for the standby. */
+const asStandby = <Order, Facts>(change: Change<Order, Facts, ProvisioningDeps>): typeof change => ({
+  ...change,
+  plan(order, facts) {
+    const plan = change.plan(order, facts);
+    const title = `Create the standby ${plan.cluster.name}`;
+    return endingAsStandby({ ...plan, title, audit: { ...plan.audit, title } });
+  },
+});
+
+const existingClusterCalls = { update: callsOf(updateSourceChange), reseed: callsOf(reseedStandbyChange) };
+
+type Route =
+  | { readonly kind: 'resume'; readonly clusterId: string }
+  | {
+      readonly kind: 'update' | 'reseed';
+      readonly clusterId: string;
+      readonly facts: SourceFacts;
+      readonly isClosed: boolean;
+    }
+  | {
+      readonly kind: 'new';
+      readonly facts: SourceFacts;
+      readonly inheritance: Inheritance;
+      readonly notes: readonly Advice[];
+    };
+
+export const standbyCreationCalls: ChangeCalls<StandbyRequest, ProvisioningDeps> = {
+  async preview(deps, request) {
+    const title = `Create the standby ${request.name}`;
+    const route = await findRoute(deps, request).catch((error: unknown) =>
+      error instanceof FailureError ? error : Promise.reject(error),
+    );
+    if (route instanceof FailureError)
+      return {
+        title,
+        runs: [],
+        ...refusalAndWarningFields([failureAsAdvice(route.failure)], []),
+        failure: route.failure,
+      };
+    if (route.kind === 'resume') return callsOf(asStandby(clusterApplyChange)).preview(deps, route);
+    const { source, version, bytes, revision, doubts } = route.facts;
+    const about = `copy ${source.name}: ${source.clusterId ? '' : `etcd ${version}, `}${formatBytes(bytes)} at revision ${revision}`;
+    const unreached = doubts.map((doubt) => `An endpoint of the source does not work: ${doubt}.`);
+    if (route.kind !== 'new') {
+      const preview = await existingClusterCalls[route.kind].preview(deps, route);
+      return {
+        ...preview,
+        runs: [...(route.kind === 'reseed' ? [about] : []), ...preview.runs],
+        warnings: [...preview.warnings, ...unreached],
+      };
+    }
+    const {
+      refusals,
+      warnings,
+      remedies = [],
+      runs,
+    } = await previewClusterCreation(deps, route.inheritance.request, { isRestore: true });
+    const own = refusalAndWarningFields([], [...route.notes, ...unreached]);
+    const steps = [about, ...runs.slice(0, -1), FOLLOW_LINE];
+    return {
+      title,
+      runs: steps,
+      refusals,
+      warnings: [...own.warnings, ...warnings],
+      remedies: [...(own.remedies ?? []), ...remedies],
+    };
+  },
+
+  async begin(deps, call) {
+    const route = await findRoute(deps, call.order);
+    if (route.kind === 'resume') return beginChange(deps, asStandby(clusterApplyChange), { ...call, order: route });
+    if (route.kind !== 'new') return existingClusterCalls[route.kind].begin(deps, { ...call, order: route });
+    const { facts, inheritance } = route;
+    const plan = await previewClusterCreation(deps, inheritance.request, { isRestore: true });
+    if (plan.refusals.length > 0) throw refusalError(plan);
+    const copy = {
+      facts,
+      hostId: call.order.hostIds[0] ?? '',
+      signal: new AbortController().signal,
+      report: { progress: () => undefined },
+    };
+    return withSourceSnapshot(deps, copy, async (path) => {
+      const manifest = await readBackup(path);
+      const order = {
+        inheritance: { ...inheritance, request: { ...inheritance.request, path } },
+        manifest,
+        standby: facts,
+      };
+      return deps.seeds.newClusters(() => beginChange(deps, asStandby(restoreAsNewClusterChange), { ...call, order }));
+    });
+  },
+};
+
+/** Throws FailureError. */
+async function findRoute(deps: ClusterContext, request: StandbyRequest): Promise<Route> {
+  const { store } = deps;
+  const existing = store.listClusters().find(({ name }) => name === request.name);
+  if (existing && findBegunCluster(deps, existing.name) && deps.seeds.of(existing)?.isStandby)
+    return { kind: 'resume', clusterId: existing.clusterId };
+  const hostIds = existing ? store.listMembers(existing.clusterId).map(({ hostId }) => hostId) : request.hostIds;
+  const login = await sourceLoginOf(deps, request, existing);
+  const ofConsole = store.getCluster(login.clusterId ?? '');
+  refuse([
+    ...(hostIds.length === 0 ? [`Select the hosts of ${request.name}.`] : []),
+    ...(ofConsole
+      ? await sourceClusterRefusals(deps, ofConsole, existing)
+      : await certificateRefusals(login, request.clientCas)),
+  ]);
+  const facts = await checkSource(deps, login, hostIds);
+  if (existing) {
+    const { clusterId, duties, settings } = existing;
+    const status = await awaitHostReports(deps.nodes, { clusterId }, (now) => isServing(now) !== null);
+    const { stage, stop } = standbyReportOf(status) ?? {};
+    const isClosed = isStandbyStage(stage) || status.members.some(({ sample }) => sample?.serving.freeze);
+    const follows =
+      isStandbyStage(stage) && stop === null && duties?.standby?.etcdClusterId === facts.source.etcdClusterId;
+    if (follows && unfinishedReseed(existing) === null) return { kind: 'update', clusterId, facts, isClosed };
+    refuse(await roomRefusals(deps, facts, { hostIds, quotaBytes: settings?.quotaBytes }));
+    return { kind: 'reseed', clusterId, facts, isClosed };
+  }
+  const fitted = ofConsole
+    ? {
+        request,
+        notes: [
+          `${request.name} gets the settings, CAs, revocations, backup destination and alert receivers of ${ofConsole.name}, but no heartbeat receiver.`,
+        ],
+      }
+    : fitToSource(request, facts, request.ca === undefined ? null : deps.cas.get(request.ca));
+  const order = { ...fitted.request, path: '', revisionBump: 0 };
+  const inheritance = await findInheritance(deps, order, { manifest: null, known: null, standbyOf: ofConsole });
+  refuse(await roomRefusals(deps, facts, { hostIds, quotaBytes: inheritance.request.settings?.quotaBytes }));
+  return { kind: 'new', facts, inheritance, notes: fitted.notes };
+}
+
+function refuse(refusals: readonly Advice[]): void {
+  if (refusals.length > 0) throw refusalError(refusalAndWarningFields(refusals, []));
+}
+
+async function sourceClusterRefusals(
+  { nodes, resources }: ClusterContext,
+  { clusterId, name, releaseVersion }: StoredCluster,
+  existing: StoredCluster | undefined,
+): Promise<Advice[]> {
+  if (clusterId === existing?.clusterId) return [`${name} cannot be its own standby.`];
+  if (releaseVersion !== resources.nodeBundleVersion)
+    return [advice(`${name} runs Synod ${releaseVersion}. Upgrade it first.`, { kind: 'applyPlan', cluster: name })];
+  const status = await awaitHostReports(nodes, { clusterId }, (now) => isServing(now) !== null);
+  return isStandbyStage(standbyReportOf(status)?.stage)
+    ? [`${name} is itself a standby. Follow its source instead.`]
+    : [];
+}
+
+async function roomRefusals(
+  { hosts }: ClusterContext,
+  { bytes }: SourceFacts,
+  { hostIds, quotaBytes }: { hostIds: readonly string[]; quotaBytes: number | null | undefined },
+): Promise<Advice[]> {
+  const tooSmall = (limitBytes: number, text: (limit: string) => string) => {
+    const [size, limit = ''] = formatDistinctByteSizes(bytes, limitBytes);
+    return bytes > limitBytes ? [`The source holds ${size}, but ${text(limit)}`] : [];
+  };
+  await Promise.all(hostIds.map((hostId) => hosts.gather(hostId)));
+  return [
+    ...tooSmall(quotaBytes ?? Infinity, (limit) => `the quota is ${limit}. Set a higher quota.`),
+    ...hostIds.flatMap((hostId) => {
+      const { facts, memoryLimitBytes = Infinity } = hosts.gathered(hostId) ?? {};
+      const room = maxDatabaseBytes(Math.min(facts?.memoryBytes ?? Infinity, memoryLimitBytes));
+      return tooSmall(
+        room,
+        (limit) => `${hosts.get(hostId).name} has memory for only ${limit}. Choose a host with more memory.`,
+      );
+    }),
+  ];
+}
