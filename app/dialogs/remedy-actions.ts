@@ -2,6 +2,7 @@
 import type { ClusterView } from '../../electron/contract/model/model.ts';
 import type { Remedy } from '../../electron/contract/model/remedies.ts';
 import { settingTexts } from '../../electron/contract/model/settings.ts';
+import { fleetStore } from '../live/fleet.ts';
 import { linkToRevokeClientLeases } from '../route/data-places.ts';
 import { navDestinationOf, opensDialog } from '../route/destinations.ts';
 import { goToRoute } from '../route/router.ts';
@@ -36,7 +37,7 @@ export function upgradeActionsOf(cluster: ClusterView): RemedyAction[] {
 }
 
 function actionOf(
-  { kind, node: name, host, client, command, rate, setting }: Remedy,
+  { kind, cluster: named, node: name, host, client, command, rate, setting }: Remedy,
   { clusterId, nodes, maintenance, leaving = [] }: Cluster,
 ): RemedyAction | undefined {
   if (kind === 'endMaintenance' && maintenance)
@@ -53,10 +54,15 @@ function actionOf(
     };
   };
   const toContinue = {
-    restore: toJob('restoreInPlace', 'Continue the restore'),
+    restore:
+      command?.kind === 'restore' && command.isStandby
+        ? toJob('createStandby')
+        : toJob('restoreInPlace', 'Continue the restore'),
     undoRestore: toJob('undoRestore', 'Continue under “Data set aside”'),
     recover: toJob('recoverCluster', 'Continue the recovery'),
   };
+  // A lost cluster's advice names its standby.
+  const standby = kind === 'promoteStandby' && fleetStore.get()?.clusters.find((one) => one.name === named);
   const ofCluster: Partial<Record<Remedy['kind'], RemedyAction | undefined>> = {
     ...(command && { continueChange: toContinue[command.kind] }),
     ...(client && {
@@ -71,6 +77,12 @@ function actionOf(
       revokeLeases: {
         label: `Revoke the leases of ${client}…`,
         run: () => location.assign(linkToRevokeClientLeases(clusterId, client)),
+      },
+    }),
+    ...(standby && {
+      promoteStandby: {
+        label: `Promote ${named}…`,
+        run: () => openChangeDialog({ kind: 'standbyPromote', clusterId: standby.clusterId }, 'Promote'),
       },
     }),
     healFaults: { label: 'Heal everything…', run: () => openChangeDialog({ kind: 'healAll', clusterId }) },

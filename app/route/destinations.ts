@@ -30,6 +30,7 @@ export type FleetDialogKind =
   | 'createCluster'
   | 'applyFile'
   | 'restore'
+  | 'standby'
   | 'adopt'
   | 'importKeys'
   | 'cas'
@@ -232,6 +233,13 @@ export const navDestinations: readonly NavDestination[] = [
     remedies: ['checkHosts'],
   },
   { label: 'Create cluster', dialog: 'createCluster', needsHosts: true, words: 'new provision deploy install' },
+  {
+    label: 'Create a standby',
+    dialog: 'standby',
+    needsHosts: true,
+    words: 'migrate move etcd mirror replica disaster site',
+    remedies: ['createStandby'],
+  },
   { label: 'Import hosts from ~/.ssh/config or Ansible', dialog: 'importHosts', words: 'inventory' },
   { label: 'Open a cluster file', dialog: 'applyFile', words: 'yaml' },
   {

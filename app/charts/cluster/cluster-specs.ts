@@ -112,6 +112,9 @@ export function clusterChartGroups(clusterId: string, members: readonly Membersh
   return {
     overview: { '': [requests, errors, of('callP99Ms'), progress, ...each('fsyncP99Ms', 'cpuRatio')] },
     lanes: {},
+    standby: {
+      '': [...each('standbyLagMs', 'standbyVerifiedMs', 'databaseBytes'), progress, ...each('fsyncP99Ms', 'cpuRatio')],
+    },
     clients: { '': each('clientReceiveBytesPerSecond', 'clientSendBytesPerSecond', 'connections') },
     all: {
       Clients: [requests, errors, withMedian(of('callP99Ms'))],

@@ -21,6 +21,7 @@ import { CheckHostsDialog } from './check-hosts-dialog.tsx';
 import { ClusterCard } from './cluster-card.tsx';
 import { CreateClusterDialog } from './create/create-cluster-dialog.tsx';
 import { RestoreNewClusterDialog } from './create/restore-dialog.tsx';
+import { CreateStandbyDialog } from './create/standby-dialog.tsx';
 import { EmptyFleet } from './empty-fleet.tsx';
 import { HostChoice } from './host-choice.tsx';
 import { HostTable } from './hosts/host-table.tsx';
@@ -95,6 +96,7 @@ export function FleetScreen() {
       {dialog === 'createCluster' && <CreateClusterDialog chosen={handed ?? []} onClose={onClose} />}
       {dialog === 'applyFile' && <ClusterFileDialog cluster={null} onClose={onClose} />}
       {dialog === 'restore' && <RestoreNewClusterDialog onClose={onClose} />}
+      {dialog === 'standby' && <CreateStandbyDialog onClose={onClose} />}
       {dialog === 'adopt' && <AdoptClusterDialog about={null} onClose={onClose} />}
       {dialog === 'rebootHosts' && <RebootHostsDialog onClose={onClose} />}
       {dialog === 'cas' && <CaListDialog onClose={onClose} />}

@@ -1,4 +1,5 @@
 /** A cluster's current and recent health at a glance. */
+import { isStandbyStage } from '../../../../cluster-node/shared/contract/clients/standby.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { ClientConnectionCard } from '../access/connect-card.tsx';
@@ -9,7 +10,9 @@ import { CaKeyBackupTip, ClusterTips } from './tips.tsx';
 import { TrialClusterSteps } from './trial-steps.tsx';
 
 export function ClusterOverviewTab({ cluster }: { cluster: ClusterView }) {
-  const isUnused = cluster.health.level === 'ok' && cluster.nodes.every(({ sample }) => sample?.keys === 0);
+  const isStandby = isStandbyStage(cluster.standby?.stage);
+  const isUnused =
+    !isStandby && cluster.health.level === 'ok' && cluster.nodes.every(({ sample }) => sample?.keys === 0);
   return (
     <div className="-my-1.5 flex flex-col gap-2.5">
       <TrialClusterSteps cluster={cluster} />
@@ -22,7 +25,7 @@ export function ClusterOverviewTab({ cluster }: { cluster: ClusterView }) {
       </div>
       <ClusterTips cluster={cluster} />
       {isUnused && <ClientConnectionCard cluster={cluster} />}
-      <LazyClusterCharts cluster={cluster} only="overview" />
+      <LazyClusterCharts cluster={cluster} only={isStandby ? 'standby' : 'overview'} />
     </div>
   );
 }

@@ -1,5 +1,6 @@
 /** The menu in the head of a cluster's screen. Each action opens a preview first. */
 import { ChevronDown } from 'lucide-react';
+import { isStandbyStage } from '../../../../cluster-node/shared/contract/clients/standby.ts';
 import type { Action } from '../../../../electron/contract/changes/actions.ts';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model/model.ts';
 import { openChangeDialog } from '../../../dialogs/requests.ts';
@@ -35,6 +36,11 @@ export function ClusterMenu({ cluster }: { cluster: ClusterView }) {
       <hr className="my-1 first:hidden [hr+&]:hidden" />
       {nodes.length > 1 && nodes.map((node) => item('Isolate', node, isolateAction(node, cluster)))}
       <hr className="my-1 first:hidden [hr+&]:hidden" />
+      {isStandbyStage(cluster.standby?.stage) && (
+        <MenuItem needsEngine onClick={() => openChangeDialog({ kind: 'standbyPromote', clusterId }, 'Promote')}>
+          Promote the standby…
+        </MenuItem>
+      )}
       <MenuItem onClick={() => openedRunbook.set('no-quorum')}>Runbooks…</MenuItem>
       <MenuItem needsEngine danger onClick={() => openChangeDialog({ kind: 'clusterDestroy', clusterId }, 'Destroy')}>
         Destroy the cluster…
