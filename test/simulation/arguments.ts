@@ -7,6 +7,7 @@ const STORIES = {
   forgetting: 'disks that forget confirmed writes',
   leases: 'leases under changing leaders',
   server: "the node's server code: shared reads, undos, renewals, clients that leave",
+  standby: 'a standby that follows and is promoted',
   races: 'scripted races that random faults rarely produce',
 };
 export type StoryName = keyof typeof STORIES;

@@ -19,6 +19,8 @@ import { type SeedResults, SeedRunner } from './seeds.ts';
 import { SERVER_CONTROLS } from './server/controls.ts';
 import { simulateServer } from './server/simulate-server.ts';
 import { faultsOf, type Outcome, simulate } from './simulation.ts';
+import { STANDBY_CONTROLS } from './standby/controls.ts';
+import { simulateStandby } from './standby/simulate-standby.ts';
 import { storyCommand } from './stories.ts';
 
 const DEFAULT_SEEDS = 200;
@@ -31,6 +33,7 @@ const STORIES: Record<StoryName, ReturnType<typeof storyCommand>> = {
   forgetting: storyCommand({ simulate: simulateForgetting, controls: FORGETTING_CONTROLS }),
   leases: storyCommand({ simulate: simulateLeases, controls: LEASE_CONTROLS }),
   server: storyCommand({ simulate: simulateServer, controls: SERVER_CONTROLS }),
+  standby: storyCommand({ simulate: simulateStandby, controls: STANDBY_CONTROLS }),
   races: storyCommand({ simulate: simulateRaces, controls: RACES }),
 };
 
