@@ -6,6 +6,7 @@
  *   previous   ordinary work beside the previous release; it fails for a regression
  *   neighbours  what a quiet client sees beside floods and leaks of another, beside etcd
  *   logins     a quiet client's put beside a flood of wrong passwords
+ *   standby    a standby's lag, its cost to the source, and the pause of a promotion beside that of a restore
  *   lost-majority  `cluster recover` with 100 MB, after two hosts of three lost power
  *   far        whether every job works over a thin line, on busy hosts and with a large store
  *   large-store  a backup, a snapshot for etcdctl and a first page of 2 million keys, beside etcd
@@ -47,6 +48,7 @@ const suites: Readonly<Record<string, Suite>> = {
     file: 'neighbours/suite.ts',
   },
   logins: { load: async () => (await import('./logins/suite.ts')).benchLogins, file: 'logins/suite.ts' },
+  standby: { load: async () => (await import('./standby/suite.ts')).benchStandby, file: 'standby/suite.ts' },
   'lost-majority': {
     load: async () => (await import('./lost-majority.ts')).benchLostMajority,
     file: 'lost-majority.ts',

@@ -30,6 +30,7 @@ Some names need explaining:
   hosts         lab hosts with systemd, sudo and firewalls
   e2e           the console in a browser
   desktop       the console in Electron
+  standby       standby clusters, with etcd or a cluster as the source
   cli, demo     the command line`,
 );
 if (!isLinux) command.error('The system tests need Linux.');

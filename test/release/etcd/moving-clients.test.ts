@@ -153,7 +153,8 @@ describe.skipIf(!hasEtcd || !hasEtcdctl)("etcd's clients (needs etcd and etcdctl
 
     await run('synod lab up --hosts 1');
     await follow('Check the certificates');
-    await follow('Move the data', old.endpoint);
+    await run('synod ca import etcd ca.crt ca.key');
+    await follow('Without a standby', old.endpoint);
     await old.stop();
     const node = await nodeEndpoint();
     // Synod's test write and its deletion take two revisions.
@@ -171,7 +172,7 @@ describe.skipIf(!hasEtcd || !hasEtcdctl)("etcd's clients (needs etcd and etcdctl
     const bare = connect({ host, port: Number(port), ca: company.text('ca.crt') }).resume();
     await expect(once(bare, 'close')).rejects.toMatchObject({ code: 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED' });
 
-    await follow('Migrate to etcd');
+    await follow('After the first write');
     const back = await startEtcd({ tls, dataDir: join(folder, 'etcd1.etcd') });
     onTestFinished(() => back.stop());
     expect(await stateAt(back.endpoint)).toEqual(await stateAt(node));

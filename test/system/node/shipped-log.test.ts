@@ -73,7 +73,7 @@ test.skipIf(!existsSync('/usr/bin/age'))(
     const [note, ...later] = await listValidBackups(store, CLUSTER);
     if (note === undefined) throw new Error('there is no backup');
     writeFileSync(at('seed'), decrypted(note.name).subarray(BACKUP_MAGIC.length).subarray(0, note.snapshotBytes));
-    const machine = await loadSeedMachine(at('seed'), 0);
+    const machine = await loadSeedMachine(at('seed'), { revisionBump: 0 });
     for (const piece of segmentChainAfter(note, await pieces())) {
       const reader = new ArchivedSegmentReader(piece);
       for (const { slot, value } of reader.add(decrypted(piece.name)))

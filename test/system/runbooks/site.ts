@@ -89,7 +89,7 @@ export class Site {
   }
 
   async close(): Promise<void> {
-    await this.#closeConsole();
+    await this.closeConsole();
     this.#addresses.close();
     await cleanUp(this.#labDir);
     await cleanUp(this.dir);
@@ -116,24 +116,24 @@ export class Site {
   }
 
   async useConsole(stateDir: string): Promise<void> {
-    await this.#closeConsole();
+    await this.closeConsole();
     this.#env['SYNOD_STATE'] = stateDir;
     await this.startConsole();
   }
 
   /** `dist`: the build that console and command line run from. */
   async startConsole(dist = lightDist): Promise<void> {
-    await this.#closeConsole();
+    await this.closeConsole();
     this.#console = startSynod(['--json', 'serve'], this.#env, join(dist, 'cli/synod.js'));
     this.#install(dist);
     this.#commands = new Synod(join(dist, 'cli/synod.js'), this.dir, this.stateDir);
     await this.#console.firstObject;
   }
 
-  async #closeConsole(): Promise<void> {
+  async closeConsole(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
     this.#commands?.close();
     this.#commands = null;
-    this.#console?.process.kill('SIGTERM');
+    this.#console?.process.kill(signal);
     await this.#console?.exited;
     this.#console = null;
   }
