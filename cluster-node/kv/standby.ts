@@ -64,6 +64,8 @@ export function* applyFollowedRevision(
 
 export function applyStandbyChange(change: StandbyChange, { store, admin, slot }: Entry): StandbyOutcome {
   if (change.after !== admin.standby?.version) return 'outdated';
+  // After the promotion, users and leases belong to the clients.
+  if (change.set === undefined && !isStandbyStage(admin.standby.stage)) return 'outdated';
   const { leases = [], endedLeases = [], compactTo = -1, revisionBump } = change;
   for (const [text, ttl] of leases) {
     const id = parseLeaseId(text);

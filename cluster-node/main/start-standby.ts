@@ -8,7 +8,6 @@ import type { CertificateRevocations } from '../server/members/revocations.ts';
 import { NodeStandby } from '../services/standby/node-standby.ts';
 import type { StandbyNodeAccess } from '../services/standby/source.ts';
 import { encodeAuthor } from '../shared/contract/clients/stamp.ts';
-import { generationIdOf } from '../shared/contract/cluster/generation.ts';
 import type { NodeComponents } from './node-parts.ts';
 
 const PROPOSAL_MS = 7000;
@@ -26,7 +25,7 @@ export function startStandby({ loaded, duties, logger }: NodeComponents, { port,
       get machine() {
         return port.machine;
       },
-      freezeId: hash('sha256', generationIdOf(loaded.config), 'buffer').readUIntBE(0, 3),
+      freezeId: hash('sha256', loaded.config.clusterId, 'buffer').readUIntBE(0, 3),
       async propose(operation) {
         const result = await port.propose(operation, PROPOSAL_MS, by);
         if (result.kind !== 'standby') throw new Error(`the log has answered with the result of a ${result.kind}`);

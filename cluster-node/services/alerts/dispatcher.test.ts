@@ -17,6 +17,7 @@ test('a recipient that was greylisted gets the mail later, and nobody gets it tw
     isFirst: true,
     isPeerSending: false,
     isServed: true,
+    isClosed: false,
     isAlone: false,
     afterMs: 10_000,
     silences: [],

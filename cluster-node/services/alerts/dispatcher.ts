@@ -48,6 +48,8 @@ export interface AlertSenderPriority extends ClockTimes {
   /** Another node is waiting for this receiver's answer. */
   readonly isPeerSending: boolean;
   readonly isServed: boolean;
+  /** The cluster is a standby, or frozen by one. Its heartbeats would hide the loss of the cluster that serves. */
+  readonly isClosed: boolean;
   /** There are other members, but this node has no report from any of them. */
   readonly isAlone: boolean;
   readonly afterMs: number;
@@ -116,7 +118,7 @@ export class AlertDispatcher {
     const { kind } = this.receiver;
     const due = kind === 'heartbeat' ? [] : this.#due(priority);
     const repeated = kind === 'alertmanager' ? this.#repeated(priority) : [];
-    const repeats = repeated.length > 0 || (kind === 'heartbeat' && priority.isServed && priority.isFirst);
+    const repeats = repeated.length > 0 || (kind === 'heartbeat' && priority.isServed && !priority.isClosed && priority.isFirst);
     if (this.#owedSinceMs.size === 0) this.#heldUntilMs = null;
     if (priority.nowMs < (this.#heldUntilMs ?? 0)) return;
     if (this.#owedSinceMs.size === 0 && !repeats) {

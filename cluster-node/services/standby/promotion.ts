@@ -29,20 +29,21 @@ export interface Promotion extends StandbyDeps {
 /** Returns how long the source was frozen before the standby opened. After an error, call `abandonPromotion`. */
 export async function promoteStandby(promotion: Promotion, { bumpIfLossy }: PromotionOrder): Promise<number> {
   const { source, node, clock, editor } = promotion;
-  let isLossy = false;
-  const orLose = (step: Promise<void>) =>
-    step.catch((error: unknown) => {
-      if (bumpIfLossy === null || error instanceof RivalStandbyError) throw error;
-      isLossy = true;
-    });
-  await orLose(prepare(promotion));
+  const succeeds = (step: Promise<void>) =>
+    step.then(
+      () => true,
+      (error: Error) => (bumpIfLossy === null || error instanceof RivalStandbyError ? Promise.reject(error) : false),
+    );
+  const isPrepared = await succeeds(prepare(promotion));
   const attempt = editor.state.attempt + 1;
   await editor.change({ set: { stage: 'promoting', attempt } });
   const frozenAtMs = clock.nowMs();
   const freeze = freezeMemberId({ standby: node.freezeId, attempt });
-  // Even a promotion that loses writes first tries to freeze the source.
-  await orLose(source.setCorruptAlarm(freeze, true).then(() => checkFreeze(promotion, freeze)));
-  if (!isLossy) await orLose(Promise.race([drain(promotion, freeze), timeOut(promotion)]));
+  // Even a promotion that may lose writes first tries to get them all.
+  const isLossy =
+    !(await succeeds(source.setCorruptAlarm(freeze, true).then(() => checkFreeze(promotion, freeze)))) ||
+    editor.state.stop !== null ||
+    !(await succeeds(Promise.race([drain(promotion, { freeze, isThorough: !isPrepared }), timeOut(promotion)])));
   promotion.signal.throwIfAborted();
   await editor.change({
     set: { stage: 'promoted', isLossy, isSourceFrozen: !isLossy },
@@ -59,9 +60,9 @@ async function prepare(promotion: Promotion): Promise<void> {
   await catchUp(promotion);
 }
 
-async function drain(promotion: Promotion, freeze: bigint): Promise<void> {
+async function drain(promotion: Promotion, { freeze, isThorough }: { freeze: bigint; isThorough: boolean }): Promise<void> {
   const revision = await catchUp(promotion);
-  await mirrorAccess(promotion, promotion.editor, { isThorough: false });
+  await mirrorAccess(promotion, promotion.editor, { isThorough });
   if ((await promotion.lag.probe()) !== revision) throw new Error('the source has changed although it was frozen');
   await checkFreeze(promotion, freeze);
 }

@@ -48,6 +48,7 @@ describe.runIf(hasEtcdctl)('a standby of a cluster', { timeout: 400_000 }, () =>
     );
     await synod(`alert add orders --name chat --webhook http://127.0.0.1:${(hook.address() as AddressInfo).port}/hook`);
     await synod('kv put app/a 1');
+    await synod('cluster backup orders --to first.backup');
   }, 300_000);
 
   afterAll(async () => {
@@ -73,6 +74,7 @@ describe.runIf(hasEtcdctl)('a standby of a cluster', { timeout: 400_000 }, () =>
     expect([await admits('orders-b', app), await admits('orders-b', leaver)]).toEqual([true, false]);
     expect(await admits('orders', app)).toBe(false);
     await awaitStatus(site, 'orders', /Serves no clients/);
+    await expect(synod('cluster restore first.backup --into orders --confirm orders')).rejects.toThrow('has frozen');
     expect(await synod('standby promote orders-b --confirm orders-b')).toContain('already promoted');
     expect(alerts).toEqual([]);
   });

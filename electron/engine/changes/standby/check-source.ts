@@ -71,10 +71,11 @@ export async function checkSource(
     throw error instanceof EtcdCallError && NOT_PERMITTED.has(error.code) ? lacksRoot(error) : error;
   });
   // With the other members' endpoints, the standby keeps following while the given member is down.
-  const others = await ask(advertised.filter((one) => !login.endpoints.includes(one)));
-  const works = (endpoint: string) => others.every((one) => one.route.endpoint !== endpoint || one.id === id);
   const isAsSafe = (endpoint: string) => endpoint.startsWith('https:') || route.endpoint.startsWith('http:');
-  const endpoints = [...new Set([...login.endpoints, ...advertised.filter((one) => isAsSafe(one) && works(one))])];
+  const candidates = advertised.filter((one) => isAsSafe(one) && !login.endpoints.includes(one));
+  const others = await ask(candidates);
+  const works = (endpoint: string) => others.every((one) => one.route.endpoint !== endpoint || one.id === id);
+  const endpoints = [...new Set([...login.endpoints, ...candidates.filter(works)])];
   const anonymous = withSourceClient(route, { ca: login.ca }, (client) => client.range(ONE_KEY));
   const withoutCertificate = await anonymous.then(
     () => 'everything' as const,

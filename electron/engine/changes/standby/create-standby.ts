@@ -152,7 +152,7 @@ async function findRoute(deps: ClusterContext, request: StandbyRequest): Promise
     ? {
         request,
         notes: [
-          `${request.name} gets the settings, CAs, revocations, backup destination and alert receivers of ${ofConsole.name}, but no heartbeat receiver.`,
+          `${request.name} gets the settings, CAs, revocations, backup destination and alert receivers of ${ofConsole.name}.`,
         ],
       }
     : fitToSource(request, facts, request.ca === undefined ? null : deps.cas.get(request.ca));

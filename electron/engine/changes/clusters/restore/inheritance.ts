@@ -68,7 +68,7 @@ export async function findInheritance(
   const definition = known
     ? { ...(await definitionOfCluster(deps, known)), clientLimits: backedUp?.clientLimits ?? [] }
     : standbyOf
-      ? withoutHeartbeats(await definitionOfCluster(deps, standbyOf))
+      ? await definitionOfCluster(deps, standbyOf)
       : backedUp;
   const stored = known ?? standbyOf;
   const revoked = revocationsOf(stored ?? (manifest && deps.store.getCluster(manifest.clusterId)), manifest);
@@ -101,13 +101,6 @@ export async function findInheritance(
     clientPort: order.clientPort ?? ports?.clientPort ?? null,
   };
   return { definition, revoked, request, unfit, service };
-}
-
-/** A standby's heartbeats would hide the loss of its source. */
-function withoutHeartbeats({ duties, ...definition }: ClusterDefinition): ClusterDefinition {
-  if (duties?.alerts === undefined) return { ...definition, duties };
-  const receivers = duties.alerts.receivers.filter(({ kind }) => kind !== 'heartbeat');
-  return { ...definition, duties: { ...duties, alerts: { ...duties.alerts, receivers } } };
 }
 
 /** The console may know of revocations after the backup, and the backup of some that the console has missed. */

@@ -85,9 +85,16 @@ export async function observeRestore(deps: ClusterContext, order: RestoreInput):
   return { ...found, ...compared, cluster, generation: generationOf(before), source, behind, refusal, releaseVersion };
 }
 
-/** A restored standby would serve clients beside its source. */
+/** A restored standby would serve clients beside its source, and a restored source beside its successor. */
 function standbyError({ nodes }: ClusterContext, { clusterId, name }: StoredCluster): FailureError | null {
-  if (!isStandbyStage(standbyReportOf(nodes.status(clusterId))?.stage)) return null;
+  const status = nodes.status(clusterId);
+  if (status.members.some(({ sample }) => sample?.serving.freeze))
+    return new FailureError({
+      kind: 'refused',
+      message: `A standby has frozen ${name}, and serves its clients.`,
+      nextStep: `Restore into that cluster. If it is lost for good, first disarm the alarms of ${name}.`,
+    });
+  if (!isStandbyStage(standbyReportOf(status)?.stage)) return null;
   return new FailureError({
     kind: 'refused',
     message: `${name} is a standby, so only its source changes its data.`,
