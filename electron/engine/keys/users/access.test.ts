@@ -53,7 +53,7 @@ beforeEach(async () => {
   const trafficOf = () => Promise.resolve(traffic);
   const refuseWithoutKey = (name: string) => (hasCaKey ? Promise.resolve() : Promise.reject(noAuthorityKeyError(name)));
   const ofFleet = {
-    store: { cluster: () => ({ clusterId }) },
+    store: { cluster: () => ({ clusterId }), getDocument: () => null, putDocument: () => {} },
     operations: { running: () => [] },
     keysOf: () => ({ refuseWithoutKey }),
   } as unknown as Pick<AccessChangeDeps, 'store' | 'operations' | 'keysOf'>;
