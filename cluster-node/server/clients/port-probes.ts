@@ -8,6 +8,7 @@ import { PROBE_SERVER_NAME, probeTimeoutMs } from '../../shared/contract/clients
 import { PROBE_TLS_CURVE, probeOverSocket } from '../../shared/formats/probe-call.ts';
 import { jsonCodec, StateFile } from '../../storage/state-file.ts';
 import { REACHED_CLIENT_PORTS_FILE } from '../../storage/notes.ts';
+import { names } from '../net/names.ts';
 import type { LoadedNodeConfig } from '../startup/load-config.ts';
 
 export type PortProbeConfig = Pick<LoadedNodeConfig, 'config' | 'dataDir' | 'peerTls' | 'clientTls'>;
@@ -30,7 +31,8 @@ export function probeConnector(
   { peerTls, clientTls }: PortProbeConfig,
   protocol: string,
 ): (target: Pick<ProbeTarget, 'address' | 'clientPort'>) => net.Socket {
-  if (clientTls === null) return ({ address, clientPort }) => net.connect({ host: address, port: clientPort }).unref();
+  if (clientTls === null)
+    return ({ address, clientPort }) => net.connect({ host: address, port: clientPort, lookup: names.lookup }).unref();
   // Parsing the certificates costs as much as the handshake.
   let secureContext: tls.SecureContext | null = null;
   for (const texts of [peerTls, clientTls]) texts.onChange?.(() => (secureContext = null));
@@ -45,6 +47,7 @@ export function probeConnector(
       .connect({
         host: address,
         port: clientPort,
+        lookup: names.lookup,
         secureContext,
         ALPNProtocols: [protocol],
         servername: PROBE_SERVER_NAME,

@@ -3,6 +3,7 @@ import { constants, X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import tls from 'node:tls';
 import type { NodeTrustStore } from '../../shared/contract/cluster/trust.ts';
+import { names } from './names.ts';
 
 /** OpenSSL's addition to a certificate (X509_CERT_AUX) that says: trusted for clients, whoever has signed it. */
 const TRUSTED_FOR_CLIENTS = Buffer.from('300c300a06082b06010505070302', 'hex');
@@ -132,7 +133,7 @@ export function presentedChainOf(socket: tls.TLSSocket): readonly X509Certificat
 /** Connects with the current certificate. The connection stays until the server's authority is no longer trusted. */
 export function connectTls(texts: TlsPems, options: tls.ConnectionOptions): tls.TLSSocket {
   const { ca, cert, key } = texts;
-  const socket = tls.connect({ ...options, ca, cert, key });
+  const socket = tls.connect({ ...options, ca, cert, key, lookup: names.lookup });
   socket.once('secureConnect', () => {
     const shown = socket.getPeerX509Certificate();
     const judge = () => {

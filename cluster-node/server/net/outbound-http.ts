@@ -9,8 +9,10 @@ import { pipeline } from 'node:stream/promises';
 import { connect as connectTls, getCACertificates } from 'node:tls';
 import { urlToHttpOptions } from 'node:url';
 import { callbackify } from 'node:util';
+import { startConnectTimeout } from '../../shared/basics/name-lookup.ts';
 import type { ProxyWithLogin } from '../../shared/contract/services/outbound.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
+import { names } from './names.ts';
 import { OutboundError, outboundErrorOf } from './outbound-error.ts';
 import { hostAndPortOf, shouldUseProxy } from './proxy-exceptions.ts';
 
@@ -24,7 +26,7 @@ export interface OutboundRequest {
   /** Authorities as PEM, trusted instead of the public ones. */
   readonly ca?: string | undefined;
   readonly proxy?: ProxyWithLogin | undefined;
-  /** Time for the connection, the tunnel and TLS together. Default: 10 s. */
+  /** Time for the connection, the tunnel and TLS together, after the name is resolved. Default: 10 s. */
   readonly connectMs?: number;
   /** The longest time without a byte afterwards, also within the answer's body. Default: 30 s. */
   readonly silenceMs?: number;
@@ -102,9 +104,11 @@ async function* watched(body: NonNullable<OutboundRequest['body']>, onError: (er
 }
 
 async function open(url: URL, { proxy, ca, connectMs = 10_000, signal: cancelled }: Route): Promise<Socket> {
-  const signal = AbortSignal.any([AbortSignal.timeout(connectMs), ...(cancelled ? [cancelled] : [])]);
+  const late = new AbortController();
+  const signal = AbortSignal.any([late.signal, ...(cancelled ? [cancelled] : [])]);
   const first = proxy ? new URL(proxy.url) : url;
-  let socket = connect({ ...hostAndPortOf(first), noDelay: true }).on('error', () => undefined);
+  let socket = connect({ ...hostAndPortOf(first), noDelay: true, lookup: names.lookup }).on('error', () => undefined);
+  const timeout = startConnectTimeout(socket, connectMs, () => late.abort());
   const secure = (to: URL, authorities: string | string[] | undefined) => {
     const { host } = hostAndPortOf(to);
     socket = connectTls({ socket, host, ca: authorities, ...(!isIP(host) && { servername: host }) });
@@ -131,6 +135,8 @@ async function open(url: URL, { proxy, ca, connectMs = 10_000, signal: cancelled
       ? new OutboundError('unreachable', `no connection within ${formatDuration(connectMs)}`)
       : outboundErrorOf(error);
     throw blamed ? new OutboundError('proxyUnreachable', `the proxy ${blamed.url} failed: ${cause.message}`) : cause;
+  } finally {
+    timeout.stop();
   }
 }
 

@@ -1,4 +1,4 @@
-import dns from 'node:dns';
+import dns from 'node:dns/promises';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import tls from 'node:tls';
@@ -80,12 +80,8 @@ it("stays through a renewal and a new authority, and ends when the peer's is wit
 
 it('tells of a name that does not resolve, until the link is closed', async () => {
   const authority = await createCertificateAuthority(hello.clusterId, Date.now());
-  const lookup = vi.spyOn(dns, 'lookup').mockImplementation((hostname, ...rest) => {
-    process.nextTick(
-      rest.at(-1) as () => void,
-      Object.assign(new Error('no such name'), { code: 'ENOTFOUND', hostname }),
-    );
-  });
+  const failure = Object.assign(new Error('no such name'), { code: 'ENOTFOUND', hostname: 'localhost' });
+  const lookup = vi.spyOn(dns, 'lookup').mockRejectedValue(failure);
   onTestFinished(() => lookup.mockRestore());
   const reported: (SystemError | null)[] = [];
   const first = Promise.withResolvers<number>();

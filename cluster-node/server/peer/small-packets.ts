@@ -4,6 +4,7 @@
  * its end.
  */
 import { connect } from 'node:net';
+import { names } from '../net/names.ts';
 
 const PROBES = 4;
 const TIMEOUT_MS = 1000;
@@ -19,7 +20,7 @@ export async function canPassSmallPackets(address: { readonly host: string; read
 /** NaN: the peer did not close it. */
 function closedAfterMs(address: { readonly host: string; readonly port: number }): Promise<number> {
   const beganMs = performance.now();
-  const socket = connect({ ...address, timeout: TIMEOUT_MS }).unref();
+  const socket = connect({ ...address, timeout: TIMEOUT_MS, lookup: names.lookup }).unref();
   return new Promise((resolve) => {
     socket.on('connect', () => socket.end().resume());
     socket.on('end', () => resolve(performance.now() - beganMs));

@@ -3,6 +3,7 @@
  * serve, or that one of them has reported the outage already.
  */
 import type { TLSSocket } from 'node:tls';
+import { startConnectTimeout } from '../../shared/basics/name-lookup.ts';
 import { clientAddressOf } from '../../shared/contract/cluster/node-addresses.ts';
 import { VITALS_ALPN_PROTOCOL } from '../../shared/contract/clients/probes.ts';
 import { parseCertificates, isSignedByAny } from '../../server/net/current-tls.ts';
@@ -41,7 +42,7 @@ export class FallbackVitalsChannel {
     if (member === undefined || this.#loaded.clientTls === null || this.#asking.has(memberSlot)) return;
     this.#asking.add(memberSlot);
     const socket = this.#connect({ address: clientAddressOf(member), clientPort: member.clientPort });
-    const deadline = setTimeout(() => socket.destroy(), WITHIN_MS).unref();
+    const deadline = startConnectTimeout(socket, WITHIN_MS, () => socket.destroy());
     const sender = this.#senderLine(member.nodeId);
     let text = '';
     socket.setEncoding('utf8');
@@ -49,7 +50,7 @@ export class FallbackVitalsChannel {
     socket.on('end', () => text.startsWith(sender) && onGossip(text.slice(sender.length)));
     socket.on('error', () => undefined);
     socket.on('close', () => {
-      clearTimeout(deadline);
+      deadline.stop();
       this.#asking.delete(memberSlot);
     });
   }

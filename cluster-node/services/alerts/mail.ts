@@ -5,7 +5,9 @@ import { connect, isIP, type Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import SMTPConnection from 'nodemailer/lib/smtp-connection';
+import { names } from '../../server/net/names.ts';
 import { OutboundError, outboundErrorOf } from '../../server/net/outbound-error.ts';
+import { startConnectTimeout } from '../../shared/basics/name-lookup.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import type { MailReceiver } from '../../shared/contract/services/alert-settings.ts';
 import { type DeliveryFailureCause, ALERT_SEND_TIMEOUT_MS } from '../../shared/contract/services/alerts.ts';
@@ -111,10 +113,10 @@ export async function sendMail(
  * host cannot reach the server.
  */
 async function connectTo({ host, port }: MailReceiver, signal: AbortSignal): Promise<Socket> {
-  const socket = connect({ host, port, signal });
+  const socket = connect({ host, port, signal, lookup: names.lookup });
   const late = new OutboundError('unreachable', `no connection within ${formatDuration(ALERT_SEND_TIMEOUT_MS)}`);
-  const timer = setTimeout(() => socket.destroy(late), ALERT_SEND_TIMEOUT_MS);
-  await once(socket, 'connect').finally(() => clearTimeout(timer));
+  const timeout = startConnectTimeout(socket, ALERT_SEND_TIMEOUT_MS, () => socket.destroy(late));
+  await once(socket, 'connect').finally(timeout.stop);
   return socket;
 }
 

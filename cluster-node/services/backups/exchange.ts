@@ -7,6 +7,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
 import * as z from 'zod';
+import { startConnectTimeout } from '../../shared/basics/name-lookup.ts';
 import { backupMetadataSchema } from '../../shared/contract/services/backups.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import { connectTls, type TlsPems } from '../../server/net/current-tls.ts';
@@ -41,9 +42,12 @@ export async function* requestPeerBackupData(
     checkServerIdentity: checkNodeIdentity(peer.nodeId),
   });
   socket.on('error', () => undefined);
-  socket.setTimeout('name' in question ? STALLED_MS : ANSWER_MS, () => socket.destroy(new Error('no response')));
+  const limitMs = 'name' in question ? STALLED_MS : ANSWER_MS;
+  const giveUp = () => socket.destroy(new Error('no response'));
+  const connecting = startConnectTimeout(socket, limitMs, giveUp);
   try {
-    await once(socket, 'secureConnect');
+    await once(socket.once('connect', connecting.progress), 'secureConnect').finally(connecting.stop);
+    socket.setTimeout(limitMs, giveUp);
     socket.write(`${JSON.stringify(question)}\n`);
     yield* socket;
   } finally {

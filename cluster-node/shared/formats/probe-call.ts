@@ -2,7 +2,7 @@
  * The call of a probe (contract/probes.ts) on a socket that the caller opens. The request never changes, so it is
  * written as fixed HTTP/2 frames: a whole gRPC client would cost an idle node several times as much.
  */
-import { ProgressTimeout } from '../basics/progress-timeout.ts';
+import { startConnectTimeout } from '../basics/name-lookup.ts';
 import { PROBE_HEADER } from '../contract/clients/client-calls.ts';
 import { PROBE_SERVER_NAME, type ProbeFailure, probeFailureOf } from '../contract/clients/probes.ts';
 
@@ -38,11 +38,9 @@ export function probeOverSocket(
       resolve(result);
       socket.destroy();
     };
-    let unconnected: ProbeFailure = 'unresolved';
-    socket.on('connectionAttempt', () => {
-      unconnected = 'dropped';
-    });
-    const patience = new ProgressTimeout(timeoutMs, () => end(socket.connecting ? unconnected : 'unanswered'));
+    const patience = startConnectTimeout(socket, timeoutMs, (isUnresolved) =>
+      end(isUnresolved ? 'unresolved' : socket.connecting ? 'dropped' : 'unanswered'),
+    );
     for (const stage of ['connect', 'secureConnect'] as const) socket.on(stage, patience.progress);
     let received = Buffer.alloc(0);
     socket.on(isTls ? 'secureConnect' : 'connect', () => socket.write(requestOf(isTls, timeoutMs)));

@@ -1,15 +1,15 @@
 /** Names and routes as this host sees them. */
 import { createSocket } from 'node:dgram';
-import type { LookupAddress } from 'node:dns';
-import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
+import { names } from '../../../server/net/names.ts';
 import { isIpOrCidr } from '../../../shared/contract/faults/fault-traffic.ts';
 import { remoteAddressOf } from '../../../server/net/address.ts';
 import { callFailedError } from '../../supervisor/socket-call.ts';
 import { withTimeout } from '../../../server/process/bounded.ts';
 
-const LOOKUP_TIMEOUT_MS = 3000;
+/** A lookup takes 5 s if the first name server is down. The engine waits 10 s for the call. */
+const LOOKUP_TIMEOUT_MS = 8000;
 const ANY_PORT = 9;
 
 /** Replaces names by their addresses. A host's name for SSH may be unknown here, so this throws only if nothing is left. */
@@ -21,7 +21,7 @@ export async function resolveAddresses(texts: readonly string[]): Promise<string
 
 async function networksOf(text: string): Promise<string[]> {
   if (isIpOrCidr(text)) return [text.includes('/') ? text : plain(text)];
-  const found: LookupAddress[] = await withTimeout(lookup(text, { all: true }), LOOKUP_TIMEOUT_MS, []).catch(() => []);
+  const found = await withTimeout(names.addressesOf(text), LOOKUP_TIMEOUT_MS, []).catch(() => []);
   return found.map(({ address }) => plain(address));
 }
 

@@ -9,7 +9,8 @@ import http2 from 'node:http2';
 import { connect, isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
-import { ProgressTimeout } from '../../../../cluster-node/shared/basics/progress-timeout.ts';
+import { startConnectTimeout } from '../../../../cluster-node/shared/basics/name-lookup.ts';
+import { names } from '../../state/computer/names.ts';
 import { EtcdCallError } from './call-error.ts';
 import { MAX_RECEIVE_WINDOW_BYTES } from './receive-window.ts';
 
@@ -105,7 +106,7 @@ async function firstOfBoth(to: EtcdEndpoint, tunnel: Tunnel, limits: Limits): Pr
 }
 
 async function direct(to: EtcdEndpoint, limits: Limits, onReply: () => void): Promise<OpenedEtcdSession> {
-  const { isSecure, ...place } = placeOf(to);
+  const { isSecure, ...place } = { ...placeOf(to), lookup: names.lookup };
   const socket = isSecure ? connectTls({ ...tlsOf(to), ...place }) : connect(place);
   return handshake(socket.once('connect', onReply), { to, route: 'direct' }, limits);
 }
@@ -153,7 +154,7 @@ function handshake(socket: Duplex, route: Route, { connectMs, signal }: Limits):
     };
     const onAbort = () => fail();
     let isAccepted = route.route === 'tunnel';
-    const patience = new ProgressTimeout(connectMs, () =>
+    const patience = startConnectTimeout(socket, connectMs, () =>
       fail(new Error(`no connection within ${connectMs} ms`), isAccepted),
     );
     socket.once('connect', () => (isAccepted = true));

@@ -18,6 +18,7 @@ import {
   probeTimeoutMs,
 } from '../../../../cluster-node/shared/contract/clients/probes.ts';
 import { PROBE_TLS_CURVE, probeOverSocket } from '../../../../cluster-node/shared/formats/probe-call.ts';
+import { names } from '../../state/computer/names.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { LiveFleetContext } from '../live/context.ts';
 import { MAX_OBSERVATION_AGE_MS } from '../status/observed-cluster.ts';
@@ -200,7 +201,7 @@ export class PortProbes {
     const timeoutMs = probeTimeoutMs(this.#deps.store.getCluster(clusterId)?.electionTimeoutMs ?? 0);
     const socket = tls.connect({
       host: address,
-      ...(through ? { socket: through } : { port: clientPort }),
+      ...(through ? { socket: through } : { port: clientPort, lookup: names.lookup }),
       secureContext,
       ALPNProtocols: ['h2'],
       servername: PROBE_SERVER_NAME,

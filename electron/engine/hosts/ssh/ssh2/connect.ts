@@ -2,10 +2,13 @@
  * Connects to a host with Synod's own SSH: opens a TCP connection or uses the given stream, verifies the host key and
  * logs in.
  */
+import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 import ssh2, { type Algorithms, type AnyAuthMethod, type AuthenticationType } from 'ssh2';
-import { ProgressTimeout } from '../../../../../cluster-node/shared/basics/progress-timeout.ts';
+import { startConnectTimeout } from '../../../../../cluster-node/shared/basics/name-lookup.ts';
+import type { ProgressTimeout } from '../../../../../cluster-node/shared/basics/progress-timeout.ts';
 import { tryOrNull } from '../../../state/basics/attempt.ts';
+import { names } from '../../../state/computer/names.ts';
 import { type Advice, advice, asNextStep } from '../../../state/failures/pure/advice.ts';
 import { adviceOnRefusedKeys, NO_AGENT_ADVICE } from '../basics/key-types.ts';
 import { type KnownHostLine, type OfferedHostKey, offeredHostKey } from '../basics/known-hosts.ts';
@@ -54,6 +57,10 @@ export async function connectSsh2(target: SshTarget, options: SshConnectOptions)
 export function knownHostsPathsOf(target: SshTarget, usual: readonly string[]): readonly string[] {
   if (target.knownHostsPath !== undefined) return [target.knownHostsPath];
   return target.knownHostsPaths === undefined ? usual : [...usual.slice(0, 1), ...target.knownHostsPaths];
+}
+
+function socketTo({ address: host, port, addressFamily: family, localAddress }: SshTarget): Duplex {
+  return connect({ host, port, family, localAddress, lookup: names.lookup }).setMaxListeners(0);
 }
 
 interface AttemptDeps {
@@ -106,7 +113,8 @@ class Attempt {
     client.on('ready', () => this.#succeed());
     client.on('error', (error) => this.#onError(error));
     client.on('close', () => this.#fail(this.#errorFrom(new Error('the host closed the connection'))));
-    this.#startTimer();
+    const sock = options.stream ?? socketTo(target);
+    this.#startTimer(sock);
     if (options.stream !== undefined) this.#stage = 'greeting';
     // The ProxyCommand may have exited while this attempt waited for a connection slot. Its stream then emits no more
     // events.
@@ -115,12 +123,8 @@ class Attempt {
       return;
     }
     client.connect({
-      host: target.address,
-      port: target.port,
+      sock,
       username: target.user,
-      ...(options.stream === undefined ? {} : { sock: options.stream }),
-      ...(target.addressFamily === undefined ? {} : { [target.addressFamily === 4 ? 'forceIPv4' : 'forceIPv6']: true }),
-      ...(target.localAddress === undefined ? {} : { localAddress: target.localAddress }),
       readyTimeout: 0,
       keepaliveInterval: target.keepaliveIntervalMs ?? options.keepaliveIntervalMs,
       keepaliveCountMax: target.keepaliveCountMax ?? 3,
@@ -153,10 +157,10 @@ class Attempt {
     else this.#fail(this.#errorFrom(error));
   }
 
-  #startTimer(): void {
+  #startTimer(connecting: Duplex | null = null): void {
     this.#patience?.stop();
     const timeoutMs = this.#deps.target.connectTimeoutMs ?? this.#deps.options.connectTimeoutMs;
-    this.#patience = new ProgressTimeout(timeoutMs, () => this.#fail(this.#timeoutError(timeoutMs)));
+    this.#patience = startConnectTimeout(connecting, timeoutMs, () => this.#fail(this.#timeoutError(timeoutMs)));
   }
 
   #succeed(): void {

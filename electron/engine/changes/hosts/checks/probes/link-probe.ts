@@ -48,6 +48,7 @@ def call(target):
             began = time.perf_counter()
             s = socket.create_connection((addr, int(port)), ${CONNECT_SECONDS})
             times.append("%d" % ((time.perf_counter() - began) * 1e6)); silent = "other"
+            addr = s.getpeername()[0]  # a slow name server must not look like a slow link
             got = b""
             while len(got) < len(word):
                 more = s.recv(64)
@@ -99,7 +100,7 @@ for my $target (@targets) {
     if (!$s) {
       $state = $! == ECONNREFUSED ? "refused" : $! == ECONNRESET ? "reset" : $! == ETIMEDOUT ? "timeout" : "unreachable"; last;
     }
-    push @times, int(now() - $began);
+    push @times, int(now() - $began); $addr = $s->peerhost // $addr;
     my $got = ""; my $wait = IO::Select->new($s);
     while (length($got) < length($word)) { $wait->can_read(${CONNECT_SECONDS}) && sysread($s, my $more, 64) or last; $got .= $more }
     if ($got ne $word) { $state = "other"; last }
