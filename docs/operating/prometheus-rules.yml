@@ -1,10 +1,25 @@
-# Alerts for Synod clusters, for `rule_files` of Prometheus. They assume one job for each cluster, under any name.
+# Alerts for Synod clusters, for `rule_files` of Prometheus. They assume one job for each cluster, under any name,
+# and a scrape interval of at most one minute.
 # `runbook` names a page that `synod runbook NAME` prints.
 groups:
   - name: synod
     rules:
+      # A target that has been a node. The rule reads its own result, so that it lasts through an outage of any length.
+      - record: instance:synod_node:seen
+        expr: |
+          group by (job, instance) (last_over_time(synod_node_info[1d]) or last_over_time(instance:synod_node:seen[1d]))
+            and on (job, instance) up
+
+      # The rate in the last minute. If that minute has only one sample, the rate between the last two samples.
+      - record: instance:synod_client_calls:rate1m
+        expr: rate(synod_client_calls_total[1m]) or irate(synod_client_calls_total[3m])
+      - record: instance:synod_client_refused_handshakes:rate1m
+        expr: rate(synod_client_refused_handshakes_total[1m]) or irate(synod_client_refused_handshakes_total[3m])
+      - record: instance:synod_client_handshake_alerts:rate1m
+        expr: rate(synod_client_handshake_alerts_total[1m]) or irate(synod_client_handshake_alerts_total[3m])
+
       - alert: SynodNodeDown
-        expr: up == 0 and on (job, instance) last_over_time(synod_node_info[1d])
+        expr: up == 0 and on (job, instance) instance:synod_node:seen
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -12,7 +27,7 @@ groups:
           runbook: disk-or-host-dead
 
       - alert: SynodClusterUnreachable
-        expr: max by (job) (up) == 0 and on (job) last_over_time(synod_node_info[1d])
+        expr: max by (job) (up) == 0 and on (job) instance:synod_node:seen
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -39,20 +54,20 @@ groups:
       # so an aborted handshake counts only if the client sent a TLS alert, or if no call succeeds.
       - record: job:synod_client_refused_handshakes:rate1m
         expr: |
-          sum by (job) (rate(synod_client_refused_handshakes_total[1m]))
-            unless sum by (job) (rate(synod_client_calls_total{outcome="ok"}[2m])) > 0
+          sum by (job) (instance:synod_client_refused_handshakes:rate1m)
+            unless sum by (job) (rate(synod_client_calls_total{outcome="ok"}[3m])) > 0
           or sum by (job) (
-            rate(synod_client_refused_handshakes_total{reason!="aborted"}[1m])
-            or rate(synod_client_handshake_alerts_total[1m])
+            instance:synod_client_refused_handshakes:rate1m{reason!="aborted"}
+            or instance:synod_client_handshake_alerts:rate1m
           )
 
       - record: job:synod_client_failures:ratio_rate1m
         expr: |
           (
-            sum by (job) (rate(synod_client_calls_total{outcome!~"ok|rejected|cancelled|limited"}[1m]))
+            sum by (job) (instance:synod_client_calls:rate1m{outcome!~"ok|rejected|cancelled|limited"})
             + job:synod_client_refused_handshakes:rate1m
           ) / (
-            sum by (job) (rate(synod_client_calls_total{outcome!="cancelled", outcome!="limited"}[1m]))
+            sum by (job) (instance:synod_client_calls:rate1m{outcome!="cancelled", outcome!="limited"})
             + job:synod_client_refused_handshakes:rate1m
           )
 
@@ -65,7 +80,7 @@ groups:
           runbook: clients-not-served
 
       - alert: SynodCallsFail
-        expr: sum by (job, outcome) (rate(synod_client_calls_total{outcome!~"ok|rejected|cancelled|limited"}[2m])) > 0.1
+        expr: sum by (job, outcome) (rate(synod_client_calls_total{outcome!~"ok|rejected|cancelled|limited"}[3m])) > 0.1
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -109,7 +124,7 @@ groups:
           runbook: quota-reached
 
       - alert: SynodPutsRefused
-        expr: sum by (job) (rate(synod_client_calls_total{outcome="noSpace"}[1m])) > 0
+        expr: sum by (job) (instance:synod_client_calls:rate1m{outcome="noSpace"}) > 0
         for: 1m
         labels: { severity: critical }
         annotations:

@@ -182,7 +182,7 @@ scrape_configs:
         const answer = await fetch(`http://127.0.0.1:${port}/api/v1/query?${query.toString()}`);
         return ((await answer.json()) as { data: { result: unknown[] } }).data.result.length > 0;
       };
-      const usedByRules = readFileSync(rulesPath, 'utf8').match(/\b(job:)?(synod|etcd)_[\w:]+/g) ?? [];
+      const usedByRules = readFileSync(rulesPath, 'utf8').match(/\b(job:|instance:)?(synod|etcd)_[\w:]+/g) ?? [];
       for (const series of new Set([...usedByEtcd, ...usedByRules])) await until(series, () => isFound(series));
     } finally {
       writes.close();

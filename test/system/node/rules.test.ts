@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { countFailedCalls, callOutcomeNames } from '../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { runbookSchema } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 
@@ -67,30 +67,71 @@ const days: readonly (readonly [Series, number, readonly string[]])[] = [
 ];
 
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
-test.skipIf(!hasPromtool)('each bad day fires its alerts, and a good day none', () => {
-  const tests = days.map(([change, nodes, firing]) => ({
-    interval: '30s',
-    input_series: [1, 2].flatMap((node) =>
-      Object.entries({ ...healthy, ...(node <= nodes && change) }).map(([name, [start, step]]) => ({
-        series: `${name}job="etcd-orders",instance="db${node}"}`,
-        values: `${start}+${step}x40`,
-      })),
-    ),
-    promql_expr_test: [
-      {
-        expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
-        eval_time: '20m',
-        exp_samples: firing.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
-      },
-    ],
-  }));
+
+/** A server never evaluates at the very millisecond of a sample, so the samples lie between the evaluations. */
+const between = (samples: readonly (number | string)[]) => samples.map((one) => `_ ${one}`).join(' ');
+const firingAt = (time: string, names: readonly string[]) => ({
+  expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
+  eval_time: time,
+  exp_samples: names.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
+});
+
+function expectToPass(seconds: number, cases: readonly object[], evaluation = `${seconds}s`): void {
   const folder = mkdtempSync(join(tmpdir(), 'synod-rules-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'days.yml');
-  writeFileSync(file, JSON.stringify({ rule_files: [path], evaluation_interval: '30s', tests }));
+  const tests = cases.map((one) => ({ interval: `${seconds * 500}ms`, ...one }));
+  writeFileSync(file, JSON.stringify({ rule_files: [path], evaluation_interval: evaluation, tests }));
   const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
   expect(status, stdout + stderr).toBe(0);
-  expect(new Set(days.flatMap(([, , firing]) => firing))).toEqual(new Set(all(/alert: (\w+)/g)));
+}
+
+describe.skipIf(!hasPromtool).each([15, 60])('with a scrape every %i s', (seconds) => {
+  const samples = (forSeconds: number, valueAt: (second: number) => number) =>
+    Array.from({ length: forSeconds / seconds }, (_, at) => valueAt(at * seconds));
+  const seriesOf = (name: string, node: number, values: readonly (number | string)[]) => ({
+    series: `${name}job="etcd-orders",instance="db${node}"}`,
+    values: between(values),
+  });
+
+  test('each bad day fires its alerts, and a good day none', () => {
+    const cases = days.map(([change, nodes, firing]) => ({
+      input_series: [1, 2].flatMap((node) =>
+        Object.entries({ ...healthy, ...(node <= nodes && change) }).map(([name, [start, step]]) =>
+          seriesOf(
+            name,
+            node,
+            samples(1200, (second) => start + (step * second) / 30),
+          ),
+        ),
+      ),
+      promql_expr_test: [firingAt('20m', firing)],
+    }));
+    expectToPass(seconds, cases);
+    expect(new Set(days.flatMap(([, , firing]) => firing))).toEqual(new Set(all(/alert: (\w+)/g)));
+  });
+
+  test('a single refused put wakes nobody', () => {
+    const input_series = [
+      seriesOf(
+        calls('noSpace'),
+        1,
+        samples(600, (second) => Number(second >= 180)),
+      ),
+    ];
+    const promql_expr_test = samples(600, (second) => second).map((second) => firingAt(`${second}s`, []));
+    expectToPass(seconds, [{ input_series, promql_expr_test }]);
+  });
+
+  test('the alerts last through an outage of three days, and end when the target is removed', () => {
+    const input_series = [
+      seriesOf('synod_node_info{', 1, [1, 'stale']),
+      seriesOf('up{', 1, [...samples(3 * DAY, (second) => Number(second === 0)), 'stale']),
+    ];
+    const down = ['SynodClusterUnreachable', 'SynodNodeDown'];
+    const promql_expr_test = [...['1h', '25h', '71h'].map((time) => firingAt(time, down)), firingAt('73h', [])];
+    expectToPass(seconds, [{ input_series, promql_expr_test }], '10m');
+  });
 });
 
 test('the rules name runbooks that exist, and count the outcomes that a node counts as failures', () => {
