@@ -36,14 +36,14 @@ describe.runIf(hasRecentSshd)('with algorithm settings', () => {
   });
 
   /** Returns the server's log of the login. */
-  async function logIn(lines: string): Promise<string> {
+  async function logIn(lines: string, transport: 'builtin' | 'openssh' = 'builtin'): Promise<string> {
     const home = configuredHome(folder);
     const key = lines.includes('IdentityFile') ? '' : `IdentityFile ${join(host.folder, 'client')}`;
     home.write(`Port ${host.target.port}\n${lines}\n${key}`);
     const pool = new SshPool({ knownHostsPaths: [], connectTimeoutMs: 60_000 });
     const before = host.log().length;
     try {
-      await pool.connection(await home.target('127.0.0.1'));
+      await pool.connection(await home.target('127.0.0.1', { wish: { transport } }));
       // sshd logs "Accepted publickey" before the last lines of its unprivileged process, which name the key's algorithm.
       await eventually('the login is logged', () => host.log().includes('Entering interactive session', before));
       return host.log().slice(before);
@@ -57,6 +57,7 @@ describe.runIf(hasRecentSshd)('with algorithm settings', () => {
     ['', 'cipher: aes128-gcm@openssh.com'],
     ['KexAlgorithms sntrup761x25519-sha512,ecdh-sha2-nistp384', 'kex: algorithm: ecdh-sha2-nistp384'],
     ['KexAlgorithms -mlkem*,curve25519*', 'kex: algorithm: ecdh-sha2-nistp256'],
+    ['KexAlgorithms diffie-hellman-group-exchange-sha256,curve25519-sha256', 'kex: algorithm: curve25519-sha256'],
     ['Ciphers -aes128-*', 'cipher: aes256-gcm@openssh.com'],
     ['Ciphers chacha20-poly1305@openssh.com,aes128-ctr', 'cipher: chacha20-poly1305@openssh.com'],
     ['Ciphers ^aes256-ctr\nMACs hmac-sha2-512', 'cipher: aes256-ctr MAC: hmac-sha2-512 '],
@@ -73,6 +74,7 @@ describe.runIf(hasRecentSshd)('with algorithm settings', () => {
       'KexAlgorithms sntrup761x25519-sha512',
       /"KexAlgorithms sntrup761x25519-sha512" .* allows no algorithm.*system's ssh/,
     ],
+    ['KexAlgorithms diffie-hellman-group-exchange-sha256', /allows no algorithm.*system's ssh/],
     ['HostKeyAlgorithms ssh-ed25519-cert-v01@openssh.com', /"HostKeyAlgorithms .* allows no algorithm/],
     ['Ciphers aes128-ctr\nMACs umac-128@openssh.com', /"MACs umac-128@openssh.com" .* allows no algorithm/],
     ['Ciphers aes192-ctr', /accepts no cipher .* Ciphers in the SSH configuration allows/],
@@ -81,5 +83,22 @@ describe.runIf(hasRecentSshd)('with algorithm settings', () => {
     ['HostKeyAlgorithms rsa-sha2-512\nRequiredRSASize 3072', /forbids its RSA host key: it has 2048 bits/],
   ])('%j is refused with the reason', async (lines, reason) => {
     expect(await logIn(lines).catch((error: SshError) => error.message)).toMatch(reason);
+  });
+
+  // The host also has an ECDSA key, which is not known.
+  describe.each(['builtin', 'openssh'] as const)('the %s client', (transport) => {
+    it.each(['ecdsa-sha2-nistp256,ssh-ed25519', '^ecdsa-sha2-nistp256'])(
+      'asks for a known key with %s',
+      async (list) => {
+        expect(await logIn(`HostKeyAlgorithms ${list}`, transport)).toContain('kex: host key algorithm: ssh-ed25519');
+      },
+    );
+
+    it('names the setting if it allows no known key', async () => {
+      await expect(logIn('HostKeyAlgorithms ecdsa-sha2-nistp256', transport)).rejects.toMatchObject({
+        kind: 'badConfiguration',
+        problem: expect.stringMatching(/^HostKeyAlgorithms .* does not allow its known key \(ssh-ed25519/),
+      });
+    });
   });
 });

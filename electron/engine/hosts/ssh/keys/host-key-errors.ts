@@ -1,14 +1,18 @@
 /** Errors for host keys that are not trusted. */
-import { hostKeyFingerprint, knownHostName, type OfferedHostKey } from '../basics/known-hosts.ts';
+import { hostKeyFingerprint, knownHostName, type OfferedHostKey, type KnownHostLine } from '../basics/known-hosts.ts';
 import { SshError } from '../basics/ssh-error.ts';
+import { hostLabel, type SshTarget } from '../basics/target.ts';
+import { hostKeyAlgorithms } from './key-algorithms.ts';
 import type { OfferedKeyJudgement } from './revoked-keys.ts';
 
 export function hostKeyError(about: {
-  host: string;
+  target: SshTarget;
+  knownHosts: readonly KnownHostLine[];
   offered: OfferedHostKey;
   judgement: OfferedKeyJudgement;
 }): SshError {
-  const { host, offered, judgement } = about;
+  const { target, knownHosts, offered, judgement } = about;
+  const host = hostLabel(target);
   const shown = `${offered.keyType} ${offered.fingerprint}`;
   const place = { host, offeredKey: offered };
   if (!('line' in judgement) && !('list' in judgement)) {
@@ -32,6 +36,14 @@ export function hostKeyError(about: {
   const { path, keyType, publicKey } = judgement.line;
   const known = `${keyType} ${hostKeyFingerprint(Buffer.from(publicKey, 'base64'))}`;
   const remove = `ssh-keygen -R '${knownHostName(offered)}' -f '${path}'`;
+  const isExcluded = target.algorithms?.HostKeyAlgorithms && hostKeyAlgorithms(target, knownHosts).known.length === 0;
+  if (isExcluded && keyType !== offered.keyType)
+    return new SshError({
+      host,
+      kind: 'badConfiguration',
+      problem: `HostKeyAlgorithms in the SSH configuration does not allow its known key (${known}, ${where}), so it presents ${shown}, which is not known`,
+      nextStep: `Allow ${keyType} in that setting. Or compare the new fingerprint with the one on the host, remove the old key (${remove}) and trust the new one.`,
+    });
   return new SshError({
     ...place,
     kind: 'hostKeyChanged',

@@ -18,14 +18,14 @@ const USUAL: readonly ServerHostKeyAlgorithm[] = [
 const SUPPORTED = [...USUAL, 'ssh-rsa'] as const;
 
 /**
- * Like ssh, offers the types of known keys first, so that a host with several keys uses a known one. A configured
- * list keeps its order. Empty: Synod's own SSH supports none of the configured algorithms.
+ * The allowed algorithms: those for which a key of the host is `known`, and `all` with the known ones first, so that a host
+ * with several keys uses a known one. `all` is empty if Synod's own SSH supports none of the configured algorithms.
  */
-export function hostKeyAlgorithms(target: SshTarget, knownHosts: readonly KnownHostLine[]): ServerHostKeyAlgorithm[] {
-  const known = knownKeyTypes(knownHosts, target);
-  const isKnown = (algorithm: string): boolean => known.includes(keyTypeOf(algorithm));
-  const usual = [...USUAL.filter(isKnown), ...USUAL.filter((algorithm) => !isKnown(algorithm))];
-  return allowedAlgorithms(target.algorithms?.HostKeyAlgorithms, { usual, supported: SUPPORTED });
+export function hostKeyAlgorithms(target: SshTarget, knownHosts: readonly KnownHostLine[]) {
+  const types = knownKeyTypes(knownHosts, target);
+  const allowed = allowedAlgorithms(target.algorithms?.HostKeyAlgorithms, { usual: USUAL, supported: SUPPORTED });
+  const known = allowed.filter((algorithm) => types.includes(keyTypeOf(algorithm)));
+  return { known, all: [...new Set([...known, ...allowed])] };
 }
 
 /** null: the configuration does not restrict them. */

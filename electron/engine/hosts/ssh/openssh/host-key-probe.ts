@@ -21,6 +21,14 @@ export function isHostKeyRefusal(stderr: string): boolean {
   return /^Host key verification failed\./m.test(stderr);
 }
 
+/** Arguments that make the client ask for a known key. It does so by itself, unless the setting gives an order. */
+export async function preferKnownKeyArguments({ target, options }: OpenSshLaunch): Promise<string[]> {
+  const setting = target.algorithms?.HostKeyAlgorithms;
+  if (setting === undefined || /^[+-]/.test(setting)) return [];
+  const { known } = hostKeyAlgorithms(target, await readKnownHosts(knownHostsPathsOf(target, options.knownHostsPaths)));
+  return known.length === 0 ? [] : ['-o', `HostKeyAlgorithms=${setting.replace(/^\^?/, `$&${known.join(',')},`)}`];
+}
+
 /** Returns the same error as Synod's own SSH. */
 export async function hostKeyRefusal(start: OpenSshLaunch, stderr: string): Promise<SshError> {
   const { target, options } = start;
@@ -33,13 +41,13 @@ export async function hostKeyRefusal(start: OpenSshLaunch, stderr: string): Prom
   const judgement = judgeOfferedKey(offered, { known, revoked });
   return judgement.verdict === 'known'
     ? refusedByOpenSsh(target, stderr)
-    : hostKeyError({ host: hostLabel(target), offered, judgement });
+    : hostKeyError({ target, knownHosts: known, offered, judgement });
 }
 
 /** Throws SshError if the host offers no key. */
 async function probe(start: OpenSshLaunch, known: readonly KnownHostLine[]): Promise<OfferedHostKey> {
   const { target, clock } = start;
-  const algorithms = hostKeyAlgorithms(target, known).join(',');
+  const algorithms = hostKeyAlgorithms(target, known).all.join(',');
   const shownPath = (folder: string): string => join(folder, 'shown');
   const client = await startOpenSshClient(start, (folder) => {
     const settings = [

@@ -16,7 +16,7 @@ import {
 import { openSshClientError } from './client-failure.ts';
 import { findSshProgram } from './client-program.ts';
 import { type SshControlConnection, connectControlSocket } from './control-socket.ts';
-import { hostKeyRefusal, isHostKeyRefusal } from './host-key-probe.ts';
+import { hostKeyRefusal, isHostKeyRefusal, preferKnownKeyArguments } from './host-key-probe.ts';
 import { LoginTimer } from './login-clock.ts';
 import { openSshLink } from './openssh-link.ts';
 
@@ -37,7 +37,8 @@ export async function connectOpenSsh(target: SshTarget, options: OpenSshClientOp
 }
 
 async function logIn(start: OpenSshLaunch): Promise<SshLink> {
-  const client = await startOpenSshClient(start, (folder) => ['-M', '-S', sshControlPath(folder), '-N', '-T']);
+  const master = [...(await preferKnownKeyArguments(start)), '-M', '-N', '-T'];
+  const client = await startOpenSshClient(start, (folder) => [...master, '-S', sshControlPath(folder)]);
   const watching = new AbortController();
   try {
     const loggedIn = controlOf(client.folder, watching.signal).then((control) => ({ control }));

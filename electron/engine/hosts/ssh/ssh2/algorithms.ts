@@ -25,14 +25,16 @@ export function offeredAlgorithms(target: SshTarget, knownHosts: readonly KnownH
     return names;
   };
   const kex = allowedAlgorithms(KexAlgorithms, { usual: known.DEFAULT_KEX, supported: known.SUPPORTED_KEX });
+  // In a group exchange, Node tests the host's prime on the main thread, which stalls the engine.
+  const withFixedGroup = kex.filter((name) => !name.includes('group-exchange'));
   const ciphers = allowedAlgorithms(Ciphers, { usual: known.DEFAULT_CIPHER, supported: known.SUPPORTED_CIPHER });
   const macs = allowedAlgorithms(MACs, { usual: known.DEFAULT_MAC, supported: known.SUPPORTED_MAC });
   const needingNoMac = required('Ciphers', ciphers).filter((name) => /gcm|poly1305/.test(name));
   return {
-    kex: required('KexAlgorithms', kex),
+    kex: required('KexAlgorithms', withFixedGroup),
     // ssh2 negotiates a MAC even if the cipher does not use it.
     ...(macs.length > 0 ? { cipher: ciphers, hmac: macs } : { cipher: required('MACs', needingNoMac) }),
-    serverHostKey: required('HostKeyAlgorithms', hostKeyAlgorithms(target, knownHosts)),
+    serverHostKey: required('HostKeyAlgorithms', hostKeyAlgorithms(target, knownHosts).all),
     compress: ['none'],
   };
 }

@@ -207,7 +207,7 @@ class Attempt {
     if (this.#whyTooShort !== null) return shortHostKeyError(this.#deps.target, this.#whyTooShort);
     const [judgement, offered] = [this.#judgement, this.#offered];
     if (judgement !== null && offered !== undefined && judgement.verdict !== 'known')
-      return hostKeyError({ host: hostLabel(this.#deps.target), offered, judgement });
+      return hostKeyError({ ...this.#deps, offered, judgement });
     const host = hostLabel(this.#deps.target);
     if (this.#stage === 'loggingIn') return this.#loginError(cause);
     if (this.#stage === 'reaching') return reachError(host, cause);
