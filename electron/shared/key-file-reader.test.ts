@@ -131,7 +131,7 @@ it("reads Consul's export, whose keys have no escapes", async () => {
 it.each([
   ['{"header":{},"kvs":[{"key":"YQ==","value":"MQ=="}],"more":true,"count":3}', 'only 1 of 3 keys'],
   ['{"header":{},"count":3}', 'only 0 of 3 keys'],
-  ['{"header":{},"kvs":[{"key":"YQ=="},{"key":"Yg=="}],"count":2}', '--keys-only'],
+  [`{${'"a":1,'.repeat(13)} and the rest is never read`, 'not a key export'],
   ['{"kvs":[{"key":"YQ==","value":"MQ=="},{"key":"YQ=="}]}', 'The key a appears twice'],
   ['{"kvs":[{"key":"YQ==","value":"a secret"}]}', 'Entry 1 of "kvs", on line 1, is not valid: value: it is not base64'],
   ['{"kvs":[{"key":"YQ==","value":"MQ==","lease":1e999}]}', 'Entry 1 of "kvs", on line 1, is not valid: lease'],
@@ -140,6 +140,19 @@ it.each([
   ['[{"key":"a","flags":0,"value":""},\n{"key":"b","value":"true"}]', /Entry 2, on line 2, .*"consul kv export"/],
   ['[{"key":"a","flags":0,"value":""}', 'may be truncated'],
   ['{"format":"synod-keys","version":1,"keys":[{"key":"a","value":100}]}', /Entry 1 .*put it in double quotes/],
-])('names what is wrong in %s', async (content, message) => {
+])('names what is wrong in file %#', async (content, message) => {
   await expect(validateKeyFile(sourceOf(content))).rejects.toThrow(message);
+});
+
+it.each([
+  ['{"header":{},"kvs":[{"key":"YQ==","value":"MQ=="}],"count":1}', []],
+  ['{"header":{},"kvs":[{"key":"YQ==","value":"MQ=="}],"count":3}', [expect.stringContaining('1 of 3 keys')]],
+  ['{"header":{},"kvs":[{"key":"YQ=="},{"key":"Yg=="}],"count":2}', [expect.stringContaining('--keys-only')]],
+])('reads %s, and warns if it may not be what was meant', async (content, warnings) => {
+  expect(await validateKeyFile(sourceOf(content))).toMatchObject({ warnings });
+});
+
+it('refuses a large file that was cut off without reading it', async () => {
+  const read = async () => Buffer.from('{"key":"YQ');
+  await expect(validateKeyFile({ size: 200e6, read })).rejects.toThrow('does not end like JSON');
 });

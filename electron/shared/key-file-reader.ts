@@ -8,6 +8,8 @@ import { keyEntryFormats, keyPairOf } from './key-file-entries.ts';
 
 export const KEY_FILE_FORMAT = 'synod-keys';
 export const MAX_KEY_FILE_BYTES = 256 * 2 ** 20;
+/** Reading a larger file takes seconds, so its end is checked first. */
+const LARGE_FILE_BYTES = 32 * 2 ** 20;
 /** JSON takes up to six characters for a byte. */
 const MAX_ENTRY_LENGTH = 6 * MAX_REQUEST_BYTES + 1024;
 const MIN_ENTRY_BYTES = '{"key":"aw=="}'.length;
@@ -29,6 +31,7 @@ export interface ValidatedKeyFile {
   readonly source: FileSource;
   /** The number of keys that had a lease. */
   readonly leased: number;
+  readonly warnings: readonly string[];
 }
 
 /** Reads the whole file, and keeps eight bytes per key to find duplicates. Throws KeyFileError. */
@@ -37,9 +40,13 @@ export async function validateKeyFile(source: FileSource): Promise<ValidatedKeyF
     const [size, limit] = formatDistinctByteSizes(source.size, MAX_KEY_FILE_BYTES);
     throw new KeyFileError(`The file is ${size}, and the limit is ${limit}. Export smaller prefixes.`);
   }
+  const readEnd = async () => new TextDecoder().decode(await source.read(source.size - 4096, 4096));
+  if (source.size > LARGE_FILE_BYTES && !/[\]}][\s\0]*$/.test(await readEnd()))
+    throw new KeyFileError(`The file does not end like JSON. ${HINTS.cutOff}`);
   const fingerprints = new Float64Array(Math.ceil(source.size / MIN_ENTRY_BYTES));
   let [count, leased] = [0, 0];
-  for await (const { key, lease } of readKeyFilePairs(source)) {
+  const warnings: string[] = [];
+  for await (const { key, lease } of readKeyFilePairs(source, warnings)) {
     fingerprints[count++] = hash53(key);
     if (lease !== null) leased++;
   }
@@ -50,7 +57,7 @@ export async function validateKeyFile(source: FileSource): Promise<ValidatedKeyF
     previous = value;
   }
   if (suspects.size > 0) await refuseDuplicates(source, suspects);
-  return { source, leased };
+  return { source, leased, warnings };
 }
 
 async function refuseDuplicates(source: FileSource, suspects: ReadonlySet<number>): Promise<void> {
@@ -82,12 +89,15 @@ const notAnExport = () =>
     `The file is not a key export: it needs "format": "${KEY_FILE_FORMAT}", "version": 1 and one "keys" list, or must be the output of "etcdctl get -w json" or "consul kv export".`,
   );
 
-/** Throws KeyFileError. */
-export async function* readKeyFilePairs(source: FileSource): AsyncGenerator<KeyValuePair, void> {
+/** Adds to `warnings` at the end. Throws KeyFileError. */
+export async function* readKeyFilePairs(
+  source: FileSource,
+  warnings: string[] = [],
+): AsyncGenerator<KeyValuePair, void> {
   const json = new JsonReader(readableBlocks(source), MAX_ENTRY_LENGTH);
   /** The members of the outer object that tell the format. A list is represented by its length. */
   const members = new Map<unknown, unknown>();
-  let [entry, hasValues] = [0, false];
+  let [entry, others, hasValues] = [0, 0, false];
   try {
     const first = await json.peek();
     if (first === undefined) throw new KeyFileError('The file is empty.');
@@ -96,6 +106,7 @@ export async function* readKeyFilePairs(source: FileSource): AsyncGenerator<KeyV
       const name = isList ? 'consul' : await json.name();
       const format = isList ? keyEntryFormats.consul : name === 'keys' || name === 'kvs' ? keyEntryFormats[name] : null;
       if (format === null) {
+        if (++others > MAX_OTHER_MEMBERS) throw notAnExport();
         const value = await json.value();
         members.set(TELLING_MEMBERS.has(name) ? name : OTHER_MEMBER, value);
         continue;
@@ -115,32 +126,35 @@ export async function* readKeyFilePairs(source: FileSource): AsyncGenerator<KeyV
       members.set(name, entry);
     }
     await json.end();
-    if (!isList) checkMembers(members, hasValues);
+    if (!isList) warnings.push(...checkMembers(members, hasValues));
   } catch (error) {
     if (!(error instanceof JsonError)) throw error;
     throw new KeyFileError(`The file is not valid JSON at line ${error.line}. ${HINTS[error.kind]}`);
   }
 }
 
+/** An export has only a few members besides its list. */
+const MAX_OTHER_MEMBERS = 12;
 const TELLING_MEMBERS: ReadonlySet<unknown> = new Set(['format', 'version', 'header', 'count', 'more']);
 const OTHER_MEMBER = Symbol('other');
 
-function checkMembers(members: ReadonlyMap<unknown, unknown>, hasValues: boolean): void {
-  if (members.has('keys') && members.get('format') === KEY_FILE_FORMAT && members.get('version') === 1) return;
+/** Returns warnings. */
+function checkMembers(members: ReadonlyMap<unknown, unknown>, hasValues: boolean): string[] {
+  if (members.has('keys') && members.get('format') === KEY_FILE_FORMAT && members.get('version') === 1) return [];
   // etcdctl omits all that is empty or zero, and the output of its other commands has a header too.
   const foundNothing = members.has('header') && !members.has(OTHER_MEMBER);
   if (members.has('keys') || !(members.has('kvs') || foundNothing)) throw notAnExport();
   const [listed, count] = [Number(members.get('kvs') ?? 0), Number(members.get('count') ?? 0)];
-  if (members.get('more') === true || count > listed)
+  if (members.get('more') === true || (listed === 0 && count > 0))
     throw new KeyFileError(
       `The file has only ${listed} of ${count} keys.`,
       'Nothing was changed. Run "etcdctl get" again without --limit and --count-only.',
     );
-  if (listed > 0 && !hasValues)
-    throw new KeyFileError(
-      'No key in the file has a value, as after "etcdctl get --keys-only".',
-      'Nothing was changed. Run it again without that option. If the values are really empty, put the keys individually.',
-    );
+  return [
+    // etcd counts the keys before it filters them.
+    ...(count > listed ? [`The file has ${listed} of ${count} keys, as after a filter by revision.`] : []),
+    ...(listed > 0 && !hasValues ? ['All values in the file are empty, as after "etcdctl get --keys-only".'] : []),
+  ];
 }
 
 async function* readableBlocks(source: FileSource): AsyncGenerator<string, void> {

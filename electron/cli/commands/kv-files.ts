@@ -110,7 +110,7 @@ export const keyFileCommands = [
   }),
 ];
 
-function wordsOf({ tallies, leased }: KeyImportPlan, given: OptionValues<typeof importOptions>) {
+function wordsOf({ tallies, leased, file }: KeyImportPlan, given: OptionValues<typeof importOptions>) {
   const others = `${pluralize(tallies.different, 'key')} with a different value`;
   const ofLeases = `${pluralize(leased, 'key')} had a lease`;
   return {
@@ -120,6 +120,7 @@ function wordsOf({ tallies, leased }: KeyImportPlan, given: OptionValues<typeof 
       `Skip ${pluralize(tallies.same, 'key')} with the same value.`,
     ],
     warnings: [
+      ...file.warnings,
       ...(tallies.different > 0 && !given.overwrite
         ? [`This skips ${others}. To write such keys too, add --overwrite.`]
         : []),

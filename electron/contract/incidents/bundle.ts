@@ -3,7 +3,7 @@
  * the reader limits its size and validates all of it.
  */
 import * as z from 'zod';
-import { migrateBundle } from '../migrations/bundle.ts';
+import { migrateBundle, UNTIL_FIRST_ISSUE } from '../migrations/bundle.ts';
 import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { baseCall } from '../model/call.ts';
 import { incidentExplanationSchema } from './causes.ts';
@@ -81,7 +81,7 @@ export async function readBundle(file: Blob): Promise<IncidentBundle> {
     throw new Error(
       `The bundle is damaged: its lists and objects are nested more than ${MAX_BUNDLE_NESTING} levels deep.`,
     );
-  const parsed = incidentBundleSchema.safeParse(migrateBundle(content));
+  const parsed = incidentBundleSchema.safeParse(migrateBundle(content), UNTIL_FIRST_ISSUE);
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
   throw new Error(`The bundle is damaged at "${String(issue?.path[0] ?? 'its times')}": ${issue?.message}.`);
@@ -93,13 +93,18 @@ function isDeeperThan(levels: number, value: unknown): boolean {
 }
 
 async function unpacked(file: Blob): Promise<unknown> {
-  let bytes = 0;
+  let [bytes, text] = [0, ''];
+  const isMarked = () => text.includes(BUNDLE_FORMAT.format);
   const limited = new TransformStream<Uint8Array, Uint8Array>({
     transform(chunk, out) {
       bytes += chunk.length;
+      // UTF-16 and UTF-32 put zeros between the letters.
+      if (!isMarked()) text = text.slice(-100) + new TextDecoder().decode(chunk).replaceAll('\0', '');
       if (bytes > MAX_UNPACKED_BUNDLE_BYTES) out.error();
       else out.enqueue(chunk);
     },
+    // Parsed JSON takes many times its size in memory, so another program's file is never parsed.
+    flush: (out) => (isMarked() ? undefined : out.error()),
   });
   try {
     // The file may be unpacked already: some programs do that on download, and people do it to read the JSON.

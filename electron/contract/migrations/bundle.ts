@@ -36,7 +36,10 @@ const faultSchema = z.looseObject({ kind: z.string().default('command'), nodeIds
 
 const bundleSchema = z.looseObject({ explanations: z.array(explanationSchema), faults: z.array(faultSchema) });
 
+/** Otherwise each item of a long, wrong list gets an issue of its own, which takes gigabytes. */
+export const UNTIL_FIRST_ISSUE: z.core.ParseContextInternal<z.core.$ZodIssue> = { abortEarly: true };
+
 /** Returns damaged content unchanged, so that today's schema says what is wrong with it. */
 export function migrateBundle(content: unknown): unknown {
-  return bundleSchema.safeParse(content).data ?? content;
+  return bundleSchema.safeParse(content, UNTIL_FIRST_ISSUE).data ?? content;
 }

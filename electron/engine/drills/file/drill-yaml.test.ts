@@ -48,6 +48,8 @@ it.for([
   ],
   ['an alias within its anchor', 'name: a\nsteps: &l [{repeat: 1, steps: *l}]', 'nested at most 64 levels deep'],
   ['a billion values', ['a0: &a0 x', ...Array.from({ length: 9 }, (_, at) => tenfold(at))].join('\n'), '100000 values'],
+  ['a key twice beside a merge', 'name: a\n<<: {about: b}\nname: c', 'line 3: "name" is specified twice'],
+  ['a long list', `steps: [${'0,'.repeat(60_000)}]`, 'too long for a drill file'],
   ['an alias without anchor', 'name: a\nabout: *b', 'line 2: no "&b" comes before "*b"'],
   ['two drills', 'name: a\n---\nname: b', 'line 2: a file can contain only one drill'],
   ['a map for a text', 'name: a\nabout:\n  ticket: 1\nsteps: [wait: 1 s]', 'line 2: "about" must be a string'],

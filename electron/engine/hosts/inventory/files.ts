@@ -8,6 +8,8 @@ import { FileNotRead, readSmallFile } from '../../state/computer/small-file.ts';
 import { refuseInventory } from './problems.ts';
 
 export const MAX_INVENTORY_BYTES = 4 * 2 ** 20;
+/** JSON is cheap to read, and `ansible-inventory --list` repeats each variable for each host. Its bytes count less. */
+export const JSON_INVENTORY_FACTOR = 4;
 /** Counts files and folders. Together with MAX_FOLDER_DEPTH, this also stops symlink loops. */
 const MAX_FILES = 50_000;
 const MAX_FOLDER_DEPTH = 16;
@@ -51,10 +53,11 @@ export class InventoryFiles {
   }
 
   async text(file: string): Promise<string> {
-    const bytes = await readSmallFile(file, MAX_INVENTORY_BYTES - this.#bytes).catch((error: FileNotRead) =>
-      unreadable(file, error),
-    );
-    this.#bytes += bytes.length;
+    const maxBytes = Math.floor((MAX_INVENTORY_BYTES - this.#bytes) * JSON_INVENTORY_FACTOR);
+    const bytes = await readSmallFile(file, maxBytes).catch((error: FileNotRead) => unreadable(file, error));
+    const isJson = /^\s*\{\s*"/.test(decodeText(bytes.subarray(0, 256)));
+    this.#bytes += bytes.length / (isJson ? JSON_INVENTORY_FACTOR : 1);
+    if (this.#bytes > MAX_INVENTORY_BYTES) unreadable(file, new FileNotRead('EFBIG'));
     // Text that was copied from a web page or a chat has no-break spaces.
     return decodeText(bytes).replaceAll('\u00a0', ' ');
   }
@@ -68,7 +71,7 @@ function unreadable(file: string, { code = '' }: NodeJS.ErrnoException): never {
   if (code === 'EFBIG')
     refuseInventory(
       { file },
-      `the files of an inventory can total at most ${formatBytes(MAX_INVENTORY_BYTES)}.`,
+      `the files of an inventory can total at most ${formatBytes(MAX_INVENTORY_BYTES)}, or ${formatBytes(JSON_INVENTORY_FACTOR * MAX_INVENTORY_BYTES)} as JSON.`,
       'Import part of the inventory.',
     );
   const nextStep = code === 'EFTYPE' ? 'Save it as a file, and import that file.' : NEXT_STEP;

@@ -174,8 +174,11 @@ describe('limits', () => {
     [
       'aliases',
       () => `a0: &a0 [1]\n${times(30, (at) => `a${at + 1}: &a${at + 1} [*a${at}, *a${at}]\n`)}`,
-      '1000000 values',
+      '700000 values',
     ],
+    ['values of JSON', () => `{"a":[${'0,'.repeat(2e6)}0]}`, '700000 values'],
+    ['tokens of YAML', () => `a: [${'0,'.repeat(2e6)}0]`, 'too long for YAML'],
+    ['long JSON that is cut off', () => `{"a":[${'0,\n'.repeat(20_000)}`, 'line 20001: this is not valid'],
     ['nesting', () => `a: ${'['.repeat(5000)}`, '64 levels deep'],
     ['bytes', () => '#'.repeat(MAX_INVENTORY_BYTES + 1), '4 MiB'],
     ['a name', () => 'a'.repeat(254), '253 characters'],
@@ -198,6 +201,15 @@ describe('limits', () => {
 describe('the output of ansible-inventory --list', () => {
   const listing = (groups: object, hostvars: unknown = {}) =>
     JSON.stringify({ _meta: { hostvars }, ...groups }, null, 1);
+
+  it('is read for 400 hosts with 150 variables each', async () => {
+    const named = (count: number, name: string, value: unknown) =>
+      Object.fromEntries(Array.from({ length: count }, (_, at) => [`${name}${at}`, value]));
+    const hostvars = named(400, 'db', named(150, 'postgresql_setting_number_', ['/var/lib/postgresql/data', 5432]));
+    const text = JSON.stringify({ _meta: { hostvars } }, null, 4);
+    expect(text.length).toBeGreaterThan(2 * MAX_INVENTORY_BYTES);
+    expect((await read('listed.json', { 'listed.json': text })).hosts).toHaveLength(400);
+  });
 
   it('keeps the variables of a host from a group of the same name, and unwraps unsafe text', async () => {
     const text = listing({ db: ['db', 'other'] }, { db: { ansible_host: { __ansible_unsafe: '10.0.0.1' } } });

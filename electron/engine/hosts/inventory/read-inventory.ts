@@ -79,7 +79,7 @@ function addFile(inventory: Inventory, text: string, file: string): string | nul
 
 /** Ansible tries each format. Checking the first line gives the same result, and errors then name the right format. */
 function isYaml(text: string): boolean {
-  const first = text.split('\n').find((line) => /^\s*[^\s#;]/.test(line)) ?? '';
+  const first = /^[^\S\n]*[^\s#;].*/m.exec(text)?.[0] ?? '';
   return /^(---|%YAML|\{|[^=#]*:(\s|$))/.test(first.trim());
 }
 

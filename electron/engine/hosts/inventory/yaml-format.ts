@@ -1,16 +1,15 @@
 /** Reads an inventory in Ansible's YAML format, and files of variables. JSON is YAML too. Pure. */
 import { type ErrorCode, isMap, isScalar, isSeq, LineCounter, type Node } from 'yaml';
-import { MAX_YAML_DEPTH, type YamlProblem, parseYamlTree } from '../../state/yaml/yaml-tree.ts';
+import { parseJsonTree } from '../../state/yaml/json-tree.ts';
+import { MAX_YAML_DEPTH, type YamlProblem, parseYamlTree, type YamlOptions } from '../../state/yaml/yaml-tree.ts';
 import { addHostsFromPattern } from './host-pattern.ts';
-import {
-  checkInventoryName,
-  type Inventory,
-  MAX_INVENTORY_ENTRIES,
-  type InventoryValue,
-  type InventoryVariable,
-} from './inventory.ts';
+import { checkInventoryName, type Inventory, type InventoryValue, type InventoryVariable } from './inventory.ts';
 import { type SourceLocation, refuseInventory } from './problems.ts';
 import { parseYamlValue } from './scalars.ts';
+
+/** About 70,000 variables. */
+const MAX_TOKENS = 500_000;
+const MAX_VALUES = 700_000;
 
 interface Entry {
   readonly name: string;
@@ -29,13 +28,14 @@ export class YamlInventoryFile {
     this.#inventory = inventory;
     this.#file = file;
     this.#lines.addNewLine(0);
-    for (const { index } of text.matchAll(/\n/g)) this.#lines.addNewLine(index + 1);
-    this.#root = parseYamlTree(text, {
-      maxValues: MAX_INVENTORY_ENTRIES,
-      uniqueKeys: false,
+    for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) this.#lines.addNewLine(at + 1);
+    const options: YamlOptions = {
+      maxValues: MAX_VALUES,
+      maxTokens: MAX_TOKENS,
       refuse: (offset, problem) => refuseInventory(this.#originAt(offset), described(problem)),
       visited: (values) => inventory.count({ file }, values),
-    });
+    };
+    this.#root = parseJsonTree(text, options) ?? parseYamlTree(text, options);
   }
 
   /** The file configures a plugin, which would fetch the hosts from elsewhere. */
@@ -184,9 +184,11 @@ function described(problem: YamlProblem): string {
       return 'this alias has no anchor before it. A string that starts with "*" needs quotes.';
     case 'secondDocument':
       return 'a file can contain only one YAML document.';
+    case 'tooLong':
+      return 'this is too long for YAML. Import the JSON that "ansible-inventory --list" prints instead.';
     case 'tooDeep':
       return `lists and maps can be nested at most ${MAX_YAML_DEPTH} levels deep.`;
     case 'tooManyValues':
-      return `with its aliases expanded, a file can have at most ${MAX_INVENTORY_ENTRIES} values.`;
+      return `with its aliases expanded, a file can have at most ${MAX_VALUES} values.`;
   }
 }

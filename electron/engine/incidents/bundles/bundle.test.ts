@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { healthProblemOf } from '../../../../cluster-node/shared/judgement/health-problem.ts';
 import type { AuditEntry } from '../../../contract/state/audit.ts';
 import {
@@ -157,6 +157,12 @@ describe('what leaves the computer', () => {
 
 describe('a file from a stranger', () => {
   const packed = (changes: object) => gzipSync(JSON.stringify({ ...bundle, ...changes }));
+
+  it("refuses another program's JSON without parsing it", async () => {
+    using parse = vi.spyOn(JSON, 'parse');
+    await expect(readBundle(new Blob([gzipSync('{"format":"other"}')]))).rejects.toThrow('not an incident bundle');
+    expect(parse).not.toHaveBeenCalled();
+  });
 
   it('is read if it is a bundle', async () => expect(await readBundle(new Blob([packed({})]))).toEqual(bundle));
 

@@ -15,7 +15,7 @@ export function parseLenientYaml(
   // Text that was copied from a web page or a chat is indented with no-break spaces.
   return parseYamlTree(text.replaceAll('\u00a0', ' '), {
     maxValues: MAX_YAML_VALUES,
-    uniqueKeys: true,
+    maxTokens: MAX_YAML_VALUES,
     refuse: (offset, problem) => refuse(offset, described(problem, what)),
   });
 }
@@ -28,6 +28,8 @@ function described(problem: YamlProblem, what: string): string {
       return `no "&${problem.name}" comes before "*${problem.name}".`;
     case 'secondDocument':
       return `a file can contain only one ${what}.`;
+    case 'tooLong':
+      return `this is too long for a ${what} file. Check that it is the right file.`;
     case 'tooDeep':
       return `lists and maps can be nested at most ${MAX_YAML_DEPTH} levels deep.`;
     case 'tooManyValues':

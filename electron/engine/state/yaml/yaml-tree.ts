@@ -1,6 +1,7 @@
 /** Parses YAML into a tree without aliases. Its depth and size are limited, so readers may recurse. */
 import {
   Composer,
+  CST,
   type ErrorCode,
   isAlias,
   isMap,
@@ -15,19 +16,22 @@ import {
 
 /** Lists and maps within each other. */
 export const MAX_YAML_DEPTH = 64;
+/** A long word counts as one token for this many characters, and a document as this many tokens. */
+const TOKEN_CHARACTERS = 16;
+const DOCUMENT_TOKENS = 20;
 
 /** `message` and `name` quote the file. */
 export type YamlProblem =
   | { readonly kind: 'syntax'; readonly code: ErrorCode; readonly message: string }
   | { readonly kind: 'unknownAlias'; readonly name: string }
-  | { readonly kind: 'secondDocument' | 'tooDeep' | 'tooManyValues' };
+  | { readonly kind: 'secondDocument' | 'tooLong' | 'tooDeep' | 'tooManyValues' };
 
 export interface YamlOptions {
   /** The maximum number of values after aliases are expanded. A few lines of aliases can expand to billions of values. */
   readonly maxValues: number;
-  /** Refuses a key that a map has twice. For that, the library compares each key with all before it. */
-  readonly uniqueKeys: boolean;
-  /** Gets the number of values, for a limit on several files together. */
+  /** The maximum number of words, symbols and spaces. The library needs up to 500 bytes for each. */
+  readonly maxTokens: number;
+  /** Gets the number of tokens, and then that of values, for a limit on several files together. */
   readonly visited?: (values: number) => void;
   /** `offset`: a position in the text. */
   readonly refuse: (offset: number, problem: YamlProblem) => never;
@@ -37,22 +41,42 @@ type Entry = Pair<Node | null, Node | null>;
 
 /** null: there is no content. Empty documents, such as the one after a final "---", are ignored. */
 export function parseYamlTree(text: string, options: YamlOptions): Node | null {
-  const { uniqueKeys, refuse } = options;
-  const documents = [...new Composer({ uniqueKeys }).compose(tokensOf(text, options), true, text.length)];
-  const [error] = documents.flatMap(({ errors }) => errors);
-  if (error) refuse(error.pos[0], { kind: 'syntax', code: error.code, message: error.message });
-  const [first, second] = documents.filter(({ contents }) => contents && !(isScalar(contents) && !contents.source));
-  if (second) refuse(second.range[0], { kind: 'secondDocument' });
-  return first ? withoutAliases(first.contents, options) : null;
+  const { refuse } = options;
+  // The readers find repeated keys. The library would compare each key with all before it, also for `!!omap`.
+  const composer = new Composer({ uniqueKeys: false, resolveKnownTags: false });
+  // It would also collect a stack trace for each further problem. Its handler is not part of its typed interface.
+  const onError = (at: number | number[] | { offset: number }, code: ErrorCode, message: string, isWarning = false) => {
+    const offset = typeof at === 'number' ? at : 'offset' in at ? at.offset : (at[0] ?? 0);
+    if (!isWarning) first ??= { offset, problem: { kind: 'syntax', code, message } };
+  };
+  let first: { offset: number; problem: YamlProblem } | undefined;
+  let root: Node | null = null;
+  Object.assign(composer, { onError });
+  for (const { contents, range, errors } of composer.compose(tokensOf(text, options), true, text.length)) {
+    for (const { pos, code, message } of errors) onError(pos, code, message);
+    if (first) refuse(first.offset, first.problem);
+    if (!contents || (isScalar(contents) && !contents.source)) continue;
+    if (root) refuse(range[0], { kind: 'secondDocument' });
+    root = contents;
+  }
+  return root && withoutAliases(root, options);
 }
 
-/** The library recurses, so it is stopped before it runs out of stack. */
-function* tokensOf(text: string, { refuse }: YamlOptions) {
+/** Stops the library before it runs out of stack or memory, and at the first token that it cannot place. */
+function* tokensOf(text: string, { maxTokens, visited, refuse }: YamlOptions) {
   const parser = new Parser();
+  let tokens = 0;
   for (const lexeme of new Lexer().lex(text)) {
-    yield* parser.next(lexeme);
+    if (lexeme !== CST.SCALAR)
+      tokens += Math.max(lexeme === '---' ? DOCUMENT_TOKENS : 1, lexeme.length / TOKEN_CHARACTERS);
+    if (tokens > maxTokens) refuse(parser.offset, { kind: 'tooLong' });
+    for (const token of parser.next(lexeme)) {
+      yield token;
+      if (token.type === 'error') return;
+    }
     if (parser.stack.length > 2 * MAX_YAML_DEPTH) refuse(parser.offset, { kind: 'tooDeep' });
   }
+  visited?.(tokens);
   yield* parser.end();
 }
 
@@ -94,6 +118,7 @@ function merged(entries: Entry[]): Entry[] {
   const others: unknown[] = isSeq(given) ? given.items : [given];
   if (others.some((other) => !isMap(other))) return entries;
   const added = others.flatMap((other): Entry[] => (isMap<Node | null, Node | null>(other) ? other.items : []));
-  const all = [...entries.filter((entry) => entry !== merge), ...added];
-  return [...Map.groupBy(all, nameOf).values()].flatMap((same) => same.slice(0, 1));
+  const firsts = [...Map.groupBy([...entries, ...added], nameOf).values()].flatMap((same) => same.slice(0, 1));
+  // A map's own repeated keys stay, so that its reader can refuse them.
+  return [...new Set([...entries, ...firsts])].filter((entry) => entry !== merge);
 }

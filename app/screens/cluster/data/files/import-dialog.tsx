@@ -17,6 +17,7 @@ import { failureOf } from '../../../../state/failure.ts';
 import { CheckboxField } from '../../../../ui/check-field.tsx';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { TextField } from '../../../../ui/field.tsx';
+import { MessageList } from '../../../../ui/message-list.tsx';
 import { useForm } from '../../../../ui/use-form.ts';
 import { PreviewKeyGroups } from '../key-groups.tsx';
 import { useBatchedWrites } from '../use-batches.ts';
@@ -73,6 +74,7 @@ export function ImportKeyValuesDialog({ clusterId, clusterName, onClose }: Targe
         },
         render: (plan) => (
           <>
+            <MessageList tone="warning" items={plan.file.warnings} />
             <ImportPreview plan={plan} overwrite={overwrite} />
             {plan.tallies.different > 0 && (
               <CheckboxField
