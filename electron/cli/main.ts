@@ -34,6 +34,9 @@ tolerateClosedOutput();
 connectToLauncher(handleLauncherCtrlC);
 
 try {
+  // Node has replaced the bytes that are not UTF-8. The message does not repeat the argument, which may be a secret.
+  if (process.argv.slice(2).some((word) => word.includes('\ufffd')))
+    throw new UsageError('an argument is not UTF-8. In a key, write a byte as \\xNN. Pipe a value to "kv put".');
   const line = normalizeCommand(program, process.argv.slice(2));
   isPlan = ['cluster plan', 'cluster apply'].includes(commandPathOf(line.command).join(' '));
   const suggestion = commandLineSuggestion(program, line);

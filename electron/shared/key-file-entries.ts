@@ -5,6 +5,7 @@ import { MAX_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cl
 import { formatBytes } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { KeyValuePair } from '../contract/keys/key-file.ts';
 import { keyBytes, keyText } from '../contract/basics/key-text.ts';
+import { MAX_KEY_TEXT_BYTES } from '../contract/keys/kv.ts';
 import { base64OfBytes, bytesOfBase64 } from './value-text.ts';
 
 /** Throws with the entry's place. */
@@ -69,5 +70,8 @@ export function keyPairOf(entry: unknown, format: EntryFormat, refuse: Refuse): 
   const { key, value, lease } = format(entry, refuse);
   const valueBytes = Math.floor((value.replace(/=+$/, '').length * 3) / 4);
   if (key.length + valueBytes > MAX_REQUEST_BYTES) refuse(`a node accepts at most ${formatBytes(MAX_REQUEST_BYTES)}`);
-  return { key: keyText(key), value, lease };
+  const text = keyText(key);
+  if (3 * text.length > MAX_KEY_TEXT_BYTES && encoder.encode(text).length > MAX_KEY_TEXT_BYTES)
+    refuse('its key is too long for Synod to read or delete it afterwards');
+  return { key: text, value, lease };
 }

@@ -135,6 +135,7 @@ it.each([
   ['{"kvs":[{"key":"YQ==","value":"MQ=="},{"key":"YQ=="}]}', 'The key a appears twice'],
   ['{"kvs":[{"key":"YQ==","value":"a secret"}]}', 'Entry 1 of "kvs", on line 1, is not valid: value: it is not base64'],
   ['{"kvs":[{"key":"YQ==","value":"MQ==","lease":1e999}]}', 'Entry 1 of "kvs", on line 1, is not valid: lease'],
+  [`[{"key":"${'é'.repeat(64_001)}","flags":0,"value":""}]`, 'its key is too long'],
   ['{"header":{},"members":[]}', 'not a key export'],
   ['{"kvs":[],"keys":[]}', 'not a key export'],
   ['[{"key":"a","flags":0,"value":""},\n{"key":"b","value":"true"}]', /Entry 2, on line 2, .*"consul kv export"/],

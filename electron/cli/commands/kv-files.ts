@@ -96,9 +96,7 @@ export const keyFileCommands = [
       const preview = { title, ...wordsOf(plan, given), refusals: [], tallies, missing, different, leased };
       await confirmPreview(given, preview, { more: different.map((key) => `     differs: ${key}`) });
       const batches = runKeyImport((batch) => client.keys.import(batch), plan, { clusterId, overwrite, fileName, why });
-      const last = await runBatches(batches, ({ outcome }) => {
-        if (isTerminal('stderr')) showProgressLines([outcome]);
-      }).finally(clearProgressLines);
+      const last = await runBatches(batches, ({ outcome }) => showProgressLines([outcome])).finally(clearProgressLines);
       if (last !== null && totalKeyCount(last.tallies) < plan.total)
         throw new Interrupted(last.outcome, `To continue: ${formatRerunCommand({})}`);
       printResult(

@@ -9,7 +9,7 @@ import type { GlobalOptions } from '../starting/global-options.ts';
 import { withReadOnlyEngine } from '../starting/with-engine.ts';
 import { type OutputLines, joinParagraphs } from '../printing/lines.ts';
 import { awaitProbedClusters } from '../running/observed.ts';
-import { isTerminal, stdoutClosedSignal, print, printJson, redrawScreen, isShortForm } from '../printing/output.ts';
+import { canRedraw, stdoutClosedSignal, print, printJson, redrawScreen, isShortForm } from '../printing/output.ts';
 import type { ReadOnlyClient } from '../starting/reading-client.ts';
 import { linesOfReport, type Report, printHeldNotes } from '../printing/report.ts';
 import { formatSynodCommand } from '../printing/rerun-command.ts';
@@ -85,7 +85,7 @@ async function watch(client: ReadOnlyClient, options: GlobalOptions, clusterId: 
   const ended = new AbortController();
   void waitForInterrupt().then(() => ended.abort());
   const signal = AbortSignal.any([ended.signal, stdoutClosedSignal]);
-  const isScreen = isTerminal('stdout') && !options.json;
+  const isScreen = canRedraw('stdout') && !options.json;
   printHeldNotes();
   if (isScreen) redrawScreen([]);
   const said = new Map<string, string>();

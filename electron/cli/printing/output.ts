@@ -19,6 +19,8 @@ let isReleased = false;
 let isVerbose = false;
 
 export const isTerminal = (stream: Stream): boolean => process[stream].isTTY;
+/** An editor's shell buffer, or a CI job's terminal, cannot move its cursor. */
+export const canRedraw = (stream: Stream): boolean => isTerminal(stream) && process.env['TERM'] !== 'dumb';
 export const setVerbose = (verbose: boolean): void => void (isVerbose = verbose);
 /** Whether the stream gets the short form of results and progress. See `report.ts`. */
 export const isShortForm = (stream: Stream = 'stdout'): boolean => isTerminal(stream) && !isVerbose;
@@ -63,7 +65,7 @@ export function clearProgressLines(): void {
 
 /** Replaces the lines of progress. Each one is cut to the width of the terminal, so that it never wraps. */
 export function showProgressLines(lines: readonly string[]): void {
-  if (isHeld) return;
+  if (isHeld || !canRedraw('stderr')) return;
   const columns = columnsOf('stderr');
   const seen = renderLines(lines.slice(0, (process.stderr.rows || 24) - 2));
   clearProgressLines();

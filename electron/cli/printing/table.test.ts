@@ -43,9 +43,23 @@ it('narrows the gaps if no cell can wrap, and then moves the last column below i
   expect(table(names, rows, 29)).toBe('cluster  revision\n  backup\norders   3\n  orders.backup');
 });
 
-it('never splits a word', () => {
+it('does not split a word that fits on a line of its own', () => {
   const path = '/srv/data/a-folder-with-a-long-name';
-  expect(table(['host', 'home'], [['db1', path]], 20)).toContain(path);
+  expect(table(['host', 'home'], [['db1', path]], 37)).toContain(path);
+});
+
+it.for([120, 80, 40])('fits the names of Kubernetes into %i columns, and loses nothing', (columns) => {
+  const key =
+    '/registry/apiextensions.k8s.io/customresourcedefinitions/clusterissuers.cert-manager.io/a-name-of-an-object-5d78c9869d';
+  for (const row of [
+    [key, 7, ''],
+    [7, key, 8],
+    [7, 8, key],
+  ]) {
+    const lines = table(['a', 'b', 'c'], [row], columns).split('\n');
+    expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(columns);
+    expect(lines.join(' ').replaceAll(/(?<= )[78](?= |$)| /g, '')).toContain(key);
+  }
 });
 
 it('keeps a value with control characters in its cell, and the next column aligned', () => {

@@ -20,8 +20,8 @@ export function formatTable<Row>(rows: readonly Row[], columns: TableColumns<Row
 
 /**
  * Formats rows as aligned columns. `null` is shown as "unknown". If the terminal is too narrow, long texts wrap within
- * their column, but words and commands are never split, because people copy them. If that is not enough, the gaps
- * shrink, or else the last column goes below its row.
+ * their column, but words and commands stay whole, because people copy them. If that is not enough, the gaps shrink, or
+ * else the last column goes below its row. Only if that does not help either, the longest words are split.
  */
 export function formatGrid(
   headers: readonly string[],
@@ -37,10 +37,11 @@ export function formatGrid(
   const roomIn = ({ count, gap }: typeof usual) => columns - gap * (count - 1);
   const layouts = [usual, { ...usual, gap: 1 }, { ...usual, count: Math.max(1, usual.count - 1) }];
   const layout = layouts.find((one) => sum(narrowest.slice(0, one.count)) <= roomIn(one)) ?? usual;
-  const widths = fit(longest((cell) => cell.length).slice(0, layout.count), narrowest, roomIn(layout));
+  const whole = fit(longest((cell) => cell.length).slice(0, layout.count), narrowest, roomIn(layout));
+  const widths = fit(whole, [], roomIn(layout));
   const isJudged = headers.map((header) => judged.has(header));
   const lines = (row: readonly string[]) => {
-    const wrapped = row.slice(0, layout.count).map((cell, at) => wrapText(cell, widths[at] ?? 0));
+    const wrapped = widths.map((width, at) => wrapText(row[at] ?? '', width).flatMap((line) => split(line, width)));
     const height = Math.max(...wrapped.map((parts) => parts.length));
     const last = (line: number) => wrapped.findLastIndex((parts) => (parts[line] ?? '') !== '');
     const aligned = Array.from({ length: height }, (_, line) => ({
@@ -52,9 +53,18 @@ export function formatGrid(
       }),
     }));
     const below = row[layout.count];
-    return below ? [aligned, verbatim(indented(wrapText(below, columns - 2)))] : aligned;
+    if (!below) return aligned;
+    // The terminal wraps a long command, which can then still be copied.
+    const rest = wrapText(below, columns - 2).flatMap((line) => (line.includes(' ') ? line : split(line, columns - 2)));
+    return [aligned, verbatim(indented(rest))];
   };
   return all.flatMap<OutputLines>(lines);
+}
+
+/** Splits after a slash where it can. */
+function split(line: string, width: number): string[] {
+  if (line.length <= width || width < 1) return [line];
+  return line.match(new RegExp(`.{1,${width}}$|.{${width >> 1},${width - 1}}/|.{${width}}`, 'gu')) ?? [];
 }
 
 const sum = (widths: readonly number[]): number => widths.reduce((total, width) => total + width, 0);
@@ -62,7 +72,7 @@ const sum = (widths: readonly number[]): number => widths.reduce((total, width) 
 /** Shrinks the widest columns first. */
 function fit(widths: number[], narrowest: readonly number[], room: number): number[] {
   while (sum(widths) > room) {
-    const spare = widths.map((width, at) => (width > (narrowest[at] ?? 0) ? width : 0));
+    const spare = widths.map((width, at) => (width > (narrowest[at] ?? 1) ? width : 0));
     const widest = spare.indexOf(Math.max(...spare));
     if (spare[widest] === 0) break;
     widths[widest] = (widths[widest] ?? 0) - 1;

@@ -2,19 +2,19 @@
 import type { Operation, OperationStep } from '../../contract/model/model.ts';
 import { printNote } from '../printing/result.ts';
 import { splitLines } from '../printing/lines.ts';
-import { clearProgressLines, isTerminal, showProgressLines } from '../printing/output.ts';
+import { canRedraw, clearProgressLines, showProgressLines } from '../printing/output.ts';
 import { isPromptOpen } from '../starting/terminal.ts';
 
 /** How often progress is redrawn at a terminal. */
 const REDRAWN_MS = 250;
-/** How often progress is printed as a new line if stderr is no terminal. */
+/** How often progress is printed as a new line if stderr cannot be redrawn. */
 const SAID_AGAIN_MS = 15_000;
 /** The number of completed steps that stay on the screen while an operation runs. */
 const MAX_COMPLETED_SHOWN = 6;
 
 /** Shows progress: redrawn at a terminal, else as occasional lines. Stops when the returned function is called. */
 export function showProgress(lines: () => readonly string[]): () => void {
-  const isLive = isTerminal('stderr');
+  const isLive = canRedraw('stderr');
   const tell = (): void => {
     if (!isLive) printNote(...lines());
     else if (!isPromptOpen()) showProgressLines(lines());

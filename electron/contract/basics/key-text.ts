@@ -5,8 +5,8 @@
  */
 
 const PLAIN = /^[ -[\]-~]*$/;
-/** One character: a letter, mark, digit, punctuation, symbol or the plain space. */
-const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u;
+/** One character: a letter, mark, digit, punctuation, symbol or the plain space. U+FFFD looks like a lost byte. */
+const PRINTABLE = /^(?!\ufffd)[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u;
 const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '\t': '\\t', '\r': '\\r' };
 const UNESCAPED = Object.fromEntries(Object.entries(ESCAPES).map(([character, written]) => [written, character]));
 const WRITTEN = /\\x[0-9a-f]{2}|\\[\\ntr]|[^\\]+/giy;

@@ -14,7 +14,7 @@ import { keyBytes } from '../basics/key-text.ts';
 
 export const MAX_IMPORT_BATCH_KEYS = 2000;
 
-/** Unlike a typed key, it may be as long as a node allows. */
+/** An export has every key that a node allows. */
 const storedKeySchema = z
   .string()
   .min(1)

@@ -15,10 +15,13 @@ export const MAX_VALUE_BYTES = 1.5 * 2 ** 20;
 /** No node holds a larger value, whatever its settings, and wherever its keys came from. */
 export const MAX_STORED_VALUE_BYTES = 11 * 2 ** 20;
 
+/** Limits a key in the form of `keyText`. Linux passes at most 128 KiB in one argument of a command. */
+export const MAX_KEY_TEXT_BYTES = 128_000;
+
 /** In the form of `keyText`. */
 export const keyPrefixSchema = z
   .string()
-  .max(8192)
+  .max(MAX_KEY_TEXT_BYTES)
   .refine((text) => keyBytes(text) !== null, String.raw`write a backslash as \\ and a byte as \x with two hex digits`);
 export const keySchema = keyPrefixSchema.min(1, 'specify a key of at least one character');
 

@@ -28,6 +28,18 @@ describe.runIf(noTerminals === '')('at a terminal', () => {
   });
 
   it.each([
+    ['xterm', true],
+    ['dumb', false],
+  ])('TERM=%s: cursor codes are %s', async (TERM, hasCodes) => {
+    const path = JSON.stringify(fileURLToPath(new URL('../../../electron/cli/printing/output.ts', import.meta.url)));
+    const program = `import { print, showProgressLines } from ${path}; showProgressLines(['working']); print('done');`;
+    const words = [process.execPath, '--input-type=module-typescript', '-e', program];
+    const { shown } = await synodAtTerminal([], { TERM }, words).ended;
+    expect(shown).toContain('done');
+    expect(shown.includes('\x1b')).toBe(hasCodes);
+  });
+
+  it.each([
     ['', true],
     ['1', false],
   ])('NO_COLOR=%j: colours are %s', async (value, isColoured) => {
@@ -59,6 +71,12 @@ describe.runIf(isBuilt && process.platform !== 'win32')(
       const code = await new Promise<number | null>((resolve) => child.on('close', resolve));
       return { code, said };
     }
+
+    it('refuses an argument that is not UTF-8, instead of changing it', async () => {
+      const { code, said } = await inShell(String.raw`"$@" "$(printf 'caf\351')"`, 'kv', 'put', 'a');
+      expect(said).toContain('an argument is not UTF-8');
+      expect(code).toBe(2);
+    });
 
     it('ends following when the reader has left', async () => {
       const watching = await inShell('"$@" | head -c 5', '--json', 'cluster', 'status', '--watch');
