@@ -1,5 +1,7 @@
 /** The same script for a real etcd and for us, by gRPC and as JSON. It covers the calls that differential.test.ts does not draw. */
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import http2 from 'node:http2';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/backend/backend.ts';
@@ -38,6 +40,22 @@ async function serve(node = new SingleMachinePort()) {
   const server = createClientServer(node, null);
   const endpoint = `http://127.0.0.1:${await server.listen({ host: '127.0.0.1', port: 0 })}`;
   return { endpoint, stop: () => server.close(10) };
+}
+
+/** Sends a request for the key "a", and never leaves by itself. */
+async function grpcStatusOf(endpoint: string, call: { method: string; timeout: string; part: 'whole' | 'half' }) {
+  const session = http2.connect(endpoint);
+  const headers = { ':method': 'POST', 'content-type': 'application/grpc', te: 'trailers' };
+  const stream = session.request({ ...headers, ':path': `/etcdserverpb.${call.method}`, 'grpc-timeout': call.timeout });
+  let status: number | 'reset' = 'reset';
+  const take = ({ 'grpc-status': code }: http2.IncomingHttpHeaders) => (status = code ? Number(code) : status);
+  const request = Buffer.of(0, 0, 0, 0, 3, 10, 1, 97);
+  if (call.part === 'whole') stream.end(request);
+  else stream.write(request.subarray(0, 6));
+  stream.on('response', take).on('trailers', take).resume();
+  await Promise.race([once(stream, 'end'), once(stream, 'close')]).catch(() => null);
+  session.destroy();
+  return status;
 }
 
 describe.skipIf(!hasEtcd).each(['grpc', 'json'] as const)(
@@ -150,6 +168,29 @@ describe.skipIf(!hasEtcd).each(['grpc', 'json'] as const)(
       },
     );
 
+    test.for<[string, string, 'whole' | 'half', number]>(
+      way === 'json'
+        ? []
+        : [
+            ['KV/Range', '1n', 'half', 4],
+            ['KV/Range', '0S', 'half', 4],
+            ['KV/Put', '200m', 'half', 4],
+            ['Maintenance/Snapshot', '200m', 'half', 4],
+            ['Watch/Watch', '200m', 'half', 4],
+            ['KV/Range', '1M', 'whole', 0],
+            ['KV/Range', '2s', 'whole', 13],
+            ['KV/Range', '1.5S', 'whole', 13],
+            ['KV/Range', '123456789S', 'whole', 13],
+            ['Watch/Watch', '5', 'whole', 13],
+          ],
+    )('%s with grpc-timeout %s and a %s request ends with code %i', async ([method, timeout, part, code]) => {
+      const statuses = servers.map(({ endpoint }) => grpcStatusOf(endpoint, { method, timeout, part }));
+      const [theirs, ours] = await Promise.all(statuses);
+      expect(ours).toBe(code);
+      // Depending on its gRPC library, etcd resets the stream instead of sending a status.
+      expect(code === 0 ? [0] : [code, 'reset']).toContain(theirs);
+    });
+
     test('a snapshot counts its remaining bytes down in small messages, and its hash follows', async () => {
       const value = Buffer.alloc(700_000, 'x').toString('base64');
       for (const client of clients) {
@@ -193,6 +234,14 @@ test("without a leader, the gateway answers 504 at the client's deadline, and ot
   expect(await statusOf('kv/range', '200m')).toBe(504);
   for (const path of ['kv/put', 'lock/lock', 'election/campaign'])
     expect([path, await statusOf(path, '200m'), await statusOf(path, '1M')]).toEqual([path, 504, 503]);
+});
+
+test('a call that the node is still working on gets code 4 at its deadline', async ({ onTestFinished }) => {
+  const node = new SingleMachinePort();
+  node.readBarrier = () => new Promise(() => {});
+  const { endpoint, stop } = await serve(node);
+  onTestFinished(stop);
+  expect(await grpcStatusOf(endpoint, { method: 'KV/Range', timeout: '200m', part: 'whole' })).toBe(4);
 });
 
 test.for([129, 200])(

@@ -61,6 +61,7 @@ test.each([
   ['100m', 100],
   ['2M', 120_000],
   ['1500u', 1.5],
+  [undefined, Infinity],
   ['', null],
   ['5', null],
   ['123456789S', null],

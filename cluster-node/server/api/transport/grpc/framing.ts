@@ -126,8 +126,9 @@ export function parseGatewayTimeout(header = ''): number {
   return Number(match[1]) * (timeoutUnitsMs[match[2] ?? ''] ?? 1) || Infinity;
 }
 
-/** The header grpc-timeout in milliseconds; null when absent or malformed. */
+/** The header grpc-timeout in milliseconds. Infinity: it is absent. null: it is malformed. */
 export function parseGrpcTimeout(header: string | undefined): number | null {
-  const match = header === undefined ? null : /^(\d{1,8})([HMSmun])$/.exec(header);
+  if (header === undefined) return Infinity;
+  const match = /^(\d{1,8})([HMSmun])$/.exec(header);
   return match ? Number(match[1]) * (timeoutUnitsMs[match[2] ?? ''] ?? 1) : null;
 }

@@ -3,13 +3,14 @@
  * messages and the status in the trailers. An unknown path is Unimplemented. Compression is not offered.
  */
 import { type EtcdError, etcdErrors, grpcCode } from '../../../../kv/errors.ts';
+import { FAIL_FAST_HEADER } from '../../../../shared/contract/clients/client-calls.ts';
 import { ETCD_SNAPSHOT_METHOD, SYNOD_SNAPSHOT_METHOD } from '../../../../shared/contract/cluster/snapshot-preamble.ts';
 import { encodeHpackHeaders } from '../http2/header-block.ts';
 import type { RequestHeaders } from '../http2/header-decoder.ts';
 import type { Http2Stream, Http2StreamListener } from '../http2/stream.ts';
 import { BidiCall } from './bidi-call.ts';
 import type { CallStages } from './call-stages.ts';
-import { startDeadline } from './deadline.ts';
+import { deadlineExceededError, startDeadline } from './deadline.ts';
 import { MalformedRequestError, grpcStatusOf, tooManyRequestsError } from './errors.ts';
 import { encodeGrpcStatusMessage, GrpcFrameReader, grpcFrame, parseGrpcTimeout, grpcLengthPrefix } from './framing.ts';
 import type {
@@ -68,6 +69,11 @@ export function serveGrpc<C extends CallContext>(
   const counted = stages.beginCall(path, headers, caller);
   if (!method && !streaming && !bidiMethod)
     return endWithStatus(stream, counted, { code: grpcCode.unimplemented, message: `unknown method ${path}` });
+  const askedMs = parseGrpcTimeout(headers.get('grpc-timeout'));
+  if (askedMs === null || askedMs < 1) {
+    const error = askedMs === null ? new MalformedRequestError('malformed grpc-timeout') : deadlineExceededError();
+    return endWithStatus(stream, counted, grpcStatusOf(error));
+  }
   const refusal = stages.refusalOf(headers, path, caller);
   if (refusal) return endWithStatus(stream, counted, refusal);
   const { connection, openBidiCalls, maxMessageBytes } = stages;
@@ -76,7 +82,6 @@ export function serveGrpc<C extends CallContext>(
     ? openBidiCalls.admits(counted, room) && room.take(BIDI_CALL_BYTES)
     : room.take(STREAM_BYTES);
   if (!hasRoom) return endWithStatus(stream, counted, bidiMethod ? etcdErrors.noRoom : etcdErrors.tooManyRequests);
-  const askedMs = parseGrpcTimeout(headers.get('grpc-timeout')) ?? Infinity;
   const timeoutMs = method ? Math.min(askedMs, stages.maxTimeoutMs(path)) : askedMs;
   counted.deadlineMs = counted.startedAtMs + timeoutMs;
   if (bidiMethod) {
@@ -99,11 +104,13 @@ export function serveGrpc<C extends CallContext>(
     return stream.listen(call);
   }
   if (streaming) {
-    const parts = { method: streaming, caller, counted, ends: responseCallbacksOf(counted), room };
+    const parts = { method: streaming, caller, counted, ends: responseCallbacksOf(counted), room, askedMs };
     return stream.listen(new StreamingCall<C>(stream, { ...parts, maxMessageBytes: SMALL_REQUEST_BYTES }));
   }
-  if (method)
-    stream.listen(new UnaryCall<C>(stream, { method, caller, counted, room, timeoutMs, askedMs, maxMessageBytes }));
+  // A console keeps its own time, and waits longer as long as a slow link or a busy node makes progress.
+  const endsAfterMs = headers.has(FAIL_FAST_HEADER) ? Infinity : askedMs;
+  const parts = { caller, counted, room, timeoutMs, askedMs, endsAfterMs, maxMessageBytes };
+  if (method) stream.listen(new UnaryCall<C>(stream, method, parts));
 }
 
 function responseCallbacksOf(counted: CallObserver): StreamingResponseCallbacks {
@@ -123,6 +130,7 @@ class UnaryCall<C extends CallContext> implements Http2StreamListener {
   readonly #call: GrpcCallOf<C>;
   readonly #room: CallMemory;
   readonly #reader: GrpcFrameReader;
+  readonly #deadline: NodeJS.Timeout | undefined;
   #request: Uint8Array | null = null;
   /** Bytes of the answer that are counted in the budget, including the part that the stream's own share covers. */
   #answerBytes = 0;
@@ -132,15 +140,16 @@ class UnaryCall<C extends CallContext> implements Http2StreamListener {
 
   constructor(
     stream: Http2Stream,
+    method: UnaryMethodOf<C>,
     call: Pick<GrpcCallOf<C>, 'caller' | 'counted' | 'timeoutMs'> & {
       readonly askedMs: number;
-      readonly method: UnaryMethodOf<C>;
+      readonly endsAfterMs: number;
       readonly room: CallMemory;
       readonly maxMessageBytes: number;
     },
   ) {
     this.#stream = stream;
-    this.#method = call.method;
+    this.#method = method;
     const { caller, counted, timeoutMs } = call;
     this.#call = {
       caller,
@@ -153,6 +162,7 @@ class UnaryCall<C extends CallContext> implements Http2StreamListener {
     };
     this.#room = call.room;
     this.#reader = new GrpcFrameReader(call.maxMessageBytes);
+    this.#deadline = startDeadline(counted, call.endsAfterMs, (error) => this.#fail(error));
   }
 
   onData(chunk: Buffer): void {
@@ -196,6 +206,7 @@ class UnaryCall<C extends CallContext> implements Http2StreamListener {
    * (CVE-2023-44487).
    */
   onClose(): void {
+    clearTimeout(this.#deadline);
     this.#call.counted.closed(this.#call.timeoutMs);
     this.#long?.close();
     if (!this.#isWorking) this.#room.close();
@@ -237,6 +248,8 @@ class UnaryCall<C extends CallContext> implements Http2StreamListener {
   }
 
   #answer(response: GrpcResponse): void {
+    // A status cannot follow half a message.
+    clearTimeout(this.#deadline);
     if (!(response instanceof Uint8Array)) return this.#answerInChunks(response);
     const stream = this.#stream;
     const { counted } = this.#call;

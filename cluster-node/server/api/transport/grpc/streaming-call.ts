@@ -4,6 +4,7 @@
  */
 
 import type { Http2Stream, Http2StreamListener } from '../http2/stream.ts';
+import { startDeadline } from './deadline.ts';
 import { MalformedRequestError } from './errors.ts';
 import { GrpcFrameReader, grpcLengthPrefix } from './framing.ts';
 import type { CallContext, StreamingMethodOf, CallMemory, StreamingResponseSource } from './methods.ts';
@@ -21,6 +22,8 @@ interface StreamingCallDeps<C extends CallContext> {
   readonly counted: C['counted'];
   readonly ends: StreamingResponseCallbacks;
   readonly room: CallMemory;
+  /** The client's timeout. Infinity: none. */
+  readonly askedMs: number;
   /** Largest request message. */
   readonly maxMessageBytes: number;
 }
@@ -35,6 +38,7 @@ export class StreamingCall<C extends CallContext> implements Http2StreamListener
   readonly #stream: Http2Stream;
   readonly #deps: StreamingCallDeps<C>;
   readonly #reader: GrpcFrameReader;
+  readonly #deadline: NodeJS.Timeout | undefined;
   #request: Uint8Array | null = null;
   #source: StreamingResponseSource | null = null;
   #isSliceDue = false;
@@ -44,6 +48,10 @@ export class StreamingCall<C extends CallContext> implements Http2StreamListener
     this.#stream = stream;
     this.#deps = deps;
     this.#reader = new GrpcFrameReader(deps.maxMessageBytes);
+    this.#deadline = startDeadline(deps.counted, deps.askedMs, (error) => {
+      this.#closeSource();
+      deps.ends.fail(stream, error);
+    });
   }
 
   onData(chunk: Buffer): void {
@@ -88,6 +96,7 @@ export class StreamingCall<C extends CallContext> implements Http2StreamListener
   }
 
   onClose(): void {
+    clearTimeout(this.#deadline);
     this.#deps.counted.closed();
     this.#deps.room.close();
     this.#closeSource();
