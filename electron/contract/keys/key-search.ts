@@ -5,7 +5,7 @@ import { baseCall } from '../model/call.ts';
 import { keyBytes } from '../basics/key-text.ts';
 import { keyPrefixSchema, kvReadRequestSchema, kvReadResultSchema, revisionSchema } from './kv.ts';
 
-/** Written like a key. ASCII letters match in either case. */
+/** Written like a key. Letters match in either case. */
 export const keySearchTextSchema = keyPrefixSchema.refine(
   (text) => (keyBytes(text)?.length ?? 0) <= MAX_LISTED_KEY_VALUE_BYTES,
   'the search text can be at most 2,048 bytes long',

@@ -1,10 +1,16 @@
-/** Tests whether a string with one character per byte contains `text`. ASCII letters match in either case. */
+/** One character in UTF-8, or a single byte. */
+const CHARACTER = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|./gs;
+
+const literal = (bytes: Buffer) => bytes.toString('hex').replaceAll(/../g, '\\x$&');
+
+/** Tests whether a string with one character per byte contains `text`. Letters in UTF-8 match in either case. */
 export function substringMatcher(text: string): (within: string) => boolean {
-  const parts = Array.from(text, (one) =>
-    /[a-z]/i.test(one)
-      ? `[${one.toLowerCase()}${one.toUpperCase()}]`
-      : `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
+  const parts = (text.match(CHARACTER) ?? []).map((one) => {
+    const bytes = Buffer.from(one, 'latin1');
+    const letter = bytes.toString();
+    const others = [letter.toLowerCase(), letter.toUpperCase()].filter((other) => other !== letter);
+    return `(?:${[bytes, ...others.map((other) => Buffer.from(other))].map(literal).join('|')})`;
+  });
   const pattern = new RegExp(parts.join(''));
   return (within) => pattern.test(within);
 }
