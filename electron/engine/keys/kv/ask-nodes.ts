@@ -2,6 +2,7 @@
  * Sends a request to a cluster's client API, to one node after the other until one answers. A request may be executed
  * twice, so it must be a read, or a change that is only made if nothing has changed since.
  */
+import type { ClusterView } from '../../../contract/model/model.ts';
 import { NO_NODE_RESPONSE_ADVICE, EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { type EtcdChannel, EtcdClient } from '../../hosts/etcd/client.ts';
 import type { MemberRoute } from '../../hosts/registry/client-routes.ts';
@@ -25,6 +26,7 @@ export interface NodesToAsk {
   readonly routes: readonly MemberRoute[];
   /** Whether the samples show that this node works. */
   readonly isWorking?: (member: StoredMember) => boolean;
+  readonly health?: () => Pick<ClusterView['health'], 'level' | 'headline' | 'overload'>;
   /** The operator has chosen a single node, so no majority is needed. */
   readonly isOneNode?: boolean;
   /** The operator's reason, which is recorded with the revisions. */
@@ -56,7 +58,7 @@ export async function askNodes<T>(
   nodes: NodesToAsk,
   question: (client: EtcdClient, member: StoredMember) => Promise<T>,
 ): Promise<NodeResponse<T>> {
-  const { cluster, isOneNode = false, mayChange = false, check = CHECK_KEY, isUnguarded = false } = nodes;
+  const { isOneNode = false, mayChange = false, isUnguarded = false } = nodes;
   const failed: Failed[] = [];
   let isRepeated = false;
   let refused: FailureError | null = null;
@@ -81,7 +83,7 @@ export async function askNodes<T>(
     }
   }
   const reasons = failed.map(({ route, error }) => `${route.member.name}: ${error.message}`);
-  if (mayChange && isRepeated) throw unknownChange(cluster, reasons, check);
+  if (mayChange && isRepeated) throw unknownChange(nodes, reasons);
   if (refused !== null) throw refused;
   if (isOneNode) throw silentNode(reasons);
   const isOnlySilence = failed.length > 0 && failed.every(({ error }) => error.isSilence);
@@ -108,11 +110,13 @@ interface Failed {
 }
 
 /** Yields the routes to try. The caller appends to `failed` after each failed attempt. */
-function* attempts({ routes, isWorking }: NodesToAsk, failed: readonly Failed[]) {
+function* attempts({ routes, isWorking, isUnguarded }: NodesToAsk, failed: readonly Failed[]) {
   for (const route of routes) {
     const reached = failed.filter(({ error }) => error.kind !== 'notSent');
     if (reached.reduce((ms, { tookMs }) => ms + tookMs, 0) > PATIENCE_MS) break;
-    if (!reached.some((one) => one.route.member === route.member)) yield { route, timeouts: TIMEOUTS };
+    // An unguarded change gets no second attempt, and hashing a password takes seconds on a busy host.
+    const timeouts = isUnguarded && isWorking?.(route.member) ? SLOW_TIMEOUTS : TIMEOUTS;
+    if (!reached.some((one) => one.route.member === route.member)) yield { route, timeouts };
   }
   const slow = failed.find(
     ({ route, error }) => (error.isSilence || error.kind === 'timeout') && isWorking?.(route.member),
@@ -151,11 +155,12 @@ function silentNode(reasons: readonly string[]): FailureError {
   });
 }
 
-function unknownChange(cluster: string, reasons: readonly string[], nextStep: string): FailureError {
+function unknownChange({ cluster, health, check = CHECK_KEY }: NodesToAsk, reasons: readonly string[]): FailureError {
+  const { level = 'ok', headline, overload } = health?.() ?? {};
   return new FailureError({
     kind: 'changeUnknown',
     ...withReasons(`No node of ${cluster} confirmed the change: it may have been made, or may still be made.`, reasons),
-    nextStep,
+    nextStep: [level !== 'ok' && `Status: ${headline}`, overload?.text, check].filter(Boolean).join(' '),
   });
 }
 

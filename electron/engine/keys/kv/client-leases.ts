@@ -69,7 +69,7 @@ export async function runLeaseRevocationStep(
     audit.progress(about, { result, outcome: facts.message, failure: error.failure });
     throw error;
   };
-  const check = 'Once the cluster has a quorum, revoke the leases of this client again.';
+  const check = 'Once the cluster responds again, revoke the leases of this client again.';
   const unchanged = 'This batch revoked no leases.';
   const { value, isRepeated } = await askLeader({ ...nodes, mayChange: true, check, unchanged }, (client) =>
     client.revokeGranted({ ...plan, total: Math.max(0, plan.total - revokedBefore) }),

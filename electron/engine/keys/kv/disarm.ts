@@ -14,7 +14,7 @@ export async function disarmAlarms(nodes: NodesToAsk): Promise<string[]> {
   let alarms: readonly AlarmMember[] | undefined;
   const ended = new Set<string>();
   await askNodes(
-    { ...nodes, mayChange: true, check: 'Once the cluster has a quorum, check the status for remaining alarms.' },
+    { ...nodes, mayChange: true, check: 'Once the cluster responds again, check the status for remaining alarms.' },
     async (client) => {
       alarms ??= (await client.alarm({ action: GET, memberID: 0n, alarm: AlarmType.NONE })).alarms;
       for (const alarm of alarms) {

@@ -10,8 +10,9 @@ import {
   issueCertificate,
   operatorLeafRequest,
 } from '../../state/certificates/certificates.ts';
+import { failureOf } from '../../state/failures/failure.ts';
 import { foundingMemberFields, endpointOf, type StoredMember } from '../../state/store/records.ts';
-import type { NodesToAsk } from './ask-nodes.ts';
+import { askNodes, type NodesToAsk } from './ask-nodes.ts';
 import { compareAndSwap } from './guarded-change.ts';
 
 /** Accepts every proposal but loses the answer. `meanwhile` decides what happens to the proposal. */
@@ -125,4 +126,16 @@ it('does not say that nothing was changed where one node refuses what another ma
   } finally {
     store.failure = null;
   }
+});
+
+it('names what the status knows, if no node confirms a change', async () => {
+  losing.meanwhile = () => Promise.resolve();
+  const overload = { text: '3 hosts are short of CPU.', nextStep: '', hostIds: [] };
+  const health = () => ({ level: 'ok' as const, headline: 'Ready for writes.', overload });
+  const busy = { ...nodes, mayChange: true, isUnguarded: true, health };
+  const failure = await askNodes(busy, (client) => client.put('busy', 'a')).catch(failureOf);
+  expect(failure).toMatchObject({
+    kind: 'changeUnknown',
+    nextStep: expect.stringMatching(/^3 hosts are short of CPU/),
+  });
 });

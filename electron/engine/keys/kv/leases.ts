@@ -98,7 +98,7 @@ export async function revokeLease(
   const about = { operationId: newId('a'), kind: 'leaseRevoke', title: `Revoke lease ${lease}`, why, plan: null };
   let revision = 0;
   await deps.audit.of({ ...about, cluster: nodes.cluster }, async () => {
-    const check = 'Once the cluster has a quorum, check whether the lease still exists. Revoking it again is safe.';
+    const check = 'Once the cluster responds again, check whether the lease still exists. Revoking it again is safe.';
     const ask = (mayForward: boolean) =>
       askNodes({ ...nodes, mayChange: true, check }, (client) => revoke(client, { lease, plan, mayForward }));
     // Try the leader first, because only it checks atomically. Allow forwarding if the leader is unreachable from this

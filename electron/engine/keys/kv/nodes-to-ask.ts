@@ -1,6 +1,7 @@
 /** Chooses the nodes that a request to a cluster's client API goes to. */
 import { DEFAULT_MAX_REQUEST_BYTES } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import type { LiveFleetContext } from '../../monitoring/live/context.ts';
+import { healthOf } from '../../monitoring/status/cluster-health.ts';
 import type { AuditLog } from '../../state/audit/audit.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import type { NodesToAsk } from './ask-nodes.ts';
@@ -32,6 +33,7 @@ export function createNodeSelector({ store, routes, nodes }: LiveFleetContext): 
       cluster: cluster.name,
       isOneNode: asKnownBy !== null,
       isWorking: ({ memberSlot }) => nodes.status(clusterId).working.includes(memberSlot),
+      health: () => healthOf(nodes.status(clusterId)),
       maxRequestBytes,
       why,
       routes: await routes.asConsole(cluster, inOrder),

@@ -135,8 +135,8 @@ function causeOf(error: unknown, cluster: string): FailureFacts {
   const { kind, message, nextStep, remedies } = failureOf(error);
   if (kind === 'noAnswer' || kind === 'changeUnknown') {
     const open = kind === 'changeUnknown' ? ' One more transaction may have been committed.' : '';
-    const said = `Then no majority of the nodes responded.${open}`;
-    return { kind, message: said, nextStep: `Once the cluster has a quorum, ${AGAIN}`, remedies };
+    const said = `Then the cluster did not respond in time.${open}`;
+    return { kind, message: said, nextStep: `Once the cluster responds again, ${AGAIN}`, remedies };
   }
   const refusal = error instanceof Error && error.cause instanceof EtcdCallError ? error.cause.refusal : null;
   if (refusal === 'compacted')

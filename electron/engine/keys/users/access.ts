@@ -30,7 +30,7 @@ export interface AccessChangeDeps extends KvDeps, Pick<LiveFleetContext, 'store'
 }
 
 const LATELY_MS = 3_600_000;
-const CHECK = 'Once the cluster has a quorum, check the users and roles, and make the changes that are missing.';
+const CHECK = 'Once the cluster responds again, check the users and roles, and make the changes that are missing.';
 
 export async function getAccessState(
   deps: KvDeps,
@@ -145,7 +145,7 @@ async function make(nodes: NodesToAsk, step: AccessStep, password: string): Prom
 
 function stoppedAt(at: number, steps: readonly AccessStep[], error: unknown): FailureError {
   const { kind, message } = failureOf(error);
-  const cause = kind === 'noAnswer' ? 'No majority of the nodes responded.' : message;
+  const cause = kind === 'noAnswer' ? 'The cluster did not respond in time.' : message;
   const said = `Done: ${textOf(steps.slice(0, at))} Not confirmed: ${textOf(steps.slice(at))} ${cause}`;
   return new FailureError({ kind, message: said, nextStep: CHECK }, { cause: error });
 }
