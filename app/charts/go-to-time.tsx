@@ -1,5 +1,6 @@
-import { type SubmitEvent, useState } from 'react';
+import { useState } from 'react';
 import { cn } from '../ui/class-names.ts';
+import { Form } from '../ui/form.tsx';
 import { parseTypedTime } from '../words/format.ts';
 
 /** A field for a time. A time without a date is the last such time before `now()`. */
@@ -11,8 +12,7 @@ export function GoToTimeField(props: {
 }) {
   const [text, setText] = useState('');
   const [problem, setProblem] = useState<string | null>(null);
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault();
+  const submit = () => {
     const time = parseTypedTime(text, props.now());
     if (typeof time !== 'number') setProblem(time.message);
     else if (time === 0) setProblem('the history does not go back that far');
@@ -20,7 +20,7 @@ export function GoToTimeField(props: {
     else props.onTime(time);
   };
   return (
-    <form onSubmit={submit} className="flex items-center gap-2 text-xs">
+    <Form onSubmit={submit} className="flex items-center gap-2 text-xs">
       <input
         aria-label={props.label}
         aria-invalid={problem !== null}
@@ -43,6 +43,6 @@ export function GoToTimeField(props: {
           {problem}
         </span>
       )}
-    </form>
+    </Form>
   );
 }

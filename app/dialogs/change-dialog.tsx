@@ -13,6 +13,7 @@ import type { Button } from '../ui/button.tsx';
 import { Dialog, type DialogButton } from '../ui/dialog.tsx';
 import { FailureNote } from '../ui/failure-note.tsx';
 import { TextField } from '../ui/field.tsx';
+import { Form } from '../ui/form.tsx';
 import { type FormFields, useForm } from '../ui/use-form.ts';
 import { type ChangeLabel, useChangeMutation } from './background-failures.ts';
 import { setReported, StartedOperationView } from './operation-progress.tsx';
@@ -29,8 +30,8 @@ interface Terms extends Questions {
   readonly size?: ComponentProps<typeof Dialog>['size'];
   /** Shown beside the buttons. */
   readonly note?: string;
-  /** false keeps the change from running. A preview's `refusals` do so too. */
-  readonly mayRun?: boolean;
+  /** Why the change cannot run. A preview's `refusals` keep it from running too. */
+  readonly obstacle?: string | false;
   /** The audit keeps a reason for this change. */
   readonly asksWhy?: boolean;
 }
@@ -137,8 +138,12 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
   const terms: Terms = { ...props, ...(shown !== undefined && preview?.terms?.(shown)) };
   const { answers, fields } = useAnswers(terms, subject);
   const isPossible = preview === undefined || (shown !== undefined && !isRefused(shown));
-  const mayRun =
-    isOpenToChange && isPossible && !asked.isOutdated && terms.mayRun !== false && areAnswered(terms, answers);
+  const obstacle =
+    (isRefused(shown) && 'This change is refused.') ||
+    terms.obstacle ||
+    (order === null && INCOMPLETE_FORM) ||
+    (isPossible && !areAnswered(terms, answers) && 'Confirm the change above.');
+  const mayRun = isOpenToChange && isPossible && !asked.isOutdated && !obstacle;
 
   const run = () => {
     if (!mayRun || order === null) return;
@@ -200,13 +205,14 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
     ? preview.button && {
         ...preview.button,
         variant: 'primary',
-        disabled: order === null,
+        obstacle: order === null && (terms.obstacle || INCOMPLETE_FORM),
         onClick: () => setLeftForm(true),
       }
     : {
         label: isPending ? 'Working…' : terms.verb,
         variant: terms.variant ?? 'primary',
-        disabled: !mayRun || order === null,
+        disabled: !mayRun,
+        obstacle: isOpenToChange && obstacle,
         testId: props.testId ?? 'work-run',
         // The second click of a double click was meant for the button that stood here before.
         ...(props.runsOnEnter ? { type: 'submit', form: formId } : { onClick: ({ detail }) => detail < 2 && run() }),
@@ -234,16 +240,9 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
         <FailureNote failure={sending.error} />
         {sending.error !== null && remedy}
         {props.runsOnEnter ? (
-          <form
-            id={formId}
-            className={column}
-            onSubmit={(event) => {
-              event.preventDefault();
-              run();
-            }}
-          >
+          <Form id={formId} className={column} onSubmit={run}>
             {props.children}
-          </form>
+          </Form>
         ) : (
           !hasLeftForm && !stop && props.children
         )}
@@ -262,6 +261,8 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
   );
 }
 
+export const NOTHING_TO_CHANGE = 'There is nothing to change.';
+export const INCOMPLETE_FORM = 'Fill in or correct the form.';
 const CONTINUES = 'The operation continues if you close the dialog.';
 const column = 'grid grid-cols-[minmax(0,1fr)] gap-3';
 

@@ -47,14 +47,14 @@ export function ClientLimitDialog({
   const clusterName = useCluster(clusterId)?.name ?? 'cluster';
   const initial = { client: request.client, rate: request.rate?.toString(), ttl: '60m' };
   const form = useForm(initial, (values, reject) => {
-    const client = clientSelectorSchema.safeParse(values.client.trim()).data;
-    const rate = !values.rate?.trim() ? undefined : clientLimitRateSchema.safeParse(Number(values.rate)).data;
+    const client = clientSelectorSchema.safeParse(values.client).data;
+    const rate = !values.rate ? undefined : clientLimitRateSchema.safeParse(Number(values.rate)).data;
     const durationMs = parseDurationInput(values.ttl, {
       min: MIN_CLIENT_LIMIT_TTL_MS,
       max: MAX_CLIENT_LIMIT_TTL_MS,
       step: 1,
     });
-    if (values.client.trim().length > MAX_CLIENT_SELECTOR_LENGTH)
+    if (values.client.length > MAX_CLIENT_SELECTOR_LENGTH)
       reject('client', `Enter at most ${MAX_CLIENT_SELECTOR_LENGTH} characters.`);
     if (rate === undefined && values.rate !== undefined)
       reject('rate', `Enter a whole number from 0 to ${MAX_CLIENT_LIMIT_RATE}.`);

@@ -22,11 +22,13 @@ interface SettingsFieldsProps {
   /** Default: all. */
   readonly names?: readonly SettingName[];
   readonly before: ClusterSettings;
+  /** Why a valid value does not fit the cluster. */
+  readonly misfits?: Partial<Record<SettingName, string>>;
   readonly typed: SettingsForm;
   readonly onChange: (typed: SettingsForm) => void;
 }
 
-export function SettingsFields({ names = settingNames, before, typed, onChange }: SettingsFieldsProps) {
+export function SettingsFields({ names = settingNames, before, misfits, typed, onChange }: SettingsFieldsProps) {
   return (
     <div className="grid grid-cols-2 gap-3 *:only:col-span-2">
       {names.map((name) => {
@@ -45,7 +47,7 @@ export function SettingsFields({ names = settingNames, before, typed, onChange }
             key={name}
             {...field}
             hint={`${meaning}: ${forms}`}
-            problem={typeof change === 'string' ? change : null}
+            problem={typeof change === 'string' ? change : misfits?.[name]}
           />
         );
       })}

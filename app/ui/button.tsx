@@ -24,24 +24,26 @@ const variants = cva(
   },
 );
 
-/** `needsEngine`: disabled while the engine does not answer. */
+/** `needsEngine`: disabled while the engine does not answer. `obstacle`: disables the button, and says why. */
 export function Button({
   variant,
   size,
   className,
   type = 'button',
   needsEngine = false,
+  obstacle,
   disabled,
   ...rest
-}: ComponentProps<'button'> & VariantProps<typeof variants> & { needsEngine?: boolean }) {
+}: ComponentProps<'button'> &
+  VariantProps<typeof variants> & { needsEngine?: boolean; obstacle?: string | false | undefined }) {
   const reached = useEngineConnected();
-  const cut = needsEngine && !reached;
+  const why = needsEngine && !reached ? "Unavailable because the console's engine does not respond." : obstacle;
   return (
     <button
       type={type}
       className={cn(variants({ variant, size }), className)}
-      disabled={disabled === true || cut}
-      {...(cut && { title: "Unavailable because the console's engine does not respond." })}
+      disabled={disabled === true || Boolean(why)}
+      {...(why && { title: why })}
       {...rest}
     />
   );

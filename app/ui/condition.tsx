@@ -73,6 +73,10 @@ export function NodeCondition(props: { condition: NodeView['condition']; classNa
   return <Mark appearance={nodeStyles[props.condition]} className={props.className} />;
 }
 
+export function reachabilityWord({ state, failure }: Pick<HostView['reachability'], 'state' | 'failure'>): string {
+  return state === 'authFailed' ? loginProblemOf(failure).word : hostStyles[state].word;
+}
+
 /** Shows "unknown" while the engine does not answer. */
 export function HostReachability(props: {
   state: HostView['reachability']['state'];
@@ -80,7 +84,7 @@ export function HostReachability(props: {
   className?: string;
 }) {
   const state = useEngineConnected() ? props.state : 'unknown';
-  const word = state === 'authFailed' ? loginProblemOf(props.failure ?? null).word : hostStyles[state].word;
+  const word = reachabilityWord({ state, failure: props.failure ?? null });
   return <Mark appearance={{ ...hostStyles[state], word }} className={props.className} />;
 }
 

@@ -50,7 +50,7 @@ export function Dialog(props: {
   description?: ReactNode;
   size?: keyof typeof widths | undefined;
   buttons?: readonly DialogButton[] | undefined;
-  /** Shown beside the buttons. */
+  /** Shown beside the buttons, unless a button has an `obstacle` to show. */
   note?: ReactNode;
   /** Fields that must be in sight with the buttons. */
   aboveButtons?: ReactNode;
@@ -116,7 +116,9 @@ export function Dialog(props: {
               {props.aboveButtons}
               <div className="flex items-center gap-2">
                 {buttonsAt(true)}
-                <span className="mr-auto text-xs text-faint">{props.note}</span>
+                <span className="mr-auto text-xs text-faint">
+                  {buttons.find(({ obstacle }) => obstacle)?.obstacle || props.note}
+                </span>
                 {buttonsAt(false)}
               </div>
             </footer>

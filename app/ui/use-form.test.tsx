@@ -14,3 +14,12 @@ it('has no order while a field is rejected', () => {
   expect(renderToStaticMarkup(<Form port="22" />)).toBe('22, undefined');
   expect(renderToStaticMarkup(<Form port="0" />)).toBe('null, not a port');
 });
+
+function Login() {
+  const form = useForm({ user: ' ops ', password: ' a ' }, (values) => Object.values(values).join('|'));
+  return `${form.order}|${form.field('user').value}`;
+}
+
+it('trims what it parses, but neither a verbatim field nor what is being typed', () => {
+  expect(renderToStaticMarkup(<Login />)).toBe('ops| a | ops ');
+});

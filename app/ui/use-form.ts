@@ -15,14 +15,20 @@ export interface FormFields<Values> {
   };
 }
 
-/** The state of a form. `order` is what `parse` makes of the values, or null while it rejects a field. */
+/** The fields whose spaces count: secrets, and keys of the database. All others are trimmed. */
+const VERBATIM = new Set(['password', 'passphrase', 'again', 'key', 'end', 'prefix', 'patterns']);
+
+/** The state of a form. `order` is what `parse` makes of the `trimmed` values, or null while it rejects a field. */
 export function useForm<Values extends object, Order = never>(
   initial: Values | (() => Values),
   parse?: (values: Values, reject: RejectField<Values>) => Order | null,
 ) {
   const [values, setValues] = useState(initial);
   const problems = new Map<keyof Values, string>();
-  const parsed = parse?.(values, (name, problem) => {
+  const trimmed = { ...values };
+  for (const [name, value] of Object.entries(values))
+    if (typeof value === 'string' && !VERBATIM.has(name)) Object.assign(trimmed, { [name]: value.trim() });
+  const parsed = parse?.(trimmed, (name, problem) => {
     if (problem != null && !problems.has(name)) problems.set(name, problem);
     return null;
   });
@@ -38,6 +44,7 @@ export function useForm<Values extends object, Order = never>(
   };
   return {
     ...fields,
+    trimmed,
     order: problems.size === 0 ? (parsed ?? null) : null,
     /** The properties of a `CheckboxField`. */
     check: (name: keyof Values) => ({ checked: values[name] === true, onChange: setter(name) }),

@@ -25,6 +25,14 @@ export function hostLoginIdentity({ address, port, user, alias, via }: HostAddre
   return JSON.stringify([address, port, user, alias, via]);
 }
 
+/** A key that is equal for the names of one machine, as in "Host db-5 five". */
+export const machineOf = ({ address, port, user, via }: ImportableHost) => JSON.stringify([address, port, user, via]);
+
+/** Keeps the first name of each machine. */
+export function oneForEachMachine<Host extends ImportableHost>(hosts: readonly Host[]): Host[] {
+  return [...Map.groupBy(hosts, machineOf).values()].flatMap((same) => same.slice(0, 1));
+}
+
 /** Whether the inventory has a label that the fleet's host lacks. */
 export function hasNewLabels(offered: ImportableHost, known: HostAddress): boolean {
   return Object.entries(hostLoginOf(offered).labels ?? {}).some(([key, value]) => labelOf(known, key) !== value);

@@ -15,7 +15,7 @@ import { Table } from '../../ui/table.tsx';
 import { TermList } from '../../ui/term-list.tsx';
 import { type FormFields, useForm } from '../../ui/use-form.ts';
 import { formatDateTime } from '../../words/format.ts';
-import { ChangeDialog } from '../change-dialog.tsx';
+import { ChangeDialog, NOTHING_TO_CHANGE } from '../change-dialog.tsx';
 import { openClusterButton } from '../requests.ts';
 
 /** `about`: the cluster to take over. null: the operator selects the hosts to ask. */
@@ -28,8 +28,8 @@ export function AdoptClusterDialog(props: {
     cluster: props.about?.cluster ?? '',
     authority: '',
   });
-  const { hostIds, cluster, authority } = form.values;
-  const order = { hostIds: [...hostIds], cluster: cluster.trim() || null, authority: authority.trim() || null };
+  const { hostIds, cluster, authority } = form.trimmed;
+  const order = { hostIds: [...hostIds], cluster: cluster || null, authority: authority || null };
   return (
     <ChangeDialog
       onClose={props.onClose}
@@ -43,7 +43,7 @@ export function AdoptClusterDialog(props: {
         button: { label: 'Search', testId: 'adopt-look' },
         ask: engineCalls.clusters.previewAdoption.call,
         render: (found) => <AdoptionView found={found} />,
-        terms: ({ standing }) => ({ mayRun: standing !== 'same' }),
+        terms: ({ standing }) => ({ obstacle: standing === 'same' && NOTHING_TO_CHANGE }),
       }}
       run={(order, { shown }) => engineCalls.clusters.adopt.call({ ...order, digest: shown.digest })}
       renderResult={(adopted, { newHosts }) => <Adopted adopted={adopted} added={newHosts.map(({ name }) => name)} />}

@@ -7,11 +7,12 @@ import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { Paragraphs } from '../../ui/prose.tsx';
 import { useForm } from '../../ui/use-form.ts';
+import { INCOMPLETE_FORM } from '../change-dialog.tsx';
 import { isS3Location, s3LoginFromForm, EMPTY_S3_LOGIN, S3Fields } from './s3-fields.tsx';
 
 export function useBackupLocation() {
   const form = useForm({ ...EMPTY_S3_LOGIN, location: '' }, (values) => {
-    const location = values.location.trim();
+    const { location } = values;
     if (!isS3Location(location)) return location === '' ? null : { location };
     return values.accessKey === '' || values.secretKey === '' ? null : { location, login: s3LoginFromForm(values) };
   });
@@ -33,7 +34,8 @@ export function BackupLocationFields({ place, verb }: { place: ReturnType<typeof
       <Button
         needsEngine
         className="justify-self-start"
-        disabled={form.order === null || listing.isPending}
+        disabled={listing.isPending}
+        obstacle={form.order === null && INCOMPLETE_FORM}
         onClick={() => form.order && listing.mutate(form.order)}
       >
         {listing.isPending ? 'Searching…' : verb}

@@ -10,8 +10,10 @@ import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { SelectField, TextField } from '../../ui/field.tsx';
+import { Form } from '../../ui/form.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
 import { formatClock, formatCount, formatDate, formatTimestamp } from '../../words/format.ts';
+import { INCOMPLETE_FORM } from '../change-dialog.tsx';
 import { FolderBrowserRow } from './folder-view.tsx';
 import { AgeIdentityField, BackupLocationFields, UncheckedPlaces } from './place-fields.tsx';
 import { type RestorePointSource, OTHER_BACKUP_LOCATION_ID, parseRestoreTarget } from './use-restore-point.ts';
@@ -125,10 +127,9 @@ function TargetForm({ source }: { source: RestorePointSource }) {
       ? `That is ${formatTimestamp(target.atUnixMs)}.`
       : 'For example, 14:02:30, yesterday 23:00 or 10m';
   return (
-    <form
+    <Form
       className="grid gap-3"
-      onSubmit={(event) => {
-        event.preventDefault();
+      onSubmit={() => {
         if (target !== null) source.begin(target, kind === 'revision' ? undefined : kind === 'time' ? text : kind);
       }}
     >
@@ -159,12 +160,12 @@ function TargetForm({ source }: { source: RestorePointSource }) {
         type="submit"
         variant="primary"
         className="justify-self-start"
-        disabled={target === null}
+        obstacle={target === null && INCOMPLETE_FORM}
         data-testid="moment-replay"
       >
         Show this point in time
       </Button>
-    </form>
+    </Form>
   );
 }
 

@@ -20,6 +20,7 @@ import { Collapsible } from '../../ui/collapsible.tsx';
 import { RefusalsAndWarnings } from '../../ui/objections.tsx';
 import { Paragraphs } from '../../ui/prose.tsx';
 import { saveFile } from '../../ui/save-file.ts';
+import { NOTHING_TO_CHANGE } from '../change-dialog.tsx';
 import { AddedHostStatus } from '../hosts/host-answer.tsx';
 import { ChangeStepList } from '../ordered-steps.tsx';
 import { QuorumTable } from '../members/quorum-table.tsx';
@@ -103,7 +104,7 @@ const filePreview: PreviewOptions<ClusterFilePlan> = {
   render: (plan) => <FilePlanView plan={plan} />,
   terms: (plan) => {
     const frame = { title: `Plan for ${plan.name}`, size: 'xl' } as const;
-    if (isClusterFilePlanEmpty(plan)) return { ...frame, mayRun: false, asksWhy: false };
+    if (isClusterFilePlanEmpty(plan)) return { ...frame, obstacle: NOTHING_TO_CHANGE, asksWhy: false };
     if (plan.newHosts.length === 0) return frame;
     // Adding hosts has none of the plan's risks. The next plan asks about them.
     const verb = `Add ${pluralizeWithCommas(plan.newHosts.length, 'host')} to the fleet`;

@@ -22,6 +22,7 @@ import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { Collapsible } from '../../ui/collapsible.tsx';
+import { Form } from '../../ui/form.tsx';
 import { IconActionButton } from '../../ui/icon-action.tsx';
 import { Paragraphs } from '../../ui/prose.tsx';
 import { Table } from '../../ui/table.tsx';
@@ -116,10 +117,9 @@ function VariantForm({ isFull, onAdd }: { isFull: boolean; onAdd: (variant: What
       <p className="text-xs text-faint">The limit is {MAX_WHAT_IF_VARIANTS} variants. Remove one to add another.</p>
     );
   return (
-    <form
+    <Form
       className="grid grid-cols-[repeat(6,minmax(0,1fr))_auto] items-start gap-2"
-      onSubmit={(event) => {
-        event.preventDefault();
+      onSubmit={() => {
         setIsTried(problems.size > 0);
         if (problems.size > 0) return;
         onAdd(variant);
@@ -139,6 +139,6 @@ function VariantForm({ isFull, onAdd }: { isFull: boolean; onAdd: (variant: What
       <Button needsEngine type="submit" className="mt-5" disabled={filled.length === 0}>
         Add variant
       </Button>
-    </form>
+    </Form>
   );
 }

@@ -8,6 +8,7 @@ import { Button } from '../../ui/button.tsx';
 import { HostReachability } from '../../ui/condition.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
+import { Form } from '../../ui/form.tsx';
 import { loginProblemOf } from '../../words/login-problem.ts';
 
 export function HostLoginPrompt({ host }: { host: HostView }) {
@@ -49,11 +50,11 @@ export function HostLoginPrompt({ host }: { host: HostView }) {
       )}
       {['hostKeyChanged', 'unreachable', 'authFailed'].includes(state) && !takesSecret && <FailureNote failure={why} />}
       {takesSecret && (
-        <form
+        <Form
+          isBusy={logIn.isPending}
           aria-label={`Log in to ${host.name}`}
           className="rounded-lg border border-warn/50 bg-warnwash p-3.5"
-          onSubmit={(event) => {
-            event.preventDefault();
+          onSubmit={() => {
             logIn.mutate({ hostId, secret });
           }}
         >
@@ -74,7 +75,7 @@ export function HostLoginPrompt({ host }: { host: HostView }) {
               Log in
             </Button>
           </div>
-        </form>
+        </Form>
       )}
     </>
   );

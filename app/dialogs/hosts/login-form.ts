@@ -52,17 +52,15 @@ export function newHostFromForm(
   form: HostLoginForm,
   reject: RejectField<HostLoginForm>,
 ): (NewHost & { via: string | null }) | null {
-  const { name, user, port } = form;
-  const address = form.address.trim();
+  const { name, address, user, port } = form;
   reject('name', nameFieldProblem(name));
   reject('port', portFieldProblem(port));
   for (const field of ['address', 'via', ...hostNetworkFields] as const)
-    if (form[field].trim() !== '')
-      reject(field, schemas[field].safeParse(form[field].trim()).error?.issues[0]?.message);
+    if (form[field] !== '') reject(field, schemas[field].safeParse(form[field]).error?.issues[0]?.message);
   const needed = [name, address, user, port, form.auth === 'key' ? form.keyPath : 'none'];
   if (needed.includes('')) return null;
   const transport = form.transport === 'openssh' ? 'openssh' : 'builtin';
-  const via = form.via.trim() === '' ? null : form.via.trim();
+  const via = form.via || null;
   const network = hostNetworkOf(networkIn(form));
   return { name, address, port: Number(port), user, auth: authOf(form), transport, via, ...network };
 }
@@ -82,7 +80,7 @@ export function hostChangeFromForm(
 }
 
 function networkIn(form: HostLoginForm): HostNetworkChange {
-  return Object.fromEntries(hostNetworkFields.map((field) => [field, form[field].trim() || null]));
+  return Object.fromEntries(hostNetworkFields.map((field) => [field, form[field] || null]));
 }
 
 function authOf(form: HostLoginForm): HostAuth {

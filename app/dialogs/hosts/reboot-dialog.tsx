@@ -17,7 +17,7 @@ export function HostRebootDialog(props: { hosts: readonly HostView[]; onClose: (
     if (typeof forMs !== 'number') return reject('duration', forMs.message);
     const waitMs = parseDurationInput(values.wait, { ...rebootWaitBounds, step: 1 });
     if (typeof waitMs !== 'number') return reject('wait', waitMs.message);
-    return { forMs, waitMs, command: values.command.trim() || null, allowsDegraded: values.allowsDegraded };
+    return { forMs, waitMs, command: values.command || null, allowsDegraded: values.allowsDegraded };
   });
   const names = formatList(hosts.map(({ name }) => name));
   const localNames = hosts.filter(({ origin }) => origin === 'lab').map(({ name }) => name);

@@ -3,6 +3,7 @@ import type { MembershipChange } from '../../../electron/contract/changes/member
 import type { ClusterView, HostView } from '../../../electron/contract/model/model.ts';
 import { useHosts } from '../../live/fleet.ts';
 import { CheckboxField } from '../../ui/check-field.tsx';
+import { reachabilityWord } from '../../ui/condition.tsx';
 import { SelectField, TextField } from '../../ui/field.tsx';
 import { Collapsible } from '../../ui/collapsible.tsx';
 import { useForm } from '../../ui/use-form.ts';
@@ -81,7 +82,7 @@ export function MembersFormView({ form, cluster }: { form: MembersForm; cluster:
 function optionOf({ hostId, name, address, reachability }: HostView, more: string): { value: string; label: string } {
   return {
     value: hostId,
-    label: `${name}, ${address}${['reachable', 'unknown'].includes(reachability.state) ? '' : ` (${reachability.state})`}${more}`,
+    label: `${name}, ${address}${['reachable', 'unknown'].includes(reachability.state) ? '' : ` (${reachabilityWord(reachability)})`}${more}`,
   };
 }
 

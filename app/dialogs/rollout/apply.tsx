@@ -10,7 +10,7 @@ export const planPreview = {
   terms: ({ hash, upgradesFrom }) => ({
     size: 'xl',
     ...(upgradesFrom && { verb: 'Stop all nodes and upgrade' }),
-    mayRun: hash !== null,
+    obstacle: hash === null && 'This plan has nothing that can be applied.',
   }),
 } satisfies PreviewOptions<ClusterPlan>;
 

@@ -139,7 +139,8 @@ function AuditFilter({
   wanted: AuditFilterValues;
   onChange: (wanted: AuditFilterValues) => void;
 }) {
-  const clusters = useStore(fleetStore)?.clusters ?? [];
+  const present = useStore(fleetStore)?.clusters.map(({ name }) => name) ?? [];
+  const { data: logged = [] } = useQuery(refetchOnChange(present.join(), engineCalls.audit.clusters.queryOptions()));
   return (
     <search className="flex flex-wrap items-center gap-3">
       <FilterField
@@ -155,8 +156,8 @@ function AuditFilter({
         onChange={(event) => onChange({ ...wanted, cluster: event.target.value || null })}
       >
         <option value="">All clusters and hosts</option>
-        {clusters.map(({ clusterId, name }) => (
-          <option key={clusterId}>{name}</option>
+        {[...new Set([...present, ...logged])].map((name) => (
+          <option key={name}>{name}</option>
         ))}
       </select>
       <SegmentedControl

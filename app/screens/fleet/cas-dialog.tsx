@@ -26,13 +26,13 @@ const blank = {
 export function CaListDialog({ onClose }: { onClose: () => void }) {
   const { data, error } = useQuery(engineCalls.cas.list.queryOptions());
   const form = useForm(blank, ({ name }, reject) => reject('name', nameFieldProblem(name)) ?? (name || null));
-  const { way, name, files, passphrase, subject, keyType } = form.values;
+  const { way, name, files, passphrase, subject, keyType } = form.trimmed;
   const [removed, setRemoved] = useState<string | null>(null);
   const add = async () => {
     form.set({ passphrase: '' });
     if (way === 'import') await engineCalls.cas.add.call({ name, files, passphrase: passphrase || null });
     else {
-      const { request } = await engineCalls.cas.request.call({ name, subject: subject.trim() || null, keyType });
+      const { request } = await engineCalls.cas.request.call({ name, subject: subject || null, keyType });
       saveFile(`${name}.csr`, request, 'application/pkcs10');
     }
     refreshQueries(engineCalls.cas.list);
@@ -61,7 +61,7 @@ export function CaListDialog({ onClose }: { onClose: () => void }) {
       description="Add an intermediate CA from your company to sign the certificates that nodes present to clients. Clients then need to trust only the company's root CA. Select the intermediate CA when you create a cluster or replace its certificates."
       verb={way === 'import' ? 'Import' : 'Save the request'}
       closeLabel="Close"
-      mayRun={way === 'request' || files.length > 0}
+      obstacle={way === 'import' && files.length === 0 && 'Choose the files of the CA.'}
       order={form.order}
       run={add}
       isDone={() => false}

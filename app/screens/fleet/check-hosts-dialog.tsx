@@ -67,7 +67,8 @@ export function CheckHostsDialog(props: {
               : 'Check again',
           needsEngine: true,
           variant: isReady ? 'plain' : 'primary',
-          disabled: isFetching || hostIds.length === 0,
+          disabled: isFetching,
+          obstacle: hostIds.length === 0 && 'Select the hosts to check.',
           onClick: asked === null ? () => setAsked([...hostIds]) : again,
         },
         asked &&

@@ -4,19 +4,20 @@
  */
 import { useMutation } from '@tanstack/react-query';
 import { ChevronDown } from 'lucide-react';
-import { type SubmitEvent, useEffect, useMemo, useRef, useState } from 'react';
+import { useEffect, useMemo, useRef, useState } from 'react';
 import { describeAuthor } from '../../../electron/contract/model/authors.ts';
 import type { PeriodActivity, PeriodJournal } from '../../../electron/contract/incidents/incidents.ts';
 import type { Period } from '../../../electron/contract/basics/period.ts';
 import { AuditTable } from '../../dialogs/audit/audit-table.tsx';
 import { hoveredTime } from '../../charts/chart-context.ts';
 import { goToQuery } from '../../route/router.ts';
-import { engineCalls } from '../../state/calls.ts';
+import { engineCalls, queryClient } from '../../state/calls.ts';
 import { failureOf } from '../../state/failure.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { EventIcon, type EventLevel } from '../../ui/event-icon.tsx';
+import { Form } from '../../ui/form.tsx';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
 import { formatClock, formatDay } from '../../words/format.ts';
@@ -41,23 +42,31 @@ export function IncidentListings(props: IncidentListingsProps) {
   const [text, setText] = useState('');
 
   const { outline } = activity;
-  const time = atUnixMs ?? period.toUnixMs;
-  const { error, mutate: change } = useMutation({
-    mutationFn: (work: () => Promise<unknown>) => work(),
-    onSuccess: () => onNotesChanged?.(),
+  // A note outside the period would not be listed.
+  const time = Math.min(Math.max(atUnixMs ?? Infinity, period.fromUnixMs), period.toUnixMs);
+  const changing = useMutation({
+    mutationFn: (work: () => Promise<PeriodActivity['notes']>) => work(),
+    onSuccess: (notes) => {
+      // Reading the activity again waits for the hosts, which takes long during an incident.
+      const queryKey = engineCalls.incidents.activity.key();
+      queryClient.setQueriesData<PeriodActivity>({ queryKey }, (old) => old && { ...old, notes });
+      onNotesChanged?.();
+    },
   });
-  const problems = error === null ? [] : [failureOf(error).message];
-  const add = (event: SubmitEvent) => {
-    event.preventDefault();
-    change(() => engineCalls.incidents.addNote.call({ clusterId: outline.clusterId, atUnixMs: time, text }), {
+  const problems = changing.error === null ? [] : [failureOf(changing.error).message];
+  const add = () => {
+    const note = { clusterId: outline.clusterId, atUnixMs: time, text };
+    changing.mutate(async () => [...activity.notes, await engineCalls.incidents.addNote.call(note)], {
       onSuccess: () => {
         setText('');
         goToQuery({ list: 'events', node: null });
+        hoveredTime.set(time);
       },
     });
   };
-  const remove =
-    onNotesChanged && ((noteId: string) => change(() => engineCalls.incidents.removeNote.call({ noteId })));
+  const without = (noteId: string) =>
+    engineCalls.incidents.removeNote.call({ noteId }).then(() => activity.notes.filter((one) => one.noteId !== noteId));
+  const remove = onNotesChanged && ((noteId: string) => changing.mutate(() => without(noteId)));
   const actions = activity.actions.filter(
     ({ startedAtUnixMs, endedAtUnixMs }) =>
       startedAtUnixMs <= period.toUnixMs && (endedAtUnixMs ?? startedAtUnixMs) >= period.fromUnixMs,
@@ -83,7 +92,7 @@ export function IncidentListings(props: IncidentListingsProps) {
           </Button>
         )}
         {onNotesChanged !== null && (
-          <form onSubmit={add} className="flex gap-2">
+          <Form isBusy={changing.isPending || text.trim() === ''} onSubmit={add} className="flex gap-2">
             <input
               aria-label="Note"
               placeholder={`Add a note at ${formatClock(time)}`}
@@ -97,7 +106,7 @@ export function IncidentListings(props: IncidentListingsProps) {
                 Add note
               </Button>
             )}
-          </form>
+          </Form>
         )}
       </div>
       <MissingBundleData texts={listing === null ? problems : [...problems, ...activity.missing]} />

@@ -1,6 +1,6 @@
 /** Settings of this console and browser. They do not affect clusters. */
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
-import { type ReactNode, type SubmitEvent, useState } from 'react';
+import { type ReactNode, useState, type SubmitEvent } from 'react';
 import { type IncidentThresholds, incidentThresholdsSchema } from '../../../electron/contract/incidents/incidents.ts';
 import { parseDurationInput } from '../../../electron/contract/basics/quantities.ts';
 import {
@@ -25,6 +25,7 @@ import { Card } from '../../ui/card.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { UnknownValue } from '../../ui/figures.tsx';
+import { Form } from '../../ui/form.tsx';
 import { Link } from '../../ui/link.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
 import { formatDateTime } from '../../words/format.ts';
@@ -162,18 +163,17 @@ const factorInput = { type: 'number', min: minValue ?? undefined, max: maxValue 
 /** The thresholds at which the engine opens incidents. */
 function ThresholdSettings() {
   const { data, error } = useQuery(engineCalls.incidents.thresholds.queryOptions({ enabled: useEngineConnected() }));
-  return data === undefined ? <FailureNote failure={error} /> : <Form kept={data} />;
+  return data === undefined ? <FailureNote failure={error} /> : <ThresholdForm kept={data} />;
 }
 
-function Form({ kept }: { kept: IncidentThresholds }) {
+function ThresholdForm({ kept }: { kept: IncidentThresholds }) {
   const [said, setSaid] = useState('');
-  const { mutate } = useMutation(
+  const { mutate, isPending } = useMutation(
     engineCalls.incidents.setThresholds.mutationOptions({
       onSettled: (_, error) => setSaid(error === null ? 'Saved.' : failureOf(error).message),
     }),
   );
   const save = (event: SubmitEvent<HTMLFormElement>) => {
-    event.preventDefault();
     const given = new FormData(event.currentTarget);
     const text = (name: keyof IncidentThresholds) => given.get(name) as string;
     const lastsMs = parseDurationInput(text('lastsSeconds'), { bare: 's', min: 2000, max: 600_000, step: 1000 });
@@ -183,7 +183,7 @@ function Form({ kept }: { kept: IncidentThresholds }) {
     mutate({ lastsSeconds: lastsMs / 1000, slowFactor: Number(text('slowFactor')), slowFloorMs });
   };
   return (
-    <form onSubmit={save} className="grid grid-cols-3 gap-3 border-t border-line pt-2.5">
+    <Form isBusy={isPending} onSubmit={save} className="grid grid-cols-3 gap-3 border-t border-line pt-2.5">
       {fields.map(([name, label, title]) => (
         <TextField
           key={name}
@@ -200,7 +200,7 @@ function Form({ kept }: { kept: IncidentThresholds }) {
         </Button>
         <output className="text-xs text-dim">{said}</output>
       </p>
-    </form>
+    </Form>
   );
 }
 

@@ -85,4 +85,6 @@ export type AuditQuery = z.input<typeof auditQuerySchema>;
 export const auditCalls = {
   /** Newest first. */
   list: baseCall.input(auditQuerySchema).output(z.array(auditEntrySchema)),
+  /** The names in the log, also of clusters that no longer exist. */
+  clusters: baseCall.output(z.array(z.string())),
 };

@@ -38,6 +38,9 @@ export function eventHandlers(store: FleetStore) {
 export function auditHandlers(audit: AuditLog, readHosts: () => Promise<string[]>) {
   const os = implement(auditCalls);
   return os.router({
+    clusters: os.clusters.handler(() => [
+      ...new Set(audit.list({ limit: Infinity }).flatMap((one) => one.cluster ?? [])),
+    ]),
     list: os.list.handler(async ({ input }) => {
       const unread = input.isFromCopy ? [] : (await readHosts()).filter((name) => name === (input.cluster ?? name));
       const [newest, ...older] = audit.list(input);

@@ -27,6 +27,7 @@ const equivalents: readonly (readonly [console: string, commandLine: string])[] 
 
 const onlyInTheConsole: Readonly<Record<string, string>> = {
   'changes.offers': 'for the command palette',
+  'audit.clusters': 'the choices of a filter; the command line takes any name',
   'backups.browse': 'a shell lists folders itself',
   'console.about': 'about the engine behind the window',
   'drills.grammar': 'completion in the editor',

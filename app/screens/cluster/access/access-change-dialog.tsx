@@ -11,7 +11,7 @@ import {
 } from '../../../../electron/contract/keys/users.ts';
 import { callerVerdictLabels } from '../../../../electron/contract/keys/user-words.ts';
 import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
-import type { TargetCluster } from '../../../dialogs/change-dialog.tsx';
+import { type TargetCluster, NOTHING_TO_CHANGE } from '../../../dialogs/change-dialog.tsx';
 import { PreviewView } from '../../../dialogs/preview-view.tsx';
 import { RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import { engineCalls, refreshQueries } from '../../../state/calls.ts';
@@ -86,7 +86,7 @@ function Enable({ state, ...frame }: FormProps) {
 
 function AddUser({ state, ...frame }: FormProps) {
   const form = useForm({ user: '', hasPassword: true, roles: [] as string[] });
-  const { user, hasPassword, roles } = form.values;
+  const { user, hasPassword, roles } = form.trimmed;
   const [password, fields] = usePasswordFields();
   return (
     <PreviewedChange
@@ -142,7 +142,7 @@ function NewPassword({ user, ...frame }: Frame & { user: string }) {
 
 function AddRole(frame: Frame) {
   const form = useForm({ role: '' });
-  const { role } = form.values;
+  const { role } = form.trimmed;
   const [permission, fields] = usePermissionFields();
   const change = { kind: 'roleAdd' as const, role, permissions: permission ? [permission] : [] };
   return (
@@ -192,6 +192,7 @@ function PreviewedChange(
 ) {
   const { change, password = null, isDangerous, ...dialog } = props;
   const hasPassword = change !== null && needsPassword(change);
+  const missingPassword = hasPassword && password === null && 'Type the same password in both fields.';
   const isTurnedOn = change?.kind === 'authEnable';
   return (
     <RequestDialog
@@ -206,7 +207,7 @@ function PreviewedChange(
         terms: ({ callers, runs }) => {
           const refused = callers.filter(({ verdict }) => verdict === 'refused' || verdict === 'partlyRefused').length;
           return {
-            mayRun: runs.length > 0 && (!hasPassword || password !== null),
+            obstacle: runs.length === 0 ? NOTHING_TO_CHANGE : missingPassword,
             ...(refused > 0 && {
               verb: `${props.verb}, refusing ${pluralizeWithCommas(refused, 'client')}`,
             }),

@@ -15,17 +15,17 @@ import { keyInputProblem } from '../data/key-problem.ts';
 
 /** Returns the password, which is null until it is typed twice, and its fields. */
 export function usePasswordFields(): [string | null, ReactNode] {
-  const form = useForm({ first: '', second: '' }, ({ first, second }, reject) => {
-    if (!first.startsWith(second)) reject('second', 'The passwords do not match.');
-    if (first === '') return null;
-    reject('first', passwordProblem(first));
-    return first === second ? first : null;
+  const form = useForm({ password: '', again: '' }, ({ password, again }, reject) => {
+    if (again !== '' && again !== password) reject('again', 'The passwords do not match.');
+    if (password === '') return null;
+    reject('password', passwordProblem(password));
+    return password === again ? password : null;
   });
   const secret = { type: 'password', autoComplete: 'new-password' };
   const fields = (
     <div className="grid grid-cols-2 gap-3">
-      <TextField {...secret} label="Password" {...form.field('first')} />
-      <TextField {...secret} label="Repeat the password" {...form.field('second')} />
+      <TextField {...secret} label="Password" {...form.field('password')} />
+      <TextField {...secret} label="Repeat the password" {...form.field('again')} />
     </div>
   );
   return [form.order, fields];

@@ -97,7 +97,7 @@ export function UserCertificateDialog(props: {
 }) {
   const { cluster, state, onClose } = props;
   const form = useForm({ user: props.user });
-  const { user } = form.values;
+  const { user } = form.trimmed;
   const isUnknown = user !== '' && state?.users.every(({ name }) => name !== user) === true;
   return (
     <ChangeDialog

@@ -17,7 +17,7 @@ export function ExportCaKeyDialog({ cluster, onClose }: ClusterDialogProps) {
   const noting = useMutation(engineCalls.clusters.noteKeysSaved.mutationOptions({ onSuccess: onClose }));
   const blank = { passphrase: '', again: '' };
   const form = useForm(blank, ({ passphrase, again }, reject) => {
-    if (!passphrase.startsWith(again)) reject('again', 'the passphrases do not match');
+    if (again !== '' && again !== passphrase) reject('again', 'the passphrases do not match');
     if (passphrase === '') return null;
     reject('passphrase', passphraseSchema.safeParse(passphrase).error?.issues[0]?.message);
     return passphrase === again ? { clusterId, passphrase } : null;

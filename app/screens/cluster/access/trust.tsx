@@ -134,8 +134,8 @@ const words: Readonly<Record<TrustChange['kind'] | Extract<TrustRequest, string>
 function TrustDialog({ cluster, request, onClose }: ClusterDialogProps & { request: TrustRequest }) {
   const { clusterId } = cluster;
   const form = useForm({ files: [] as string[], serial: '' });
-  const { files, serial } = form.values;
-  const change = changeOf(request, { files, serial: serial.trim() });
+  const { files, serial } = form.trimmed;
+  const change = changeOf(request, { files, serial });
   const [title, verb] = words[typeof request === 'string' ? request : request.kind];
   return (
     <RequestDialog

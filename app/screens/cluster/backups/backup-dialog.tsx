@@ -20,7 +20,7 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
     from: String(generations?.[0] ?? ''),
     keys: '',
   }));
-  const { named, force, from, keys } = form.values;
+  const { named, force, from, keys } = form.trimmed;
   const recipients = parseAgeRecipients(keys);
   const isEncrypted = recipients?.length !== 0;
   const file = isEncrypted && named.endsWith('.backup') ? `${named}.age` : named;
@@ -41,7 +41,7 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
       verb="Back up"
       asksWhy
       runsOnEnter
-      mayRun={!isThere || force}
+      obstacle={isThere && !force && 'A file of this name exists.'}
       order={path === null || recipients === null ? null : { clusterId, path, force, recipients, ...content }}
       run={(order, { why }) => engineCalls.backups.take.call({ ...order, why })}
       renderResult={() => path !== null && !isEncrypted && <Proof path={path} />}

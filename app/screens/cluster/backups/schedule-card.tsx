@@ -22,6 +22,7 @@ import {
   type S3LoginForm,
   s3LoginFromForm,
 } from '../../../dialogs/backup/s3-fields.tsx';
+import { NOTHING_TO_CHANGE } from '../../../dialogs/change-dialog.tsx';
 import { ClusterDialogButton } from '../../../dialogs/cluster-dialog-button.tsx';
 import { formPreview, RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import { type ClusterDialogProps, openClusterDialog } from '../../../dialogs/requests.ts';
@@ -88,7 +89,7 @@ export function BackupScheduleDialog({ cluster, onClose, turnsOn }: ClusterDialo
       description="The nodes take these backups even when no console is running."
       verb={isOff && changesInterval ? 'Turn on backups' : 'Save'}
       asksWhy={changesKeep}
-      mayRun={changesInterval || changesKeep}
+      obstacle={!changesInterval && !changesKeep && NOTHING_TO_CHANGE}
       request={form.order && { kind: 'backupSettings', clusterId, keep: form.order.keep }}
       preview={changesKeep && formPreview}
       run={async (send, request) => {
@@ -119,7 +120,7 @@ export function BackupDestinationDialog({ cluster, onClose }: ClusterDialogProps
     { ...savedLogin, keys: keys.join(' '), place: before ? formatBackupDestination(before) : '' },
     (values, reject) => {
       const recipients = parseAgeRecipients(values.keys);
-      const location = values.place.trim().replace(/\/+$/, '');
+      const location = values.place.replace(/\/+$/, '');
       const isS3 = isS3Location(location);
       const { secretKey, sessionToken, ...login } = s3LoginFromForm(values);
       const store = backupDestinationSchema.safeParse(

@@ -67,7 +67,7 @@ function Row({ entry, within }: { entry: KeyEntry; within: string }) {
   return (
     <>
       <Icon aria-hidden className={cn('size-3.5 shrink-0', entry.kind === 'folder' ? 'text-accent' : 'text-faint')} />
-      <KeyRowName text={keyEntryName(entry).slice(within.length) || '(no name)'} />
+      <KeyRowName text={keyEntryName(entry).slice(within.length) || keyEntryName(entry)} />
       <span className="shrink-0 text-xs text-faint">
         {entry.kind === 'folder'
           ? pluralizeWithCommas(entry.keys, 'key')

@@ -38,7 +38,7 @@ type Open = { kind: 'write'; target: KeyWriteTarget } | { kind: 'delete'; target
 /** `onShown` is called with the listed keys, and with null when the view closes. */
 export function KeysView({ onShown, ...source }: KeyReadSource & { onShown: (shown: ShownKeys | null) => void }) {
   const { clusterId, name: clusterName } = source.cluster;
-  const [{ prefix, selected }, setSelection] = useKeySelection(clusterId);
+  const [{ prefix, selected: chosen }, setSelection] = useKeySelection(clusterId);
   const [delimiter, setDelimiter] = useState<string | null>(keyDelimiters[0]);
   const [revision, setRevision] = useState<number | null>(null);
   const [typedSearch, setSearch] = useState(emptyKeySearch);
@@ -65,7 +65,11 @@ export function KeysView({ onShown, ...source }: KeyReadSource & { onShown: (sho
     onShown({ prefix, revision: listed, isFiltered });
     return () => onShown(null);
   }, [onShown, prefix, listed, isFiltered]);
-  const shown = useDebounced(selected, 80);
+  // A key that ends in the delimiter has the same address as its folder, and is the first in it.
+  const [first] = keys.entries;
+  const isFolderKey = first?.kind === 'key' && first.key === prefix && prefix === keyFolderOf(prefix, delimiter);
+  const selected = chosen ?? (isFolderKey ? { kind: 'key', name: prefix } : null);
+  const shown = useDebounced(selected?.kind === 'key' ? selected.name : null, 80);
   const select = (selected: Selected | null) => setSelection({ prefix, selected });
   const goTo = (to: string) => setSelection({ prefix: to, selected: null });
   const about = { clusterId, clusterName };
@@ -96,12 +100,12 @@ export function KeysView({ onShown, ...source }: KeyReadSource & { onShown: (sho
     </>
   );
   const detail =
-    shown?.kind === 'key' ? (
+    shown !== null ? (
       <KeyDetail
-        key={`${shown.name} ${JSON.stringify(reading)}`}
+        key={`${shown} ${JSON.stringify(reading)}`}
         cluster={about}
         reading={reading}
-        name={shown.name}
+        name={shown}
         onEdit={(seen) => setOpen({ kind: 'write', target: { ...about, ...seen } })}
         onDelete={(seen) => setOpen({ kind: 'delete', target: { ...about, ...seen } })}
       />

@@ -46,6 +46,7 @@ export function WriteKeyDialog(props: {
   const isGone = target.seen !== null && seen === null;
   const isOther = seen !== null && seen.modRevision !== target.seen?.modRevision;
 
+  const isValid = problemOf(value) === null && keyInputProblem(key) === null && key !== '';
   return (
     <ChangeDialog
       cluster={target}
@@ -56,8 +57,8 @@ export function WriteKeyDialog(props: {
       description={seen && `${clusterName} · last written at revision ${formatCount(seen.modRevision)}`}
       verb={isOther ? `Overwrite revision ${formatCount(seen.modRevision)}` : 'Write'}
       variant={isOther ? 'dangerSolid' : 'primary'}
-      mayRun={problemOf(value) === null && keyInputProblem(key) === null && key !== '' && !lookup.isPending}
-      order={{ clusterId, key, seenRevision: seen?.modRevision ?? 0 }}
+      obstacle={lookup.isPending && 'Reading the key…'}
+      order={isValid ? { clusterId, key, seenRevision: seen?.modRevision ?? 0 } : null}
       run={async (order, { why }) => {
         lookup.reset();
         await engineCalls.keys.put.call({ ...order, value: base64OfDraft(value), why });

@@ -83,7 +83,7 @@ export function useFaultForm({ clusterId, faults, place }: ClusterView) {
     });
     const fields = faultFields(values.kind, Object.fromEntries(numbers));
     if (on !== 'clients') return fields;
-    const clients = values.from.trim() === '' ? [] : parseClientAddresses(values.from);
+    const clients = values.from === '' ? [] : parseClientAddresses(values.from);
     if (!Array.isArray(clients)) return reject('from', clients.message);
     return {
       ...fields,

@@ -1,6 +1,7 @@
 import { ArrowRightToLine } from 'lucide-react';
-import { type FormEvent, useState } from 'react';
+import { useState } from 'react';
 import { Button } from '../../../ui/button.tsx';
+import { Form } from '../../../ui/form.tsx';
 import { paxosTermTooltips } from '../../../words/etcd-names.ts';
 import { formatCount } from '../../../words/format.ts';
 import type { PaxosLogLandmark } from './positions.ts';
@@ -52,12 +53,11 @@ function GoToSlot({ newest, onGo }: { newest: number; onGo: (slot: number) => vo
   const [text, setText] = useState('');
   const slot = Number(text.replaceAll(/[\s,.'_]/g, ''));
   const isSlot = text !== '' && Number.isSafeInteger(slot) && slot >= 1 && slot <= newest;
-  const go = (event: FormEvent) => {
-    event.preventDefault();
+  const go = () => {
     if (isSlot) onGo(slot);
   };
   return (
-    <form onSubmit={go} className="flex items-center gap-1.5">
+    <Form onSubmit={go} className="flex items-center gap-1.5">
       <input
         aria-label="Go to slot"
         placeholder="Go to slot…"
@@ -70,6 +70,6 @@ function GoToSlot({ newest, onGo }: { newest: number; onGo: (slot: number) => vo
         data-testid="go-to-slot"
       />
       {text !== '' && !isSlot && <span className="text-xs text-bad">1 to {formatCount(newest)}</span>}
-    </form>
+    </Form>
   );
 }

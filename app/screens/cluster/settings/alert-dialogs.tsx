@@ -69,7 +69,7 @@ export function SilenceAlertsDialog(props: ClusterDialogProps) {
 export function AlertSettingsDialog({ alerts, ...props }: ClusterDialogProps & { alerts: AlertsView }) {
   const initial = { after: `${alerts.afterMs / 1000}s`, url: alerts.consoleUrl ?? '' };
   const form = useForm(initial, ({ after, url }, reject): AlertChange | null => {
-    const consoleUrl = url.trim() || null;
+    const consoleUrl = url || null;
     reject('url', consoleUrl && consoleUrlSchema.safeParse(consoleUrl).error?.issues[0]?.message);
     const afterMs = parseDurationInput(after, { ...alertDelayBounds, step: 1 });
     return typeof afterMs === 'number' ? { kind: 'configure', afterMs, consoleUrl } : reject('after', afterMs.message);
@@ -118,7 +118,7 @@ export function AddAlertReceiverDialog(props: ClusterDialogProps) {
   const form = useForm({ ...empty, kind: 'alertmanager' as Kind, format: '' }, (values, reject) => {
     const { format, password, to, ...texts } = values;
     const parsed = newAlertReceiverSchema.safeParse({
-      ...Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, text.trim() || undefined])),
+      ...Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, text || undefined])),
       password: password || undefined,
       to: [to],
       ...(values.kind === 'webhook' && format && { format }),
@@ -180,7 +180,7 @@ export function ProxySettingsDialog(props: ClusterDialogProps) {
     field,
     order,
   } = useForm({ url, user, except: except.join(', '), password: '' }, (values, reject) => {
-    const login = { user: values.user.trim() || undefined, password: values.password || undefined };
+    const login = { user: values.user || undefined, password: values.password || undefined };
     return dataOf(
       newProxySchema.safeParse({ url: values.url, except: parseProxyExceptions(values.except), ...login }),
       values,

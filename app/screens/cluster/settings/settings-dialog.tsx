@@ -3,12 +3,14 @@ import { type ReactNode, useState } from 'react';
 import { paxosTimingBounds } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import type { ConfigureClusterRequest } from '../../../../electron/contract/changes/clusters.ts';
 import { parseDurationInput } from '../../../../electron/contract/basics/quantities.ts';
+import { labelOf } from '../../../../electron/contract/model/labels.ts';
 import { pendingSettingsOf } from '../../../../electron/contract/model/settings.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import { type ClusterDialogProps, openClusterDialog } from '../../../dialogs/requests.ts';
 import { applyPlan, PLAN_REMAINING_LABEL, planPreview } from '../../../dialogs/rollout/apply.tsx';
 import { settingsChangeFromForm, SettingsFields, type SettingsForm } from '../../../dialogs/settings-fields.tsx';
+import { useHosts } from '../../../live/fleet.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { TextField } from '../../../ui/field.tsx';
 import { MessageList } from '../../../ui/message-list.tsx';
@@ -17,9 +19,19 @@ import { useForm } from '../../../ui/use-form.ts';
 export function ClusterSettingsDialog(props: ClusterDialogProps) {
   const [typed, setTyped] = useState<SettingsForm>({});
   const settings = settingsChangeFromForm(typed);
+  const { nodes } = props.cluster;
+  const hosts = useHosts().filter(({ hostId }) => nodes.some((node) => node.hostId === hostId));
+  const [port, site] = [settings?.listenMetrics?.port, settings?.leaderSite];
+  const isPortTaken = nodes.some(({ peerPort, clientPort }) => port === peerPort || port === clientPort);
+  const isSiteEmpty = site && hosts.every((host) => labelOf(host, 'site') !== site);
+  const misfits = {
+    ...(isPortTaken && { listenMetrics: 'a node uses this port for peers or clients' }),
+    ...(isSiteEmpty && { leaderSite: `no host of the cluster has the label site=${site}` }),
+  };
+  const change = settings === null || isPortTaken || isSiteEmpty ? null : { settings };
   return (
-    <SaveThenApply {...props} title={`Settings of ${props.cluster.name}`} change={settings && { settings }}>
-      <SettingsFields before={props.cluster.settings ?? {}} typed={typed} onChange={setTyped} />
+    <SaveThenApply {...props} title={`Settings of ${props.cluster.name}`} change={change}>
+      <SettingsFields before={props.cluster.settings ?? {}} misfits={misfits} typed={typed} onChange={setTyped} />
     </SaveThenApply>
   );
 }

@@ -117,7 +117,7 @@ function DataFolders({ form, hosts }: { form: ClusterForm; hosts: readonly HostV
               key={host.hostId}
               label={`Directory on ${host.name}`}
               placeholder={fields.folder === '' ? 'default' : fields.folder}
-              problem={folderFieldProblem(fields.folders[host.hostId] ?? '')}
+              problem={folderFieldProblem(fields.folders[host.hostId]?.trim() ?? '')}
               value={fields.folders[host.hostId] ?? ''}
               onChange={(event) => set({ folders: { ...fields.folders, [host.hostId]: event.target.value } })}
             />
@@ -156,7 +156,7 @@ export function useClusterForm(hostIds = blank.hostIds) {
 
 function requestOf(fields: ClusterFields, reject: RejectField<ClusterFields>): NewClusterRequest | null {
   const { name, hostIds, place, folder, folders, peerPort, clientPort } = fields;
-  const ofHost = (hostId: string) => folders[hostId] || folder;
+  const ofHost = (hostId: string) => folders[hostId]?.trim() || folder;
   reject('name', nameFieldProblem(name));
   reject('folder', folderFieldProblem(folder));
   reject('peerPort', portFieldProblem(peerPort));

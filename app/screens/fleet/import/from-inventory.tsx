@@ -15,6 +15,7 @@ import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
+import { Form } from '../../../ui/form.tsx';
 import { type HostSelectionProps, ImportableHosts } from './offered-hosts.tsx';
 
 type Field = keyof InventoryRequest;
@@ -40,10 +41,10 @@ export function InventoryHostPicker(choosing: HostSelectionProps) {
   const others = Object.keys(typed).filter((name) => name !== 'path' && problemOf(name as Field));
   return (
     <>
-      <form
+      <Form
+        isBusy={reading.isPending}
         className="grid gap-1"
-        onSubmit={(event) => {
-          event.preventDefault();
+        onSubmit={() => {
           setTried(true);
           choosing.onChange([]);
           if (request.success) reading.mutate(request.data);
@@ -87,7 +88,7 @@ export function InventoryHostPicker(choosing: HostSelectionProps) {
             />
           </div>
         </Collapsible>
-      </form>
+      </Form>
       <FailureNote failure={reading.error} />
       {reading.isPending && <BusyIndicator>Reading the inventory…</BusyIndicator>}
       {reading.data && (

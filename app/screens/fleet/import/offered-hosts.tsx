@@ -9,6 +9,8 @@ import {
   type ImportableHost,
   type SkippedHost,
   formatPeerAddress,
+  machineOf,
+  oneForEachMachine,
 } from '../../../../electron/shared/host-import.ts';
 import { Button } from '../../../ui/button.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
@@ -40,7 +42,7 @@ export function ImportableHosts(props: HostSelectionProps & { label: string; whe
     .filter(inGroup)
     .filter(({ alias, address }) => `${alias} ${address}`.toLowerCase().includes(wanted));
   const free = matching.filter(({ inFleetAs }) => inFleetAs === null);
-  const isChosen = new Set(chosen);
+  const chosenOn = new Map(chosen.map((host) => [machineOf(host), host]));
   const reasons = describeSkippedHosts(offer.skipped.filter(inGroup)).map(
     ({ sentence, failure }) => `${sentence} ${failure.nextStep}`,
   );
@@ -73,7 +75,7 @@ export function ImportableHosts(props: HostSelectionProps & { label: string; whe
               size="sm"
               className="ml-auto"
               disabled={free.length === 0}
-              onClick={() => onChange([...new Set([...chosen, ...free])])}
+              onClick={() => onChange(oneForEachMachine([...chosen, ...free]))}
             >
               Select all
             </Button>
@@ -83,7 +85,7 @@ export function ImportableHosts(props: HostSelectionProps & { label: string; whe
               <Row
                 key={host.alias}
                 host={host}
-                isChosen={isChosen.has(host)}
+                chosen={chosenOn.get(machineOf(host))}
                 onChange={(isOn) => onChange(isOn ? [...chosen, host] : chosen.filter((one) => one !== host))}
               />
             ))}
@@ -104,20 +106,25 @@ export function ImportableHosts(props: HostSelectionProps & { label: string; whe
 
 function Row({
   host,
-  isChosen,
+  chosen,
   onChange,
 }: {
   host: ImportableHost;
-  isChosen: boolean;
+  /** The entry that is selected for this machine. */
+  chosen: ImportableHost | undefined;
   onChange: (isOn: boolean) => void;
 }) {
+  const twin =
+    host.inFleetAs === null
+      ? chosen && chosen !== host && `the same as ${chosen.alias}`
+      : `in the fleet as ${host.inFleetAs}`;
   return (
     <label className="grid grid-cols-[20px_minmax(0,2fr)_minmax(0,3fr)_minmax(0,2fr)] items-center gap-2 px-3 py-1.5 [overflow-wrap:anywhere] not-first:border-t hover:bg-raise">
       <input
         type="checkbox"
         className="size-4 accent-accent"
-        disabled={host.inFleetAs !== null}
-        checked={isChosen}
+        disabled={Boolean(twin)}
+        checked={chosen === host}
         onChange={(event) => onChange(event.target.checked)}
       />
       <span className="font-medium">{host.alias}</span>
@@ -128,9 +135,7 @@ function Row({
         )}
         <span className="block text-faint">{formatLabels(hostLoginOf(host)).join(' ')}</span>
       </span>
-      <span className="text-xs text-faint">
-        {host.inFleetAs === null ? host.via && `via ${host.via}` : `in the fleet as ${host.inFleetAs}`}
-      </span>
+      <span className="text-xs text-faint">{twin || (host.via && `via ${host.via}`)}</span>
     </label>
   );
 }

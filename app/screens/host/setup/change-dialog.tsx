@@ -18,7 +18,7 @@ export function EditHostDialog({ host, onClose }: { host: HostView; onClose: () 
   const form = useForm({ ...hostLoginFormOf(before), fingerprint: '' }, (values, reject) =>
     hostChangeFromForm(before, values, reject),
   );
-  const fingerprint = form.values.fingerprint.trim();
+  const { fingerprint } = form.trimmed;
   return (
     <RequestDialog
       onClose={onClose}

@@ -10,6 +10,7 @@ import { engineCalls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
+import { Form } from '../../../ui/form.tsx';
 import { TermList, type TermRow } from '../../../ui/term-list.tsx';
 import { EditHostDialog } from './change-dialog.tsx';
 import { HostCheckCard } from './check-card.tsx';
@@ -41,10 +42,10 @@ function LabelsCard({ host }: { host: HostView }) {
   const isChanged = typeof labels !== 'string' && formatLabels({ labels }).join(' ') !== present;
   return (
     <Card title="Rack and site" testId="host-labels">
-      <form
+      <Form
+        isBusy={save.isPending}
         className="grid gap-3"
-        onSubmit={(event) => {
-          event.preventDefault();
+        onSubmit={() => {
           const none = Object.fromEntries(labelKeysOf([host]).map((key) => [key, null]));
           if (isChanged) save.mutate({ hostId: host.hostId, labels: { ...none, ...labels } });
         }}
@@ -54,7 +55,7 @@ function LabelsCard({ host }: { host: HostView }) {
         <Button needsEngine type="submit" className="justify-self-start" disabled={!isChanged || save.isPending}>
           Save labels
         </Button>
-      </form>
+      </Form>
     </Card>
   );
 }

@@ -14,7 +14,7 @@ import {
   type KeyUndoProgress,
 } from '../../../../../electron/contract/keys/key-undo.ts';
 import type { Failure } from '../../../../../electron/contract/model/model.ts';
-import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
+import { ChangeDialog, type TargetCluster, NOTHING_TO_CHANGE } from '../../../../dialogs/change-dialog.tsx';
 import { engineCalls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
@@ -75,7 +75,7 @@ export function UndoKeyChangesDialog(props: {
           ...(form === null && { title }),
           verb: verbOf(plan, tallies),
           variant: tallies.returns.count === plan.total ? 'primary' : 'dangerSolid',
-          mayRun: plan.total > 0,
+          obstacle: plan.total === 0 && NOTHING_TO_CHANGE,
           confirm: form !== null &&
             question?.prefix === '' &&
             plan.total > 0 && { name: cluster.clusterName, that: 'the undo can affect any key in the cluster' },

@@ -11,7 +11,7 @@ import {
   previewKeyImport,
   runKeyImport,
 } from '../../../../../electron/shared/key-transfer.ts';
-import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
+import { ChangeDialog, type TargetCluster, NOTHING_TO_CHANGE } from '../../../../dialogs/change-dialog.tsx';
 import { engineCalls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
 import { CheckboxField } from '../../../../ui/check-field.tsx';
@@ -70,7 +70,7 @@ export function ImportKeyValuesDialog({ clusterId, clusterName, onClose }: Targe
         busy: 'Comparing the file with the cluster…',
         terms: ({ tallies }) => {
           const writes = tallies.missing + (overwrite ? tallies.different : 0);
-          return { verb: `Write ${pluralizeWithCommas(writes, 'key')}`, mayRun: writes > 0 };
+          return { verb: `Write ${pluralizeWithCommas(writes, 'key')}`, obstacle: writes === 0 && NOTHING_TO_CHANGE };
         },
         render: (plan) => (
           <>

@@ -3,7 +3,7 @@ import {
   type LeaseRevocationProgress,
   runLeaseRevocation,
 } from '../../../../../electron/contract/keys/client-leases.ts';
-import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
+import { ChangeDialog, type TargetCluster, NOTHING_TO_CHANGE } from '../../../../dialogs/change-dialog.tsx';
 import { ChangeStepList } from '../../../../dialogs/ordered-steps.tsx';
 import { engineCalls } from '../../../../state/calls.ts';
 import { MessageList } from '../../../../ui/message-list.tsx';
@@ -28,7 +28,7 @@ export function RevokeClientLeasesDialog(props: TargetCluster & { by: string; on
         terms: ({ plan: { total } }) =>
           total > 0
             ? { verb: `Revoke ${pluralizeWithCommas(total, 'lease')}`, confirm: { name: clusterName }, asksWhy: true }
-            : { mayRun: false },
+            : { obstacle: NOTHING_TO_CHANGE },
         render: (preview) => (
           <>
             {preview.plan.total > 0 ? (

@@ -1,4 +1,4 @@
-import { type TargetCluster, ChangeDialog } from '../../../../dialogs/change-dialog.tsx';
+import { type TargetCluster, ChangeDialog, NOTHING_TO_CHANGE } from '../../../../dialogs/change-dialog.tsx';
 import { ChangeStepList } from '../../../../dialogs/ordered-steps.tsx';
 import { engineCalls } from '../../../../state/calls.ts';
 import { MessageList } from '../../../../ui/message-list.tsx';
@@ -27,7 +27,7 @@ export function RevokeLeaseDialog(props: TargetCluster & { lease: string; onClos
         terms: ({ found }) =>
           found
             ? { confirm: { name: end, called: `${end}, the end of the lease ID,` }, asksWhy: true }
-            : { mayRun: false },
+            : { obstacle: NOTHING_TO_CHANGE },
         render: ({ found, revocation }) =>
           found === null ? (
             <p className="text-dim">This lease has already expired or been revoked.</p>

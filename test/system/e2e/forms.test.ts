@@ -1,0 +1,136 @@
+/** The slips of a person who fills in the console's forms. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { runChange } from '../../../electron/contract/change-kinds.ts';
+import { isBuilt } from '../../fixtures/cli/synod.ts';
+import { hasChromium, launchBrowser } from '../../fixtures/e2e/browser.ts';
+import { ConsoleInBrowser } from '../../fixtures/e2e/consoles-in-browser.ts';
+import { acceptAndRun } from '../../fixtures/engine/changes.ts';
+import { buildResources, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
+import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
+
+const CLIENT_PORT = 17_795;
+
+describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('forms', { timeout: 120_000 }, () => {
+  const consoles = new Consoles();
+  let client: Console['client'];
+  let browser: Browser;
+  let here: ConsoleInBrowser;
+  let clusterId: string;
+
+  beforeAll(async () => {
+    const resources = withSmallRuntime(await buildResources(consoles.dist), consoles.dist);
+    await consoles.up(resources, 2);
+    const home = join(consoles.dist, 'home');
+    mkdirSync(join(home, '.ssh'), { recursive: true });
+    const { address, port, user } = consoles.addressOf(1, 'db-5');
+    writeFileSync(join(home, '.ssh/config'), `Host db-5 five\n HostName ${address}\n Port ${port}\n User ${user}\n`);
+    const console = await consoles.start(resources, ['db1'], { sshWorld: { home, environment: {} } });
+    client = console.client;
+    const hostIds = console.hosts.map(({ hostId }) => hostId);
+    const order = { name: 'orders', hostIds, peerPort: CLIENT_PORT + 1, clientPort: CLIENT_PORT };
+    const created = await runChange(client, { kind: 'clusterCreate', ...order });
+    clusterId = created.clusterId;
+    await succeeded(client, created.operationId);
+    browser = await launchBrowser();
+    here = await ConsoleInBrowser.open(browser, console);
+  }, 120_000);
+  afterAll(async () => {
+    await here?.close();
+    await browser?.close();
+    await consoles.down();
+  }, 60_000);
+
+  const open = (path: string) => here.page.evaluate(`location.hash = '#/${path}'`);
+  const field = (label: string) => here.page.getByLabel(label, { exact: true });
+  const button = (name: string) => here.dialog.getByRole('button', { name, exact: true });
+
+  it('selects a machine with two names once', async () => {
+    await open('fleet');
+    await here.button('Add host').click();
+    await button('Import hosts…').click();
+    await button('Select all').click();
+    await here.shown(here.dialog, /the same as db-5.*Import 1 host/s);
+    await here.closeDialog();
+  });
+
+  it("trims a host's login, and names its unknown key in words", async () => {
+    await here.button('Add host').click();
+    await here.shown(here.dialog, /Fill in or correct the form/);
+    const { address, port, user } = consoles.addressOf(1, 'db-5');
+    await field('Log in with').selectOption('key');
+    const { clientKeyPath: path } = consoles.lab;
+    const typed = { Name: 'db-5', Address: address, Port: port, User: user, 'Path to the private key': path };
+    for (const [label, text] of Object.entries(typed)) await field(label).fill(`${text} `);
+    await button('Connect').click();
+    await here.at('fingerprint').waitFor();
+    await here.closeDialog();
+    expect((await client.fleet.get()).hosts).toContainEqual(
+      expect.objectContaining({ name: 'db-5', user, auth: { kind: 'key', path } }),
+    );
+    await open(`cluster/${clusterId}/nodes`);
+    await here.at('members-add').click();
+    await here.shown(here.dialog, /db-5, \S+ \(host key to confirm\)/);
+    await here.closeDialog();
+  });
+
+  it('refuses settings that do not fit the cluster', async () => {
+    await open(`cluster/${clusterId}/settings`);
+    await here.at('maintain-settings').click();
+    await field('Metrics port').fill(String(CLIENT_PORT));
+    await field('Leader site').fill('east');
+    await here.shown(here.dialog, /a node uses this port.*no host of the cluster has the label site=east/s);
+    expect(await button('Save').isDisabled()).toBe(true);
+    await here.closeDialog();
+  });
+
+  it('says that the repeated password is too short', async () => {
+    await open(`cluster/${clusterId}/access`);
+    await here.at('user-add').click();
+    for (const [label, text] of Object.entries({
+      Name: 'ann',
+      Password: 'a secret ',
+      'Repeat the password': 'a secret',
+    }))
+      await field(label).fill(text);
+    await here.shown(here.dialog, /do not match.*Type the same password in both fields/s);
+    await here.closeDialog();
+  });
+
+  it('opens a key that ends in a slash, and finds a key in another case', async () => {
+    for (const key of ['app/', 'app/ключ'])
+      await client.keys.put({ clusterId, key, value: btoa('its own value'), seenRevision: 0, why: null });
+    await open(`cluster/${clusterId}/data/app%2F`);
+    await here.shown(here.page.locator('main'), /its own value/);
+    await field('and contain').fill('КЛЮЧ');
+    await here.shown(here.at('keys-count'), /^1 found/);
+  });
+
+  it('adds one note for two presses of Enter', async () => {
+    await open(`incidents/${clusterId}?last=5m`);
+    await field('Note').fill('paged');
+    // Both arrive before the engine can answer.
+    await here.page.evaluate(`(async () => {
+      const { form } = document.querySelector('[aria-label=Note]');
+      form.requestSubmit();
+      for (let tick = 0; tick < 20; tick++) await null;
+      form.requestSubmit();
+    })()`);
+    await here.shown(field('List of events'), /paged/);
+    const { notes } = await client.incidents.activity({
+      clusterId,
+      fromUnixMs: Date.now() - 600_000,
+      toUnixMs: Date.now(),
+    });
+    expect(notes).toMatchObject([{ text: 'paged' }]);
+  });
+
+  it("offers a destroyed cluster in the audit's filter", async () => {
+    await succeeded(client, (await acceptAndRun(client, { kind: 'clusterDestroy', clusterId })).operationId);
+    await open('audit');
+    await field('Cluster').selectOption('orders');
+    await here.shown(here.at('audit-table'), /Destroy/);
+  });
+});
