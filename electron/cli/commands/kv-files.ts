@@ -96,9 +96,7 @@ export const keyFileCommands = [
       const preview = { title, ...wordsOf(plan, given), refusals: [], tallies, missing, different, leased };
       await confirmPreview(given, preview, { more: different.map((key) => `     differs: ${key}`) });
       const batches = runKeyImport((batch) => client.keys.import(batch), plan, { clusterId, overwrite, fileName, why });
-      const last = await runBatches(batches, ({ outcome }) => {
-        if (isTerminal('stderr')) showProgressLines([outcome]);
-      }).finally(clearProgressLines);
+      const last = await runBatches(batches, ({ outcome }) => showProgressLines([outcome])).finally(clearProgressLines);
       if (last !== null && totalKeyCount(last.tallies) < plan.total)
         throw new Interrupted(last.outcome, `To continue: ${formatRerunCommand({})}`);
       printResult(
@@ -110,7 +108,7 @@ export const keyFileCommands = [
   }),
 ];
 
-function wordsOf({ tallies, leased }: KeyImportPlan, given: OptionValues<typeof importOptions>) {
+function wordsOf({ tallies, leased, file }: KeyImportPlan, given: OptionValues<typeof importOptions>) {
   const others = `${pluralize(tallies.different, 'key')} with a different value`;
   const ofLeases = `${pluralize(leased, 'key')} had a lease`;
   return {
@@ -120,6 +118,7 @@ function wordsOf({ tallies, leased }: KeyImportPlan, given: OptionValues<typeof 
       `Skip ${pluralize(tallies.same, 'key')} with the same value.`,
     ],
     warnings: [
+      ...file.warnings,
       ...(tallies.different > 0 && !given.overwrite
         ? [`This skips ${others}. To write such keys too, add --overwrite.`]
         : []),

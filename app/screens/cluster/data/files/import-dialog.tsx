@@ -11,12 +11,13 @@ import {
   previewKeyImport,
   runKeyImport,
 } from '../../../../../electron/shared/key-transfer.ts';
-import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
+import { ChangeDialog, type TargetCluster, NOTHING_TO_CHANGE } from '../../../../dialogs/change-dialog.tsx';
 import { engineCalls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
 import { CheckboxField } from '../../../../ui/check-field.tsx';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { TextField } from '../../../../ui/field.tsx';
+import { MessageList } from '../../../../ui/message-list.tsx';
 import { useForm } from '../../../../ui/use-form.ts';
 import { PreviewKeyGroups } from '../key-groups.tsx';
 import { useBatchedWrites } from '../use-batches.ts';
@@ -69,10 +70,11 @@ export function ImportKeyValuesDialog({ clusterId, clusterName, onClose }: Targe
         busy: 'Comparing the file with the cluster…',
         terms: ({ tallies }) => {
           const writes = tallies.missing + (overwrite ? tallies.different : 0);
-          return { verb: `Write ${pluralizeWithCommas(writes, 'key')}`, mayRun: writes > 0 };
+          return { verb: `Write ${pluralizeWithCommas(writes, 'key')}`, obstacle: writes === 0 && NOTHING_TO_CHANGE };
         },
         render: (plan) => (
           <>
+            <MessageList tone="warning" items={plan.file.warnings} />
             <ImportPreview plan={plan} overwrite={overwrite} />
             {plan.tallies.different > 0 && (
               <CheckboxField
