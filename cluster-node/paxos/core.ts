@@ -296,8 +296,8 @@ export class PaxosCore {
     this.#learner.onRound();
     this.#lag.onRound();
     this.#learner.record();
-    this.#requests.onRound(this.#health.quorumSyncMs());
-    this.#reads.onRound();
+    if (this.#requests.count > 0) this.#requests.onRound(this.#health.quorumSyncMs());
+    if (this.#reads.count > 0) this.#reads.onRound();
   }
 
   /** This node itself was stalled, so the peers' silence during that time says nothing about them. */

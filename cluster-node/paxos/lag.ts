@@ -32,8 +32,11 @@ export class LagReasonTracker {
 
   /** Call this once per heartbeat interval. */
   onRound(): void {
-    const { log } = this.#deps;
-    const isStill = log.decidedUpTo === this.#decidedUpTo && log.decidedUpTo < this.#credibleUpTo;
+    const { log, peers } = this.#deps;
+    const isStill =
+      log.decidedUpTo === this.#decidedUpTo &&
+      peers.mayBeAhead(log.decidedUpTo) &&
+      log.decidedUpTo < this.#credibleUpTo;
     this.#stillRounds = isStill ? this.#stillRounds + 1 : 0;
     this.#decidedUpTo = log.decidedUpTo;
   }

@@ -62,7 +62,7 @@ describe('a leader decides a slot', () => {
     const node = establishedLeader();
     node.propose(1);
     node.sync();
-    expect(node.core.restsUntilMs).toBe(node.nowMs + 10);
+    expect(node.core.restsUntilMs).toBe(node.nowMs + 50);
     expect(node.accepted(2, 3).sent('accept')).toMatchObject([2, 3].map((to) => ({ to, entries: [], decidedUpTo: 3 })));
     expect(node.core.restsUntilMs).toBe(node.nowMs + 50);
     expect(node.run(10).sent('accept')).toEqual([]);
@@ -97,7 +97,7 @@ describe('a leader decides a slot', () => {
     expect(node.accepted(2, 3).sent('accept')).toMatchObject([{ to: 3, entries: [], decidedUpTo: 3 }]);
     expect(node.core.restsUntilMs).toBe(-Infinity);
     expect([node.run(10), node.run(10)].map((effects) => effects.sent('accept').length)).toEqual([2, 0]);
-    expect(node.core.restsUntilMs).toBeLessThan(node.nowMs);
+    expect(node.core.restsUntilMs).toBe(node.nowMs + 30);
     node.sync();
     node.propose(2);
     expect(node.accepted(2, 4).sent('accept')).toEqual([]);

@@ -213,13 +213,10 @@ export class Leadership {
     }
   }
 
-  /**
-   * No tick is needed for one tick interval after a batch: most batches are decided by then, and a tick would only
-   * delay them.
-   */
+  /** Only a notice needs a tick. It waits for one tick interval after its batch, because the next batch may carry it. */
   get restsUntilMs(): number {
-    if (this.#owesNotice && this.undecidedSlots > 0) return Number.NEGATIVE_INFINITY;
-    if (!this.#owesNotice && this.undecidedSlots === 0) return Number.POSITIVE_INFINITY;
+    if (!this.#owesNotice) return Number.POSITIVE_INFINITY;
+    if (this.undecidedSlots > 0) return Number.NEGATIVE_INFINITY;
     return this.#batchSentAtMs + this.#deps.options.heartbeatMs / TICKS_PER_HEARTBEAT;
   }
 

@@ -221,6 +221,11 @@ export class PeerTracker {
     return best;
   }
 
+  /** Whether any peer may know a decision above this slot. If not, the peers need no ranking. */
+  mayBeAhead(slot: Slot): boolean {
+    return this.#strangers.length > 0 || this.all.some((peer) => peer.decidedUpTo > slot);
+  }
+
   /**
    * The highest slot that `leader` (the one this node follows; 0: none) or two other peers claim to be decided. A
    * single peer may be mistaken or lie. All strangers together count as one peer, since no configuration known here

@@ -31,27 +31,45 @@ describe('heartbeat rounds', () => {
 
   it('slow down after 60 quiet rounds, if three still fit into the election timeout', () => {
     const { rounds, pulse, peers } = setUp();
-    expect([rounds(59), rounds(1), rounds(1, { lateMs: 50 }), setUp(299).rounds(60)]).toEqual([50, 100, 100, 50]);
+    expect([rounds(59), rounds(1), rounds(1, { lateMs: 75 }), setUp(299).rounds(60)]).toEqual([50, 100, 100, 50]);
     pulse.wake();
     expect([peers.roundMs, rounds(1)]).toEqual([50, 50]);
   });
 
-  it.for([{ answering: [2] }, { leader: 0 }, { lateMs: 51 }])('speed up after a round with %j', (trouble) => {
+  it.for([{ answering: [2] }, { leader: 0 }, { lateMs: 76 }])('speed up after a round with %j', (trouble) => {
     const { rounds } = setUp();
     expect([rounds(60), rounds(1, trouble)]).toEqual([100, 50]);
   });
 
   it.for([
-    [true, 1, 100],
-    [false, 1, 50],
-    [true, 0, 50],
-  ] as const)('after a write (decided here: %s, at the peers: %i) settle at %i ms', ([isDecided, decidedUpTo, ms]) => {
+    [true, 1, [100, 100, 100, 100]],
+    [false, 1, [100, 50, 50, 50]],
+    [true, 0, [100, 100, 50, 50]],
+  ] as const)('after a write (decided here: %s, at the peers: %i) last %j ms', ([isDecided, decidedUpTo, ms]) => {
     const { rounds, log, hear } = setUp();
     rounds(60);
     log.put(entry(1, LOW));
     if (isDecided) log.decide(1);
+    const first = rounds(1);
     for (const member of [2, 3]) hear(member, { decidedUpTo });
-    expect([rounds(1), rounds(60)]).toEqual([50, ms]);
+    expect([first, rounds(1), rounds(1), rounds(60)]).toEqual(ms);
+  });
+
+  it.for([
+    [10, 100],
+    [11, 50],
+  ] as const)('with %i writes in a slow round continue at %i ms', ([writes, ms]) => {
+    const { rounds, log } = setUp();
+    rounds(60);
+    for (let slot = 1; slot <= writes; slot++) log.put(entry(slot, LOW));
+    expect(rounds(1)).toBe(ms);
+  });
+
+  it('stay slow on starved hosts, unless a member is silent for longer than the timeout has grown', () => {
+    const { rounds, delays } = setUp();
+    rounds(45, { lateMs: 200 });
+    expect([rounds(60, { lateMs: 200 }), delays.timeoutMs]).toEqual([100, 800]);
+    expect([rounds(1, { answering: [2] }), rounds(5, { answering: [2] })]).toEqual([100, 50]);
   });
 
   it("of an idle follower join the leader's, and wait only briefly for it", () => {

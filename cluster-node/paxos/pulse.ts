@@ -1,7 +1,8 @@
 /**
  * The core's timing: when the next heartbeat round is due, and how long this node itself has been stalled. Heartbeats
  * are most of an idle node's work, so an idle node skips every second round. An idle follower begins its round when the
- * leader's heartbeat arrives, so one wake-up sends both the reply and the follower's own heartbeats.
+ * leader's heartbeat arrives, so one wake-up sends both the reply and the follower's own heartbeats. A node with only
+ * occasional writes counts as idle.
  */
 import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import type { AdaptiveElectionTimeout } from './delays.ts';
@@ -13,8 +14,11 @@ import type { ReplicaLog } from './replica-log.ts';
 const EARLY_SHARE = 0.1;
 /** An idle follower lengthens its rounds by this fraction, so that they drift into step with the leader's rounds. */
 const FOLLOWER_WAIT_SHARE = 0.05;
-/** A node is idle after this many rounds without a write, each answered in time by every member. */
+/** A node is idle after this many rounds with few writes, each answered in time by every member. */
 const IDLE_AFTER_ROUNDS = 60;
+const MAX_IDLE_WRITES_PER_SECOND = 100;
+/** A stall of more than this share of the election timeout restores the full rate. */
+const MAX_STALL_SHARE = 1 / 4;
 const MIN_ROUNDS_PER_TIMEOUT = 3;
 
 interface Deps {
@@ -26,7 +30,11 @@ interface Deps {
 
 export class HeartbeatClock {
   #round = { atMs: Number.NEGATIVE_INFINITY, acceptedUpTo: 0 };
+  /** What was accepted when the round before that began. */
+  #acceptedEarlier = 0;
   #quietRounds = 0;
+  /** Writes were overdue when the round began. Resending and catching up happen in rounds, so none is skipped. */
+  #isOverdue = false;
   /** The next tick arrives by this time, unless this node is stalled. */
   #tickDueAtMs = Number.POSITIVE_INFINITY;
   #stalledMs = 0;
@@ -61,12 +69,14 @@ export class HeartbeatClock {
     const isRound = this.#mayBeginRound(nowMs);
     if (isRound) {
       this.#quietRounds = this.#wasQuiet() ? this.#quietRounds + 1 : 0;
+      this.#isOverdue = this.#hasOverdueWrites();
+      this.#acceptedEarlier = this.#round.acceptedUpTo;
       this.#round = { atMs: nowMs, acceptedUpTo: log.acceptedUpTo };
       delays.onRound(nowMs);
     }
-    if (leader === 0 || this.#stalledMs > heartbeatMs) this.#quietRounds = 0;
+    if (leader === 0 || this.#stalledMs > MAX_STALL_SHARE * delays.timeoutMs) this.#quietRounds = 0;
     const idleMs = 2 * heartbeatMs * MIN_ROUNDS_PER_TIMEOUT <= electionTimeoutMs ? 2 * heartbeatMs : heartbeatMs;
-    peers.roundMs = this.#quietRounds >= IDLE_AFTER_ROUNDS ? idleMs : heartbeatMs;
+    peers.roundMs = this.#quietRounds >= IDLE_AFTER_ROUNDS && !this.#isOverdue ? idleMs : heartbeatMs;
     this.#stalledMs = 0;
     this.#isIdleFollower = peers.roundMs > heartbeatMs && leader !== options.self;
     this.#tickDueAtMs = nowMs + this.#intervalMs;
@@ -91,9 +101,18 @@ export class HeartbeatClock {
   }
 
   #wasQuiet(): boolean {
-    const { peers, log } = this.#deps;
+    const { options, delays, peers, log } = this.#deps;
     const { atMs, acceptedUpTo } = this.#round;
-    if (log.acceptedUpTo !== acceptedUpTo || log.decidedUpTo !== acceptedUpTo) return false;
-    return peers.all.every((peer) => peer.decidedUpTo === acceptedUpTo && (peer.repliedAtMs ?? -1) >= atMs);
+    if ((log.acceptedUpTo - acceptedUpTo) * 1000 > MAX_IDLE_WRITES_PER_SECOND * peers.roundMs) return false;
+    // On starved hosts, more heartbeats would make the answers later still. The longer timeout allows for them.
+    const sinceMs = atMs - (delays.timeoutMs - options.electionTimeoutMs);
+    return peers.all.every(({ repliedAtMs }) => (repliedAtMs ?? Number.NEGATIVE_INFINITY) >= sinceMs);
+  }
+
+  /** What the peers have reported is a round old. */
+  #hasOverdueWrites(): boolean {
+    const { peers, log } = this.#deps;
+    if (log.decidedUpTo < this.#round.acceptedUpTo) return true;
+    return peers.all.some(({ decidedUpTo }) => decidedUpTo < this.#acceptedEarlier || decidedUpTo > log.acceptedUpTo);
   }
 }
