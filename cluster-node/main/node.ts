@@ -106,6 +106,9 @@ export class SynodNode {
   readonly #ticker: CoreTicker;
   #closeMetrics: (() => void) | null = null;
   #isStopping = false;
+  #isSweeping = false;
+  /** Since the last tick. */
+  #hasApplied = false;
 
   constructor(parts: NodeComponents) {
     const { loaded, recovered, membership, eventLog, alarms } = parts;
@@ -151,6 +154,7 @@ export class SynodNode {
       isLoopBacklogged: () => this.#loop.isBacklogged,
       isAbandoned: ({ boot, sequence }) => boot === this.#boot && !pending.isWanted(sequence),
       submit,
+      onLink: () => this.#port.onLink(),
       onBackupConnection: (socket) => (this.#backups ? this.#backups.serve(socket) : socket.destroy()),
       onSuperseded: (generationId) => this.#onSuperseded(generationId),
       hasServed: () => generationHasServed(this.#loop.status().decidedUpTo, loaded.seed),
@@ -177,7 +181,12 @@ export class SynodNode {
       },
       isMemoryTight: () => isNearQuota(this.#state.machine, this.#memory, performance.now()),
     });
-    this.#ticker = new CoreTicker({ ...config, nowMs: () => performance.now(), onTick: this.#onTick.bind(this) });
+    this.#ticker = new CoreTicker({
+      ...config,
+      nowMs: () => performance.now(),
+      onTick: this.#onTick.bind(this),
+      onProbe: this.#measureLag.bind(this),
+    });
     const core = createPaxosCore(loaded, recovered, this.#boot);
     this.#loop = createCoreLoop(core, {
       ...parts,
@@ -187,7 +196,10 @@ export class SynodNode {
       pending,
       peers: this.#links.transport,
       ticker: this.#ticker,
-      onApplied: (slot) => this.#port.onApplied(slot),
+      onApplied: (slot) => {
+        this.#port.onApplied(slot);
+        this.#hasApplied = true;
+      },
       fitsInMemory: (fileBytes) => hasRoomForSecondState(this.#state.machine, this.#memory, fileBytes),
       // Check for lost files before exiting: if the log file was truncated, the entry's only copy is in memory.
       onEntryDamaged: (damage) => void this.#files.recheck().then((wasLost) => wasLost || parts.onEntryDamaged(damage)),
@@ -396,21 +408,31 @@ export class SynodNode {
       },
       reloadDuties: () => duties.loaded.then(() => duties.poll()),
       scheduleBackups: () => this.#backups?.schedule(),
+      checkMemory: (nowMs) => {
+        this.#isSweeping = reclaimMemoryOnTick(this.#state.machine, this.#memory, nowMs, this.#ticker.shortestMs);
+      },
       expireAlarms: (nowMs) => alarms.tick(nowMs),
       // A reading that hangs must not delay the other readings.
       checkHardware: () => void host.check(),
     });
   }
 
-  #onTick(nowMs: number, plannedMs: number): boolean {
+  /** Returns how long the log's write in progress has lasted. */
+  #measureLag(nowMs: number, plannedMs: number): number {
     const writingForMs = this.#parts.storage.writingForMs(nowMs);
     this.#health.onTick(nowMs, Math.max(writingForMs, this.#files.heldForMs(nowMs)), plannedMs);
     this.#parts.meters.onTick(nowMs, plannedMs, writingForMs);
+    return writingForMs;
+  }
+
+  #onTick(nowMs: number, plannedMs: number): boolean {
+    const writingForMs = this.#measureLag(nowMs, plannedMs);
     this.#loop.submit({ kind: 'tick' });
+    if (this.#hasApplied || this.#isSweeping) this.#parts.periodic.wake('checkMemory');
+    this.#hasApplied = false;
     this.#parts.periodic.runDue(nowMs);
     this.#port.tick(nowMs);
-    const isSweeping = reclaimMemoryOnTick(this.#state.machine, this.#memory, nowMs, this.#ticker.shortestMs);
-    return isSweeping || writingForMs > 0 || this.#port.leases.clock.isInPass;
+    return this.#isSweeping || writingForMs > 0 || this.#port.leases.clock.isInPass;
   }
 
   #stateNow(): ReplicatedState {

@@ -156,6 +156,11 @@ export class NodeClientApiBackend implements ClientApiBackend {
     this.#deps.links.expectAt(this.machine.admin.places);
   }
 
+  /** A connection to a peer was made or lost. A new peer needs this node's clock before its first write. */
+  onLink(): void {
+    this.#periodic.wake('exchangeClocks');
+  }
+
   /** Call this often; `nowMs` is monotonic. */
   tick(nowMs: number): void {
     this.#periodic.runDue(nowMs);

@@ -55,6 +55,7 @@ export interface PeerLinksDeps {
   readonly meters: Pick<NodeMeters, 'tally'>;
   readonly logger: Logger;
   readonly submit: (input: PaxosCoreInput) => void;
+  readonly onLink?: () => void;
   readonly onMemberCall: (
     from: MemberSlot,
     call: Exclude<MemberCall, { log: unknown } | { hasLocalReaders: boolean }>,
@@ -73,6 +74,8 @@ export class PeerLinks {
   readonly #deps: PeerLinksDeps;
   readonly #releases = new Map<MemberSlot, PeerRelease>();
   readonly #former: FormerQuorumDetector;
+  /** An idle member sends the same report about its log several times a second. */
+  readonly #logReports = new Map<MemberSlot, { readonly json: string; readonly call: MemberCall }>();
   #places: readonly MemberEndpoint[] = [];
 
   constructor(deps: PeerLinksDeps, createTransport = (options: PeerTransportOptions) => new PeerTransport(options)) {
@@ -99,7 +102,7 @@ export class PeerLinks {
         if (membership.slots.includes(from)) check.onDigest(from, frame);
       },
       onMemberCall: (from, frame) => {
-        const call = parseMemberCall(frame);
+        const call = this.#parse(from, frame);
         // Accept log reports from non-members too: a node that was down may have to catch up from members that it does not
         // know yet.
         if (call !== null && 'log' in call) return check.onReport(from, call.log);
@@ -188,6 +191,14 @@ export class PeerLinks {
     this.#tellRevoked(this.#deps.membership.slots, this.#deps.revocations.due(nowMs));
   }
 
+  #parse(from: MemberSlot, frame: MemberCallFrame): ReturnType<typeof parseMemberCall> {
+    const last = this.#logReports.get(from);
+    if (last?.json === frame.json) return last.call;
+    const call = parseMemberCall(frame);
+    if (call !== null && 'log' in call) this.#logReports.set(from, { json: frame.json, call });
+    return call;
+  }
+
   #tellRevoked(members: readonly MemberSlot[], frame: MemberCallFrame | null): void {
     if (frame === null) return;
     for (const to of members) this.transport.send(to, frame);
@@ -221,6 +232,7 @@ export class PeerLinks {
     if (isUp) this.#tellRevoked([member], this.#deps.revocations.frame());
     submit({ kind: 'link', member, up: isUp });
     if (isUp) this.#deps.check.onConnected(member);
+    this.#deps.onLink?.();
   }
 
   #onUnresolved(memberSlot: MemberSlot, systemError: SystemError | null): void {

@@ -6,10 +6,11 @@ afterEach(() => void vi.useRealTimers());
 
 /** Beside a core that rests until its next heartbeat. */
 function started(heartbeatMs: number) {
-  const node = { planned: [] as number[], hasWork: false, stalledMs: 0 };
+  const node = { planned: [] as number[], probed: [] as number[], hasWork: false, stalledMs: 0 };
   const ticker: CoreTicker = new CoreTicker({
     heartbeatMs,
     nowMs: () => performance.now() + node.stalledMs,
+    onProbe: (_, plannedMs) => node.probed.push(plannedMs),
     onTick: (nowMs, plannedMs) => {
       node.planned.push(plannedMs);
       setImmediate(() => ticker.wakeBy(nowMs + heartbeatMs));
@@ -45,8 +46,15 @@ test('a tick that runs early replaces the planned one', () => {
   expect(pass(51)).toEqual([45, 50]);
 });
 
-test.each([{ hasWork: true }, { stalledMs: 40 }])('ticks come quickly with %j', (state) => {
+test('ticks come quickly while work is left', () => {
   const { node, pass } = started(50);
-  Object.assign(node, state);
+  node.hasWork = true;
   expect(pass(80)).toEqual([50, 10, 10, 10]);
+});
+
+test('after a late tick, ten probes measure the lag, and the core still ticks only when it is due', () => {
+  const { node, pass } = started(50);
+  node.stalledMs = 40;
+  expect(pass(255)).toEqual([50, 10, 10, 50, 50]);
+  expect(node.probed).toEqual(Array.from({ length: 8 }, () => 10));
 });

@@ -6,8 +6,8 @@ import { TICKS_PER_HEARTBEAT } from '../../paxos/interface.ts';
  * enough for an idle follower's default round.
  */
 const MAX_REST_MS = 110;
-/** Lag is measured only at ticks. After a late tick, this many ticks follow quickly to measure CPU starvation. */
-const TICKS_AFTER_LATE = 10;
+/** Lag is measured only at ticks. After a late tick, this many probes follow quickly to measure CPU starvation. */
+const PROBES_AFTER_LATE = 10;
 
 export interface CoreTickerDeps {
   readonly heartbeatMs: number;
@@ -15,6 +15,8 @@ export interface CoreTickerDeps {
   readonly nowMs: () => number;
   /** `plannedMs` is the intended time since the last tick. Returns whether work is left for the next tick. */
   readonly onTick: (nowMs: number, plannedMs: number) => boolean;
+  /** Called instead of `onTick` if nothing is due. It only measures the lag, because a starved node has no time to waste. */
+  readonly onProbe?: (nowMs: number, plannedMs: number) => void;
 }
 
 export class CoreTicker {
@@ -25,7 +27,11 @@ export class CoreTicker {
   #tickedAtMs = 0;
   /** Infinity: no tick is planned. */
   #plannedMs = Number.POSITIVE_INFINITY;
-  #quickTicks = 0;
+  #probes = 0;
+  /** The next `onTick` is due by this time, whatever the core needs. */
+  #restsUntilMs = 0;
+  /** The same, or earlier for the core. */
+  #dueAtMs = 0;
 
   constructor(deps: CoreTickerDeps) {
     this.#deps = deps;
@@ -45,7 +51,8 @@ export class CoreTicker {
 
   /** Plans the next tick, or brings it forward. Call this whenever the core has taken inputs. */
   wakeBy(atMs: number): void {
-    const restMs = this.#quickTicks > 0 ? 0 : Math.min(MAX_REST_MS, atMs - this.#tickedAtMs);
+    this.#dueAtMs = Math.min(atMs, this.#restsUntilMs);
+    const restMs = this.#probes > 0 ? 0 : this.#dueAtMs - this.#tickedAtMs;
     const wantedMs = Math.max(this.shortestMs, restMs);
     if (wantedMs >= this.#plannedMs || !this.#isRunning) return;
     const passedMs = this.#deps.nowMs() - this.#tickedAtMs;
@@ -61,6 +68,7 @@ export class CoreTicker {
     if (!this.#isRunning || !Number.isFinite(this.#plannedMs)) return;
     clearTimeout(this.#timer);
     this.#plannedMs = Math.min(this.#plannedMs, this.#deps.nowMs() - this.#tickedAtMs);
+    this.#dueAtMs = Number.NEGATIVE_INFINITY;
     this.#tick();
   }
 
@@ -70,7 +78,12 @@ export class CoreTicker {
     const isLate = nowMs - this.#tickedAtMs - plannedMs > this.shortestMs;
     this.#tickedAtMs = nowMs;
     this.#plannedMs = Number.POSITIVE_INFINITY;
+    this.#probes = isLate ? PROBES_AFTER_LATE : Math.max(0, this.#probes - 1);
+    if (nowMs + this.shortestMs / 2 < this.#dueAtMs) {
+      this.#deps.onProbe?.(nowMs, plannedMs);
+      return this.wakeBy(this.#dueAtMs);
+    }
     const hasWork = this.#deps.onTick(nowMs, plannedMs);
-    this.#quickTicks = isLate ? TICKS_AFTER_LATE : Math.max(this.#quickTicks - 1, Number(hasWork));
+    this.#restsUntilMs = nowMs + (hasWork ? 0 : MAX_REST_MS);
   };
 }

@@ -11,6 +11,18 @@ test('tasks with equal periods run at the same ticks, without drift', () => {
   expect(runs).toEqual({ first: [-300, 0, 1080, 2070, 3060], second: [0, 1080, 2070, 3060] });
 });
 
+test('an event runs a task at the next tick, once, and its period continues', () => {
+  const work = new PeriodicTasks();
+  const runs: number[] = [];
+  work.add({ checkMemory: (nowMs) => runs.push(nowMs), recordSample: () => undefined });
+  for (let nowMs = 0; nowMs <= 1000; nowMs += 100) {
+    if (nowMs === 300) work.wake('checkMemory');
+    if (nowMs === 600) work.wake('recordSample');
+    work.runDue(nowMs);
+  }
+  expect(runs).toEqual([0, 300, 1000]);
+});
+
 test('runs that a stall has missed are not repeated', () => {
   const work = new PeriodicTasks();
   const runs: number[] = [];

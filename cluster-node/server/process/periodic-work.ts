@@ -4,7 +4,7 @@
  * write as a heartbeat.
  */
 
-/** For tasks that check deadlines of their own. */
+/** For tasks that check deadlines of their own, and must meet them closely. Each costs an idle node ten calls a second. */
 const EVERY_TICK = 0;
 
 const PERIODS_MS = {
@@ -12,17 +12,17 @@ const PERIODS_MS = {
   expireRequests: EVERY_TICK,
   expireLeases: EVERY_TICK,
   checkServingGate: EVERY_TICK,
-  checkClientAlarms: EVERY_TICK,
+  checkClientAlarms: 500,
   checkServing: 500,
   compactHistory: 1000,
 
   // Messages to peers
   compareLogs: EVERY_TICK,
-  exchangeClocks: EVERY_TICK,
   fetchGrantors: EVERY_TICK,
-  reportRevocations: EVERY_TICK,
   reportMaintenance: EVERY_TICK,
   placeLeader: EVERY_TICK,
+  exchangeClocks: 500,
+  reportRevocations: 500,
   reportSharing: 500,
   reportMemory: 1000,
   proveCaughtUp: 1000,
@@ -30,7 +30,7 @@ const PERIODS_MS = {
   disconnectRemovedMembers: 60_000,
 
   // Files
-  takeSnapshots: EVERY_TICK,
+  takeSnapshots: 250,
   checkDataFiles: 1000,
   reloadCertificates: 1000,
   reloadDuties: 1000,
@@ -39,7 +39,8 @@ const PERIODS_MS = {
   checkLockFile: 2000,
 
   // Monitoring
-  expireAlarms: EVERY_TICK,
+  expireAlarms: 500,
+  checkMemory: 1000,
   recordSample: 1000,
   checkDescriptors: 1000,
   checkHardware: 1000,
@@ -70,9 +71,12 @@ type TaskName = keyof typeof PERIODS_MS;
 type Run = (nowMs: number) => unknown;
 
 interface Task {
+  readonly name: string;
   readonly periodMs: number;
   readonly run: Run;
   dueAtMs: number;
+  /** An event has made it due before the end of its period. */
+  isWoken: boolean;
   isRunning: boolean;
 }
 
@@ -82,22 +86,35 @@ export class PeriodicTasks {
   /** Tasks run in the order in which they were added. All periods restart, so that equal periods end together. */
   add(tasks: Readonly<Partial<Record<TaskName, Run>>>): void {
     for (const [name, run] of Object.entries(tasks))
-      this.#tasks.push({ periodMs: PERIODS_MS[name as TaskName], run, dueAtMs: 0, isRunning: false });
+      this.#tasks.push({
+        name,
+        periodMs: PERIODS_MS[name as TaskName],
+        run,
+        dueAtMs: 0,
+        isWoken: false,
+        isRunning: false,
+      });
     for (const task of this.#tasks) task.dueAtMs = Number.NEGATIVE_INFINITY;
+  }
+
+  /** Also runs the task at the next tick. Its period continues, so that it stays in step with the other tasks. */
+  wake(name: TaskName): void {
+    for (const task of this.#tasks) if (task.name === name) task.isWoken = true;
   }
 
   /** `nowMs` is monotonic. */
   runDue(nowMs: number): void {
     for (const task of this.#tasks) {
       const { dueAtMs, periodMs } = task;
-      if (nowMs < dueAtMs) continue;
-      task.dueAtMs = (nowMs - dueAtMs < periodMs * MAX_LATE_RATIO ? dueAtMs : nowMs) + periodMs;
+      if (nowMs >= dueAtMs) task.dueAtMs = (nowMs - dueAtMs < periodMs * MAX_LATE_RATIO ? dueAtMs : nowMs) + periodMs;
+      else if (!task.isWoken) continue;
       if (!task.isRunning) start(task, nowMs);
     }
   }
 }
 
 function start(task: Task, nowMs: number): void {
+  task.isWoken = false;
   const result = task.run(nowMs);
   if (!(result instanceof Promise)) return;
   task.isRunning = true;

@@ -26,7 +26,9 @@ const ENOUGH_RATIO = 0.93;
 const STEADY_RATIO = 0.15;
 /** If keys take less than this share of the heap, they are too few to predict the size at which the heap will be full. */
 const TELLING_RATIO = 0.01;
-const READ_LIMITS_MS = 1000;
+/** An idle node polls about once a second, and each of those polls must read the limits. */
+const READ_LIMITS_MS = 850;
+const REPEAT_ALARM_MS = 1000;
 
 export interface MemoryLimits extends HostMemory {
   readonly heapBytes: number;
@@ -66,7 +68,7 @@ export class MemoryMonitor {
     return this.#known?.limits.cgroupRatio ?? null;
   }
 
-  /** Call this often; `nowMs` is monotonic. */
+  /** Call this every second, and after the store has changed; `nowMs` is monotonic. */
   poll(
     held: Pick<StoreMemoryUsage, 'keys' | 'versions' | 'heapBytes' | 'totalBytes'> &
       Partial<Pick<StoreMemoryUsage, 'leases' | 'leaseBytes'>>,
@@ -81,7 +83,7 @@ export class MemoryMonitor {
     const isMoved = Math.abs((this.quotaBytes ?? 0) - estimate) > STEADY_RATIO * estimate;
     if (isMoved || estimate === chosen || held.totalBytes >= estimate / 2) this.quotaBytes = Math.floor(estimate);
     const isShort = held.totalBytes > quota * (this.isShort ? ENOUGH_RATIO : 1);
-    if (isShort === this.isShort && (!isShort || nowMs - this.#reportedAtMs < READ_LIMITS_MS)) return;
+    if (isShort === this.isShort && (!isShort || nowMs - this.#reportedAtMs < REPEAT_ALARM_MS)) return;
     this.#reportedAtMs = nowMs;
     this.isShort = isShort;
     if (!isShort) return onChange(false, 'the data fits within the quota again');
