@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { failOnce, intercept, systemError, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
 import { InjectedDiskError } from './disk-gate.ts';
 import { LogClosedError } from './errors.ts';
@@ -73,6 +73,27 @@ test('a write is reported once, and a head record and the sync mark follow autom
   writeFileSync(at(SYNC_MARK_FILE), newSyncMark(0));
   driver.onMarkReplaced(0);
   await expect.poll(mark).toBe(3);
+});
+
+test('a head is written only 200 ms after the last batch, but the sync mark follows while batches keep coming', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { driver, write, events, mark } = start();
+  const until = async (isReached: () => boolean) => {
+    while (!isReached()) await nextTurn();
+  };
+  const heads = vi.spyOn(driver.planner, 'recordSynced');
+  for (const slot of [1, 2, 3]) {
+    write(slot);
+    await until(() => events.includes(`durable ${slot}`));
+    vi.advanceTimersByTime(199);
+  }
+  await until(() => (mark() ?? 0) >= 4);
+  expect(heads).not.toHaveBeenCalled();
+  const { lastWrite } = driver;
+  vi.advanceTimersByTime(1);
+  await until(() => driver.lastWrite !== lastWrite);
+  expect(events).toEqual(['durable 1', 'durable 2', 'durable 3']);
 });
 
 test('closing writes the appended records and the sync mark, and nothing is written afterwards', async () => {

@@ -58,7 +58,9 @@ export class LogDriver {
   readonly #thread: DiskThread;
   readonly #busy = { log: false, side: false };
   #running: Record<DiskCommandLane, Promise<void>> = { log: Promise.resolve(), side: Promise.resolve() };
+  /** Restarted by each batch, whose head has repeated the votes before it. */
   #recordSyncedTimer: NodeJS.Timeout | null = null;
+  #recordLengthTimer: NodeJS.Timeout | null = null;
   #isAwaited = true;
   /** When creation of the latest segment file began. */
   #createdFromMs = 0;
@@ -141,6 +143,7 @@ export class LogDriver {
   async close(): Promise<void> {
     this.#isClosing = true;
     if (this.#recordSyncedTimer !== null) clearTimeout(this.#recordSyncedTimer);
+    if (this.#recordLengthTimer !== null) clearTimeout(this.#recordLengthTimer);
     this.flush();
     await this.#settled();
     while (this.planner.needsSyncRecord && !this.#hasGivenUp && !this.#hasFailed) {
@@ -180,6 +183,7 @@ export class LogDriver {
         if (command.kind === 'write' && lane === 'log') {
           this.lastWrite = command;
           if (this.planner.durableUpTo > before) this.#events.onDurable(this.planner.durableUpTo, tookMs);
+          this.#recordSyncedTimer?.refresh();
           this.#recordSyncedLater();
           this.#pump('side');
         } else this.#pump('log');
@@ -284,8 +288,13 @@ export class LogDriver {
   }
 
   #recordSyncedLater(): void {
-    if (this.#recordSyncedTimer !== null || this.#isClosing || !this.planner.needsSyncRecord) return;
-    this.#recordSyncedTimer = setTimeout(() => {
+    if (this.#isClosing || !this.planner.needsSyncRecord) return;
+    this.#recordLengthTimer ??= setTimeout(() => {
+      this.#recordLengthTimer = null;
+      this.planner.recordLength();
+      this.#pump('side');
+    }, RECORD_SYNCED_AFTER_MS);
+    this.#recordSyncedTimer ??= setTimeout(() => {
       this.#recordSyncedTimer = null;
       this.planner.recordSynced();
       this.#pump('log');

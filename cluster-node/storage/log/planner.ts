@@ -167,12 +167,17 @@ export class LogWritePlanner {
   }
 
   /**
-   * Call this periodically (200 ms) after something became durable. If no batch follows the last votes, it schedules a
+   * Call this 200 ms after the last batch became durable. If no batch follows the last votes, it schedules a
    * head that repeats them. It also records the log's length in the mark. No vote waits for either write.
    */
   recordSynced(): void {
     if (this.#votes.length > 0 && this.#filling === null && this.#closed.length === 0 && this.#inFlight === null)
       this.#isHeadDue = true;
+    this.recordLength();
+  }
+
+  /** The part of `recordSynced` that is also needed while batches keep coming: the mark. */
+  recordLength(): void {
     if (this.#pendingMark !== null || this.#durableNumber <= this.#mark.upTo) return;
     const slot = (this.#mark.slot + 1) % SYNC_MARK_SLOTS;
     this.#pendingMark = { upTo: this.#durableNumber, slot };
