@@ -37,10 +37,13 @@ const INTERRUPTION_MS = 1000;
 /** How long those bytes may take to arrive. */
 const BACKLOG_MS = 500;
 const MAX_UNREAD_BYTES = 64 * 1024;
-/** Minimum time between pongs. Pings also accompany messages, so thousands can arrive in a second. */
-const PONG_AGAIN_MS = 200;
-/** Pongs wait this long. An immediate pong would delay, on both nodes, the write whose messages follow the ping. */
-const PONG_DELAY_MS = 10;
+/** Minimum time between pongs. It is shorter than the pings' interval, but pings also accompany messages. */
+const PONG_AGAIN_MS = 400;
+/**
+ * A pong waits this long for the peer's next heartbeat, which wakes both nodes anyway. An immediate pong would delay
+ * the write whose messages follow the ping.
+ */
+const PONG_DELAY_MS = 120;
 const TLS_RECORD_BYTES = 16 * 1024;
 const PONG = encodePeerFrame({ kind: 'pong' });
 
@@ -90,6 +93,7 @@ export class InboundPeerServer {
   readonly #sockets = new Set<tls.TLSSocket>();
   readonly #byMember = new Map<MemberSlot, tls.TLSSocket>();
   readonly #pongedAtMs = new WeakMap<tls.TLSSocket, number>();
+  readonly #duePongs = new Map<tls.TLSSocket, NodeJS.Timeout>();
 
   constructor(options: InboundPeerServerOptions) {
     this.#options = options;
@@ -239,9 +243,13 @@ export class InboundPeerServer {
     const nowMs = performance.now();
     if (nowMs - (this.#pongedAtMs.get(socket) ?? -Infinity) < PONG_AGAIN_MS) return;
     this.#pongedAtMs.set(socket, nowMs);
-    setTimeout(() => {
-      if (socket.writable && socket.writableLength < MAX_UNREAD_BYTES) socket.write(PONG);
-    }, PONG_DELAY_MS).unref();
+    this.#duePongs.set(socket, setTimeout(() => this.#sendDuePong(socket), PONG_DELAY_MS).unref());
+  }
+
+  #sendDuePong(socket: tls.TLSSocket): void {
+    clearTimeout(this.#duePongs.get(socket));
+    if (this.#duePongs.delete(socket) && socket.writable && socket.writableLength < MAX_UNREAD_BYTES)
+      socket.write(PONG);
   }
 
   #onFrame(socket: tls.TLSSocket, member: MemberSlot, arrival: Arrival & { frame: PeerFrame }): void {
@@ -252,6 +260,7 @@ export class InboundPeerServer {
     } else if (frame.kind === 'hello' || frame.kind === 'refused' || frame.kind === 'pong')
       throw new Refusal(`an unexpected ${frame.kind}`);
     else this.#options.onMessage(member, frame, arrival);
+    if (frame.kind === 'heartbeat' && this.#duePongs.size > 0) this.#sendDuePong(socket);
   }
 }
 
