@@ -1,6 +1,7 @@
 /** Gives the flight recorder a running node's events and samples. */
 import { revisionStampOf } from '../server/api/services/inspection/stamps.ts';
 import type { ClientApiBackend } from '../server/api/backend/backend.ts';
+import { createCompilerPacer } from '../server/process/v8-tuning.ts';
 import type { NodeComponents } from './node-parts.ts';
 import { StorageGrowthMonitor } from '../monitoring/growth/growth-monitor.ts';
 import { MassDeletionMonitor } from '../monitoring/recorder/deletion-monitor.ts';
@@ -31,8 +32,10 @@ export function startFlightRecording(
   growth
     .load(loaded.dataDir, performance.now())
     .catch((err: unknown) => parts.logger.warn({ err }, 'cannot read earlier growth from the flight record'));
+  const paceCompilers = createCompilerPacer();
   const onSample: RecorderSamplerDeps['onSample'] = (measured, nowMs) => {
     meters.detectors.take(measured, loaded.config);
+    paceCompilers(measured, nowMs);
     const diskBytes = recorder.host.space?.totalBytes ?? null;
     meters.growth = growth.take({ ...measured, diskBytes }, nowMs);
   };

@@ -1,6 +1,8 @@
 /** Adjusts V8 to a node's workload. Measure any change with `npm run bench -- etcd`. */
 import { executionAsyncResource } from 'node:async_hooks';
 import { setFlagsFromString } from 'node:v8';
+import type { UntimedSample } from '../../shared/contract/calls/recording.ts';
+import { waitsForCpu } from '../../shared/judgement/detectors/shortage.ts';
 import { saveCodeCache } from './compiled-code.ts';
 
 /**
@@ -56,6 +58,28 @@ export function tuneV8Heap(): void {
 /** Call this when the node has started. */
 export function tuneV8Compilers(): void {
   setFlags([...COMPILE_THRESHOLDS, ...SKIPPED_PASSES]);
+}
+
+/** A node that waits for a CPU and gets less than this share of a core cannot afford TurboFan. */
+const MIN_CPU_RATIO_FOR_TURBOFAN = 0.1;
+/** The node waits less once TurboFan has paused, which must not end the pause at once. */
+const PAUSE_MS = 30_000;
+
+/**
+ * Pauses TurboFan on a starved host. Its threads use the node's share of the CPUs, so every millisecond that they run
+ * delays requests by many milliseconds. Returns the function that takes each sample; `nowMs` is monotonic.
+ */
+export function createCompilerPacer(set = (flag: string) => setFlags([flag])) {
+  let pausedUntilMs = 0;
+  let isPaused = false;
+  return (sample: Pick<UntimedSample, 'cpuRunMs' | 'cpuWaitMs' | 'spanMs'>, nowMs: number): void => {
+    if ((sample.cpuRunMs ?? Infinity) >= MIN_CPU_RATIO_FOR_TURBOFAN * sample.spanMs) pausedUntilMs = 0;
+    else if (waitsForCpu(sample)) pausedUntilMs = nowMs + PAUSE_MS;
+    if (isPaused === nowMs < pausedUntilMs) return;
+    isPaused = !isPaused;
+    // Unlike `--no-turbofan`, this leaves no trace in the code that is compiled meanwhile.
+    set(isPaused ? '--battery-saver-mode' : '--no-battery-saver-mode');
+  };
 }
 
 function setFlags(flags: readonly string[]): void {
