@@ -22,6 +22,7 @@ import { createCliProgram } from '../cli/program.ts';
 import { clusterFileJsonSchema } from '../contract/changes/cluster-file-format.ts';
 import { replaceFileSync } from '../engine/state/computer/private-files.ts';
 import { LICENCE_NOTICES_FILE, LICENCE_NOTICES_MODULE } from '../shared/notices.ts';
+import { firstChunkPlugin } from './first-chunk.ts';
 import { lazyConstantsPlugin } from './lazy-constants.ts';
 import { filesBundledByEsbuild, bundledFilesVitePlugin } from './notices/bundled-files.ts';
 import { collectLicenceNotices, formatLicenceNotices } from './notices/notices.ts';
@@ -85,9 +86,18 @@ const esm = (entry: string, outfile: string): BuildOptions => ({ ...esmBase, ent
 /** Split into chunks, so that a command loads only what it needs. */
 const commandLine: BuildOptions = {
   ...esmBase,
-  entryPoints: { synod: 'electron/cli/main.ts', names: 'electron/cli/names.ts' },
+  entryPoints: { synod: 'electron/cli/main.ts' },
   outdir: 'dist/cli',
   splitting: true,
+  plugins: [
+    refuseTestCodePlugin(root),
+    firstChunkPlugin(root, 'electron/cli/usual-commands.ts'),
+    lazyConstantsPlugin(root),
+  ],
+};
+
+const nameCompletion: BuildOptions = {
+  ...esm('electron/cli/names.ts', 'dist/cli/names.js'),
   plugins: [refuseTestCodePlugin(root), lazyConstantsPlugin(root)],
 };
 
@@ -130,6 +140,7 @@ async function buildProcesses(): Promise<void> {
   await Promise.all([
     buildInAscii(nodeProgram, (text) => withLoader(text, shared)),
     buildInAscii(commandLine),
+    buildInAscii(nameCompletion),
     bundle(esm('electron/engine/hosts/lab/server-main.ts', 'dist/lab/server.js')),
     bundle(esm('electron/engine/monitoring/telemetry/store/thread-main.ts', 'dist/history/thread.js')),
     bundle(esm('electron/simulator/main.ts', 'dist/simulator/drill.js')),

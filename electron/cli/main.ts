@@ -1,5 +1,5 @@
 /** The `synod` command. It uses the same engine and contract as the console. */
-import { CommanderError } from 'commander';
+import { CommanderError, type OutputConfiguration } from 'commander';
 import { installValidationMessages } from '../../cluster-node/shared/contract/common/validation-messages.ts';
 import { withActualCommandName } from './printing/rerun-command.ts';
 import { CommandFailure, Declined, Interrupted, planExitCodes, UsageError } from './printing/errors.ts';
@@ -11,20 +11,23 @@ import { commandLineSuggestion } from './parsing/suggestions.ts';
 import { connectToLauncher, detachIfEngineShared, waitUntilResumed } from './starting/launcher.ts';
 import { splitLines } from './printing/lines.ts';
 import { flushOutput, tolerateClosedOutput, stdoutClosedSignal, print, printJson } from './printing/output.ts';
-import { createCliProgram } from './program.ts';
 import { printHeldNotes, printProse } from './printing/report.ts';
 import { exitAsInterrupted, handleLauncherCtrlC, wasInterrupted } from './starting/signals.ts';
 import { assumedIdentity } from './starting/state-owner.ts';
 import { formatUsageError } from './parsing/wrong-use.ts';
+import { createUsualProgram } from './usual-commands.ts';
 
 /** Set by the build from package.json. */
 declare const __SYNOD_VERSION__: string;
 
-const program = createCliProgram(__SYNOD_VERSION__, {
+const output: OutputConfiguration = {
   writeOut: (text) => (isJson() ? (helpText += text) : print(splitLines(text))),
   writeErr: (text) => printProse(splitLines(text), 'stderr'),
   outputError: (text, write) => write(formatUsageError(text)),
-});
+};
+const program =
+  createUsualProgram(process.argv.slice(2), __SYNOD_VERSION__, output) ??
+  (await import('./program.ts')).createCliProgram(__SYNOD_VERSION__, output);
 let helpText = '';
 /** `cluster plan` and `cluster apply` have their own exit codes. */
 let isPlan = false;

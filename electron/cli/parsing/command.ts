@@ -76,7 +76,7 @@ interface Clients {
 }
 
 /** Registers a command with the program. */
-type Entry = (program: Command) => void;
+export type CommandEntry = (program: Command) => void;
 
 export function defineCommand<
   Usage extends string,
@@ -100,9 +100,9 @@ export function defineCommand<
     readonly prepare?: (given: Arguments<Usage, A> & CommandArgs<O>) => Prepared | Promise<Prepared>;
     readonly run: (given: Arguments<Usage, A> & CommandArgs<O>, client: Clients[E], prepared: Prepared) => unknown;
   },
-): Entry {
-  return (program) => {
-    const [path = '', ...args] = usage.split(/ (?=[<[])/);
+): CommandEntry & { readonly path: string } {
+  const [path = '', ...args] = usage.split(/ (?=[<[])/);
+  const register: CommandEntry = (program) => {
     const added = defineCommandGroup(path, spec.about, spec.notes)(program);
     for (const one of args.map((text) => new Argument(text)))
       added.addArgument(described(one, spec.args?.[one.name()]));
@@ -133,6 +133,7 @@ export function defineCommand<
       });
     });
   };
+  return Object.assign(register, { path });
 }
 
 /** A parent of subcommands, such as "auth user". It must be registered before them. */

@@ -102,7 +102,7 @@ async function withEngineOf<T>(
   work: (client: EngineClient) => Promise<T>,
   { cluster, isOnDemand = cluster !== undefined, why, isRepeatable }: EngineUse,
 ): Promise<T> {
-  if (!optionalWhySchema.safeParse(why).success)
+  if (why !== undefined && !optionalWhySchema.safeParse(why).success)
     throw new CommandFailure({
       kind: 'badInput',
       message: '--why is too long.',
