@@ -21,7 +21,7 @@ const RUNTIME = `node_modules/node-linux-${process.arch}`;
 const COMMANDS = ['kv get k --cluster c1', 'status c1'];
 
 /** An installed package with its state directory. */
-interface Installation {
+export interface Installation {
   readonly launcher: string;
   readonly state: string;
 }
@@ -69,7 +69,7 @@ async function benchFleet(rounds: number): Promise<void> {
 const lightLab = (length: number) => startLab({ hosts: Array.from({ length }, () => ({ kind: 'light' })) });
 const print = (row: object) => process.stdout.write(`${JSON.stringify(row)}\n`);
 
-function install(checkout: string, folder: string): Installation {
+export function install(checkout: string, folder: string): Installation {
   const { files } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8')) as { files: string[] };
   for (const file of ['package.json', ...files]) cpSync(join(checkout, file), join(folder, file), { recursive: true });
   mkdirSync(join(folder, 'node_modules'));
@@ -114,7 +114,7 @@ async function compare(pair: readonly Installation[], line: string, figure: 'cpu
 }
 
 /** The shell's `time` includes the launcher's child. Exit code 3 is a status with a warning, which a crowded lab can cause. */
-async function run({ launcher, state }: Installation, line: string) {
+export async function run({ launcher, state }: Installation, line: string) {
   const env = { ...process.env, SYNOD_STATE: state, TIMEFORMAT: '%R %U %S', LC_ALL: 'C' };
   const words = ['-c', 'time "$@" || test $? = 3', 'bash', process.execPath, launcher, ...line.split(' ')];
   const { stderr } = await promisify(execFile)('bash', words, { env });

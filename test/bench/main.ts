@@ -3,6 +3,7 @@
  *
  *   limits     the times that Synod promises: writes during restarts, failovers and partitions
  *   etcd       three nodes beside three of etcd: the table of docs/reference/performance.md
+ *   floor      the quiet rows of that table on three minimal Node.js processes
  *   previous   ordinary work beside the previous release; it fails for a regression
  *   neighbours  what a quiet client sees beside floods and leaks of another, beside etcd
  *   logins     a quiet client's put beside a flood of wrong passwords
@@ -19,6 +20,7 @@
  *   idle       CPU time and disk writes of an idle node, beside the previous release
  *   console    the whole console with 100 hosts and 50 nodes, from the hosts to the screen; the tab Data with 500,000 keys
  *   commands   CPU time of commands beside another checkout, and their duration in a fleet with dead hosts
+ *   usual      the ten most usual commands and the opening of each screen, with 10 and with a million keys
  *   window     CPU time of the desktop application on an idle overview and minimised, beside another checkout
  *
  * It also runs the trials that `npm run test:long -- --help` lists.
@@ -41,6 +43,7 @@ const suites: Readonly<Record<string, Suite>> = {
   ...trials,
   limits: { load: async () => (await import('./limits.ts')).benchLimits, file: 'limits.ts' },
   etcd: { load: async () => (await import('./etcd/suite.ts')).benchEtcd, file: 'etcd/suite.ts' },
+  floor: { load: async () => (await import('./floor/suite.ts')).benchFloor, file: 'floor/suite.ts' },
   previous: { load: async () => (await import('./previous/suite.ts')).benchPrevious, file: 'previous/suite.ts' },
   neighbours: {
     load: async () => (await import('./neighbours/suite.ts')).benchNeighbours,
@@ -63,6 +66,7 @@ const suites: Readonly<Record<string, Suite>> = {
   idle: { load: async () => (await import('./idle.ts')).benchIdle, file: 'idle.ts' },
   console: { load: async () => (await import('./console/suite.ts')).benchConsole, file: 'console/suite.ts' },
   commands: { load: async () => (await import('./commands.ts')).benchCommands, file: 'commands.ts' },
+  usual: { load: async () => (await import('./usual.ts')).benchUsual, file: 'usual.ts' },
   window: { load: async () => (await import('./console/window.ts')).benchWindow, file: 'console/window.ts' },
 };
 

@@ -43,7 +43,10 @@ export function markdownOf(results: Results, rows: readonly ShownRow[]): string 
         const ratio = pairedRatioOf(results, row, other);
         return [cell(other), ratio === null ? UNKNOWN : formatRatio(ratio)];
       });
-      return [`\`${row.name}\``, row.description, cell(own), ...compared];
+      const description = row.description.replace(/\{(\d+)\}/, (_, size) =>
+        Math.ceil(Number(size) * scale).toLocaleString('en-US'),
+      );
+      return [`\`${row.name}\``, description, cell(own), ...compared];
     });
   const confidence = summariseRatios(Array.from({ length: rounds }, () => 1))?.confidence ?? 0;
   const failures = measurements
@@ -53,7 +56,7 @@ export function markdownOf(results: Results, rows: readonly ShownRow[]): string 
     ...[head, head.map(() => '---'), ...body].map((cells) => `| ${cells.join(' | ')} |`),
     '',
     `Rounds: ${rounds}. Confidence of the intervals: ${Math.floor(confidence * 100)} %. Machine: ${machine}.`,
-    ...(scale === 1 ? [] : [`Sizes and durations were multiplied by ${scale}, so the descriptions do not apply.`]),
+    ...(scale === 1 ? [] : [`Sizes and durations were multiplied by ${scale}.`]),
     ...failures,
     '',
   ].join('\n');

@@ -4,13 +4,13 @@ import { measureLoad } from '../load/measure.ts';
 import { atRest, type BenchCluster, leaderOf } from '../node/clusters.ts';
 import { rotated } from '../paired.ts';
 import type { Measurement } from './results.ts';
-import { INITIAL_OBJECTS, type Row, type Workload } from './rows.ts';
+import { INITIAL_OBJECTS, quietScaleOf, type Row, type Workload } from './rows.ts';
 
 const START_DEADLINE_MS = 90_000;
 /** A Synod node begins its warm-up within `beginsMs` after its start, and ends it within `endsMs`. */
 const WARM_UP = { beginsMs: 6000, endsMs: 30_000 };
 /** Idle rows are measured at least this long after a cluster's start. */
-const IDLE_AFTER_MS = 60_000;
+const IDLE_AFTER_MS = 45_000;
 const REST_DEADLINE_MS = 90_000;
 
 export interface Contestant {
@@ -42,7 +42,7 @@ export async function* measureRound(
   for (const [workload, sharing] of Map.groupBy(rows, (row) => row.workload)) {
     const isIdle = sharing.some((row) => row.isIdle);
     for (const { title, cluster, startedAtMs } of rotated(entrants, pass++)) {
-      if (isIdle) await sleep(Math.max(0, startedAtMs + IDLE_AFTER_MS * scale - performance.now()));
+      if (isIdle) await sleep(Math.max(0, startedAtMs + IDLE_AFTER_MS * quietScaleOf(scale) - performance.now()));
       const beganMs = performance.now();
       const result = await measure(cluster, workload, scale);
       const seconds = (performance.now() - beganMs) / 1000;
@@ -59,8 +59,8 @@ async function prepare(cluster: BenchCluster, scale: number): Promise<number> {
   await leaderOf(cluster, START_DEADLINE_MS);
   const startedAtMs = performance.now();
   if (cluster.name === 'synod') {
-    await sleep(WARM_UP.beginsMs * scale);
-    await atRest(cluster.nodes, (WARM_UP.endsMs - WARM_UP.beginsMs) * scale);
+    await sleep(WARM_UP.beginsMs * quietScaleOf(scale));
+    await atRest(cluster.nodes, (WARM_UP.endsMs - WARM_UP.beginsMs) * quietScaleOf(scale));
   }
   return startedAtMs;
 }

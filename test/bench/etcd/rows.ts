@@ -14,9 +14,10 @@ export interface Row {
   readonly workload: Workload;
   /** Which of the workload's figures the row shows. */
   readonly figure: string;
+  /** A number in braces is multiplied by the scale. */
   readonly description: string;
   readonly isHigherBetter: boolean;
-  /** It waits until the nodes have run for a minute. */
+  /** It waits until the nodes have run for 45 s. */
   readonly isIdle?: boolean;
 }
 
@@ -31,6 +32,13 @@ function go(name: string, count: number): Workload {
   return (cluster, scale) => measureLoad(cluster, name, Math.ceil(count * scale));
 }
 
+/** Waits and the quiet rows keep their length down to half the scale, because they are short already. */
+export const quietScaleOf = (scale: number): number => Math.max(scale, Math.min(1, 2 * scale));
+
+function quiet(name: string, count: number): Workload {
+  return (cluster, scale) => go(name, count)(cluster, quietScaleOf(scale));
+}
+
 function meanResidentMib(nodes: readonly BenchNode[]): number {
   return nodes.reduce((sum, node) => sum + residentBytesOf(node.pid()), 0) / nodes.length / 2 ** 20;
 }
@@ -38,7 +46,7 @@ function meanResidentMib(nodes: readonly BenchNode[]): number {
 const idle: Workload = async ({ nodes }, scale) => {
   const threads = () => nodes.flatMap((node) => [...threadCpuMsOf(node.pid())]);
   const [before, beganMs] = [new Map(threads()), performance.now()];
-  await sleep(IDLE_MS * scale);
+  await sleep(IDLE_MS * quietScaleOf(scale));
   const cpuMs = threads().reduce((sum, [thread, ms]) => sum + ms - (before.get(thread) ?? 0), 0);
   const seconds = (performance.now() - beganMs) / 1000;
   return { cpuMsPerSecond: cpuMs / seconds / nodes.length, mib: meanResidentMib(nodes) };
@@ -60,7 +68,7 @@ const flood: Workload = async (cluster, scale) => {
   return figures;
 };
 
-const sparse = go('sparse', 36);
+const sparse = quiet('sparse', 36);
 const leases = go('leases', 2500);
 const kill = go('kill', 40);
 
@@ -81,31 +89,37 @@ export const rows: readonly Row[] = [
   cost('sparse-watch', [sparse, 'watchersMs'], 'until watchers on all nodes have such a put, ms'),
   // Synod lengthens its election timeout after delays, so this precedes the rows that overload the machine.
   cost('silence', [go('silence', 40), 'downtimeMs'], 'write downtime after the leader stops responding, ms'),
+  cost('busy-8', [quiet('busy-8', 30), 'medianMs'], 'median latency at ten puts per second beside 8 busy loops, ms'),
+  cost('busy-40', [quiet('busy-40', 30), 'medianMs'], 'the same beside 40 busy loops, ms'),
   rate('create', [go('create', CREATED_OBJECTS)], '4 kB objects created per second, 64 callers'),
-  cost('list', [go('list', OBJECTS)], 'listing 12,000 objects in pages of 500, ms'),
+  cost('list', [go('list', OBJECTS)], 'listing {12000} objects in pages of 500, ms'),
   cost('beside-list', [go('beside-list', OBJECTS), 'slowestMs'], 'slowest put beside a list in pages of 10,000, ms'),
-  cost('resume', [go('resume', OBJECTS)], 'a watcher reads 12,000 past revisions, ms'),
+  cost('resume', [go('resume', OBJECTS)], 'a watcher reads {12000} past revisions, ms'),
   rate('puts-256', [go('puts-256', 8000)], 'puts per second, 256 callers'),
   rate('puts-64', [go('puts-64', 5000)], 'puts per second, 64 callers'),
   rate('puts-16', [go('puts-16', 2500)], 'puts per second, 16 callers'),
   rate('single', [go('puts-1', 500)], 'puts per second, one caller'),
   rate('reads', [go('reads', 8000)], 'linearizable reads per second, 64 callers'),
-  cost('stale-reads', [go('stale-reads', 300), 'stale'], "serializable reads of 300 that miss another node's last put"),
+  cost(
+    'stale-reads',
+    [go('stale-reads', 300), 'stale'],
+    "serializable reads of {300} that miss another node's last put",
+  ),
   rate('fan-out', [go('fan-out', 500)], 'events per second, 1,000 watchers of one prefix'),
-  rate('prefixes', [go('prefixes', 3000)], 'puts per second, 3,000 watchers of separate prefixes'),
+  rate('prefixes', [go('prefixes', 3000)], 'puts per second, {3000} watchers of separate prefixes'),
   rate('grant', [leases, 'grantsPerSecond'], 'lease grants per second, 64 callers'),
   rate('renew', [leases, 'renewalsPerSecond'], 'lease renewals per second, 64 callers'),
   cost('quiet', [flood, 'put median ms'], "a quiet client's median put beside 1,000 callers, ms"),
   cost('kill', [kill, 'downtimeMs'], 'write downtime after `kill -9` of the leader, ms'),
   cost('restart', [kill, 'returnMs'], 'that node restarts and catches up, ms'),
-  cost('join', [go('join', 2000)], '2,000 clients connect and each put a key with a lease, ms'),
-  cost('catch-up', [go('catch-up', 100_000)], 'a node catches up on 100,000 puts while 16 callers write, ms'),
-  rate('snapshot', [snapshot, 'worstPerSecond'], 'puts per second in the worst 3 s, 64 callers, 250 MB stored'),
+  cost('join', [go('join', 2000)], '{2000} clients connect and each put a key with a lease, ms'),
+  cost('catch-up', [go('catch-up', 100_000)], 'a node catches up on {100000} puts while 16 callers write, ms'),
+  rate('snapshot', [snapshot, 'worstPerSecond'], 'puts per second in the worst 3 s, 64 callers, {250} MB stored'),
   rate('snapshot-median', [snapshot, 'medianPerSecond'], 'the same in the median 3 s'),
   rate('after-burst', [snapshot, 'singleWorstPerSecond'], 'then one caller: puts per second in the worst 2 s'),
   rate('after-burst-median', [snapshot, 'singleMedianPerSecond'], 'the same in the median 2 s'),
   cost('after-burst-slowest', [snapshot, 'singleSlowestMs'], "that caller's slowest put, ms"),
   cost('memory', [snapshot, 'mib'], 'resident memory of a node after that load, MiB'),
   rate('large', [go('large', 32)], '1 MB puts per second, 4 callers'),
-  cost('rejoin', [go('rejoin', 600)], 'a node catches up after missing most of 600 MB, ms'),
+  cost('rejoin', [go('rejoin', 600)], 'a node catches up after missing most of {600} MB, ms'),
 ];

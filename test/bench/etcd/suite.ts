@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- etcd`: three Synod nodes beside three of etcd, measured with etcd's Go client. Each row is measured on
  * one cluster after the other, and the ratios of these pairs are summarised over the rounds. Prints the table of
- * docs/reference/performance.md. A round takes about two minutes per cluster on two cores, and needs 10 GB per cluster in
+ * docs/reference/performance.md. A round takes about three minutes per cluster on two cores, and needs 10 GB per cluster in
  * TMPDIR. A row that fails is shown as unknown, and the exit code is 1.
  *
  *   --etcd PATH        the etcd to compare with
@@ -12,6 +12,7 @@
  *   --rounds N         (5)
  *   --scale FACTOR     multiplies sizes and durations (1); 0.02 shows quickly that every row runs
  *   --out FILE         receives all figures as JSON after each row (node_modules/.cache/bench-etcd.json)
+ *   --continue         adds the rounds to those that the file has
  *   --show FILE        prints the table of such a file, and measures nothing
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -31,6 +32,7 @@ import { type Contestant, measureRound } from './round.ts';
 import { rows as allRows } from './rows.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
+const CLUSTER = { hasClientTls: true, hasOwnSessions: true };
 
 type Options = ReturnType<typeof parseOptions>;
 
@@ -48,10 +50,11 @@ export async function compareClusters(options: Options): Promise<Results> {
     machine: describeMachine(),
     scale: options.scale,
     contestants: [own.title, ...others.map(({ title }) => title)],
-    measurements: [],
+    measurements: options.continue ? resultsSchema.parse(readJson(options.out)).measurements : [],
   };
+  const done = Math.max(0, ...results.measurements.map(({ round }) => round));
   await buildLoad();
-  for (let round = 1; round <= options.rounds; round++) {
+  for (let round = done + 1; round <= done + options.rounds; round++) {
     await using running = new InterruptibleRound(options.out);
     for await (const measurement of measureRound(contestants, { ...options, round, cleanup: running.cleanup })) {
       await running.exit;
@@ -92,7 +95,7 @@ class InterruptibleRound {
 
 function contestantsOf({ alone, beside = [] }: Options): [Contestant, ...Contestant[]] {
   const { version } = z.object({ version: z.string() }).parse(readJson(join(root, 'package.json')));
-  const etcd = () => ({ title: peerName(), start: () => startEtcdCluster(3, { hasClientTls: true }) });
+  const etcd = () => ({ title: peerName(), start: () => startEtcdCluster(3, CLUSTER) });
   const others = beside.map((other) => {
     const commit = new Map(Object.entries(COMMIT_OF)).get(other);
     if (commit === undefined) return synodIn(other, basename(resolve(other)));
@@ -104,7 +107,7 @@ function contestantsOf({ alone, beside = [] }: Options): [Contestant, ...Contest
 function synodIn(checkout: string, title: string): Contestant {
   const bundle = resolve(checkout, relative(root, nodeBundle));
   if (!existsSync(bundle)) throw new Error(`${bundle} is missing. Run "npm run build" in ${checkout}.`);
-  return { title, start: () => startSynodCluster(3, { hasClientTls: true, isRecording: true, bundle }) };
+  return { title, start: () => startSynodCluster(3, { ...CLUSTER, isRecording: true, bundle }) };
 }
 
 function describeMachine(): string {
@@ -128,6 +131,7 @@ function parseOptions(args: readonly string[]) {
     options: {
       beside: { type: 'string', multiple: true },
       alone: { type: 'boolean' },
+      continue: { type: 'boolean' },
       only: { type: 'string' },
       rounds: { type: 'string', default: '5' },
       scale: { type: 'string', default: '1' },

@@ -141,7 +141,7 @@ func rejoin(megabytes int) {
 	client := connect(endpoints[:1])
 	ask("kill", absent)
 	// With fewer than 15,000 entries, etcd might send its log instead of a snapshot.
-	fill(client, megabytes*1e6, 3)
+	fill(client, megabytes*1e6, 2)
 	must(client.Compact(ctx, revisionOf(client), clientv3.WithCompactPhysical()))
 	ask("rest", 0)
 	show(figures{"ms": elapsedMs(func() { ask("start", absent) })})

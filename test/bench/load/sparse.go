@@ -2,7 +2,12 @@
 package main
 
 import (
+	"log"
 	"math/rand"
+	"os"
+	"os/exec"
+	"runtime"
+	"syscall"
 	"time"
 
 	"go.etcd.io/etcd/clientv3"
@@ -14,12 +19,30 @@ const (
 )
 
 func init() {
-	workloads["sparse"] = sparse
+	workloads["sparse"] = func(count int) { sparse(count, 0) }
+	workloads["busy-8"] = func(count int) { sparse(count, 8) }
+	workloads["busy-40"] = func(count int) { sparse(count, 40) }
 	workloads["stale-reads"] = staleReads
 }
 
+// Starts processes that only use CPU time, and end with this program. Each has its own session, as each node has, so the
+// kernel gives all of them equal shares, however many threads they have.
+func startBusyLoops(count int) {
+	if string(must(os.ReadFile("/proc/sys/kernel/sched_autogroup_enabled"))) != "1\n" {
+		log.Fatal("the busy rows need the sysctl kernel.sched_autogroup_enabled=1")
+	}
+	// The signal comes when the thread that started a process ends.
+	runtime.LockOSThread()
+	for at := 0; at < count; at++ {
+		loop := exec.Command("sh", "-c", "while :; do :; done")
+		loop.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
+		check(loop.Start())
+	}
+	time.Sleep(time.Second)
+}
+
 // Sends ten puts per second, to each node in turn. Every node has one watcher of the key.
-func sparse(count int) {
+func sparse(count, busyLoops int) {
 	type arrival struct {
 		revision int64
 		at       time.Time
@@ -39,6 +62,9 @@ func sparse(count int) {
 				}
 			}
 		}()
+	}
+	if busyLoops > 0 {
+		startBusyLoops(busyLoops)
 	}
 	value, putMs, watchMs := randomValue(smallBytes), make([]float64, count), make([]float64, count)
 	random := rand.New(rand.NewSource(time.Now().UnixNano()))

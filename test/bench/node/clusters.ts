@@ -53,7 +53,7 @@ export interface BenchNode {
 }
 
 export interface BenchCluster {
-  readonly name: 'synod' | 'etcd';
+  readonly name: 'synod' | 'etcd' | 'floor';
   readonly nodes: readonly BenchNode[];
   /** Issues the certificates of its clients. */
   readonly authority: KeyPair;
@@ -63,6 +63,8 @@ export interface BenchCluster {
 interface ClusterOptions {
   /** Clients use mutual TLS. */
   readonly hasClientTls?: boolean;
+  /** Each node gets its own session, and so its own share of the CPUs, as a service does. */
+  readonly hasOwnSessions?: boolean;
 }
 
 interface SynodOptions extends ClusterOptions {
@@ -73,11 +75,12 @@ interface SynodOptions extends ClusterOptions {
 /** Rejects when the data would not be on a disk. */
 export async function startSynodCluster(
   size = SIZE,
-  { hasClientTls, bundle, isRecording }: SynodOptions = {},
+  { hasClientTls, hasOwnSessions, bundle, isRecording }: SynodOptions = {},
 ): Promise<BenchCluster> {
   const cluster = await createTestCluster(size);
   refuseMemory(cluster.root);
   for (const node of cluster.nodes) {
+    if (hasOwnSessions) node.startsWith = ['setsid'];
     node.editConfig((config) => {
       if (!hasClientTls) (config['tls'] as { client: unknown }).client = null;
       if (isRecording) config['recordChanges'] = true;
@@ -128,7 +131,10 @@ function synodNode(node: TestNode, clientFiles: ClientFiles | null, bundle?: str
 }
 
 /** Rejects when the data would not be on a disk. */
-export async function startEtcdCluster(size = SIZE, { hasClientTls }: ClusterOptions = {}): Promise<BenchCluster> {
+export async function startEtcdCluster(
+  size = SIZE,
+  { hasClientTls, hasOwnSessions = false }: ClusterOptions = {},
+): Promise<BenchCluster> {
   const root = mkdtempSync(join(tmpdir(), 'synod-bench-etcd-'));
   refuseMemory(root);
   const ports = await freePorts(size * 2);
@@ -150,7 +156,7 @@ export async function startEtcdCluster(size = SIZE, { hasClientTls }: ClusterOpt
     const data = join(dir, 'data');
     const clientPort = ports[index * 2 + 1] as number;
     const args = etcdArgs({ dir, data, name, clientPort, clientFiles, members, peerUrl: peerUrl(index) });
-    nodes.push(new EtcdNode({ name, dir, clientPort, clientFiles, args }));
+    nodes.push(new EtcdNode({ name, dir, clientPort, clientFiles, args, hasOwnSession: hasOwnSessions }));
   }
   for (const node of nodes) node.start();
   const close = async () => {
@@ -200,19 +206,26 @@ class EtcdNode implements BenchNode {
   readonly clientPort: number;
   readonly clientFiles: ClientFiles | null;
   readonly #args: readonly string[];
+  readonly #hasOwnSession: boolean;
   #process: ChildProcess | null = null;
   #gone: Promise<void> = Promise.resolve();
 
-  constructor(parts: Pick<BenchNode, 'name' | 'dir' | 'clientPort' | 'clientFiles'> & { args: readonly string[] }) {
+  constructor(
+    parts: Pick<BenchNode, 'name' | 'dir' | 'clientPort' | 'clientFiles'> & {
+      args: readonly string[];
+      hasOwnSession: boolean;
+    },
+  ) {
     this.name = parts.name;
     this.dir = parts.dir;
     this.clientPort = parts.clientPort;
     this.clientFiles = parts.clientFiles;
     this.#args = parts.args;
+    this.#hasOwnSession = parts.hasOwnSession;
   }
 
   start(): void {
-    const child = spawn(peerEtcd(), this.#args, { stdio: 'ignore' });
+    const child = spawn(peerEtcd(), this.#args, { stdio: 'ignore', detached: this.#hasOwnSession });
     this.#process = child;
     this.#gone = new Promise((resolve) => child.once('close', () => resolve()));
   }

@@ -20,8 +20,13 @@ import { distantRow } from './distant.ts';
 import { measureStatus, statusRow } from './status.ts';
 import { judgeComparison } from './verdict.ts';
 
-/** The idle rows come last, so that the others fill their wait. */
-const nodeRows = [...selectRows(etcdRows, 'sparse,single'), distantRow, ...selectRows(etcdRows, 'idle,idle-memory')];
+/** The first rows fill the wait of the idle rows. The busy row comes last, because nodes remember its delays. */
+const nodeRows = [
+  ...selectRows(etcdRows, 'sparse,single'),
+  distantRow,
+  ...selectRows(etcdRows, 'idle,idle-memory'),
+  ...selectRows(etcdRows, 'busy-40'),
+];
 
 export async function benchPrevious(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({

@@ -41,5 +41,5 @@ it('measures every row on this tree and on the previous release', { timeout: 400
     execFile(process.execPath, words, (_, stdout, stderr) => resolve(`${stdout}${stderr}`)),
   );
   const measured = [...printed.matchAll(/^\| `([\w-]+)` \|[^|]+\|( [\d,.]+ \|){3}$/gm)].map(([, name]) => name);
-  expect(measured, printed).toEqual(['sparse', 'single', 'distant', 'idle', 'idle-memory', 'status']);
+  expect(measured, printed).toEqual(['sparse', 'single', 'distant', 'idle', 'idle-memory', 'busy-40', 'status']);
 });
