@@ -7,12 +7,12 @@ import {
   issueCertificate,
   peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
-import { freePorts } from '../../../test/fixtures/free-ports.ts';
-import { UNMEASURED_HEALTH } from '../../paxos/health-comparison.ts';
-import { exampleMember } from '../../programs/simulator/example-member.ts';
-import { createHelloFrame, decodePeerFrame, encodePeerFrame, type PeerFrame } from './codec.ts';
-import { FrameSplitter } from './frame-splitter.ts';
-import { InboundPeerServer } from './inbound-server.ts';
+import { freePorts } from '../../fixtures/free-ports.ts';
+import { UNMEASURED_HEALTH } from '../../../cluster-node/paxos/health-comparison.ts';
+import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
+import { createHelloFrame, decodePeerFrame, encodePeerFrame, type PeerFrame } from '../../../cluster-node/server/peer/codec.ts';
+import { FrameSplitter } from '../../../cluster-node/server/peer/frame-splitter.ts';
+import { InboundPeerServer } from '../../../cluster-node/server/peer/inbound-server.ts';
 
 const host = '127.0.0.1';
 const nothing = () => null;
