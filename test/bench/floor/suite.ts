@@ -39,7 +39,7 @@ export async function benchFloor(args: readonly string[]): Promise<void> {
   }
 }
 
-export async function startFloorCluster(): Promise<BenchCluster> {
+async function startFloorCluster(): Promise<BenchCluster> {
   const dir = mkdtempSync(join(tmpdir(), 'synod-bench-floor-'));
   const [ports, authority] = await Promise.all([freePorts(6), createCertificateAuthority('c-bench001', Date.now())]);
   const clientFiles = await writeClientFiles(dir, authority);
