@@ -40,7 +40,10 @@ export function useOutage({ clusterId }: ClusterView): Outage | null {
   const began = useStore(
     incidentsStore,
     (all) =>
-      all.find((one) => one.clusterId === clusterId && isOutage(one) && one.endedAtUnixMs === null)?.beganAtUnixMs,
+      all.find(
+        (one) =>
+          one.clusterId === clusterId && isOutage(one) && (one.servedAgainAtUnixMs ?? one.endedAtUnixMs) === null,
+      )?.beganAtUnixMs,
   );
   return reached && isLasting && outage ? withIncidentStart(outage, began) : null;
 }

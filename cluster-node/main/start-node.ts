@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { CrashHistory } from '../monitoring/recorder/crash-history.ts';
+import { exitFileBeside, readExitFile } from '../monitoring/recorder/exit-log.ts';
 import { createAdminServer } from '../server/admin/admin-socket.ts';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { firstConfiguration } from '../shared/contract/cluster/configuration.ts';
@@ -117,7 +118,7 @@ async function start(loaded: LoadedNodeConfig, hooks: NodeProcessHooks, periodic
   };
   let storage = await openNodeStorage({ ...folder, snapshotSlot: await newestSnapshotSlot(dataDir) });
   const recorder = new FlightRecorder({ dataDir, logger });
-  await recorder.begin();
+  await recorder.begin(await readExitFile(exitFileBeside(firstStartPath)));
   process.once('exit', (exitCode) => recorder.end(exitCode, hooks.fatalError?.()));
   let doing = '';
   const progress = (text: string) => {

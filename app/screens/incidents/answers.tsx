@@ -27,19 +27,29 @@ const WRAPPING_BUTTONS =
   '[&_button.border]:h-auto [&_button.border]:min-h-7 [&_button.border]:max-w-full [&_button.border]:whitespace-normal';
 const reading = <BusyIndicator>Reading the nodes' flight records…</BusyIndicator>;
 
-/** For the incident that the cluster's header describes: the header's cause, and its step if it has one. */
+/** For the incident that the cluster's header describes: its cause, what is wrong now, and the header's step if it has one. */
 export function OpenIncidentAnswers(props: {
   explanation: IncidentExplanation | null;
   members: readonly MembershipPeriod[];
   cluster: ClusterView;
+  heldCause: string | undefined;
 }) {
-  const { explanation, members, cluster } = props;
+  const { explanation, members, cluster, heldCause } = props;
   const { cause, nextStep, actions, runbook } = useRecommendedAction(cluster);
   const hasStep = nextStep !== null || actions.length > 0;
   const advice = explanation && !hasStep ? mainAdviceIn(explanation) : [];
   return (
     <Answers
-      happened={<TextWithInlineCode text={cause ?? cluster.health.detail} />}
+      happened={
+        <>
+          {heldCause && (
+            <p>
+              <b className="font-medium">Cause:</b> {heldCause}.
+            </p>
+          )}
+          <TextWithInlineCode text={cause ?? cluster.health.detail} />
+        </>
+      }
       affected={explanation ? <Affected explanation={explanation} /> : reading}
     >
       {nextStep !== null && <TextWithInlineCode text={nextStep} />}

@@ -6,7 +6,7 @@ import {
   type Incident,
   periodAroundIncident,
 } from '../../../electron/contract/incidents/incidents.ts';
-import { describeIncidentDuration, incidentReportIn } from '../../../electron/shared/post-mortem.ts';
+import { describeIncidentDuration, incidentReportIn, capitalized } from '../../../electron/shared/post-mortem.ts';
 import { periodDistanceMs, nearestExplanation } from '../../live/bundle.ts';
 import { incidentUrl } from '../../live/incidents/incidents.ts';
 import { engineCalls } from '../../state/calls.ts';
@@ -61,7 +61,7 @@ function Row(props: TableProps & { incident: Incident }) {
   const { incident, incidents, bundle } = props;
   const { incidentId, beganAtUnixMs, endedAtUnixMs, level, title } = incident;
   const { ref, isNear } = useIsNearViewport<HTMLTableRowElement>();
-  const { effect, cause } = useSummary(props, isNear);
+  const { effect, cause, causeName } = useSummary(props, isNear);
   const href = useDerivedFromNow((now) =>
     bundle === null
       ? incidentUrl(incident, now)
@@ -88,14 +88,18 @@ function Row(props: TableProps & { incident: Incident }) {
         </a>
       </th>
       <td>{effect}</td>
-      <td className="[overflow-wrap:anywhere]">{cause}</td>
+      <td className="[overflow-wrap:anywhere]">
+        {incident.cause && incident.cause.name !== causeName ? capitalized(incident.cause.text) : cause}
+      </td>
     </tr>
   );
 }
 
 interface Summary {
   readonly effect: string;
+  /** More specific than the incident's own words for the cause `causeName`. */
   readonly cause: string;
+  readonly causeName?: string | undefined;
 }
 
 function ownExplanation(bundle: IncidentBundle, incident: Incident) {
@@ -119,6 +123,7 @@ function useSummary({ incident, bundle }: TableProps & { incident: Incident }, i
   if (!isRecorded) return { effect: '–', cause: incident.text };
   const explanation = bundle ? ownExplanation(bundle, incident) : data;
   if (explanation === null) return { effect: '–', cause: bundle ? 'Not explained in this bundle' : incident.text };
-  if (explanation) return incidentReportIn(explanation);
+  if (explanation)
+    return { ...incidentReportIn(explanation), causeName: explanation.causes.find(({ explains }) => explains)?.cause };
   return error ? { effect: 'Not known', cause: failureOf(error).message } : { effect: 'Reading…', cause: 'Reading…' };
 }

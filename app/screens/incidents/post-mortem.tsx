@@ -91,7 +91,12 @@ export function PostMortemView(props: {
           </HeadlineMetricRow>
         )}
         {isInHeader ? (
-          <OpenIncidentAnswers explanation={explanation} members={members} cluster={cluster} />
+          <OpenIncidentAnswers
+            explanation={explanation}
+            members={members}
+            cluster={cluster}
+            heldCause={incident.cause?.text}
+          />
         ) : (
           explanation && <ExplainedAnswers explanation={explanation} members={members} cluster={cluster} />
         )}

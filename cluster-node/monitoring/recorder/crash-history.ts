@@ -1,13 +1,12 @@
 /** Counts a node's recent crashes across its runs, so that it can report a crash loop without a console. */
 import { unlink } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import * as z from 'zod';
 import { isCrash, type NodeRunEnd } from '../../shared/contract/calls/recording.ts';
 import type { RepeatedCrashes } from '../../shared/contract/calls/sample.ts';
 import { nodeExitCodes } from '../../shared/contract/common/exit-codes.ts';
-import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { jsonCodec, StateFile } from '../../storage/state-file.ts';
-import { type ExitFileEntry, readExitFile } from './exit-log.ts';
+import { type ExitFileEntry, readExitFile, exitFileBeside } from './exit-log.ts';
 import { recorderFolder } from './format.ts';
 import { describeExitCode } from './last-run.ts';
 
@@ -32,7 +31,7 @@ export class CrashHistory {
     clock = Date.now,
   ) {
     this.#file = new StateFile(join(recorderFolder(dataDir), 'crashes.json'), jsonCodec(crashesSchema));
-    this.#exitsPath = join(dirname(firstStartPath), nodeLayout.exits);
+    this.#exitsPath = exitFileBeside(firstStartPath);
     this.#clock = clock;
   }
 

@@ -4,7 +4,8 @@
  */
 import { closeSync, existsSync, fchmodSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { MAX_LOGGED_EXITS } from '../../shared/contract/host/host-layout.ts';
+import { dirname, join } from 'node:path';
+import { MAX_LOGGED_EXITS, nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { replaceFileSync } from '../../storage/files.ts';
 
 export interface ExitFileEntry {
@@ -12,6 +13,8 @@ export interface ExitFileEntry {
   /** An exit code, a signal such as `KILL` (as in systemd's `$EXIT_STATUS`), or `requested`. Empty: unknown. */
   readonly status: string;
 }
+
+export const exitFileBeside = (path: string) => join(dirname(path), nodeLayout.exits);
 
 /** Never throws. */
 export function appendToExitFile(path: string, { atUnixMs, status }: ExitFileEntry): void {

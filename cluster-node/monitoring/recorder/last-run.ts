@@ -5,6 +5,7 @@
 import { FULL_HEAP_RATIO } from '../../shared/contract/common/conditions.ts';
 import { type ExitReason, exitReasonOf, nodeExitCodes } from '../../shared/contract/common/exit-codes.ts';
 import type { NodeRunEnd } from '../../shared/contract/calls/recording.ts';
+import type { ExitFileEntry } from './exit-log.ts';
 import { type RecorderTimestamp, recorderTimestampNow } from './format.ts';
 import { readOomKillCount } from './host-figures.ts';
 import { parseEventLine, FlightRecordFiles, parseSampleLine } from './record-files.ts';
@@ -56,6 +57,12 @@ export async function readLastNodeRunEnd(
   if ((ownSample?.heapUsedRatio ?? 0) >= FULL_HEAP_RATIO)
     return { way: 'outOfMemory', text: 'died with its heap full', agoMs };
   return { way: 'killed', text: 'was killed', agoMs };
+}
+
+/** Adds when a signal ended a run that recorded no exit. `exits`: those since the node last served. */
+export function withKillTime(end: NodeRunEnd, [exit]: readonly ExitFileEntry[], nowUnixMs: number): NodeRunEnd {
+  const isKill = end.way === 'killed' && exit !== undefined && /^([A-Z]|requested$)/.test(exit.status);
+  return isKill ? { ...end, existedMsAgo: Math.max(0, nowUnixMs - exit.atUnixMs) } : end;
 }
 
 /** Returns a phrase to follow the node's name. */

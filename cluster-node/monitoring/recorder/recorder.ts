@@ -21,6 +21,7 @@ import type { SystemError } from '../../shared/contract/common/system-error.ts';
 import { createTransitionCounter } from '../../shared/migrations/sample-transitions.ts';
 import { AnomalyDetector, hasAnomalyTransition } from '../../shared/judgement/anomalies.ts';
 import { AnomalyDetailSaver, MINUTES_SAVED_BEFORE_ANOMALY } from './detail-keeper.ts';
+import type { ExitFileEntry } from './exit-log.ts';
 import {
   anomalyDetailTracks,
   formatFlightRecordLine,
@@ -31,7 +32,7 @@ import {
   type RecorderTrack,
 } from './format.ts';
 import { HostMetricsReader, readOomKillCount } from './host-figures.ts';
-import { describeExitCode, readLastNodeRunEnd } from './last-run.ts';
+import { describeExitCode, readLastNodeRunEnd, withKillTime } from './last-run.ts';
 import { type FlightRecordLine, FlightRecordFiles, parsePackedSample } from './record-files.ts';
 import { SampleRollups } from './rollups.ts';
 import { RecorderTrackWriter } from './track-writer.ts';
@@ -90,9 +91,11 @@ export class FlightRecorder {
   }
 
   /** Records the start, and how the run before ended. The caller holds the lock of the data folder. Never throws. */
-  async begin(): Promise<void> {
+  async begin(exits: readonly ExitFileEntry[] = []): Promise<void> {
     const oomKills = readOomKillCount();
-    const lastRun = await readLastNodeRunEnd(this.#dataDir, { now: this.#now(), oomKills }).catch(() => null);
+    const now = this.#now();
+    const ended = await readLastNodeRunEnd(this.#dataDir, { now, oomKills }).catch(() => null);
+    const lastRun = ended && withKillTime(ended, exits, now.unixMs);
     await this.#resume().catch((err: unknown) => this.#logger.warn({ err }, 'the flight record cannot be read'));
     this.lastRun = lastRun ?? undefined;
     const text = lastRun === null ? 'starts' : `starts again after it ${lastRun.text}`;

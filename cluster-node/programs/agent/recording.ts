@@ -1,6 +1,7 @@
 /** A page of a node's flight record. It comes from the files, so the node need not run. */
 import { uptime } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
+import { exitFileBeside, readExitFile } from '../../monitoring/recorder/exit-log.ts';
 import { MAX_AGENT_LINE_BYTES } from '../../shared/contract/calls/agent.ts';
 import type {
   RecordedPeriod,
@@ -12,7 +13,7 @@ import type {
 import { readDiskErrorExits } from '../../monitoring/recorder/disk-exits.ts';
 import { RecorderFileCache } from '../../monitoring/recorder/file-cache.ts';
 import { recorderFolder } from '../../monitoring/recorder/format.ts';
-import { readLastNodeRunEnd } from '../../monitoring/recorder/last-run.ts';
+import { readLastNodeRunEnd, withKillTime } from '../../monitoring/recorder/last-run.ts';
 import { readFlightRecord } from '../../monitoring/recorder/read.ts';
 import { FlightRecordFiles } from '../../monitoring/recorder/record-files.ts';
 import { summarizeFlightRecord } from '../../monitoring/recorder/survey.ts';
@@ -100,7 +101,8 @@ async function endOfNewestRun(folder: NodeFolder): Promise<NodeRunEnd | null> {
   const hasEnded = lastRun !== null && (pid === null || ageMs(pid) < lastRun.agoMs);
   if (!hasEnded) return null;
   const atUnixMs = Date.now();
-  return withLog(folder, lastRun, { atUnixMs, known: exitReason ? [{ exitReason, systemError, atUnixMs }] : [] });
+  const end = withKillTime(lastRun, await readExitFile(exitFileBeside(folder.downtimePath)), atUnixMs);
+  return withLog(folder, end, { atUnixMs, known: exitReason ? [{ exitReason, systemError, atUnixMs }] : [] });
 }
 
 /** `known`: exits that the service manager reports. */

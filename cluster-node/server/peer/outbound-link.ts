@@ -21,7 +21,7 @@ import { OutboundPeerQueue } from './outbound-queue.ts';
 import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import { InFlightLogPage } from './in-flight-page.ts';
 import { negotiatedRelease, releaseAlpnOptions } from './release.ts';
-import { canPassSmallPackets } from './small-packets.ts';
+import { whyHandshakeStalls } from './small-packets.ts';
 import type { ReportedLogLength } from './reported-log-length.ts';
 import {
   isDnsFailure,
@@ -261,8 +261,9 @@ export class OutboundLink {
   }
 
   async #onStalledHandshake(address: { readonly host: string; readonly port: number }): Promise<void> {
-    if (performance.now() >= this.#flawDueAtMs && (await canPassSmallPackets(address)) && !this.#isUp)
-      this.#tellFlaw('largePackets', 'the TLS handshake gets no response, although small packets pass');
+    const flaw = performance.now() >= this.#flawDueAtMs ? await whyHandshakeStalls(address) : null;
+    const although = flaw === 'unread' ? 'the host accepts connections' : 'small packets pass';
+    if (flaw !== null && !this.#isUp) this.#tellFlaw(flaw, `the TLS handshake gets no response, although ${although}`);
   }
 
   /** Reports only from the second failed lookup on, because a single timeout may be caused by a stall of this process. */

@@ -20,6 +20,7 @@ import {
 } from './alert.ts';
 import type { AllNodesOutage } from './blackout.ts';
 import type { AlertFindings, LocatedHealthProblem } from './findings.ts';
+import { HeldCauses } from './held-causes.ts';
 import { MAX_VITALS_TEXT_LENGTH } from './report.ts';
 
 const POLLS = 10;
@@ -46,6 +47,9 @@ const MAX_QUIET_MS = 900_000;
 /** An ended alert is kept for this long, to update a node that was unreachable. */
 const KEPT_MS = 7 * 86_400_000;
 const MAX_ALERTS = 128;
+const MAX_DELIVERED_NEWS = 32;
+/** These causes give several nodes and their clients problems. The first alert stands for all of them. */
+const ONE_ALERT_CAUSES: ReadonlySet<string | undefined> = new Set(['linkCut', 'linkSlow']);
 
 export class AlertTable {
   readonly #alerts = new Map<string, Alert>();
@@ -57,6 +61,7 @@ export class AlertTable {
   /** The causes for which an alert about short episodes has been sent since it last was closed. */
   readonly #namedCauses = new Map<string, Set<string | undefined>>();
   readonly #outage = new PrevailingOutage();
+  readonly #causes = new HeldCauses();
   #seen: ReadonlySet<string> = new Set();
 
   /** `kept`: the alerts of an earlier run. Open alerts count as seen until the first poll. */
@@ -83,7 +88,8 @@ export class AlertTable {
   }
 
   take(input: AlertTableInput): void {
-    const found = new Map(this.#outage.take(input.findings.found).map((trouble) => [this.#keyOf(trouble), trouble]));
+    const held = this.#causes.take(input.findings.found, { ...input, keyOf: suspectOf });
+    const found = new Map(this.#outage.take(held).map((trouble) => [this.#keyOf(trouble), trouble]));
     const present = new Set(input.findings.found.map(suspectOf));
     for (const [key, suspicion] of this.#suspected)
       if (!present.has(key) && --suspicion.lead < 0) this.#suspected.delete(key);
@@ -138,8 +144,13 @@ export class AlertTable {
   markDelivered(sent: Alert, receiver: string, { of, unixMs }: { of: 'beginning' | 'end'; unixMs: number }): void {
     const alert = this.#alerts.get(sent.key);
     if (alert === undefined) return;
-    const atUnixMs = Math.max(unixMs, (deliveryStateFor(alert, receiver)?.atUnixMs ?? 0) + 1);
-    this.#alerts.set(alert.key, { ...alert, told: { ...alert.told, [receiver]: { round: sent.round, of, atUnixMs } } });
+    const before = deliveryStateFor(alert, receiver);
+    const atUnixMs = Math.max(unixMs, (before?.atUnixMs ?? 0) + 1);
+    const named = [before?.round === sent.round ? before.news : [], sent.news, sent.advice?.cause].flatMap(
+      (one) => one ?? [],
+    );
+    const delivered = { round: sent.round, of, atUnixMs, news: [...new Set(named)].slice(-MAX_DELIVERED_NEWS) };
+    this.#alerts.set(alert.key, { ...alert, told: { ...alert.told, [receiver]: delivered } });
   }
 
   /** An outage keeps its one alert when it changes its kind. */
@@ -175,7 +186,8 @@ export class AlertTable {
     // Cap the count, so that a long problem does not stay suspected long after it has ended.
     suspicion.lead = Math.min(suspicion.lead + 1, 4);
     this.#suspected.set(suspectOf(trouble), suspicion);
-    if (!this.#isRipe(trouble, input.nowMs - suspicion.since.nowMs, input.afterMs)) return;
+    if (!this.#isRipe(trouble, input.nowMs - suspicion.since.nowMs, input.afterMs) || this.#isCovered(trouble, input))
+      return;
     this.#suspected.delete(suspectOf(trouble));
     // A sustained episode gets its own alert, even while an alert about short episodes is open.
     this.#open(trouble, suspicion.since.unixMs, input);
@@ -236,6 +248,12 @@ export class AlertTable {
     return alert;
   }
 
+  #isCovered(trouble: LocatedHealthProblem, { silences }: AlertTableInput): boolean {
+    const covers = (alert: Alert) =>
+      alert.endedAtUnixMs === null && alert.advice?.cause === trouble.causeName && !isAlertSilenced(alert, silences);
+    return !isOutage(trouble) && ONE_ALERT_CAUSES.has(trouble.causeName) && this.alerts.some(covers);
+  }
+
   #isRipe({ kind, condition, nodeIds }: LocatedHealthProblem, lastedMs: number, afterMs: number): boolean {
     const isAboutMissing = (alert: Alert) =>
       alert.endedAtUnixMs === null &&
@@ -290,13 +308,14 @@ function timesOf({ nowMs, unixMs }: ClockTimes): ClockTimes {
   return { nowMs, unixMs };
 }
 
-function wordsOf({ condition, title, past, text, where, nodeIds, cause, advice }: LocatedHealthProblem) {
+function wordsOf({ condition, title, past, text, where, nodeIds, cause, advice, news = [] }: LocatedHealthProblem) {
   const short = { text: text.slice(0, MAX_VITALS_TEXT_LENGTH), where: where.slice(0, MAX_VITALS_TEXT_LENGTH) };
   return {
     condition,
     finding: condition,
     cause,
     advice,
+    news: [...news],
     title,
     pastTitle: past.title,
     ...short,

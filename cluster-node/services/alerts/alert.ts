@@ -4,8 +4,8 @@
  */
 import * as z from 'zod';
 import type { AlertSilence } from '../../shared/contract/services/alert-settings.ts';
-import { healthConditionNames, healthConditions } from '../../shared/judgement/judge.ts';
-import { incidentKindOf } from '../../shared/judgement/health-problem.ts';
+import { documentedKindsOf, incidentKindOf } from '../../shared/judgement/documented-kinds.ts';
+import { healthConditionNames } from '../../shared/judgement/judge.ts';
 
 const deliveredSchema = z.object({
   round: z.number().int(),
@@ -15,6 +15,8 @@ const deliveredSchema = z.object({
    * replaces, even if clocks disagree.
    */
   atUnixMs: z.number(),
+  /** The alert's `news` that the receiver has got in this round. Missing: unknown, so none is sent. */
+  news: z.array(z.string()).optional(),
 });
 
 export const alertSchema = z.object({
@@ -24,13 +26,15 @@ export const alertSchema = z.object({
   round: z.number().int(),
   /** Grows while any node sees the problem. Unlike a time, this needs no clocks that agree. */
   sightings: z.number().int(),
-  condition: z.enum(healthConditionNames.filter((name) => healthConditions[name].incident !== undefined)),
+  condition: z.enum(healthConditionNames.filter((name) => documentedKindsOf(name).incident !== undefined)),
   /** The condition that was detected last. `condition` stays, because receivers identify the alert by it. */
   finding: z.enum(healthConditionNames).optional().catch(undefined),
   /** The main finding behind an outage. */
   cause: z.enum(healthConditionNames).optional().catch(undefined),
   /** From the catalog of causes. Missing: no cause is known. */
   advice: z.object({ cause: z.string(), text: z.string(), runbook: z.string().optional() }).optional(),
+  /** The cause and the clients that the text names. A receiver gets the alert again if one of them is new. */
+  news: z.array(z.string()).optional(),
   title: z.string(),
   pastTitle: z.string(),
   text: z.string(),
@@ -83,7 +87,8 @@ export function pendingNotification(alert: Alert, receiver: string): 'beginning'
   const delivered = deliveryStateFor(alert, receiver);
   const isKnown = delivered?.round === alert.round;
   const isMeant = alert.audience.includes(receiver);
-  if (alert.endedAtUnixMs === null) return isMeant && !isKnown ? 'beginning' : null;
+  const hasNews = alert.news?.some((one) => delivered?.news?.includes(one) === false);
+  if (alert.endedAtUnixMs === null) return isMeant && (!isKnown || hasNews) ? 'beginning' : null;
   if (delivered?.of === 'beginning') return 'end';
   return isMeant && !isKnown && !alert.wasCutOff ? 'missed' : null;
 }

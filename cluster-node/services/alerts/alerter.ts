@@ -43,7 +43,7 @@ const GOSSIP_BYTES = 30_000;
 export class Alerter {
   /** This node has a leader, and clients can write. */
   isServed = false;
-  /** The members whose reports this node needs and does not get over its peer links. */
+  /** The members whose reports this node does not get over its peer links. */
   unheard: readonly number[] = [];
   readonly #options: AlerterOptions;
   readonly #board: AlertTable;
@@ -116,7 +116,7 @@ export class Alerter {
     });
     this.isServed = findings.isServed && vitals.believedLeader !== 0;
     const others = members.map(({ memberSlot }) => memberSlot).filter((slot) => slot !== self);
-    this.unheard = this.isServed ? [] : others.filter((slot) => !vitals.hears.includes(slot));
+    this.unheard = others.filter((slot) => !vitals.hears.includes(slot));
     const priority = { ...this.#now, afterMs, silences: this.#silences(), isServed: this.isServed };
     // After `FRESH_MS`, this node has received the other nodes' reports and alerts.
     const blackout = this.isServed && nowMs >= FRESH_MS ? findAllNodesOutage({ cluster, members, reports }) : null;
@@ -126,9 +126,13 @@ export class Alerter {
     // A node that has just started or rejoined, or has missed a change of the settings, may know less than the others.
     const isBehind =
       hasRejoined || nowMs < Math.min(afterMs, FRESH_MS) || peers.some(([, { revision }]) => revision > this.#revision);
-    // Serving nodes do not fetch the report of a node that is cut off, so that node sends last.
+    // A node that is cut off sends last, because it may also be cut off from the receivers.
     const isLast = findings.isServed && !this.isServed && peers.some(([slot]) => !vitals.hears.includes(slot));
-    const before = peers.filter(([slot, { revision }]) => (slot < self || isLast) && revision === this.#revision);
+    const isCutOff = (slot: number) =>
+      this.isServed && reports.get(slot)?.believedLeader === 0 && this.unheard.includes(slot);
+    const before = peers.filter(
+      ([slot, { revision }]) => ((slot < self && !isCutOff(slot)) || isLast) && revision === this.#revision,
+    );
     // Nodes that are heard only through others get the alerts too, and are part of the sending order.
     const beyond = new Set(
       peers.flatMap(([, { hears }]) =>

@@ -15,6 +15,8 @@ export interface AlertNotice {
   readonly alert: Alert;
   /** `missed`: the alert ended before it was ever delivered to the receiver. */
   readonly of: 'beginning' | 'end' | 'missed';
+  /** The receiver already has this alert, but not its news. */
+  readonly isUpdate?: true;
 }
 
 export interface AlertSendFailure {
@@ -162,7 +164,10 @@ export class AlertDispatcher {
       const deliveredAtUnixMs = deliveryStateFor(alert, name)?.atUnixMs ?? 0;
       const isJustDelivered =
         deliveredAtUnixMs > (alert.endedAtUnixMs ?? 0) && Math.abs(unixMs - deliveredAtUnixMs) < ALERT_REPEAT_MS;
-      return kind === 'alertmanager' && of === 'end' && isJustDelivered ? [] : [{ alert, of }];
+      const isUpdate = of === 'beginning' && deliveryStateFor(alert, name)?.round === alert.round;
+      return kind === 'alertmanager' && of === 'end' && isJustDelivered
+        ? []
+        : [{ alert, of, ...(isUpdate && { isUpdate }) }];
     });
     const before = this.#owedSinceMs;
     this.#owedSinceMs = new Map(notices.map(nameOf).map((one) => [one, before.get(one) ?? nowMs]));

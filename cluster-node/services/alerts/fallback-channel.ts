@@ -1,6 +1,6 @@
 /**
- * A node that has lost its peer links fetches the others' reports from their client ports. So it learns that they still
- * serve, or that one of them has reported the outage already.
+ * A node that has lost a peer link fetches that member's report from its client port. So it learns that only the link is
+ * cut, that the others still serve, or that one of them has reported the outage already.
  */
 import type { TLSSocket } from 'node:tls';
 import { clientAddressOf } from '../../shared/contract/cluster/node-addresses.ts';

@@ -2,6 +2,7 @@
 
 import type { CapacitySettings } from '../../shared/contract/cluster/cluster-settings.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
+import { LINK_PROBLEM_REPEAT_MS } from '../../shared/contract/cluster/link-problems.ts';
 import { isStoppedByAlarm } from '../../shared/contract/common/alarms.ts';
 import { type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
 import { formatList } from '../../shared/contract/common/wording.ts';
@@ -19,7 +20,7 @@ import {
 } from '../../shared/judgement/judge.ts';
 import { networkPathConditions } from '../../shared/judgement/link-conditions.ts';
 import { nodesCausingRefusals } from '../../shared/judgement/peer-refusals.ts';
-import { type HealthProblem, healthProblemsOf } from '../../shared/judgement/health-problem.ts';
+import { type HealthProblem, healthProblemsOf, healthProblemOf } from '../../shared/judgement/health-problem.ts';
 import type { Alert } from './alert.ts';
 import type { NamedMember, NodeVitals } from './report.ts';
 
@@ -46,6 +47,7 @@ export interface LocatedHealthProblem extends HealthProblem {
   readonly cause?: HealthConditionName | undefined;
   /** Missing: no cause is known. */
   readonly advice?: Alert['advice'];
+  readonly news?: readonly string[];
 }
 
 export interface AlertFindings {
@@ -76,9 +78,9 @@ export function alertFindingsOf(known: ClusterVitals): AlertFindings {
   const isUnproven =
     hasQuorum === null || [...reports.values()].some(({ serving }) => serving.stalledMs >= UNPROVEN_MS);
   return {
-    found: healthProblemsOf({ ...verdict, findings })
+    found: healthProblemsOf(verdict, findings)
       .filter(({ kind }) => kind === 'host' || !isReportedByPeers(verdict, known))
-      .map((trouble) => placed(trouble, verdict, known)),
+      .flatMap((trouble) => byClient(placed(trouble, verdict, known), verdict)),
     isServed: hasQuorum === true && verdict.level !== 'bad',
     isUnknown: (alert) =>
       isOutage(alert)
@@ -118,7 +120,8 @@ export function healthEvidenceFromVitals({
     const vitals = reports.get(memberSlot);
     // A node knows hosts only by their nodes.
     const place = { memberSlot, nodeId, name, hostId: nodeId, hostName: address };
-    if (!vitals) return { ...place, report: null, absence: 'unreachable', isDiskHanging: false };
+    const absence = all.some((one) => provesFreeze(one, memberSlot)) ? 'frozen' : 'unreachable';
+    if (!vitals) return { ...place, report: null, absence, isDiskHanging: false };
     // Reports are up to a second old and have no ballot, so a report that names another leader counts as outdated.
     const believedLeader = vitals.believedLeader && (reports.get(self)?.believedLeader || vitals.believedLeader);
     const { hears, alarms } = vitals;
@@ -142,9 +145,46 @@ export function healthEvidenceFromVitals({
     voters,
     nodes,
     certificatesExpireAtUnixMs: Math.min(...all.map((one) => one.certificatesExpireAtUnixMs)),
-    faults: members.filter(({ memberSlot }) => reports.get(memberSlot)?.holdsFault).map(({ name }) => `at ${name}`),
+    faults: members
+      .filter(({ memberSlot }) => reports.get(memberSlot)?.holdsFault)
+      .map(({ name, nodeId }) => ({ name: `at ${name}`, kind: 'command', nodeIds: [nodeId] })),
     backupTrouble: backupAlertIn(all.flatMap(({ backups }) => backups ?? [])),
   };
+}
+
+/** The member's host accepts connections, but its process has long neither read them nor sent anything. */
+function provesFreeze({ longSilent = [], pathFlaws = [] }: NodeVitals, slot: number): boolean {
+  return (
+    longSilent.includes(slot) &&
+    pathFlaws.some(
+      ({ memberSlot, flaw, agoMs }) =>
+        memberSlot === slot && flaw === 'unread' && agoMs <= 1.5 * LINK_PROBLEM_REPEAT_MS,
+    )
+  );
+}
+
+/**
+ * A client that is refused for a reason of its own gets its own alert, because Alertmanager notifies nobody of a
+ * changed text. Other affected clients are news of the cluster's alert.
+ */
+function byClient(trouble: LocatedHealthProblem, { findings, situation }: HealthVerdict): LocatedHealthProblem[] {
+  const { condition } = trouble;
+  if (condition !== 'clientsImpaired' && condition !== 'clientsNotServed' && condition !== 'putsRefused')
+    return [trouble];
+  const { clusterId, name } = situation.cluster;
+  const own = findings.flatMap((finding) => {
+    const { ofClients, diagnosis } = finding;
+    if (condition !== 'clientsImpaired' || ofClients?.client === undefined || diagnosis?.nodes.length !== 0) return [];
+    const subject = { id: clusterId, name, clusterId, hostId: null };
+    const problem = healthProblemOf(condition, subject, { ...finding, part: ofClients.client });
+    return {
+      ofClients,
+      problem: { ...problem, causeName: diagnosis.name, advice: adviceIn(finding), nodeIds: [], where: '' },
+    };
+  });
+  const others = situation.clients.findings.filter((one) => !own.some(({ ofClients }) => ofClients === one));
+  const news = others.flatMap(({ client }) => client ?? []);
+  return [...(others.length > 0 ? [{ ...trouble, news }] : []), ...own.map(({ problem }) => problem)];
 }
 
 function placed(trouble: HealthProblem, verdict: HealthVerdict, known: ClusterVitals): LocatedHealthProblem {
@@ -191,7 +231,6 @@ function asAlone(verdict: HealthVerdict, { members, self, reports }: ClusterVita
   const text = `${own.name} has lost contact with all other nodes and accepts no writes. It cannot determine whether they are down or the network has failed.`;
   return {
     text: [text, ...circumstancesIn(verdict)].join(' '),
-    cause: 'nodeIsolated',
     nodeIds: [],
     where: placeOf(own),
   } as const;

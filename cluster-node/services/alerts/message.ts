@@ -1,8 +1,9 @@
 /** The texts of alerts, and their request bodies. Each text says what, where, since when and what to do. */
 import { createHash } from 'node:crypto';
 import { escapeUnprintable } from '../../shared/basics/printable.ts';
-import { type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
+import { isOutage } from '../../shared/contract/common/conditions.ts';
 import { formatDuration, roundDuration } from '../../shared/contract/common/wording.ts';
+import { alertNameOf } from '../../shared/judgement/documented-kinds.ts';
 import { adviceOnFinding, type HealthConditionName, healthConditions } from '../../shared/judgement/judge.ts';
 import { alertConditionOf } from './alert.ts';
 import type { AlertNotice } from './dispatcher.ts';
@@ -25,6 +26,8 @@ export interface AlertItem {
   readonly lines: readonly string[];
   readonly sinceUnixMs: number;
   readonly endedAtUnixMs: number | null;
+  /** Distinguishes an update from the earlier messages about this alert. */
+  readonly news?: readonly string[] | undefined;
 }
 
 const ZERO_WIDTH_SPACE = '\u200b';
@@ -36,8 +39,7 @@ const NO_TIME = '0001-01-01T00:00:00Z';
 
 /** Without a known cause, the advice is about the symptom. */
 function adviceOf({ advice, cause, finding, condition }: AlertNotice['alert']) {
-  const textFor = (name: HealthConditionName) =>
-    healthConditions[name].alertAdvice ?? adviceOnFinding({ condition: name }, []).text;
+  const textFor = (name: HealthConditionName) => adviceOnFinding({ condition: name }, []).text;
   const own = finding ?? condition;
   return {
     todo: advice?.text || (cause && textFor(cause)) || textFor(own),
@@ -48,7 +50,7 @@ function adviceOf({ advice, cause, finding, condition }: AlertNotice['alert']) {
 }
 
 /** Any text of an alert may quote a client or a host, so each is escaped to stay on its line. */
-export function alertItemOf({ alert, of }: AlertNotice, { cluster, clusterId }: AlertSender): AlertItem {
+export function alertItemOf({ alert, of, isUpdate }: AlertNotice, { cluster, clusterId }: AlertSender): AlertItem {
   const { key, text, where, sinceUnixMs, endedAtUnixMs, missedSinceUnixMs, wasCutOff } = alert;
   const { kind, level } = alertConditionOf(alert);
   const { todo, runbook } = adviceOf(alert);
@@ -57,6 +59,7 @@ export function alertItemOf({ alert, of }: AlertNotice, { cluster, clusterId }: 
   const lines =
     endedAtUnixMs === null
       ? [
+          isUpdate ? 'Update: a cause or another affected client is now known.' : '',
           text,
           where && `Where: ${where}`,
           `Since: ${timeOf(sinceUnixMs)}`,
@@ -84,6 +87,7 @@ export function alertItemOf({ alert, of }: AlertNotice, { cluster, clusterId }: 
     lines: lines.filter((line) => line !== '').map(escapeUnprintable),
     sinceUnixMs,
     endedAtUnixMs,
+    ...(isUpdate && { news: alert.news }),
   };
 }
 
@@ -130,7 +134,12 @@ export function alertFingerprint({ labels }: AlertItem): string {
 
 /** The same from every node and in every attempt, so that a mailbox can drop a copy whose confirmation was lost. */
 export function mailMessageIdOf(items: readonly AlertItem[], receiver: string): string {
-  const facts = items.map(({ labels, sinceUnixMs, endedAtUnixMs }) => [labels, sinceUnixMs, endedAtUnixMs]);
+  const facts = items.map(({ labels, sinceUnixMs, endedAtUnixMs, news = [] }) => [
+    labels,
+    sinceUnixMs,
+    endedAtUnixMs,
+    ...news,
+  ]);
   return createHash('sha256')
     .update(JSON.stringify([receiver, facts]))
     .digest('hex')
@@ -190,5 +199,3 @@ function linkOf({ consoleUrl = DESKTOP, clusterId }: AlertSender): string {
 function timeOf(unixMs: number): string {
   return `${new Date(unixMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }
-
-export const alertNameOf = (kind: IncidentKind) => `Synod${kind.charAt(0).toUpperCase()}${kind.slice(1)}`;

@@ -69,6 +69,7 @@ export function nodeVitalsOf(glance: BriefNodeSample, electionTimeoutMs: number)
     pathFlaws: glance.pathFlaws,
     longSilent: glance.longSilent,
     lossyLinks: glance.lossyLinks,
+    slowLinks: glance.slowLinks,
     wasFrozen: glance.wasFrozen,
     crashes: glance.crashes,
     writePendingMs: glance.writePendingMs,

@@ -60,7 +60,6 @@ export const clientDemandConditions = {
     rule: (now) => limitsAt(now, { isHarmful: true }),
     health: 'warn',
     says: ['has a limit that makes requests fail', 'had a limit that made requests fail'],
-    diagnosis: ['clientsFail', 'warn'],
   },
   clientLimited: {
     rule: (now) => limitsAt(now, { isHarmful: false }),
@@ -84,12 +83,12 @@ function limitsAt({ nodes }: ClusterSituation, { isHarmful }: { readonly isHarmf
 }
 
 export function causeSignOfRefusal(
-  { kind, failure }: ClientFinding,
+  { kind, failure, rejection }: ClientFinding,
   now: ClusterSituation,
 ): ConditionOccurrence['sign'] {
   const holder = heavyResourceUsers(now).find(({ resource }) => SCARCE[kind]?.includes(resource));
   if (holder) return signOf('clientHoarding', holder, now);
-  const error = failure ?? ERRORS[kind];
+  const error = rejection ?? failure ?? ERRORS[kind];
   const refusal = error && requestRefusalDescriptions[error];
   if (!refusal) return undefined;
   // A node reports a common error only if one client keeps getting it.

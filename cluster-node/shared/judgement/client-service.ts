@@ -187,12 +187,20 @@ function failingClients(nodes: readonly ServingNode[], counts: (failure: ClientL
   const findings = new Map<string, ClientFinding>();
   for (const { memberSlot, report } of nodes)
     for (const one of [...(report?.failing ?? []), ...(report?.lockedOut ?? [])]) {
-      const { client, failure } = one;
+      const { client, failure, rejection } = one;
       if (!counts(failure)) continue;
       const memberSlots = ascending([...(findings.get(client)?.memberSlots ?? []), memberSlot]);
       const isPartial = failure === 'rejected' || (!isUnanswered(failure) && report?.failing?.includes(one));
       const kind = kindOfFailure[failure] ?? 'handshake';
-      findings.set(client, { kind, memberSlots, seenBy: [], client, failure, ...(isPartial && { isPartial }) });
+      findings.set(client, {
+        kind,
+        memberSlots,
+        seenBy: [],
+        client,
+        failure,
+        ...(rejection && { rejection }),
+        ...(isPartial && { isPartial }),
+      });
     }
   return { findings: [...findings.values()], isStopped: false };
 }

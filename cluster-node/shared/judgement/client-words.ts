@@ -7,6 +7,7 @@ import {
   type ClientServiceStatus,
   CONSOLE_MEMBER_SLOT,
 } from '../contract/clients/client-service.ts';
+import { requestRefusalDescriptions } from './causes/refusals.ts';
 
 interface Words {
   /** Headlines for a cluster that has stopped, and for one that is impaired. */
@@ -17,8 +18,6 @@ interface Words {
 }
 
 const failures = { ...callOutcomes, ...handshakeRefusals };
-const REJECTED =
-  'they are rejected, for example because of an expired lease, a compacted revision or too many operations';
 const cannotConnect = ['Clients cannot connect.', 'Some clients cannot connect.'] as const;
 const refused = ['Clients are refused.', 'Some clients are refused.'] as const;
 const unanswered = ['Clients get no responses.', 'Some clients get no responses.'] as const;
@@ -85,14 +84,15 @@ export function clientServiceHeadline({ state, findings: [first] }: ClientServic
 
 /** One sentence. */
 export function describeClientFinding(finding: ClientFinding, nameOf: (slot: number) => string): string {
-  const { kind, memberSlots, seenBy, client, failure, isPartial } = finding;
+  const { kind, memberSlots, seenBy, client, failure, rejection, isPartial } = finding;
   const at = formatList(memberSlots.map(nameOf));
   if (client !== undefined && failure !== undefined) {
     if (kind === 'timedOut') return `${client} keeps calling ${at}, and its requests fail without a leader.`;
     const what = isPartial
       ? `Some requests of ${client} keep failing`
       : `${client} was served before, and is now refused`;
-    return `${what} at ${at}: ${failure === 'rejected' ? REJECTED : failures[failure].text}.`;
+    const why = failure === 'rejected' ? requestRefusalDescriptions[rejection ?? failure]?.why : failures[failure].text;
+    return `${what} at ${at}: ${why}.`;
   }
   const probers = seenBy.map((slot) => proberName(slot, nameOf));
   const seen = probers.length === 0 ? '' : ` (seen from ${formatList(probers)})`;

@@ -30,7 +30,6 @@ const PHASES = {
 const outage = {
   health: 'bad',
   isSummary: true,
-  incident: ['writesStopped', 'bad'],
   ifPlanned: 'harmlessIfIdle',
 } as const;
 const aboutClients = {
@@ -101,7 +100,6 @@ export const outageConditions = {
       return kind !== null && kind !== 'stalled' && kind !== 'putsRefused' && clientsFailing(now);
     }),
     says: ['serves no clients', 'served no clients'],
-    incident: ['clientsNotServed', 'bad'],
   },
 } as const satisfies Record<string, HealthCondition>;
 
@@ -116,8 +114,6 @@ export const overridingConditions = {
     health: 'warn',
     cause: 'certificatesExpired',
     says: ['has expired certificates', 'had expired certificates'],
-    incident: ['certificates', 'bad'],
-    diagnosis: ['certificatesExpired', 'bad'],
     explains: ['expired', 'handshake'],
   },
   notInService: {
@@ -159,7 +155,6 @@ export const overridingConditions = {
     says: ['does not respond', 'did not respond'],
     headline: 'The state is unknown: this console sees too few nodes',
     advice: () => 'Check the network of this computer, then the hosts.',
-    incident: ['silence', 'warn'],
     ifPlanned: 'expected',
   },
 } as const satisfies Record<string, HealthCondition>;
@@ -171,7 +166,6 @@ export const warningConditions = {
     health: 'warn',
     isSummary: true,
     says: ['is failing to serve some clients', 'failed to serve some clients'],
-    incident: ['clientsImpaired', 'warn'],
     ifPlanned: 'harmlessIfIdle',
   },
   clientsFail: {
@@ -188,18 +182,19 @@ export const warningConditions = {
     advice: () => 'Find the failing clients and check their errors.',
     remedies: ['showClients'],
     runbook: 'clients-not-served',
-    diagnosis: ['clientsFail', 'warn'],
   },
   faultInjected: {
     rule: clusterHealthRule(
       ({ faults = [] }) =>
-        faults.length > 0 && tenselessOccurrence(`An injected fault is active: ${formatList(faults)}.`),
+        faults.length > 0 &&
+        tenselessOccurrence(
+          `An injected fault is active: ${formatList([...new Set(faults.map(({ name }) => name))])}.`,
+        ),
     ),
     health: 'warn',
     isSummary: true,
     cause: 'faultInjected',
     says: ['has an injected fault', 'had an injected fault'],
-    diagnosis: ['injectedFault', 'warn'],
   },
   unstable: {
     rule: ({ recurring = [] }) => recurring.map((title) => tenselessOccurrence(`${title}.`)),
@@ -223,7 +218,6 @@ export const warningConditions = {
     isSummary: true,
     says: ['tolerates no further failure', 'tolerated no further failure'],
     advice: () => 'Bring the missing nodes back online before you work on another host.',
-    incident: ['noMargin', 'warn'],
     ifPlanned: 'expected',
   },
   votersMissing: {
@@ -257,7 +251,6 @@ export const warningConditions = {
     health: 'warn',
     says: ['commits slowly', 'committed slowly'],
     advice: () => 'See the incident for its cause.',
-    incident: ['slowCommits', 'warn'],
     ifPlanned: 'harmlessIfIdle',
   },
   changeUnfinished: {
@@ -283,8 +276,6 @@ export const warningConditions = {
     health: 'warn',
     says: ['has certificates that expire soon', 'had certificates that were about to expire'],
     advice: () => 'Replace the certificates.',
-    incident: ['certificates', 'warn'],
-    diagnosis: ['certificatesExpiring', 'warn'],
   },
   clientCertificateExpiring: {
     rule: (now) =>
@@ -295,8 +286,6 @@ export const warningConditions = {
     says: ['has a client whose certificate needs renewal', 'had a client whose certificate needed renewal'],
     advice: () =>
       "Renew the certificate where it was issued, give the client the new files, and make the client reconnect. Replacing the cluster's certificates also renews the client certificates that Synod issued.",
-    incident: ['certificates', 'warn'],
-    diagnosis: ['certificatesExpiring', 'warn'],
   },
   clientCertificateShortLived: {
     rule: clusterHealthRule((now) => {
@@ -328,7 +317,6 @@ export const warningConditions = {
     advice: () =>
       'Check the charts to see whether keys, leases or the history are growing. Delete or compact them, or raise the quota.',
     runbook: 'quota-reached',
-    incident: ['growth', 'warn'],
   },
   clientRevoked: {
     rule: clusterHealthRule(({ nodes }) => {
@@ -349,7 +337,7 @@ function ofBackups(condition: BackupProblem['condition']) {
       found?.condition === condition &&
       conditionOccurrence(`${found.text} ${found.nextStep}`, tenselessOccurrence(found.text).text[1]),
   );
-  return { rule, health: 'note', incident: ['backup', 'warn'] } as const;
+  return { rule, health: 'note' } as const;
 }
 
 function presentedIn({ nodes }: ClusterSituation): ExpiringCertificate[] {

@@ -1,7 +1,6 @@
 /** What a row of the table of conditions has, and what its rule sees and returns. */
 import type { Alarm } from '../contract/common/alarms.ts';
 import type { ClientFinding, ClientServiceStatus } from '../contract/clients/client-service.ts';
-import type { DiagnosisKind, IncidentKind } from '../contract/common/conditions.ts';
 import type { Runbook } from '../contract/common/runbooks.ts';
 import type { CauseName } from './causes/catalog.ts';
 import type { AdviceTargets, RemedyKind } from './causes/description.ts';
@@ -41,8 +40,6 @@ export interface ConditionOccurrence {
   readonly ofClients?: ClientFinding;
 }
 
-type Level = 'warn' | 'bad';
-
 export interface HealthCondition {
   readonly rule: (situation: ClusterSituation) => readonly ConditionOccurrence[];
   /** The condition's effect on the cluster's health and the exit code. Only outages are `bad`, and only they page. */
@@ -66,16 +63,10 @@ export interface HealthCondition {
    * first sentence.
    */
   readonly advice?: (places: AdviceTargets) => string;
-  /** Replaces `advice` in an alert, whose sender knows less than a console. */
-  readonly alertAdvice?: string;
   readonly remedies?: readonly RemedyKind[];
   readonly runbook?: Runbook;
-  /** The condition's released kind and level in incidents and alerts. Missing: it opens no incident. */
-  readonly incident?: readonly [IncidentKind, Level];
   /** The condition sends an alert after this many times the configured delay. Missing: `ifPlanned` decides. */
   readonly alertAfterUnits?: number;
-  /** The released kind and level in a status's diagnoses. Missing: the condition is an effect of others, or a note. */
-  readonly diagnosis?: readonly [DiagnosisKind, Level];
   /**
    * How the condition counts during a planned operation. `expected`: ignored. `harmlessIfIdle`: ignored unless the
    * cluster has clients. Missing: as at any other time.

@@ -13,10 +13,12 @@ import type { StorageGrowth } from '../contract/common/growth.ts';
 import type { HostFinding } from '../contract/host/host-report.ts';
 import type { BackupProblem } from '../contract/services/backups.ts';
 import type { NodeLocation } from './causes/diagnosis.ts';
+import type { InjectedFault } from './causes/fault-reach.ts';
 import { isWriteHanging } from './detectors/slow-disk.ts';
 
 /** What a node says of itself. Lists hold member slots. */
-export interface NodeHealthReport extends Pick<DetectorVerdicts, 'longSilent' | 'lossyLinks' | 'wasFrozen'> {
+export interface NodeHealthReport
+  extends Pick<DetectorVerdicts, 'longSilent' | 'lossyLinks' | 'slowLinks' | 'wasFrozen'> {
   /** 0: none. */
   readonly believedLeader: number;
   readonly leaderBallot: number;
@@ -119,8 +121,8 @@ export interface HealthEvidence {
   readonly slowCommits?: SlowCommits | null;
   /** Titles of the recurring problems. */
   readonly recurring?: readonly string[];
-  /** Names of the injected faults that are active. */
-  readonly faults?: readonly string[];
+  /** The injected faults that are active. */
+  readonly faults?: readonly (InjectedFault & { readonly name: string })[];
   /** Names of former members that may still run. */
   readonly formerMembers?: readonly string[];
   readonly change?: OngoingClusterChange | null;

@@ -2,7 +2,9 @@
 import type { AlarmKind } from '../contract/common/alarms.ts';
 import { type IncidentKind, isOutage } from '../contract/common/conditions.ts';
 import type { CauseName } from './causes/catalog.ts';
+import { isWithinReach } from './causes/fault-reach.ts';
 import type { ConditionOccurrence } from './condition.ts';
+import { documentedKindsOf, incidentKindOf } from './documented-kinds.ts';
 import { mainCauseOf } from './headline.ts';
 import { type HealthConditionName, healthConditions, type HealthFinding, type HealthVerdict } from './judge.ts';
 
@@ -25,6 +27,10 @@ export interface HealthProblem extends Affected, Words {
   readonly condition: HealthConditionName;
   /** Missing: no cause is known. */
   readonly causeName?: CauseName;
+  /** The names of the nodes that have the cause. */
+  readonly causeNodes?: readonly string[];
+  /** An injected fault accounts for the problem. */
+  readonly isDueToFault?: true;
   /** The texts to use once the problem is over. */
   readonly past: Words;
   /** The problem has lasted at least this long when it is first seen. */
@@ -46,12 +52,9 @@ const ABOUT_PEER: ReadonlySet<AlarmKind> = new Set([
   'stateDiffers',
 ]);
 
-/** A subject has at most one problem of each kind, named after its worst finding. */
-export function healthProblemsOf(verdict: HealthVerdict): HealthProblem[] {
-  const {
-    findings,
-    situation: { cluster, nodes },
-  } = verdict;
+/** A subject has at most one problem of each kind, named after its worst finding. A cause may be any finding of the verdict. */
+export function healthProblemsOf(verdict: HealthVerdict, findings = verdict.findings): HealthProblem[] {
+  const { cluster, nodes } = verdict.situation;
   const { clusterId, name } = cluster;
   const troubles = new Map<string, HealthProblem>();
   for (const finding of findings) {
@@ -59,19 +62,32 @@ export function healthProblemsOf(verdict: HealthVerdict): HealthProblem[] {
     const peer = alarm && ABOUT_PEER.has(alarm.kind) && nodes.find(({ memberSlot }) => memberSlot === alarm.memberSlot);
     if (peer && findings.some((one) => one.condition === 'peerRefused' && one.node === peer)) continue;
     const node = peer || finding.node;
-    if (healthConditions[condition].incident === undefined) continue;
+    if (documentedKindsOf(condition).incident === undefined) continue;
     const subject = node
       ? { id: node.nodeId, name: `${part ? 'The host of ' : ''}${node.name} of ${name}`, hostId: node.hostId }
       : { id: clusterId, name, hostId: null };
-    const causeName = causeBehind(finding, verdict)?.diagnosis?.name;
-    const trouble = {
-      ...healthProblemOf(condition, { ...subject, clusterId }, finding),
-      ...(causeName && { causeName }),
-    };
+    const trouble = { ...healthProblemOf(condition, { ...subject, clusterId }, finding), ...causeOf(finding, verdict) };
     const worse = troubles.get(trouble.key);
     troubles.set(trouble.key, worse && worse.text !== trouble.text ? withTextOf(worse, trouble) : (worse ?? trouble));
   }
   return [...troubles.values()];
+}
+
+function causeOf(finding: HealthFinding, verdict: HealthVerdict): Partial<HealthProblem> {
+  const behind = causeBehind(finding, verdict);
+  const causeName = behind?.diagnosis?.name;
+  const alike =
+    behind === finding ? [finding] : verdict.findings.filter(({ diagnosis }) => diagnosis?.name === causeName);
+  const nodes = [
+    ...new Set(causeName ? alike.flatMap(({ diagnosis }) => diagnosis?.nodes ?? []) : [behind?.node ?? []].flat()),
+  ];
+  const isReached = (at: string[]) =>
+    verdict.situation.faults?.some((fault) => isWithinReach(fault, causeName ?? 'unheard', at));
+  const isDueToFault = isReached([]) && nodes.every(({ nodeId }) => isReached([nodeId]));
+  return {
+    ...(causeName && { causeName, causeNodes: nodes.map(({ name }) => name) }),
+    ...(isDueToFault && { isDueToFault }),
+  };
 }
 
 /** The finding whose diagnosis applies. A finding about the whole cluster is often the effect of one at a node. */
@@ -109,13 +125,6 @@ export function healthProblemOf(
     past: { title: titleOf(past), text: text[1] },
     ...(hasLastedMs !== undefined && { hasLastedMs }),
   };
-}
-
-/** Throws for a condition that opens no incident. */
-export function incidentKindOf(condition: HealthConditionName): Pick<HealthProblem, 'kind' | 'level'> {
-  const { incident } = healthConditions[condition];
-  if (incident === undefined) throw new Error(`${condition} opens no incident`);
-  return { kind: incident[0], level: incident[1] };
 }
 
 function withTextOf(worse: HealthProblem, { text, past }: HealthProblem): HealthProblem {

@@ -3,6 +3,7 @@ import { isLinkRefusal, type LinkProblem, linkProblemSchema } from '../contract/
 import type { AlarmKind } from '../contract/common/alarms.ts';
 import { isOutage, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
 import type { ClientServiceReport } from '../contract/clients/serving.ts';
+import { documentedKindsOf } from './documented-kinds.ts';
 import type { AbsenceReason, HealthEvidence, NodeEvidence, NodeHealthReport } from './evidence.ts';
 import { healthHeadlineOf } from './headline.ts';
 import { type HealthConditionName, healthConditionNames, healthConditions, judgeHealth } from './judge.ts';
@@ -79,6 +80,7 @@ const refusing = (flaw: LinkProblem, ...slots: number[]) => ({
   ...alone,
   refusals: slots.map((memberSlot) => ({ memberSlot, flaw })),
 });
+const slowTo = (...slots: number[]) => ({ slowLinks: slots.map((memberSlot) => ({ memberSlot, roundTripMs: 600 })) });
 const flawed = (flaw: LinkProblem) => ({
   ...alone,
   pathFlaws: [1, 2].map((memberSlot) => ({ memberSlot, flaw, agoMs: 0 })),
@@ -138,6 +140,7 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
     [{ lossyLinks: [{ memberSlot: 3, isProven: true }] }, { lossyLinks: [{ memberSlot: 3, isProven: false }] }, alone],
     'warn Fine, but node-3 has links that lose packets.',
   ],
+  linksSlow: [[slowTo(3), slowTo(3), slowTo(1, 2)], 'warn Fine, but node-3 has slow links.'],
   nodeCrashing: [
     third({ crashes: { count: 3, withinMs: 80_000, last: 'was killed' } }),
     'warn Fine, but node-3 keeps crashing.',
@@ -180,7 +183,11 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
     [serving({ refusal: { reason: 'overloaded', forMs: 1, wasServed: false } })],
     'warn Some clients are refused.',
   ],
-  faultInjected: [[{}], 'warn Fine, but the cluster has an injected fault.', { faults: ['delay'] }],
+  faultInjected: [
+    [{}],
+    'warn Fine, but the cluster has an injected fault.',
+    { faults: [{ name: 'delay', kind: 'slowLinks', nodeIds: [] }] },
+  ],
   unstable: [[{}], 'warn Fine, but the cluster has a recurring problem.', { recurring: ['It had no quorum'] }],
   noMargin: [third('unrecorded'), 'warn Fine, but the cluster tolerates no further failure.'],
   votersMissing: [third('awaited'), 'warn Fine, but the cluster is missing a node.'],
@@ -243,7 +250,8 @@ it.each(healthConditionNames)('%s', (condition) => {
   const [nodes, said, also] = examples[condition];
   expect(conditionsOf(nodes, also)).toContain(condition);
   expect(say(nodes, also)).toBe(said);
-  const { health, incident } = healthConditions[condition];
+  const { health } = healthConditions[condition];
+  const { incident } = documentedKindsOf(condition);
   expect(health === 'bad').toBe(incident !== undefined && isOutage({ kind: incident[0] }));
 });
 
@@ -399,4 +407,16 @@ it.each([
 ])('blames %s when a node has lost contact', (_, verdicts, cause) => {
   const found = verdictOn(third({ ...alone, ...verdicts })).findings.filter(({ node }) => node);
   expect(found.map(({ condition, diagnosis }) => [condition, diagnosis?.name])).toEqual([['nodeCutOff', cause]]);
+});
+
+it('calls no link slow if only one end finds it so, because the other end may be pausing', () => {
+  expect(verdictOn([slowTo(3), slowTo(3), {}]).findings).toEqual([]);
+});
+
+it.each([
+  ['slowDisk', true],
+  ['slowLinks', false],
+] as const)('an injected fault %s leaves slow links to be named: %s', (kind, isNamed) => {
+  const { findings } = verdictOn([slowTo(3), slowTo(3), slowTo(1, 2)], { faults: [{ name: kind, kind, nodeIds: [] }] });
+  expect(findings.some(({ condition }) => condition === 'linksSlow')).toBe(isNamed);
 });

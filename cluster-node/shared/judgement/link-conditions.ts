@@ -1,9 +1,16 @@
 /** The rows of the table of conditions for connections that fail although both ends are running. */
 import { CONSOLE_MEMBER_SLOT } from '../contract/clients/client-service.ts';
-import { LINK_PROBLEM_REPEAT_MS, type LinkProblem, type PeerRefusalReason } from '../contract/cluster/link-problems.ts';
+import {
+  LINK_PROBLEM_REPEAT_MS,
+  type LinkProblem,
+  type PeerRefusalReason,
+  isPathProblem,
+} from '../contract/cluster/link-problems.ts';
 import { LONG_EVENT_LOOP_PAUSE_MS } from '../contract/common/conditions.ts';
+import { formatDuration } from '../contract/common/wording.ts';
 import type { AdviceTargets } from './causes/description.ts';
 import { nodesCommonToBadLinks, LINK_CORRUPTION_THRESHOLDS } from './causes/diagnosis.ts';
+import { isWithinReach } from './causes/fault-reach.ts';
 import { networkPathCauses } from './causes/network-causes.ts';
 import {
   type ClusterSituation,
@@ -17,14 +24,9 @@ import { causeOfShortage } from './detectors/shortage.ts';
 import { mayWorkByAbsenceReason, type NodeEvidence } from './evidence.ts';
 import { nodesCausingRefusals } from './peer-refusals.ts';
 
-const ofLink = {
-  health: 'warn',
-  incident: ['nodeDown', 'warn'],
-  diagnosis: ['cutOff', 'bad'],
-} as const;
-const refused = { ...ofLink, cause: 'peerRefused', ifPlanned: 'expected', alertAfterUnits: 1 } as const;
+const refused = { health: 'warn', cause: 'peerRefused', ifPlanned: 'expected', alertAfterUnits: 1 } as const;
 const ofPath = {
-  ...ofLink,
+  health: 'warn',
   alertAfterUnits: 3,
   explains: ['dropped', 'closed', 'unanswered', 'timedOut', 'stalled', 'handshake'],
 } as const;
@@ -74,6 +76,12 @@ export const networkPathConditions = {
     cause: 'linkLossy',
     says: ['has links that lose packets', 'had links that lost packets'],
   },
+  linksSlow: {
+    ...ofPath,
+    rule: clusterHealthRule(onSlowLinks),
+    cause: 'linkSlow',
+    says: ['has slow links', 'had slow links'],
+  },
 } as const satisfies Record<string, HealthCondition>;
 
 /** For symptoms that any fault of the network can have. */
@@ -95,7 +103,6 @@ export const clientPortConditions = {
     says: ['has a network that is saturated or drops packets', 'had a network that was saturated or dropped packets'],
     ...networkSymptomDefaults,
     remedies: ['showHost', 'unwatchPorts'],
-    diagnosis: ['portBlocked', 'warn'],
     explains: ['dropped', 'unanswered', 'timedOut', 'stalled', 'handshake'],
   },
   portBlocked: {
@@ -121,13 +128,13 @@ export const clientPortConditions = {
     health: 'warn',
     cause: 'clientPortBlocked',
     says: ['has a closed client port', 'had a closed client port'],
-    diagnosis: ['portBlocked', 'bad'],
     explains: ['dropped', 'rejected'],
   },
 } as const satisfies Record<string, HealthCondition>;
 
 const mayWork = ({ absence }: NodeEvidence) => absence === null || mayWorkByAbsenceReason[absence];
 const isPausing = ({ pauseMs = 0 }: NodeEvidence) => pauseMs >= LONG_EVENT_LOOP_PAUSE_MS;
+const isUnhindered = (node: NodeEvidence) => mayWork(node) && !node.shortage && !isPausing(node);
 
 /**
  * Why a node has lost contact. A link is cut only if both ends are running, both have long heard nothing, and neither
@@ -138,7 +145,7 @@ export function causeSignOfLostContact(node: NodeEvidence, { nodes }: ClusterSit
   // A node that was already cut off may freeze too.
   if (node.report?.wasFrozen && !node.report.longSilent?.length) return starved ?? { name: 'paused' };
   if (isPausing(node)) return starved;
-  const running = nodes.filter(({ report }) => report?.pathFlaws?.length === 0);
+  const running = nodes.filter(({ report }) => report?.pathFlaws?.some(({ flaw }) => isPathProblem(flaw)) === false);
   const links = running.flatMap((receiver) =>
     running
       .filter(({ memberSlot }) => receiver.report?.longSilent?.includes(memberSlot))
@@ -159,7 +166,7 @@ function onLossyLinks(now: ClusterSituation): ConditionOccurrence | null {
       return sender ? { ends: [sender, receiver], weight: 1, isProven } : [];
     }),
   );
-  const telling = links.filter(({ ends }) => ends.every((end) => mayWork(end) && !end.shortage && !isPausing(end)));
+  const telling = links.filter(({ ends }) => ends.every(isUnhindered));
   // Corrupted packets and a wrong MTU also delay heartbeats, and say more about the fault.
   const isExplained = () =>
     [networkPathConditions.packetsCorrupted, networkPathConditions.largePacketsLost].some(
@@ -169,13 +176,30 @@ function onLossyLinks(now: ClusterSituation): ConditionOccurrence | null {
   return onLinks(telling, 'Packets keep getting lost', now);
 }
 
+function onSlowLinks(now: ClusterSituation): ConditionOccurrence | null {
+  const links = now.nodes.flatMap((node) =>
+    (node.report?.slowLinks ?? []).flatMap(({ memberSlot, roundTripMs }) => {
+      const peer = now.nodes.find((one) => one.memberSlot === memberSlot);
+      // Each end subtracts only its own pauses, so the link is slow only if the other end does not disagree.
+      const agrees =
+        peer?.report === null || peer?.report?.slowLinks?.some((one) => one.memberSlot === node.memberSlot);
+      return peer && agrees && [node, peer].every(isUnhindered) ? { ends: [node, peer], weight: 1, roundTripMs } : [];
+    }),
+  );
+  // Retransmissions also lengthen round trips.
+  const others = [networkPathConditions.packetsCorrupted, networkPathConditions.packetsLost];
+  if (links.length === 0 || others.some(({ rule }) => rule(now).length > 0)) return null;
+  const slowestMs = Number(Math.max(...links.map(({ roundTripMs }) => roundTripMs)).toPrecision(1));
+  return onLinks(links, `Round trips take about ${formatDuration(slowestMs)}`, now);
+}
+
 function onLinks(
   links: readonly { ends: readonly NodeEvidence[]; weight: number }[],
   text: string,
   { nodes, faults = [] }: ClusterSituation,
 ): ConditionOccurrence | null {
   // A node cannot tell an injected fault from a real one.
-  if (faults.length > 0) return null;
+  if (faults.some((fault) => isWithinReach(fault, 'linkLossy'))) return null;
   // A node that knows only its own links would always blame itself.
   if (nodes.filter(({ report }) => report).length < 2) return tenselessOccurrence(`${text}.`);
   const place = nodesCommonToBadLinks(links);

@@ -33,10 +33,8 @@ import { linkInvolves } from './peer-refusals.ts';
 import { isVotingNode } from './quorum.ts';
 import { isClusterCommitting, slowSyncCauseOf } from './stalls.ts';
 
-const down = { health: 'warn', incident: ['nodeDown', 'warn'], ifPlanned: 'expected' } as const;
-const alarmed = { health: 'warn', incident: ['alarm', 'bad'] } as const;
+const down = { health: 'warn', ifPlanned: 'expected' } as const;
 const seeLog = { advice: ({ nodes }: AdviceTargets) => `See the log of ${nodes}.`, remedies: ['showLog'] } as const;
-const cutOff = { ...networkSymptomDefaults, diagnosis: ['cutOff', 'bad'] } as const;
 const notCounted = conditionOccurrence(
   'It is running, but does not count towards the quorum.',
   'It was running, but did not count towards the quorum.',
@@ -44,41 +42,36 @@ const notCounted = conditionOccurrence(
 
 export const nodeConditions = {
   diskFull: {
-    ...alarmed,
+    health: 'warn',
     rule: underAlarm((kind) => kind === 'diskFull'),
     cause: 'diskFull',
     says: ['has a full disk', 'had a full disk'],
-    diagnosis: ['diskFull', 'bad'],
   },
   alarmStopsVotes: {
-    ...alarmed,
+    health: 'warn',
     rule: underAlarm((kind) => kind !== 'diskFull' && stoppedByAlarm[kind] === 'votes'),
     cause: 'alarmRaised',
     says: ['cannot vote', 'could not vote'],
-    diagnosis: ['alarm', 'warn'],
   },
   alarmStopsPuts: {
-    ...alarmed,
+    health: 'warn',
     rule: underAlarm((kind) => kind === 'memoryShort'),
     cause: 'quotaReached',
     says: ['has reached the quota', 'had reached the quota'],
-    diagnosis: ['quotaReached', 'bad'],
     explains: ['putsRefused'],
   },
   alarmActivated: {
-    ...alarmed,
+    health: 'warn',
     rule: underAlarm((kind) => kind === 'activated'),
     cause: 'alarmActivated',
     says: ['has an alarm that a client activated', 'had an alarm that a client activated'],
-    diagnosis: ['alarmActivated', 'bad'],
     explains: ['putsRefused'],
   },
   recoveryHeldBack: {
-    ...alarmed,
+    health: 'warn',
     rule: underAlarm((kind) => kind === 'formerQuorum'),
     cause: 'alarmRaised',
     says: ['is waiting because former members are back', 'was waiting because former members were back'],
-    diagnosis: ['alarm', 'bad'],
     explains: ['putsRefused'],
   },
   nodeDown: {
@@ -87,7 +80,6 @@ export const nodeConditions = {
     remedies: ['startNode'],
     rule: whileAbsent('exited', conditionOccurrence('Its process has exited.', 'Its process exited.')),
     says: ['is down', 'was down'],
-    diagnosis: ['failed', 'bad'],
   },
   nodeFrozen: {
     ...down,
@@ -100,14 +92,12 @@ export const nodeConditions = {
     ),
     cause: 'paused',
     says: ['is frozen', 'was frozen'],
-    diagnosis: ['frozen', 'bad'],
   },
   nodeStopped: {
     rule: whileAbsent('stopped', tenselessOccurrence('It was stopped on request.')),
     health: 'warn',
     cause: 'stopped',
     says: ['is stopped', 'was stopped'],
-    diagnosis: ['stopped', 'warn'],
     ifPlanned: 'expected',
   },
   diskHangs: {
@@ -124,8 +114,6 @@ export const nodeConditions = {
     health: 'warn',
     cause: 'slowDisk',
     says: ['has a hanging disk', 'had a hanging disk'],
-    incident: ['nodeDown', 'warn'],
-    diagnosis: ['diskHangs', 'bad'],
     explains: ['stalled', 'timedOut'],
   },
   nodeMissing: {
@@ -141,7 +129,6 @@ export const nodeConditions = {
     advice: ({ hosts }) => `If a disk of ${hosts} is not mounted, mount it.`,
     remedies: ['showHost'],
     runbook: 'disk-or-host-dead',
-    diagnosis: ['notReporting', 'bad'],
   },
   ...peerRefusalConditions,
   ...networkPathConditions,
@@ -154,11 +141,8 @@ export const nodeConditions = {
     says: ['does not respond', 'did not respond'],
     symptomOf: networkPathCauses,
     advice: ({ hosts }) => `Check the power, network and SSH access of ${hosts}, then memory and CPU.`,
-    alertAdvice:
-      'Check the cluster status to see whether the node, its host or the network is down, and bring it back online.',
     remedies: ['showHost'],
     runbook: 'disk-or-host-dead',
-    diagnosis: ['notReporting', 'bad'],
   },
   nodeUnreported: {
     ...down,
@@ -166,18 +150,16 @@ export const nodeConditions = {
     says: ['does not report', 'did not report'],
     advice: ({ hosts }) => `Find out what prevents ${hosts} from reporting.`,
     remedies: ['showHost'],
-    diagnosis: ['notReporting', 'bad'],
   },
   namesUnresolved: {
-    ...alarmed,
+    health: 'warn',
     rule: underAlarm((kind) => kind === 'nameUnresolved'),
     cause: 'nameUnresolved',
     says: ['cannot resolve a host name', 'could not resolve a host name'],
-    diagnosis: ['alarm', 'warn'],
   },
   nodeCutOff: {
     ...down,
-    ...cutOff,
+    ...networkSymptomDefaults,
     rule: nodeHealthRule(
       (node, now) =>
         isLeftOut(node, now) && isCutOff(node, now) && { ...notCounted, sign: causeSignOfLostContact(node, now) },
@@ -185,7 +167,7 @@ export const nodeConditions = {
     says: ['has lost contact with the leader', 'lost contact with the leader'],
   },
   nodeIsolated: {
-    ...cutOff,
+    ...networkSymptomDefaults,
     rule: nodeHealthRule((node, now) => {
       const { quorum, nodes, voters, refusedLinks } = now;
       if (quorum.hasQuorum || node.report?.reachesQuorum !== false || node.report.believedLeader !== 0) return null;
@@ -200,7 +182,6 @@ export const nodeConditions = {
     }),
     health: 'warn',
     says: ['has lost contact with the others', 'lost contact with the others'],
-    alertAdvice: 'Check the cluster status to see which hosts are up. Then check the network between them.',
     ifPlanned: 'expected',
   },
   nodeAstray: {
@@ -234,17 +215,14 @@ export const nodeConditions = {
     }),
     health: 'warn',
     says: ['keeps crashing', 'kept crashing'],
-    incident: ['nodeDown', 'warn'],
     alertAfterUnits: 0,
-    diagnosis: ['alarm', 'warn'],
   },
   ...clientPortConditions,
   alarm: {
-    ...alarmed,
+    health: 'warn',
     rule: underAlarm((kind) => kind !== 'nameUnresolved' && stoppedByAlarm[kind] === null),
     cause: 'alarmRaised',
     says: ['raises an alarm', 'raised an alarm'],
-    diagnosis: ['alarm', 'warn'],
   },
   nodeStarved: {
     rule: nodeHealthRule((node, { slowCommits, clients }) => {
@@ -263,7 +241,6 @@ export const nodeConditions = {
     health: 'warn',
     cause: 'cpuStarved',
     says: ['keeps stalling', 'kept stalling'],
-    diagnosis: ['starved', 'warn'],
     explains: ['stalled', 'timedOut', 'unanswered'],
   },
   diskSlow: {
@@ -277,7 +254,6 @@ export const nodeConditions = {
     health: 'warn',
     cause: 'slowDisk',
     says: ['has a slow disk', 'had a slow disk'],
-    diagnosis: ['diskSlow', 'warn'],
     explains: ['stalled', 'timedOut'],
   },
   nodeUnsupervised: {
@@ -289,7 +265,6 @@ export const nodeConditions = {
     says: ['has no supervisor', 'had no supervisor'],
     advice: ({ nodes }) => `Start ${nodes}. That starts a new supervisor, and does not interrupt a running node.`,
     remedies: ['startNode'],
-    diagnosis: ['alarm', 'warn'],
     ifPlanned: 'expected',
   },
   nodeUnwatched: {
@@ -299,10 +274,9 @@ export const nodeConditions = {
     ),
     health: 'warn',
     says: ['does not respond to this console', 'did not respond to this console'],
-    symptomOf: ['linkLossy'],
+    symptomOf: ['linkLossy', 'linkSlow'],
     advice: ({ hosts }) => `Check SSH, the load, and any CPU or memory limits on ${hosts}.`,
     remedies: ['showHost'],
-    diagnosis: ['notReporting', 'bad'],
     ifPlanned: 'expected',
   },
   hostBad: {
@@ -310,7 +284,6 @@ export const nodeConditions = {
       nodes.flatMap((node) => badHostComponents(node.report?.host).map((found) => ({ ...found, node }))),
     health: 'note',
     says: ['has a problem', 'had a problem'],
-    incident: ['host', 'bad'],
   },
   hostBusy: {
     rule: nodeHealthRule(({ isHostBusy }) => isHostBusy && tenselessOccurrence('Its host is short of CPU.')),
@@ -334,7 +307,6 @@ export const nodeConditions = {
     says: ['is near the quota', 'was near the quota'],
     advice: () => 'Delete keys and compact the history, or raise the quota.',
     runbook: 'quota-reached',
-    incident: ['alarm', 'warn'],
   },
   diskFilling: {
     rule: nodeHealthRule(({ report }) => {
@@ -349,7 +321,6 @@ export const nodeConditions = {
     advice: ({ hosts }) => `Find what is growing on ${hosts} and free some space, or move the data to a larger disk.`,
     remedies: ['showHost', 'moveNode'],
     runbook: 'disk-full',
-    incident: ['growth', 'warn'],
   },
 } as const satisfies Record<string, HealthCondition>;
 
@@ -377,8 +348,9 @@ function underAlarm(isMeant: (kind: AlarmKind) => boolean): HealthCondition['rul
 function causeSignOfAlarm(alarm: Alarm, now: ClusterSituation): ConditionOccurrence['sign'] {
   const name = causeOfAlarm(alarm);
   if (name === 'quotaReached') return causeSignOfQuota(now);
-  if (name !== 'peerRefused') return { name, details: { isAlarm: true } };
-  return { name, nodes: now.nodes.filter(({ memberSlot }) => memberSlot === alarm.memberSlot) };
+  const details = { isAlarm: true, error: { alarm: alarm.kind, systemError: alarm.systemError } };
+  if (name !== 'peerRefused' && alarm.kind !== 'peerLogDiffers') return { name, details };
+  return { name, details, nodes: now.nodes.filter(({ memberSlot }) => memberSlot === alarm.memberSlot) };
 }
 
 /** An absent node is no problem if its peers vouch for it. An absent learner does not affect the health. */

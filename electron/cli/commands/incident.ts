@@ -251,6 +251,7 @@ const incidentColumns: TableColumns<Incident> = {
   level: (one) => one.level,
   what: ({ title, symptoms }) =>
     symptoms?.length ? `${title} (and ${pluralize(symptoms.length, 'more symptom')})` : title,
+  cause: ({ cause }) => cause?.text ?? '',
 };
 
 function lasted(symptom: Symptom): string {

@@ -99,11 +99,7 @@ export const incidentFactsSchema = z.object({
   brokenPaths: z.array(probeOutageSchema).optional(),
   /** Known incidents. Only those of this cluster count. */
   incidents: z
-    .array(
-      incidentSchema
-        .pick({ clusterId: true, hostId: true, beganAtUnixMs: true, endedAtUnixMs: true, causeName: true })
-        .partial({ hostId: true }),
-    )
+    .array(incidentSchema.pick({ clusterId: true, beganAtUnixMs: true, endedAtUnixMs: true, cause: true }))
     .optional(),
 });
 export type IncidentFacts = z.infer<typeof incidentFactsSchema>;

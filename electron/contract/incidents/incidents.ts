@@ -32,8 +32,6 @@ const symptomSchema = z.object({
   endedAtUnixMs: unixMsSchema.nullable(),
   /** false: nobody saw it end, so it lasted at least until `endedAtUnixMs`. */
   isEndKnown: z.boolean(),
-  /** The first cause that the status named for the symptom, such as "slowDisk". Missing: it named none. */
-  causeName: z.string().optional(),
   /** The symptom's times come from coarse samples. */
   isApproximate: z.boolean().optional(),
   /** Only for a series of crashes: when the node was down for each of the newest ones, oldest first. */
@@ -57,9 +55,24 @@ export function durationQualifier({ isEndKnown, isApproximate }: Symptom): strin
 
 export const MAX_SYMPTOMS = 100;
 
-/** A group of concurrent symptoms. The incident's own fields describe the worst symptom. */
+/** One continuous trouble. The incident's own fields describe the worst symptom. */
 export const incidentSchema = symptomSchema.extend({
   incidentId: z.number().int(),
+  /** The cause that every view of the incident shows. Missing: none is known. */
+  cause: z
+    .object({
+      /** From the table of causes, such as "slowDisk". */
+      name: z.string(),
+      /** The names of the nodes that had it. */
+      nodes: z.array(z.string()).readonly(),
+      /** A few words. */
+      text: z.string(),
+      /** A post-mortem found it. Otherwise the status did. */
+      isFromRecords: z.boolean().optional(),
+    })
+    .optional(),
+  /** When an outage ended, if its incident went on because the cluster stayed impaired. */
+  servedAgainAtUnixMs: unixMsSchema.optional(),
   /** The other symptoms, oldest first. They may begin a little before an outage, and end a little after it. */
   symptoms: z.array(symptomSchema).max(MAX_SYMPTOMS).optional(),
   /** `recordings`: found afterwards in what the nodes recorded. */

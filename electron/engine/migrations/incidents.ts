@@ -4,7 +4,7 @@ import type { TrackedSymptom } from '../incidents/tracking/pure/tracked-symptom.
 
 /**
  * Releases up to 0.7.0 store the kind `growth` as an alarm with a flag. The first releases stored no condition, and each
- * symptom was an incident of its own.
+ * symptom was an incident of its own. Symptoms without `causes` were grouped by other rules, and keep their incidents.
  */
 export function migrateSymptom({ isGrowth, ...symptom }: TrackedSymptom & { isGrowth?: unknown }): TrackedSymptom {
   const isOwnIncident = symptom.condition === undefined && symptom.partOf === undefined;
@@ -12,6 +12,9 @@ export function migrateSymptom({ isGrowth, ...symptom }: TrackedSymptom & { isGr
     ...symptom,
     ...(isGrowth === true && { kind: 'growth' }),
     ...(isOwnIncident && { partOf: symptom.incidentId }),
+    ...(symptom.causes === undefined &&
+      symptom.endedAtUnixMs !== null &&
+      symptom.partOf !== undefined && { isSettled: true }),
   };
 }
 

@@ -5,10 +5,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { alertNameOf } from '../../../cluster-node/services/alerts/message.ts';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { DEFAULT_ALERT_AFTER_MS } from '../../../cluster-node/shared/contract/services/alerts.ts';
 import { causeCatalog } from '../../../cluster-node/shared/judgement/causes/catalog.ts';
+import { alertNameOf, documentedKindsOf } from '../../../cluster-node/shared/judgement/documented-kinds.ts';
 import {
   type HealthConditionName,
   healthConditionNames,
@@ -27,7 +27,8 @@ function table(header: string[], rows: string[][]): string {
 }
 
 function conditionRow(condition: HealthConditionName): string[] {
-  const { health, incident } = healthConditions[condition];
+  const { health } = healthConditions[condition];
+  const { incident } = documentedKindsOf(condition);
   const delayMs = problemReportDelayMs({ condition }, DEFAULT_ALERT_AFTER_MS);
   const delay = delayMs === 0 ? 'at once' : `after ${formatDuration(delayMs)}`;
   return [

@@ -4,8 +4,8 @@ import type { CauseName } from '../../../cluster-node/shared/judgement/causes/ca
 import { explainIncident } from '../../../electron/engine/incidents/causes/explain.ts';
 import { healthVerdictOf } from '../../../electron/engine/monitoring/status/verdict.ts';
 import { periodEndingAt, periodsOverlap, widenPeriod } from '../../../electron/shared/periods.ts';
-import { liveSecondsOf } from '../../fixtures/incidents/live.ts';
-import { type IncidentRecord, readRecord, recordNames } from '../../fixtures/incidents/records.ts';
+import { liveSecondsOf, alertProblemsIn } from '../../fixtures/incidents/live.ts';
+import { type IncidentRecord, readRecord, recordNames, sideEventsOf } from '../../fixtures/incidents/records.ts';
 
 /** Naming no cause would always agree. The evidence for these is plain, so the status and an alert must name them. */
 const PLAIN: ReadonlySet<string | null> = new Set<CauseName>([
@@ -23,9 +23,6 @@ const PLAIN: ReadonlySet<string | null> = new Set<CauseName>([
 
 /** The status may name a cause for this long after the post-mortem dates its end. */
 const MAX_LAG_MS = 2000;
-
-/** What really happened besides a trial's trouble, without explaining its effect. */
-const SIDE_EVENTS: Readonly<Record<string, CauseName>> = { fullDisk: 'alarmRaised', peerCertificate: 'stopped' };
 
 it.each(recordNames())('%s', (name) => {
   const { facts, truths, found: before } = readRecord(name);
@@ -48,16 +45,17 @@ it.each(recordNames())('%s', (name) => {
 
   // With two simultaneous troubles, only one may explain the effect. The other counts if it really happened.
   const conclusion = findings.filter(
-    ({ cause, explains }) => explains || truths.some((one) => one.cause === cause) || cause === SIDE_EVENTS[name],
+    ({ cause, explains }) =>
+      explains || truths.some((one) => one.cause === cause) || sideEventsOf(name).includes(cause),
   );
   const [ofStatus, ofAlerts] = [new Set<string>(), new Set<string>()];
-  for (const { atUnixMs, status, alerts } of liveSecondsOf(facts)) {
+  for (const { atUnixMs, status } of liveSecondsOf(facts)) {
     const now = widenPeriod(periodEndingAt(atUnixMs, 0), MAX_LAG_MS);
     // A finding lists the other occurrences of its cause as evidence.
     const current = conclusion.filter((one) => [one, ...one.evidence].some((period) => periodsOverlap(period, now)));
     const concluded = current.map(({ cause }) => cause);
     const second = `at second ${Math.round((atUnixMs - facts.fromUnixMs) / 1000)}`;
-    for (const cause of alerts.flatMap(({ advice }) => advice?.cause ?? [])) {
+    for (const cause of alertProblemsIn(status).flatMap(({ advice }) => advice?.cause ?? [])) {
       ofAlerts.add(cause);
       expect(concluded, `the alert ${second}`).toContain(cause);
     }

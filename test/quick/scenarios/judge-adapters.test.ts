@@ -15,10 +15,10 @@ import {
   type ClientServiceReport,
   clientServiceMetrics,
 } from '../../../cluster-node/shared/contract/clients/serving.ts';
+import { documentedKindsOf } from '../../../cluster-node/shared/judgement/documented-kinds.ts';
 import {
   type HealthConditionName,
   healthConditionNames,
-  healthConditions,
   judgeHealth,
 } from '../../../cluster-node/shared/judgement/judge.ts';
 import { sendsAlert } from '../../../electron/engine/changes/clusters/alerts/rules.ts';
@@ -132,7 +132,13 @@ const examples: Record<HealthConditionName, Example> = {
   alarmActivated: under('activated'),
   recoveryHeldBack: under('formerQuorum'),
   nodeDown: { nodes: third({ sample: false, service: { state: 'failed', pid: null } }), gaps: { nodes: SILENT } },
-  nodeFrozen: { nodes: third({ sample: false, answeredPid: 103 }), gaps: { nodes: SILENT } },
+  nodeFrozen: {
+    nodes: [
+      says({ longSilent: [3], pathFlaws: [{ memberSlot: 3, flaw: 'unread', agoMs: 0 }] }),
+      {},
+      { sample: false, answeredPid: 103 },
+    ],
+  },
   nodeStopped: { nodes: third(stopped), gaps: { nodes: SILENT } },
   diskHangs: { nodes: third({ isDiskHanging: true, sample: { writePendingMs: 9000 } }) },
   nodeMissing: {
@@ -146,6 +152,7 @@ const examples: Record<HealthConditionName, Example> = {
   packetsCorrupted: flawed('corrupted'),
   largePacketsLost: flawed('largePackets'),
   packetsLost: { nodes: [says({ lossyLinks: [{ memberSlot: 3, isProven: true }] })] },
+  linksSlow: { nodes: [2, 1].map((memberSlot) => says({ slowLinks: [{ memberSlot, roundTripMs: 600 }] })) },
   nodeCrashing: {
     nodes: third(says({ crashes: { count: 3, withinMs: 80_000, last: 'was killed' } })),
     gaps: { record: 'crashes.ts makes a symptom of every recorded crash.' },
@@ -337,5 +344,5 @@ it.each(healthConditionNames)('%s', (name) => {
   expect(blind).toEqual(Object.keys(gaps));
   // A node can find that it sees too few peers, but `alertFindingsOf` sends no alert for that.
   const isReportedByNodes = !blind.includes('nodes') && name !== 'silence';
-  expect(sendsAlert(name)).toBe(healthConditions[name].incident !== undefined && isReportedByNodes);
+  expect(sendsAlert(name)).toBe(documentedKindsOf(name).incident !== undefined && isReportedByNodes);
 });

@@ -10,7 +10,7 @@ import {
   PEER_PROTOCOL_VERSION,
 } from '../../../cluster-node/server/peer/codec.ts';
 import { OutboundLink } from '../../../cluster-node/server/peer/outbound-link.ts';
-import { canPassSmallPackets } from '../../../cluster-node/server/peer/small-packets.ts';
+import { whyHandshakeStalls } from '../../../cluster-node/server/peer/small-packets.ts';
 import { ReportedLogLength } from '../../../cluster-node/server/peer/reported-log-length.ts';
 import {
   createCertificateAuthority,
@@ -112,8 +112,8 @@ test('a path that loses large packets is told from a peer that stands still', as
     }
   });
   const frozen = await listening(createServer({ allowHalfOpen: true, pauseOnConnect: true }));
-  expect(await Promise.all([flawAt(await listening(narrow)), canPassSmallPackets({ host, port: frozen })])).toEqual([
+  expect(await Promise.all([flawAt(await listening(narrow)), whyHandshakeStalls({ host, port: frozen })])).toEqual([
     'largePackets',
-    false,
+    'unread',
   ]);
 }, 60_000);

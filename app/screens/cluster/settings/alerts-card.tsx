@@ -62,6 +62,7 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
           <li key={`${hostId}/${untilUnixMs}`} className={row}>
             <p className="name min-w-0 flex-1 text-warn">
               {host === null ? 'All alerts' : `Alerts about ${host}`} are silenced until {formatDateTime(untilUnixMs)}.
+              Resolutions of alerts that were already sent still arrive.
             </p>
             {opens('End…', { dialog: 'endSilence', hostId })}
           </li>

@@ -180,6 +180,15 @@ test.each([
   expect(reportedInRounds(rounds, how).filter(Boolean)).toEqual([]);
 });
 
+test.each([
+  [etcdErrors.tooManyOps, 'oversizedTransaction'],
+  [etcdErrors.leaseNotFound, 'leaseNotFound'],
+  [etcdErrors.compacted, 'compacted'],
+])('the node knows why it keeps rejecting a client: %j', (error, rejection) => {
+  reportedInRounds(12, { good: 1, errors: [error] });
+  expect(meter.lockouts.report(nowMs).failing).toMatchObject([{ failure: 'rejected', rejection }]);
+});
+
 test('a client fails while its saves are rejected, although its heartbeats succeed', () => {
   reportedInRounds(30, { good: 1000 });
   expect(reportedInRounds(10, { good: 19 }).indexOf('rejected')).toBe(7);

@@ -2,6 +2,7 @@
 import { authErrors, type EtcdError, etcdErrors, grpcCode } from '../../../kv/errors.ts';
 import type { CallOutcome, Client } from '../../../shared/contract/clients/client-calls.ts';
 import type { ClientEventKind } from '../../../shared/contract/clients/client-events.ts';
+import type { RejectionReason } from '../../../shared/contract/clients/serving.ts';
 import { WRITE_METHODS } from './failure-series.ts';
 import type { GrpcMethodMeter } from './method-meter.ts';
 
@@ -35,6 +36,15 @@ const byCode = new Map<number, CallOutcome>([
   [grpcCode.unavailable, 'unavailable'],
   [grpcCode.dataLoss, 'internal'],
   [grpcCode.unauthenticated, 'unauthenticated'],
+]);
+
+const rejections = new Map<string, RejectionReason>([
+  [etcdErrors.tooManyOps.message, 'oversizedTransaction'],
+  [etcdErrors.compacted.message, 'compacted'],
+  [etcdErrors.futureRevision.message, 'futureRevision'],
+  [etcdErrors.leaseNotFound.message, 'leaseNotFound'],
+  [etcdErrors.keyNotFound.message, 'keyNotFound'],
+  [etcdErrors.duplicateKey.message, 'duplicateKey'],
 ]);
 
 /** A client with its `clientKey`. */
@@ -74,8 +84,8 @@ export class MeteredCall {
   isLimited = false;
   /** The revision at which the call compacts the history. null: it is not a compaction. */
   compactsAt: number | null = null;
-  /** The current request failed because its revision was compacted. */
-  isCompacted = false;
+  /** Why the current request was rejected. undefined: it was not, or its error has no reason of its own. */
+  rejection: RejectionReason | undefined = undefined;
   /** Bytes that the meter has not counted yet. */
   receivedBytes = 0;
   sentBytes = 0;
@@ -121,9 +131,10 @@ export class MeteredCall {
 
   /** A request within a stream, such as a new watcher or a renewal, counts like a call. null: it succeeded. */
   answered(error: EtcdError | null): void {
-    this.isCompacted = error?.message === etcdErrors.compacted.message;
+    if (error !== null) this.rejection = rejections.get(error.message);
     this.#count(error === null ? 'ok' : callOutcomeOf(error));
-    this.isLimited = this.isCompacted = false;
+    this.isLimited = false;
+    this.rejection = undefined;
   }
 
   note(kind: ClientEventKind, count = 1): void {
@@ -144,7 +155,7 @@ export class MeteredCall {
   failed(error: EtcdError): void {
     // A stopping node redirects its streams to another node.
     const isSentOn = !this.method.isTimed && error.message === etcdErrors.stopped.message;
-    this.isCompacted = error.message === etcdErrors.compacted.message;
+    this.rejection = rejections.get(error.message);
     this.#end(error.code, isSentOn ? 'cancelled' : callOutcomeOf(error));
   }
 

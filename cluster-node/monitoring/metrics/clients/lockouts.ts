@@ -57,13 +57,14 @@ interface Troubled extends Pick<Failing, 'client' | 'streak' | 'failure' | 'isOf
   readonly isPartial: boolean;
   /** A write has failed. A node without a leader still serves serializable reads, so only a write ends the streak. */
   readonly hasWrite: boolean;
+  readonly rejection: ClientLockout['rejection'];
 }
 
 /** The errors that can concern only some of a client's requests. */
 const OF_REQUESTS: ReadonlySet<ClientFailureKind> = new Set(['tooLarge', 'denied', 'rejected']);
 
 type Call = Pick<MeteredCall, 'who' | 'isWrite'> &
-  Partial<Pick<MeteredCall, 'ordinal' | 'method' | 'prefix' | 'isCompacted'>>;
+  Partial<Pick<MeteredCall, 'ordinal' | 'method' | 'prefix' | 'rejection'>>;
 
 const isDeniedCommand = ({ ordinal = Infinity }: Call, failure: Failing['failure']) =>
   failure === 'denied' && ordinal <= CALLS_PER_COMMAND;
@@ -94,9 +95,9 @@ export class ClientLockoutTracker {
   }
 
   /** Call it for each rejected request. A watch may lose its revision, but its client must then read the keys again. */
-  repeatsLostWatch({ who, method, prefix = null, isCompacted }: Call): boolean {
+  repeatsLostWatch({ who, method, prefix = null, rejection }: Call): boolean {
     const known = this.#known.get(who.key);
-    if (known === undefined || prefix === null || !isCompacted || method?.isTimed) return false;
+    if (known === undefined || prefix === null || rejection !== 'compacted' || method?.isTimed) return false;
     const isRepeated = known.lostWatchPrefix === prefix;
     known.lostWatchPrefix = prefix;
     return isRepeated;
@@ -121,11 +122,12 @@ export class ClientLockoutTracker {
     const lockedOut = this.read(nowMs);
     const failing: ClientLockout[] = [];
     for (const [key, one] of this.#troubled) {
-      const { client, streak, failure, isPartial } = one;
-      const areEnough = failure === 'rejected' ? streak.failures >= PERSISTENT_REJECTIONS.count : !mayBeTypos(one);
+      const { client, streak, failure, rejection, isPartial, hasWrite } = one;
+      const areEnough =
+        failure === 'rejected' && hasWrite ? streak.failures >= PERSISTENT_REJECTIONS.count : !mayBeTypos(one);
       if (streak.isStale(nowMs)) this.#troubled.delete(key);
       else if (isUnanswered(failure) ? streak.goesOn(nowMs) : isPartial && areEnough && streak.keepsRecurring(nowMs))
-        failing.push({ client: clientName(client), failure });
+        failing.push({ client: clientName(client), failure, ...(rejection && { rejection }) });
     }
     failing.sort((a, b) => Number(isUnanswered(a.failure)) - Number(isUnanswered(b.failure)));
     return {
@@ -185,7 +187,15 @@ export class ClientLockoutTracker {
     const hasWrite = call.isWrite || troubled.hasWrite;
     const isOfCommands = troubled.isOfCommands && isDeniedCommand(call, failure);
     troubled.streak.add(nowMs);
-    this.#troubled.set(key, { ...troubled, failure, hasWrite, isOfCommands, isPartial: calls !== troubled.calls });
+    const rejection = failure === 'rejected' ? (call.rejection ?? 'invalid') : undefined;
+    this.#troubled.set(key, {
+      ...troubled,
+      failure,
+      rejection,
+      hasWrite,
+      isOfCommands,
+      isPartial: calls !== troubled.calls,
+    });
   }
 
   #learn({ key, client }: KeyedClient): Known {

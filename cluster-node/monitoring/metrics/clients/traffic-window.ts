@@ -117,7 +117,7 @@ export class TrafficWindow {
       const hasRow = this.#prefixes.size < MAX_TRAFFIC_ROWS || this.#prefixes.has(prefix);
       rowOf(this.#prefixes, hasRow ? prefix : null).add(outcome, receivedBytes, sentBytes);
     }
-    if (call.isCompacted && call.compactsAt === null) this.#compactedCalls += 1;
+    if (call.rejection === 'compacted' && call.compactsAt === null) this.#compactedCalls += 1;
     if (call.compactsAt !== null && outcome === 'ok')
       client.compactions = { ...client.client, count: (client.compactions?.count ?? 0) + 1, revision: call.compactsAt };
     if (outcome === null || outcome === 'limited' || !method.isTimed) return client;

@@ -147,6 +147,8 @@ export const nodeMetricAggregations = {
   delayedCalls: 'sum',
   /** TCP segments that reached the host out of order. They indicate incoming loss, as retransmissions indicate outgoing loss. */
   tcpOutOfOrder: 'sum',
+  /** Why the requests of the client in `lockout` are rejected. Read it with `rejectionReasonOf`. */
+  rejection: 'last',
 } as const satisfies Record<string, MetricAggregation>;
 
 /** What a node measures of each other member. */
@@ -257,6 +259,8 @@ export const nodeRunEndSchema = z.object({
   revision: z.number().optional(),
   /** Time since the last line of that run. */
   agoMs: z.number(),
+  /** Time since the process last existed, if that is known. A frozen process outlives its last line. */
+  existedMsAgo: z.number().optional(),
 });
 export type NodeRunEnd = z.infer<typeof nodeRunEndSchema>;
 

@@ -74,6 +74,8 @@ export const detectorVerdictsSchema = z.object({
   longSilent: z.array(z.number().int()).optional(),
   /** The members whose heartbeats keep being late. `isProven`: a stall of that member cannot be the reason. */
   lossyLinks: z.array(z.object({ memberSlot: z.number().int(), isProven: z.boolean() })).optional(),
+  /** The members to which round trips keep taking most of the election timeout, or longer. */
+  slowLinks: z.array(z.object({ memberSlot: z.number().int(), roundTripMs: z.number() })).optional(),
   /** The process has just resumed after a freeze. */
   wasFrozen: z.boolean().optional(),
 });

@@ -1,7 +1,7 @@
 /** Whether a cluster's clients are served, judged by the probes of its client ports and by the calls that nodes count. */
 import * as z from 'zod';
 import { type ProbedPath, probePathStates, probeFailures } from './probes.ts';
-import { clientLockoutFailures, clientRefusalReasons } from './serving.ts';
+import { clientLockoutFailures, clientRefusalReasons, rejectionReasonSchema } from './serving.ts';
 
 /** The member slot that identifies the console as the source of a probe. */
 export const CONSOLE_MEMBER_SLOT = 0;
@@ -21,6 +21,7 @@ export const clientFindingSchema = z.object({
    */
   client: z.string().optional(),
   failure: z.enum(clientLockoutFailures).optional().catch(undefined),
+  rejection: rejectionReasonSchema,
   /** The other requests of `client` succeed. */
   isPartial: z.boolean().optional(),
 });

@@ -49,8 +49,26 @@ export const clientLockoutFailures = [
 
 export const isUnanswered = (failure: string | undefined) => failure === 'timedOut' || failure === 'unavailable';
 
+/** Why a request is rejected. Flight records store the index in this list. */
+const rejectionReasons = [
+  'invalid',
+  'oversizedTransaction',
+  'compacted',
+  'futureRevision',
+  'leaseNotFound',
+  'keyNotFound',
+  'duplicateKey',
+] as const;
+export type RejectionReason = (typeof rejectionReasons)[number];
+export const rejectionReasonSchema = z.enum(rejectionReasons).optional().catch(undefined);
+
 /** The client chooses the name in `client` itself: print it as text. */
-const clientLockoutSchema = z.object({ client: z.string(), failure: z.enum(clientLockoutFailures).catch('untrusted') });
+const clientLockoutSchema = z.object({
+  client: z.string(),
+  failure: z.enum(clientLockoutFailures).catch('untrusted'),
+  /** Only with the failure `rejected`. Missing: unknown. */
+  rejection: rejectionReasonSchema,
+});
 export type ClientLockout = z.infer<typeof clientLockoutSchema>;
 
 /** A node reports this many clients with expiring certificates, the most urgent first. */
@@ -148,6 +166,7 @@ export function clientServiceMetrics(report: ClientServiceReport, self: number) 
     refusesPuts: Number(refusesPuts),
     stalledMs: Math.round(stalledMs),
     lockout: lockout === undefined ? 0 : clientLockoutFailures.indexOf(lockout.failure) + 1,
+    rejection: lockout?.rejection === undefined ? 0 : rejectionReasons.indexOf(lockout.rejection) + 1,
     writesTimeOutForMs: report.writesTimeOutForMs ?? null,
     wroteMsAgo: report.wroteMsAgo ?? null,
   };
@@ -164,6 +183,7 @@ export function probePathStateOf(figure: number | null): ProbePathState {
 
 /** The error that a client kept getting, according to a figure `lockout`. */
 export const lastingFailureOf = (figure: number | null) => clientLockoutFailures[(figure ?? 0) - 1];
+export const rejectionReasonOf = (figure: number | null) => rejectionReasons[(figure ?? 0) - 1];
 
 /** The part of a recorded sample that holds the report. */
 type RecordedReport = Readonly<Record<keyof ReturnType<typeof clientServiceMetrics>, number | null>> & {
@@ -174,6 +194,7 @@ type RecordedReport = Readonly<Record<keyof ReturnType<typeof clientServiceMetri
 export function clientServiceReportIn(sample: RecordedReport, self: number): ClientServiceReport {
   const reason = clientRefusalReasons[(sample.clientRefusal ?? 0) - 1];
   const failure = lastingFailureOf(sample.lockout);
+  const rejection = rejectionReasonOf(sample.rejection);
   const paths = sample.ownProbe ? [{ memberSlot: self, probe: sample.ownProbe }] : sample.peers;
   return {
     probes: paths.map(({ memberSlot, probe }) => ({ memberSlot, state: probePathStateOf(probe) })),
@@ -184,7 +205,7 @@ export function clientServiceReportIn(sample: RecordedReport, self: number): Cli
         : { reason, forMs: sample.clientRefusedForMs ?? 0, wasServed: sample.wasRefusedClientServed === 1 },
     refusesPuts: sample.refusesPuts === 1,
     stalledMs: sample.stalledMs ?? 0,
-    lockedOut: failure && [{ client: 'A client', failure }],
+    lockedOut: failure && [{ client: 'A client', failure, ...(rejection && { rejection }) }],
     writesTimeOutForMs: sample.writesTimeOutForMs ?? undefined,
     wroteMsAgo: sample.wroteMsAgo ?? undefined,
   };

@@ -17,12 +17,15 @@ export const linkProblemSchema = z.enum([
   'largePackets',
   // TLS found changed bytes.
   'corrupted',
+  // The peer's host accepts connections, but no process reads them.
+  'unread',
 ]);
 export type LinkProblem = z.infer<typeof linkProblemSchema>;
 /** A persistent link problem is recorded at this interval. */
 export const LINK_PROBLEM_REPEAT_MS = 10_000;
 
-export const isLinkRefusal = (flaw: LinkProblem) => flaw !== 'largePackets' && flaw !== 'corrupted';
+export const isPathProblem = (flaw: LinkProblem) => flaw === 'largePackets' || flaw === 'corrupted';
+export const isLinkRefusal = (flaw: LinkProblem) => !isPathProblem(flaw) && flaw !== 'unread';
 export const isLinkRefusalByPeer = (flaw: LinkProblem) =>
   flaw === 'refusedByPeer' || flaw === 'ownCertificate' || flaw === 'peerClockBehind';
 
@@ -41,7 +44,7 @@ export type PeerRefusal = z.infer<typeof peerRefusalSchema>;
 export const peerRefusalReasons = ['clock', 'data', 'identity', 'expired', 'certificate', 'unknown'] as const;
 export type PeerRefusalReason = (typeof peerRefusalReasons)[number];
 
-/** A connection to this member recently failed because of the network path, and not because of a refusal. */
+/** A connection to this member recently failed without a refusal: because of the network path, or a frozen process. */
 export const networkPathProblemSchema = z.object({
   memberSlot: z.number().int(),
   flaw: linkProblemSchema,
@@ -63,11 +66,11 @@ export class RecentNetworkPathProblems {
   }
 
   /**
-   * A successful handshake proves that large packets get through, so clear that problem. Random loss and resets also
-   * stall handshakes.
+   * A successful handshake proves that the peer runs and that large packets get through, so clear those problems. Random
+   * loss and resets also stall handshakes.
    */
   onConnected(memberSlot: number): void {
-    this.#flaws = this.#flaws.filter((one) => one.memberSlot !== memberSlot || one.flaw !== 'largePackets');
+    this.#flaws = this.#flaws.filter((one) => one.memberSlot !== memberSlot || one.flaw === 'corrupted');
   }
 
   at(nowMs: number): NetworkPathProblem[] {

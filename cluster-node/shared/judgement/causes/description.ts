@@ -5,6 +5,7 @@ import type { ProbePathState } from '../../contract/clients/probes.ts';
 import type { CapacitySettings } from '../../contract/cluster/cluster-settings.ts';
 import type { PeerRefusalReason } from '../../contract/cluster/link-problems.ts';
 import type { AlarmKind } from '../../contract/common/alarms.ts';
+import type { NodeErrorDetails } from '../../contract/common/error-kinds.ts';
 import type { ExitReason } from '../../contract/common/exit-codes.ts';
 import type { Runbook } from '../../contract/common/runbooks.ts';
 
@@ -67,6 +68,8 @@ export interface CauseDetails {
   readonly isOver?: boolean;
   /** The title of an injected fault that began at the same time. */
   readonly fault?: string | undefined;
+  /** The error, exit or alarm that the node reported; see error-advice.ts. */
+  readonly error?: NodeErrorDetails & { readonly alarm?: AlarmKind };
   /** How probes of the client port fail. */
   readonly probe?: ProbePathState | undefined;
   /** The step for the error that clients get; see refusals.ts. */
@@ -88,6 +91,8 @@ export interface CauseDescription<Name = string> {
   /** The exits and alarms that prove this cause, each with the phrase that follows the node's name. */
   readonly exits?: Readonly<Partial<Record<ExitReason, string>>>;
   readonly alarms?: Readonly<Partial<Record<AlarmKind, string>>>;
+  /** Somebody or Synod does this on purpose. If it begins after an effect, it is a remedy. */
+  readonly isAct?: true;
   /** If one of these causes is found at the same place and time, it is named instead. */
   readonly symptomOf?: readonly Name[];
   readonly advice: (known: AdviceTargets & CauseDetails) => AdviceStep;

@@ -11,6 +11,7 @@ import {
   nodeRemedies,
   type RemedyKind,
 } from './description.ts';
+import { adviceOnError } from './error-advice.ts';
 
 export interface NodeLocation {
   readonly name: string;
@@ -85,7 +86,11 @@ export function adviceOnDiagnosis(
   members: readonly NodeLocation[] = nodes,
 ) {
   const advise: CauseDescription['advice'] = (isShared && causeCatalog[name].sharedAdvice) || causeCatalog[name].advice;
-  return adviceForNodes(nodes, (places) => advise({ ...places, ...details }), members);
+  return adviceForNodes(
+    nodes,
+    (places) => adviceOnError({ ...places, ...details }) ?? advise({ ...places, ...details }),
+    members,
+  );
 }
 
 type PlacedRemedy = { kind: RemedyKind; node?: string; host?: string; hosts?: string[] };

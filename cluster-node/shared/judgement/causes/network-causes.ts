@@ -7,6 +7,7 @@ export const networkPathCauses = [
   'largePacketsLost',
   'packetsCorrupted',
   'linkLossy',
+  'linkSlow',
   'addressChanged',
   'nameUnresolved',
 ] as const;

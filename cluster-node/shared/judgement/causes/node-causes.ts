@@ -21,6 +21,7 @@ function afterStart(advise: (known: AdviceTargets & CauseDetails) => AdviceStep)
 export const nodeCauses = {
   faultInjected: {
     title: 'Fault injected',
+    isAct: true,
     brief: () => 'injected fault',
     advice: ({ isOver }) =>
       isOver
@@ -29,6 +30,7 @@ export const nodeCauses = {
   },
   hostRestarted: {
     title: 'Host restarted',
+    isAct: true,
     brief: (nodes) => `${nodes.includes(' ') ? 'hosts' : 'host'} of ${nodes} restarted`,
     advice: afterStart(({ hosts }) => [
       `If nobody planned the restart, check the end of the previous boot's log on ${hosts} (journalctl -b -1 -e).`,
@@ -104,6 +106,7 @@ export const nodeCauses = {
   },
   killed: {
     title: 'Killed',
+    isAct: true,
     brief: (nodes) => `${nodes} killed`,
     exits: { signal: 'was killed' },
     advice: afterStart(({ hosts, who }) => [
@@ -128,6 +131,7 @@ export const nodeCauses = {
   },
   stopped: {
     title: 'Stopped on request',
+    isAct: true,
     brief: (nodes) => `${nodes} stopped on request`,
     advice: ({ nodes, isDown }) =>
       isDown
@@ -215,6 +219,7 @@ export const nodeCauses = {
   },
   failover: {
     title: 'Failover by an operator',
+    isAct: true,
     brief: () => 'failover by an operator',
     advice: () => ['A short pause is normal during a failover. Check that the cluster has a leader.', ['showStatus']],
   },

@@ -1,9 +1,10 @@
 /** The errors with which nodes refuse clients, each with its cause and the step that resolves it. */
 import type { CallOutcome, HandshakeRefusal } from '../../contract/clients/client-calls.ts';
+import type { RejectionReason } from '../../contract/clients/serving.ts';
 import type { CauseName } from './catalog.ts';
 import type { ClientDemand, RemedyKind, AdviceStep } from './description.ts';
 
-export type RequestRefusalKind = CallOutcome | HandshakeRefusal | 'oversizedTransaction';
+export type RequestRefusalKind = CallOutcome | HandshakeRefusal | RejectionReason;
 
 export interface RequestRefusalDescription {
   readonly cause: CauseName;
@@ -26,6 +27,16 @@ const step = (text: string, ...first: RemedyKind[]): AdviceStep => [
 ];
 const CONFIGURE = "Configure the client with the cluster's current certificates and addresses.";
 const misconfigured = { cause: 'clientsUnauthorized', step: step(CONFIGURE, 'showAccess') } as const;
+
+const SEE_ERROR = "See the client's log for the error, and stop the client from repeating the request.";
+const rejection = (why: string, text: string): RequestRefusalDescription => ({
+  cause: 'requestRefused',
+  isCommon: true,
+  why,
+  step: step(text),
+  flood: { resource: 'requests', fix: 'make it stop repeating the request; see its log for the error' },
+  symptomOf: ['historyCompacted', 'leasesRevoked'],
+});
 
 /** For aborted handshakes from an address whose other connections work. */
 export const harmlessHandshakeNote = {
@@ -67,7 +78,15 @@ export const requestRefusalDescriptions: Readonly<Partial<Record<RequestRefusalK
     isCommon: true,
     why: "the client aborted the handshake, which is typical if it does not trust the node's certificate",
     // A client also gives up on a handshake that takes too long.
-    symptomOf: ['certificatesExpired', 'clientPortBlocked', 'largePacketsLost', 'linkLossy', 'cpuStarved', 'paused'],
+    symptomOf: [
+      'certificatesExpired',
+      'clientPortBlocked',
+      'largePacketsLost',
+      'linkLossy',
+      'linkSlow',
+      'cpuStarved',
+      'paused',
+    ],
   },
   expired: {
     cause: 'certificatesExpired',
@@ -92,14 +111,28 @@ export const requestRefusalDescriptions: Readonly<Partial<Record<RequestRefusalK
     flood: { resource: 'requests' },
     symptomOf: ['slowDisk', 'majorityGone', 'clientHoarding'],
   },
-  rejected: {
-    cause: 'requestRefused',
-    isCommon: true,
-    why: 'the request could not be served, for example because of a compacted revision, an expired lease or a bad argument',
-    step: step("See the client's log for the error, and stop the client from repeating the request."),
-    flood: { resource: 'requests', fix: 'make it stop repeating the request; see its log for the error' },
-    symptomOf: ['historyCompacted', 'leasesRevoked'],
-  },
+  rejected: rejection('the node answered with an error', SEE_ERROR),
+  invalid: rejection('the request was invalid', SEE_ERROR),
+  compacted: rejection(
+    'the requested revision had been compacted',
+    'Make the client read the current keys and continue from their revision, instead of asking for the old revision again.',
+  ),
+  futureRevision: rejection(
+    'the requested revision did not exist yet',
+    'Restart the client, so that it reads the current revision. It may remember a revision of another cluster, or from before a restore.',
+  ),
+  leaseNotFound: rejection(
+    'the lease had expired or been revoked',
+    'Make the client create a new lease when its lease has ended, or restart the client.',
+  ),
+  keyNotFound: rejection(
+    'the request kept the value or lease of a key that did not exist',
+    'Make the client create the key before it updates the key.',
+  ),
+  duplicateKey: rejection(
+    'the transaction wrote the same key twice',
+    'Make the client write each key only once in a transaction.',
+  ),
   internal: {
     cause: 'requestRefused',
     why: 'the requests failed with an internal error',

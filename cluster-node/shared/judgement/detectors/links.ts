@@ -1,5 +1,5 @@
 /**
- * Decides whether a link is cut or loses packets, from what its receiving node measures. That node does not know
+ * Decides whether a link is cut, slow or loses packets, from what its receiving node measures. That node does not know
  * whether the sender runs, so readers accept a verdict only as far as the sender's own state allows.
  */
 import { isCoarseSample, type UntimedSample } from '../../contract/calls/recording.ts';
@@ -23,6 +23,10 @@ const CERTAIN_CUT_MS = 30_000;
 /** The weight of one sample in the host's usual number of retransmissions. */
 const USUAL_WEIGHT = 0.1;
 
+/** A round trip that takes this share of the election timeout is slow, whatever is usual on its link. */
+const SLOW_TRIP_RATIO = 0.75;
+const LASTING_SLOW_MS = 4500;
+
 export interface LinkTiming {
   readonly heartbeatMs: number;
   readonly electionTimeoutMs: number;
@@ -32,6 +36,9 @@ type Reading = Pick<UntimedSample['peers'][number], 'silentMs' | 'heartbeats' | 
 
 /** Shorter pauses between a peer's messages are normal. */
 export const peerSilenceLimitMs = (electionTimeoutMs: number) => Math.max(1000, 2 * electionTimeoutMs);
+
+export const isSlowRoundTrip = (ms: number, { electionTimeoutMs }: LinkTiming) =>
+  ms >= SLOW_TRIP_RATIO * electionTimeoutMs;
 
 /** `pauseMs`: how much of a delay the processes at the link's ends account for. */
 export const areHeartbeatsLate = (
@@ -134,5 +141,28 @@ export class LinkDetector {
       this.#usualRetransmits +=
         (retransmits - this.#usualRetransmits) * Math.max(USUAL_WEIGHT, 1 / ++this.#usualSamples);
     this.report = { longSilent, ...(lossyLinks.length > 0 && { lossyLinks }) };
+  }
+}
+
+/** Follows the round trips from one node. */
+export class SlowLinkDetector {
+  #links: { memberSlot: number; roundTripMs: number; slowForMs: number }[] = [];
+
+  get report(): Pick<DetectorVerdicts, 'slowLinks'> {
+    const slowLinks = this.#links.flatMap(({ slowForMs, ...link }) => (slowForMs >= LASTING_SLOW_MS ? link : []));
+    return slowLinks.length > 0 ? { slowLinks } : {};
+  }
+
+  /** Call it for each sample, in order. */
+  take({ peers, spanMs, longestPauseMs }: UntimedSample, timing: LinkTiming): void {
+    this.#links = peers.flatMap(({ memberSlot, roundTripMs, silentMs }) => {
+      const before = this.#links.find((one) => one.memberSlot === memberSlot);
+      // A slow link has seconds without a measurement, such as while it reconnects.
+      if (roundTripMs === null) return before && (silentMs ?? 0) <= MAX_PEER_SILENCE_MS ? before : [];
+      const isSlow = isSlowRoundTrip(roundTripMs - (longestPauseMs ?? 0), timing);
+      return isSlow
+        ? { memberSlot, roundTripMs, slowForMs: (before?.slowForMs ?? 0) + spanMs - (longestPauseMs ?? 0) }
+        : [];
+    });
   }
 }

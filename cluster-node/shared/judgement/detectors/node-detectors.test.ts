@@ -33,6 +33,15 @@ it('reports loss while it lasts, and does not take a silence within it for a cut
   expect(found.flatMap(({ longSilent }) => longSilent)).toEqual([]);
 });
 
+it.each([
+  ['near the election timeout', peer(60, 20, 250), '00001111100'],
+  ['well below it', peer(60, 20, 150), '00000000000'],
+  ['that a pause prolongs', { ...peer(60, 20, 600), longestPauseMs: 500 }, '00000000000'],
+])('reports only lasting slow round trips, without a baseline: %s', (_, figures, wanted) => {
+  const found = verdictsOn([7, () => figures], [2, () => peer(900, 0, null)], [2, calm]);
+  expect(found.map(({ slowLinks = [] }) => slowLinks.length).join('')).toBe(wanted);
+});
+
 it('finds a cut after minutes of loss', () => {
   expect(verdictsOn([300, lossy], [31, silent]).at(-1)?.longSilent).toEqual([2]);
 });

@@ -32,9 +32,11 @@ import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { gatherIncidentFacts } from '../causes/causes.ts';
 import { explainIncident } from '../causes/explain.ts';
 import { INCIDENT_TRAILING_MARGIN_MS, BASELINE_PERIOD_MS } from '../causes/facts.ts';
+import { PLACEHOLDER_TIME_ZONE, withLocalTimes } from '../causes/words.ts';
 import { readPeriodActivity, MAX_SEARCHED_AUDIT_ENTRIES, type IncidentDeps } from '../tracking/period-activity.ts';
 import type { IncidentMonitor } from '../tracking/incident-monitor.ts';
 import { periodJournal } from '../tracking/period-journal.ts';
+import { explainOneIncident } from '../tracking/post-mortems.ts';
 import { addressReplacer, machineNamesIn } from './pure/addresses.ts';
 import { withoutCertificateName, withoutClientNames } from './pure/client-names.ts';
 import { withoutKeyNames } from './pure/key-names.ts';
@@ -73,9 +75,16 @@ export async function gatherBundle(deps: BundleDeps, request: BundleRequest): Pr
     presentState(deps, clusterId),
   ]);
   const incidents = request.replaceAddresses ? happenings.incidents.map(withoutCertificateName) : happenings.incidents;
-  const explained = [
-    period,
-    ...incidents.filter(isExplainableIncident).map((incident) => periodAroundIncident(incident, toUnixMs, incidents)),
+  const explanations = [
+    explainIncident({ ...facts, incidents }, PLACEHOLDER_TIME_ZONE),
+    ...incidents
+      .filter(isExplainableIncident)
+      .slice(0, MAX_BUNDLE_EXPLANATIONS - 1)
+      .map((incident) => {
+        const around = periodAroundIncident(incident, toUnixMs, incidents);
+        const part = { ...around, fromUnixMs: Math.max(fromUnixMs, around.fromUnixMs) };
+        return explainOneIncident(narrowed({ ...facts, ...part }), incident);
+      }),
   ];
   const bundle: IncidentBundle = {
     ...BUNDLE_FORMAT,
@@ -97,14 +106,8 @@ export async function gatherBundle(deps: BundleDeps, request: BundleRequest): Pr
       .list(clusterId)
       .filter((one) => one.fromUnixMs <= toUnixMs && (one.toUnixMs ?? toUnixMs) >= fromUnixMs),
     journal: journal.entries,
-    explanations: explained
-      .slice(0, MAX_BUNDLE_EXPLANATIONS)
-      .map((part) =>
-        explainIncident(
-          narrowed({ ...facts, incidents, fromUnixMs: Math.max(fromUnixMs, part.fromUnixMs), toUnixMs: part.toUnixMs }),
-          'UTC',
-        ),
-      ),
+    // A bundle is read in any time zone.
+    explanations: explanations.map((one) => withLocalTimes(one, 'UTC', { suffix: ' UTC' })),
     attachments: [
       ...state.attachments,
       ...facts.nodes.map((content) => ({ name: `Recording of ${content.name}`, content })),

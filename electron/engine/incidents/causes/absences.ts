@@ -4,9 +4,19 @@ import type { NodeRecording } from '../../../contract/incidents/causes.ts';
 import type { Period } from '../../../contract/basics/period.ts';
 import { itemsDuring, periodEndingAt, periodMs } from '../../../shared/periods.ts';
 
-/** A period in which the node had no process that served requests. */
-export type NodeAbsence = Pick<NodeRunEnd, 'way' | 'text' | 'exitReason' | 'systemError' | 'isUnclean'> &
-  Period & { readonly isOver: boolean };
+/** A period in which the node had no process that served requests. `paused`: it was frozen until its run ended. */
+export interface NodeAbsence extends Period, Pick<NodeRunEnd, 'text' | 'exitReason' | 'systemError' | 'isUnclean'> {
+  readonly way: NodeRunEnd['way'] | 'paused';
+  readonly isOver: boolean;
+  readonly endsFreeze?: true;
+}
+
+/** A process that outlived its last sign of life by this much was frozen. */
+const MIN_FROZEN_MS = 5000;
+
+/** For how long a run was frozen before it ended. */
+export const frozenMsOf = ({ agoMs, existedMsAgo = agoMs }: Pick<NodeRunEnd, 'agoMs' | 'existedMsAgo'>) =>
+  agoMs - existedMsAgo >= MIN_FROZEN_MS ? agoMs - existedMsAgo : 0;
 
 /** A sample reaches the disk within a second after its end. */
 export const SAMPLE_PERSIST_LAG_MS = 2000;
@@ -56,13 +66,22 @@ function withoutFailedTries(all: readonly NodeAbsence[], signsOfLife: readonly P
   return joined;
 }
 
-/** Splits an absence at the first failed start, because from then on the node is down for a different reason. */
+/** Splits an absence after a freeze and at the first failed start, because the node is then down for another reason. */
 function partsOf(
-  { agoMs, failedStart, ...how }: NodeRunEnd,
+  { agoMs, existedMsAgo, failedStart, ...how }: NodeRunEnd,
   atUnixMs: number,
   end: Pick<NodeAbsence, 'toUnixMs' | 'isOver'>,
 ): NodeAbsence[] {
   const whole = { ...how, fromUnixMs: atUnixMs - agoMs, ...end };
+  const frozenMs = frozenMsOf({ agoMs, existedMsAgo });
+  if (frozenMs > 0) {
+    const freeze = { fromUnixMs: whole.fromUnixMs, toUnixMs: whole.fromUnixMs + frozenMs };
+    const rest = partsOf({ ...how, failedStart, agoMs: agoMs - frozenMs }, atUnixMs, end);
+    return [
+      { way: 'paused', text: 'was frozen', ...freeze, isOver: true },
+      ...rest.map((one, at) => (at === 0 ? Object.assign(one, { endsFreeze: true } as const) : one)),
+    ];
+  }
   if (failedStart === undefined) return [whole];
   const fromUnixMs = Math.max(whole.fromUnixMs, atUnixMs - failedStart.agoMs);
   return [

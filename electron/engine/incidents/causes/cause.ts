@@ -3,8 +3,8 @@ import type { Link } from '../../../../cluster-node/shared/contract/faults/fault
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { CauseDescription } from '../../../../cluster-node/shared/judgement/causes/description.ts';
 import type { CauseSign } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
+import type { InjectedFault } from '../../../../cluster-node/shared/judgement/causes/fault-reach.ts';
 import type { CauseEvidence, IncidentFacts } from '../../../contract/incidents/causes.ts';
-import type { FaultPeriod } from '../../../contract/monitoring/history.ts';
 import type { metricDefinitions } from '../../../contract/monitoring/metrics.ts';
 import type { Period } from '../../../contract/basics/period.ts';
 import { toPeriod } from '../../../shared/periods.ts';
@@ -66,7 +66,7 @@ export interface DetectedCause extends Period, Omit<CauseSign<NodeIncidentFacts>
   readonly evidence: readonly CauseEvidence[];
   readonly strength?: Strength;
   /** Set if the cause is an injected fault. */
-  readonly fault?: Pick<FaultPeriod, 'kind' | 'nodeIds'>;
+  readonly fault?: InjectedFault;
   /** This occurrence can explain an effect on writes, despite its rule's `explainsNothing`. */
   readonly affectsWrites?: true;
   /** More specific alternatives to the cause's `brief`, longest first. */
@@ -104,6 +104,8 @@ export type NamedCause = DetectedCause & {
   readonly name: CauseName;
   readonly cause: CauseRule & CauseDescription;
   readonly advice: Advice;
+  /** Somebody did this to end another cause at the same node. */
+  readonly isRemedy?: boolean;
 };
 
 export const nodeSeriesKeys = (nodes: readonly NodeIncidentFacts[], metric: keyof typeof metricDefinitions.node) =>

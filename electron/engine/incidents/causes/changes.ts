@@ -28,6 +28,8 @@ const STRONG_SCORE = 1.5;
 const MUCH_STRONGER_RATIO = 2.5;
 const RANK = { source: 1, symptom: 0.6, workload: 0.4, onOneNode: 1.25, besideEffect: 0.4 };
 const FREEZE_MS = 1000;
+/** No signal of another cause accounts for a freeze of this length. */
+const LASTING_FREEZE_MS = 10_000;
 const MAX_CHANGES = 4;
 
 /** The strongest change of one signal, on the node where it was largest. */
@@ -160,7 +162,8 @@ export function unexplainedShift(
     // An obvious cause yields only to a signal that indicates another cause. Empty reads, for example, cannot freeze a
     // node.
     const isPlain = isStrongShift({ score }) || one.name === 'paused' || (one.strength?.stalledMs ?? 0) >= FREEZE_MS;
-    const isExempt = !one.cause.isRoutine && (isOld || (isPlain && shift.signal.causes.length === 0));
+    const isCertain = one.name === 'paused' && periodMs(one) >= LASTING_FREEZE_MS;
+    const isExempt = !one.cause.isRoutine && (isOld || isCertain || (isPlain && shift.signal.causes.length === 0));
     return isExempt || score * MUCH_STRONGER_RATIO >= shift.score;
   };
   const isExplained = (shift: SignalShift) =>

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
-import { explainIncident } from './explain.ts';
-import { at, calmDown, facts, node, suffer } from './records-under-test.ts';
+import { explainIncident, findRealFailures } from './explain.ts';
+import { at, calmDown, facts, node, suffer, end } from './records-under-test.ts';
 
 /** Two nodes restart within a second, and writes stop for the remaining 40 s. */
 beforeEach(() => {
@@ -83,4 +83,51 @@ test.each([
   const { causes, sentence } = explainIncident(facts);
   expect(causes.flatMap(({ cause, explains }) => (explains ? cause : [])).sort()).toEqual(expected);
   expect(sentence.includes('snapshot')).toBe(expected.includes('snapshot'));
+});
+
+const injected = (kind: 'slowDisk' | 'kill', slot: number) => ({
+  faultId: 'f-00000001',
+  kind,
+  nodeIds: [node(slot).nodeId],
+  title: kind,
+  fromUnixMs: at(19),
+  toUnixMs: at(35),
+});
+
+test('a mild fault does not explain a real outage during it', () => {
+  calmDown();
+  facts.faults.push(injected('slowDisk', 3));
+  end(1, 'killed');
+  end(2, 'killed');
+  suffer([3], { hasQuorum: 0, believedLeader: 0, writes: 0, decidedUpTo: 600 });
+  const reasons = explainIncident(facts).causes.filter(({ explains }) => explains);
+  expect(new Set(reasons.map(({ cause }) => cause))).toEqual(new Set(['killed']));
+  expect(findRealFailures(facts).map(({ name }) => name)).toEqual(['killed', 'killed']);
+});
+
+test('retransmissions do not cast doubt on a lasting freeze', () => {
+  calmDown();
+  for (const slot of [1, 2]) end(slot, 'killed', { existedMsAgo: 0 });
+  suffer([3], { hasQuorum: 0, believedLeader: 0, writes: 0, decidedUpTo: 600, tcpRetransmits: 40 });
+  expect(explainIncident(facts).causes[0]).toMatchObject({ cause: 'paused', explains: true });
+});
+
+test('a fault that kills a node accounts only for that node', () => {
+  calmDown();
+  facts.faults.push(injected('kill', 1));
+  end(1, 'killed');
+  end(2, 'killed');
+  expect(findRealFailures(facts).map(({ nodes }) => nodes[0]?.name)).toEqual(['node-2']);
+});
+
+test('the figures of a closed incident are final, although a node is still down', () => {
+  calmDown();
+  node(2).samples.splice(21);
+  node(2).lastRun = { way: 'killed', text: 'was killed', agoMs: 40_000 };
+  const figuresAt = (second: number) => {
+    Object.assign(node(2), { readAtUnixMs: at(second), lastRun: { ...node(2).lastRun, agoMs: at(second) - at(20) } });
+    return explainIncident(facts, 'UTC', { fromUnixMs: at(20), toUnixMs: at(30) }).report?.figures;
+  };
+  expect(figuresAt(90)).not.toHaveLength(0);
+  expect(figuresAt(600)).toEqual(figuresAt(90));
 });

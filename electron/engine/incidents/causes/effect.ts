@@ -88,7 +88,11 @@ export function clientEffectsOf(
   const all: ClientEffect[] = [...stops(facts), ...harms, ...failures(facts), ...slowness(facts, counts)].filter(
     (effect) => periodsOverlap(effect, facts.asked) && counts(effect),
   );
-  const [worst, ...rest] = rankEffects(facts, all);
+  const [worst, ...rest] = rankEffects(
+    facts,
+    all,
+    found.filter(({ isRemedy }) => isRemedy),
+  );
   if (worst === undefined) return [];
   const prolongs = (one: ClientEffect) => (one.isSlowness ? one.areMostWritesSlow : !one.cause);
   const adjoining = episodesOf([worst, ...rest.filter(prolongs)], PATIENCE_MS);

@@ -1,5 +1,4 @@
 /** Helpers for the causes that end a node's process, or that it raises an alarm for. */
-import type { NodeErrorDetails } from '../../../../cluster-node/shared/contract/common/error-kinds.ts';
 import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type CauseName,
@@ -8,18 +7,45 @@ import {
   causeOfExit,
 } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import { itemsDuring, periodEndingAt, episodesOf, toPeriod } from '../../../shared/periods.ts';
-import { adviceOnNodeError, describeNodeError, withSystemError } from '../../monitoring/status/system-errors.ts';
+import { describeNodeError, withSystemError } from '../../monitoring/status/system-errors.ts';
 import type { NodeAbsence } from './absences.ts';
 import { type DetectedCause, auditEvidence, chartEvidence, journalEvidence, nodeSeriesKeys } from './cause.ts';
 import { operatorActionAt, type IndexedIncidentFacts, type NodeIncidentFacts } from './facts.ts';
 import { periodDurationText } from './words.ts';
 
-const mendError = ({ name, hostName }: NodeIncidentFacts, erred: NodeErrorDetails) =>
-  adviceOnNodeError({ node: name, host: hostName }, erred) ?? undefined;
-
 const exitOf = ({ exitReason = 'unknown' }: NodeAbsence) =>
   causeCatalog[causeOfExit({ exitReason })].exits?.[exitReason];
-const causeOf = (absence: NodeAbsence) => (absence.way === 'failed' ? causeOfExit(absence) : absence.way);
+
+/** The operations that stop a node. */
+export const STOPPING = [
+  'nodeStop',
+  'nodeRestart',
+  'clusterRestart',
+  'certificatesRotate',
+  'membersChange',
+  'clusterCreate',
+  'clusterRestore',
+];
+
+/** The kill of a frozen node is dated less exactly than its return. */
+const actBehind = (
+  facts: IndexedIncidentFacts,
+  { node, ...absence }: NodeAbsence & { node: NodeIncidentFacts },
+  kinds: readonly string[],
+) =>
+  operatorActionAt(facts, { kinds, node, atUnixMs: absence.fromUnixMs }) ??
+  (absence.endsFreeze && absence.isOver
+    ? operatorActionAt(facts, { kinds, node, atUnixMs: absence.toUnixMs })
+    : undefined);
+
+/** null: the rule for pauses reports this absence. */
+function causeOf(facts: IndexedIncidentFacts, node: NodeIncidentFacts, absence: NodeAbsence): CauseName | null {
+  if (absence.way === 'failed') return causeOfExit(absence);
+  // A stop kills a process that does not exit by itself.
+  if (absence.way === 'killed' && absence.endsFreeze && actBehind(facts, { ...absence, node }, STOPPING))
+    return 'stopped';
+  return absence.way === 'paused' ? null : absence.way;
+}
 
 /** `kinds`: the operations that end a node with this cause. */
 export function findExitCauses(
@@ -29,9 +55,9 @@ export function findExitCauses(
 ): DetectedCause[] {
   return facts.nodes.flatMap((node) =>
     node.absences
-      .filter((absence) => causeOf(absence) === cause)
+      .filter((absence) => causeOf(facts, node, absence) === cause)
       .map((absence) => {
-        const act = operatorActionAt(facts, { kinds, node, atUnixMs: absence.fromUnixMs });
+        const act = actBehind(facts, { ...absence, node }, kinds);
         const what =
           describeNodeError('could not', absence) ?? withSystemError(exitOf(absence) ?? absence.text, absence);
         const text = `${what}${act ? ` by ${act.who}` : ''}`;
@@ -60,8 +86,7 @@ export function findExitCauses(
               `${node.name} has no samples for that time.`,
             ),
           ],
-          details: { isDown: !absence.isOver, who: act?.who },
-          advice: mendError(node, absence),
+          details: { isDown: !absence.isOver, who: act?.who, error: absence },
         };
       }),
   );
@@ -88,8 +113,7 @@ export function findAlarmCauses(facts: IndexedIncidentFacts, cause: CauseName): 
         evidence: episode.parts.map((span) =>
           journalEvidence(span, node, asSentence(`${node.name} reported: ${span.text}`)),
         ),
-        details: { isAlarm: true },
-        advice: mendError(node, { systemError }),
+        details: { isAlarm: true, error: { systemError } },
       };
     }),
   );

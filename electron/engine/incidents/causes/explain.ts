@@ -5,6 +5,7 @@ import {
   diagnose,
   underlyingSignOf,
 } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
+import { ACT_DATING_MS, FULL_COVERAGE_RATIO } from '../../../../cluster-node/shared/judgement/causes/ranking.ts';
 import type { CauseFinding, IncidentExplanation, IncidentFacts } from '../../../contract/incidents/causes.ts';
 import type { Period } from '../../../contract/basics/period.ts';
 import {
@@ -19,8 +20,8 @@ import {
 import { advice, asNextStep, joinAdvice, remediesOf } from '../../state/failures/pure/advice.ts';
 import type { ClientEffect, NamedCause } from './cause.ts';
 import { findSignalShifts, unexplainedShift } from './changes.ts';
-import { isConsequence, showsFaultEffect } from './consequences.ts';
-import { beginsWithEffect, MIN_CAUSE_COVERAGE_RATIO, effectCoverageOf } from './coverage.ts';
+import { faultsBehind, isNodeFailure, withFaults } from './consequences.ts';
+import { effectCoverageOf } from './coverage.ts';
 import { deletionFindingsIn } from './deletions.ts';
 import { clientEffectsOf, describeEffect } from './effect.ts';
 import { hasNewTimeouts } from './experience.ts';
@@ -76,7 +77,7 @@ export function explainIncident(
 
 /** Takes the parameters of `explainIncident`. */
 export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?: ClosedIncident): PeriodAnalysis {
-  const indexed = indexIncidentFacts(given, timeZone);
+  const indexed = indexIncidentFacts(given, timeZone, { isFinal: incident !== undefined });
   const asked = { clusterId: given.clusterId, ...toPeriod(given) };
   const empty = whyPeriodHasNoData(indexed);
   if (empty !== null)
@@ -94,7 +95,7 @@ export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?
       notable: { effects: [], findings: [] },
     };
   const all = findAllCauses(indexed);
-  const sources = withSymptomsFolded(all);
+  const sources = withRemediesMarked(withSymptomsFolded(all));
   const facts = incident ? indexed : refocused(indexed, sources);
   const isOfIncident = (one: ClientEffect) =>
     incident?.crashes?.some((crash) => periodsOverlap(one, widenPeriod(crash, SAMPLE_SKEW_MS))) ?? true;
@@ -117,18 +118,17 @@ export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?
   const {
     explains: isCandidate,
     faultOf,
-    isIdle,
+    isWeak,
   } = withFaults(distinct, matter, (one) => isTimely(one) && canExplain(one, effect) && !isBystander(one));
-  const coverage = effectCoverageOf(facts, effect, distinct.filter(isCandidate));
+  const coverage = effectCoverageOf(facts, effect, { candidates: distinct.filter(isCandidate), isWeak });
   // Without an effect, a routine event is worth naming only if nothing else happened.
   const hasUnusual = distinct.some((one) => isTimely(one) && !one.cause.isRoutine);
   const isIncidental = ({ cause }: NamedCause) => cause.isRoutine && effect === null && hasUnusual;
-  const fits = (one: NamedCause) => isCandidate(one) && !isIncidental(one) && coverage.accountsFor(one);
-  const rival = unexplainedShift(
-    shifts,
-    distinct.filter(fits),
-    [...distinct, ...all].filter((one) => canExplain(one, null)),
-  );
+  const fits = (one: NamedCause) => !isIncidental(one) && coverage.placeOf(one) >= 0;
+  // An unexplained signal is not enough to take away the cause that the incident holds.
+  const isHeld = distinct.some((one) => fits(one) && hasOpenedIncident(facts, one.name, one));
+  const others = [...distinct, ...all].filter((one) => canExplain(one, null));
+  const rival = isHeld ? undefined : unexplainedShift(shifts, distinct.filter(fits), others);
   const explains = (one: NamedCause) => rival === undefined && fits(one);
   const found = withoutRepeats(facts, distinct, {
     rank: (one) => Number(!isOrdinary(one)) + Number(isTimely(one)) + Number(explains(one)),
@@ -136,12 +136,12 @@ export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?
     faultOf,
     recursIn: effect?.again ? facts.asked : null,
   });
-  const reasons = coverage.mainFirst(found.filter(explains), isIdle);
+  const reasons = found.filter(explains).sort((a, b) => coverage.placeOf(a) - coverage.placeOf(b));
   const beside = found.filter(
-    (one) => isTimely(one) && !explains(one) && !isBystander(one) && !isIncidental(one) && !faultOf(one),
+    (one) =>
+      isTimely(one) && !explains(one) && !isBystander(one) && !isIncidental(one) && !faultOf(one) && !one.isRemedy,
   );
-  const guilty = distinct.filter((one) => one.fault && explains(one));
-  const consequences = found.filter((one) => guilty.some((fault) => isConsequence(one, fault)));
+  const consequences = found.filter((one) => [faultOf(one)].some((fault) => fault && explains(fault)));
   const missing = describeMissingFlightRecords(facts);
   const isOpen =
     reasons.length === 0 && (effect !== null || hasNewTimeouts(facts) || rival !== undefined || mayHideProblem(facts));
@@ -250,30 +250,6 @@ function alignedEffect(effect: ClientEffect, incident: Period | undefined): Clie
   return { ...effect, ...aligned(effect), ...(effect.impact && { impact: aligned(effect.impact) }) };
 }
 
-/** An injected fault explains any effect that its consequences explain. If it spans the effect, brief causes are ignored. */
-function withFaults(all: readonly NamedCause[], matter: Period, couldExplain: (one: NamedCause) => boolean) {
-  const faults = all.filter(({ fault }) => fault !== undefined);
-  const faultOf = (one: NamedCause) => faults.find((fault) => isConsequence(one, fault));
-  const biting = faults.filter((fault) => all.some((one) => showsFaultEffect(one, fault) && couldExplain(one)));
-  const hasPlainCause =
-    biting.length > 0 ||
-    all.some((one) => couldExplain(one) && (one.strength?.isDown || one.harm || one.name === 'paused'));
-  const isCovered = biting.some(
-    (fault) =>
-      beginsWithEffect(fault, matter) && overlapMs(fault, matter) > periodMs(matter) * MIN_CAUSE_COVERAGE_RATIO,
-  );
-  const isSlight = (one: NamedCause) =>
-    isCovered && !one.strength?.isDown && overlapMs(one, matter) < periodMs(matter) / 2;
-  return {
-    faultOf,
-    /** Whether the records show no consequence of this fault, but do show a consequence of another cause. */
-    isIdle: (one: NamedCause) =>
-      one.fault !== undefined && !biting.some(({ fault }) => fault === one.fault) && hasPlainCause,
-    explains: (one: NamedCause) =>
-      biting.some(({ fault }) => fault === one.fault) || (couldExplain(one) && !faultOf(one) && !isSlight(one)),
-  };
-}
-
 const NO_REPAIR = advice(
   'An injected fault caused this. The next step applies only if it happens again without an injected fault.',
 );
@@ -340,10 +316,36 @@ function canExplain({ cause, harm, ...one }: NamedCause, effect: ClientEffect | 
   return effect.cause ? harm?.text === effect.text : affectsWrites;
 }
 
+/** Marks each stop, restart or kill of a node that had already been in trouble for a while. */
+function withRemediesMarked(all: readonly NamedCause[]): NamedCause[] {
+  const troubles = all.filter(({ cause }) => !cause.isAct && !cause.isRoutine && !cause.explainsNothing);
+  const ends = (act: NamedCause, trouble: NamedCause) =>
+    (act.details?.who !== undefined || trouble.name === 'paused') &&
+    trouble.nodes.some((node) => act.nodes.includes(node)) &&
+    act.fromUnixMs - trouble.fromUnixMs >= ACT_DATING_MS &&
+    act.fromUnixMs <= trouble.toUnixMs + SAMPLE_SKEW_MS;
+  return all.map((one) =>
+    one.cause.isAct && troubles.some((trouble) => ends(one, trouble)) ? { ...one, isRemedy: true } : one,
+  );
+}
+
+/** The failures of nodes that began in the period, and that neither an injected fault nor an operator caused. */
+export function findRealFailures(given: IncidentFacts): NamedCause[] {
+  const facts = indexIncidentFacts(given, 'UTC');
+  const all = withSymptomsFolded(findAllCauses(facts));
+  const faultOf = faultsBehind(all);
+  // A custom fault can do anything, at any time while it is active.
+  const mayBeCustom = (one: Period) =>
+    all.some((other) => other.fault?.kind === 'command' && mayCauseEffect(other, one));
+  return all
+    .filter((one) => isNodeFailure(one) && one.fromUnixMs >= facts.fromUnixMs)
+    .filter((one) => !faultOf(one) && !mayBeCustom(one) && one.details?.who === undefined);
+}
+
 export function withSymptomsFolded(all: readonly NamedCause[]): NamedCause[] {
   const byName = Map.groupBy(all, ({ name }) => name);
   const covers = (source: Period, one: Period) =>
-    periodContains(source, one) || overlapMs(source, one) > periodMs(one) * MIN_CAUSE_COVERAGE_RATIO;
+    periodContains(source, one) || overlapMs(source, one) > periodMs(one) * FULL_COVERAGE_RATIO;
   const symptoms = Map.groupBy(all, (one) =>
     underlyingSignOf(
       one,

@@ -19,6 +19,7 @@ import {
   periodsOverlap,
   toPeriod,
   widenPeriod,
+  clipPeriods,
 } from '../../../shared/periods.ts';
 import { highest, lowest, median, total, type ValueGetter } from '../../../shared/statistics.ts';
 import { frozenPeriodOf, type NodeAbsence, nodeAbsencesOf, SAMPLE_PERSIST_LAG_MS } from './absences.ts';
@@ -55,11 +56,8 @@ export interface IndexedIncidentFacts extends Omit<IncidentFacts, 'nodes'>, Time
   readonly focus: Period | null;
   /** The time that the explanation is about: the focus, or else the whole period. */
   readonly asked: Period;
-  /** The causes that the status named when it opened the incidents of the period. */
-  readonly openingFindings: readonly (Period & {
-    readonly name: CauseName;
-    readonly hostId?: string | null | undefined;
-  })[];
+  /** The causes that the status has named for the incidents of the period. `nodes`: their names. */
+  readonly openingFindings: readonly (Period & { readonly name: CauseName; readonly nodes: readonly string[] })[];
   /** When the records were read. */
   readonly nowUnixMs: number;
 }
@@ -86,17 +84,24 @@ const STANDS_OUT_RATIO = 4;
 /** Nodes record the lists of their clients this often. */
 export const TRAFFIC_WINDOW_MS = 5000;
 
-export function indexIncidentFacts(facts: IncidentFacts, timeZone: string | undefined): IndexedIncidentFacts {
+/** `isFinal`: the incident is closed, so nothing is described as ongoing, or grows from one reading to the next. */
+export function indexIncidentFacts(
+  facts: IncidentFacts,
+  timeZone: string | undefined,
+  { isFinal = false } = {},
+): IndexedIncidentFacts {
   const read = {
     fromUnixMs: facts.fromUnixMs - BASELINE_PERIOD_MS,
     toUnixMs: facts.toUnixMs + INCIDENT_TRAILING_MARGIN_MS,
   };
+  const upToRead = { ...read, fromUnixMs: -Infinity };
   const nodes = facts.nodes.map((node): NodeIncidentFacts => {
     const samples = node.samples.map((sample) => ({ ...sample, ...periodEndingAt(sample.atUnixMs, sample.spanMs) }));
     const ofSlot = facts.nodes.flatMap((other) => reportsOf(other, node.memberSlot));
     const tenure = tenureOf(node, ofSlot, facts.nodes);
     const reports = ofSlot.filter((one) => one.toUnixMs > tenure.fromUnixMs && one.fromUnixMs < tenure.toUnixMs);
-    const absences = nodeAbsencesOf(node);
+    const all = nodeAbsencesOf(node);
+    const absences = isFinal ? all.flatMap((one) => (one.isOver ? one : clipPeriods([one], upToRead))) : all;
     const alarms = alarmPeriodsOf(node, absences, read);
     const traffic = (node.traffic ?? []).map((window) => ({
       ...window,
@@ -116,13 +121,17 @@ export function indexIncidentFacts(facts: IncidentFacts, timeZone: string | unde
     const maxLagMs = present?.shortage && standstill === null ? STARVED_LAG_MS : RECENT_MS;
     return readAtUnixMs - lastUnixMs < maxLagMs ? lastUnixMs : readAtUnixMs;
   });
-  const times = createTimeFormatter({ whole: facts, read, latestUnixMs: latestUnixMs ?? nowUnixMs }, timeZone);
+  const times = createTimeFormatter(
+    { whole: facts, read, latestUnixMs: isFinal ? Infinity : (latestUnixMs ?? nowUnixMs) },
+    timeZone,
+  );
   const focus = focusOf(facts);
-  const openingFindings = (facts.incidents ?? []).flatMap(({ clusterId, causeName: name, hostId, ...incident }) => {
+  const openingFindings = (facts.incidents ?? []).flatMap(({ clusterId, cause, ...incident }) => {
     const period = { fromUnixMs: incident.beganAtUnixMs, toUnixMs: incident.endedAtUnixMs ?? nowUnixMs };
     const isOwn =
       clusterId === facts.clusterId && period.fromUnixMs >= facts.fromUnixMs && periodsOverlap(period, facts);
-    return isOwn && isCauseName(name) ? { ...period, name, hostId } : [];
+    const name = cause?.isFromRecords ? undefined : cause?.name;
+    return isOwn && isCauseName(name) ? { ...period, name, nodes: cause?.nodes ?? [] } : [];
   });
   return { ...facts, ...times, nodes, samples, nowUnixMs, focus, asked: focus ?? toPeriod(facts), openingFindings };
 }

@@ -14,6 +14,7 @@ import {
   periodMs,
   periodsOverlap,
   widenPeriod,
+  clipPeriods,
 } from '../../../shared/periods.ts';
 import { highest, total } from '../../../shared/statistics.ts';
 import type { ClientEffect, NamedCause } from './cause.ts';
@@ -67,7 +68,11 @@ export function incidentFiguresOf(
   const own = effect
     ? lasting(CLIENTS_AFFECTED_LABEL, period, incident && describeExcess(period, incident), ownMs)
     : { label: CLIENTS_AFFECTED_LABEL, value: 'none recorded', note: caveat };
-  const exposed = periodsWithoutRedundancy(facts).filter((one) => periodsOverlap(one, whole));
+  // What goes on after a closed incident belongs to another.
+  const exposed = clipPeriods(periodsWithoutRedundancy(facts), {
+    fromUnixMs: -Infinity,
+    toUnixMs: incident ? facts.toUnixMs : Infinity,
+  }).filter((one) => periodsOverlap(one, whole));
   const withoutRedundancyMs = total(exposed, periodMs);
   const down = membersDuring(facts, period).filter(
     (node) => node.problem !== null || itemsDuring(node.absences, period).length > 0,

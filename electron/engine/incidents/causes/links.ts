@@ -117,7 +117,7 @@ export function linkProblemsOf({ nodes }: IndexedIncidentFacts): LinkProblemPeri
       ...alarmsFor(receiver, 'peerRefused').map((alarm) => ({ ...alarm, flaw: 'data' as const })),
     ].flatMap(({ memberSlot, flaw, text, ...period }) => {
       const sender = nodes.find((node) => node.memberSlot === memberSlot);
-      return sender && flaw ? { ...toPeriod(period), sender, receiver, flaw, text } : [];
+      return sender && flaw && flaw !== 'unread' ? { ...toPeriod(period), sender, receiver, flaw, text } : [];
     }),
   );
 }

@@ -1,4 +1,4 @@
-/** A post-mortem never drops the cause that the status named when it opened an incident. */
+/** A post-mortem never drops the cause that its incident holds. */
 import { causeCatalog, type CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { Period } from '../../../contract/basics/period.ts';
 import { periodsOverlap, toPeriod, widenPeriod } from '../../../shared/periods.ts';
@@ -23,8 +23,8 @@ export function withOpeningFindings(
 ): DetectedCause[] {
   const unrecorded = facts.openingFindings
     .filter((opening) => opening.name === name && !found.some((one) => isDuring(one, opening)))
-    .map(({ hostId, ...incident }) => {
-      const nodes = facts.nodes.filter((node) => node.hostId === hostId);
+    .map(({ nodes: names, ...incident }) => {
+      const nodes = facts.nodes.filter((node) => names.includes(node.name));
       const proof = 'The status named this cause during the incident. The flight records do not show it.';
       return {
         ...toPeriod(incident),

@@ -1,5 +1,13 @@
 /** Decides which effect on clients an explanation is about: by their order in time, and by who was affected. */
-import { episodesOf, overlapMs, periodEndingAt, periodsOverlap } from '../../../shared/periods.ts';
+import type { Period } from '../../../contract/basics/period.ts';
+import {
+  episodesOf,
+  overlapMs,
+  periodEndingAt,
+  periodsOverlap,
+  periodContains,
+  widenPeriod,
+} from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
 import { type ClientEffect, effectReaches } from './cause.ts';
 import { type IndexedIncidentFacts, SAMPLE_SKEW_MS } from './facts.ts';
@@ -20,7 +28,11 @@ function follows(later: ClientEffect, earlier: ClientEffect): boolean {
 }
 
 /** The main effect comes first. */
-export function rankEffects(facts: IndexedIncidentFacts, effects: readonly ClientEffect[]): ClientEffect[] {
+export function rankEffects(
+  facts: IndexedIncidentFacts,
+  effects: readonly ClientEffect[],
+  remedies: readonly Period[],
+): ClientEffect[] {
   const ownMs = (one: ClientEffect) => overlapMs(one, facts.asked);
   const byText = Map.groupBy(effects, ({ text }) => text);
   const totals = new Map(
@@ -36,10 +48,21 @@ export function rankEffects(facts: IndexedIncidentFacts, effects: readonly Clien
     facts.focus === null &&
     totalMs(one) < HICCUP_MS &&
     lasting.some(({ fromUnixMs }) => Math.abs(fromUnixMs - one.fromUnixMs) > 1.5 * SAMPLE_SKEW_MS);
+  // A remedy may interrupt clients briefly. And within a long trouble, a few probes or requests fail for all kinds of reasons.
+  const isSideEffect = (one: ClientEffect) =>
+    (ownMs(one) < MUCH_LONGER_RATIO * HICCUP_MS &&
+      remedies.some(({ fromUnixMs }) => Math.abs(fromUnixMs - one.fromUnixMs) <= SAMPLE_SKEW_MS)) ||
+    (one.cause !== undefined &&
+      lasting.some(
+        (other) =>
+          !other.cause &&
+          periodContains(widenPeriod(other, SAMPLE_SKEW_MS), one) &&
+          ownMs(other) >= MUCH_LONGER_RATIO * totalMs(one),
+      ));
   const criteriaOf = (one: ClientEffect) => {
     const isLesser = !isOutage(one) && !hasOpenedIncident(facts, one.cause, one);
     return [
-      Number(isOutage(one) && isHiccup(one)),
+      Number(isSideEffect(one) || (isOutage(one) && isHiccup(one))),
       Number(isLesser && disruptions.some((other) => other.text !== one.text && follows(one, other))),
       Number(isLesser && MUCH_LONGER_RATIO * totalMs(one) <= longestMs),
       effectReaches.indexOf(one.reach),

@@ -14,12 +14,15 @@ import {
   PROBE_PATH_BROKEN_AFTER_MS,
   type ProbePathState,
 } from '../../../../cluster-node/shared/contract/clients/probes.ts';
-import { lastingFailureOf, probePathStateOf } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import {
+  lastingFailureOf,
+  probePathStateOf,
+  rejectionReasonOf,
+} from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { trafficRankings, type ClientTraffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import {
   type RequestRefusalDescription,
-  type RequestRefusalKind,
   requestRefusalDescriptions,
   harmlessHandshakeNote,
 } from '../../../../cluster-node/shared/judgement/causes/refusals.ts';
@@ -55,14 +58,19 @@ const FLOOD_RATE = 50;
 /** If a node served clients in at most this share of its samples, it counts as having refused all clients. */
 const SERVED_RATIO = 0.25;
 
-const isHandshake = (kind: RequestRefusalKind): kind is HandshakeRefusal => kind in handshakeRefusals;
+const isHandshake = (kind: CountedRefusal): kind is HandshakeRefusal => kind in handshakeRefusals;
+
+/** The refusals that samples count. */
+type CountedRefusal = CallOutcome | HandshakeRefusal | 'oversizedTransaction';
+const isCounted = (kind: string) =>
+  kind in callOutcomes || kind in handshakeRefusals || kind === 'oversizedTransaction';
 
 function refusalsFor(cause: CauseName) {
-  const all = Object.entries(requestRefusalDescriptions) as [RequestRefusalKind, RequestRefusalDescription][];
-  return all.filter(([, refusal]) => refusal.cause === cause);
+  const all = Object.entries(requestRefusalDescriptions) as [CountedRefusal, RequestRefusalDescription][];
+  return all.filter(([kind, refusal]) => refusal.cause === cause && isCounted(kind));
 }
 
-function refusedIn(sample: TimedSample, kind: RequestRefusalKind): number | null {
+function refusedIn(sample: TimedSample, kind: CountedRefusal): number | null {
   if (kind === 'oversizedTransaction') return sample.oversizedTransactions;
   if (kind === 'rejected') return (sample.rejectedCalls ?? 0) - (sample.oversizedTransactions ?? 0);
   return isHandshake(kind) ? sample[`${kind}Handshakes`] : sample[`${kind}Calls`];
@@ -83,7 +91,7 @@ export function signOfRefusals({ samples }: IndexedIncidentFacts, cause: CauseNa
  * `isLasting`: a node found that a client kept failing, so the status said so too. That verdict also bridges the pauses
  * of a client that backs off.
  */
-function refusalEpisodes({ nodes }: IndexedIncidentFacts, kind: RequestRefusalKind) {
+function refusalEpisodes({ nodes }: IndexedIncidentFacts, kind: CountedRefusal) {
   const failure = kind === 'oversizedTransaction' ? 'rejected' : kind;
   const hasVerdict = ({ lockout }: TimedSample) => failure !== 'revoked' && lastingFailureOf(lockout) === failure;
   const countIn = (sample: TimedSample) => refusedIn(sample, kind);
@@ -97,10 +105,10 @@ function refusalEpisodes({ nodes }: IndexedIncidentFacts, kind: RequestRefusalKi
 
 function findRefusals(
   facts: IndexedIncidentFacts,
-  kind: RequestRefusalKind,
+  kind: CountedRefusal,
   refusal: RequestRefusalDescription,
 ): DetectedCause[] {
-  const { why, demand, step, flood, isCommon, symptomOf } = refusal;
+  const { demand, flood, isCommon, symptomOf } = refusal;
   const outcome = kind === 'oversizedTransaction' ? 'rejected' : kind;
   const isCall = !isHandshake(outcome);
   const counted = isCall ? callOutcomes[outcome].text : handshakeRefusals[outcome].text;
@@ -112,6 +120,9 @@ function findRefusals(
       return [];
     if (!isLasting && kind === 'denied' && count <= MAX_TYPOS) return [];
     const traffic = trafficInPeriod(facts.nodes, episode);
+    const reason =
+      kind === 'rejected' ? rejectionReasonIn(episode.parts, (traffic.compactedCalls ?? 0) / count) : undefined;
+    const { why, step } = (reason && requestRefusalDescriptions[reason]) ?? refusal;
     const { who: mostRefused, what } = dominantTrafficSource(traffic, countOf);
     const isVictim = kind === 'overloaded' && isTrafficFromBacklog(facts, episode);
     const flooder = isCall && !isVictim ? refusedFlooder(facts, episode, outcome) : null;
@@ -146,6 +157,12 @@ function findRefusals(
       details: flooder && (fix || flood) ? { demand: clientDemandOf(flooder, episode, fix) } : { demand, step },
     };
   });
+}
+
+/** Nodes record the reason only for a client that keeps failing, but count all requests for a compacted revision. */
+function rejectionReasonIn(samples: readonly TimedSample[], compactedRatio: number) {
+  const reasons = samples.flatMap(({ rejection }) => rejectionReasonOf(rejection) ?? []);
+  return compactedRatio > 0.5 ? 'compacted' : reasons.findLast((reason) => reason !== 'oversizedTransaction');
 }
 
 /** The application that was refused most, if its own flood of requests caused the refusals. */

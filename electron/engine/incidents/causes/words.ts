@@ -64,15 +64,15 @@ function clockIn(timeZone: string | undefined): (unixMs: number, withDate: boole
   return (unixMs, withDate) => (withDate ? dated : time).format(unixMs);
 }
 
-/** `shownIn`: the period in which the reader sees the times. */
+/** `shownIn`: the period in which the reader sees the times. `suffix` follows each time. */
 export function withLocalTimes(
   explanation: IncidentExplanation,
   timeZone: string | undefined,
-  shownIn: Period = explanation,
+  { shownIn = explanation, suffix = '' }: { shownIn?: Period; suffix?: string } = {},
 ): IncidentExplanation {
   const clock = clockIn(timeZone);
   const fill = (_: string, form: string, seconds: string) =>
-    clock(Number(seconds) * 1000, form === 'date' || periodMs(shownIn) > HALF_DAY_MS);
+    clock(Number(seconds) * 1000, form === 'date' || periodMs(shownIn) > HALF_DAY_MS) + suffix;
   return JSON.parse(
     JSON.stringify(explanation).replaceAll(/\{\{(date|time):(\d{1,11})\}\}/g, fill),
   ) as IncidentExplanation;

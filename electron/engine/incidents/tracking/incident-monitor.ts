@@ -96,11 +96,13 @@ export class IncidentMonitor {
     }
   }
 
-  /** Keeps the status from being green while an incident is open. */
+  /** Keeps the status from being green while an incident is open, and gives it the incident's cause. */
   #openTrends(cluster: ClusterView, { symptoms, recurring }: SymptomLog): IncidentTrends {
     const isOwn = ({ clusterId }: { clusterId: string | null }) => clusterId === cluster.clusterId;
     const isSlow = symptoms.some((one) => isOwn(one) && one.kind === 'slowCommits' && one.endedAtUnixMs === null);
+    const open = this.#deps.incidents.list().filter((one) => isOwn(one) && one.endedAtUnixMs === null);
     return {
+      causes: open.flatMap(({ incidentId, cause }) => (cause ? { incidentId, ...cause } : [])),
       slowCommits: isSlow ? this.#trendOf(cluster).lastSlowCommits : null,
       recurring: recurring.filter(isOwn).map(({ title }) => title),
     };

@@ -10,10 +10,13 @@ import { explainIncident } from '../causes/explain.ts';
 import { at, calmDown, facts, hear, node, nothing, suffer } from '../causes/records-under-test.ts';
 import { type PostMortemDeps, PostMortems } from './post-mortems.ts';
 import { backgroundForTest } from '../../state/operations/background-under-test.ts';
+import { SymptomLog } from './pure/symptom-log.ts';
+import type { TrackedSymptom } from './pure/tracked-symptom.ts';
 
 let deps: PostMortemDeps;
 let saver: PostMortems;
 let incidents: Incident[];
+let log: SymptomLog;
 let unreachable: string;
 let now: number;
 
@@ -31,6 +34,7 @@ beforeEach(() => {
       endedAtUnixMs: at(30),
     } as Incident,
   ];
+  log = new SymptomLog([{ ...incidents[0], partOf: 1, seenAtUnixMs: at(30) } as TrackedSymptom]);
   const folder = mkdtempSync(join(tmpdir(), 'synod-post-mortems-'));
   const store = new FleetStore({ path: join(folder, 'fleet.db'), clock: () => now });
   vi.spyOn(store, 'getCluster').mockReturnValue({} as ReturnType<FleetStore['cluster']>);
@@ -39,7 +43,7 @@ beforeEach(() => {
     clock: () => now,
     background: backgroundForTest(),
     log: pino({ enabled: false }),
-    incidents: { list: () => incidents },
+    incidents: { list: () => incidents, change: (work) => work(log) },
     isReachable: (hostId) => hostId !== unreachable,
     gather: async () => ({
       ...facts,
@@ -193,4 +197,9 @@ test('says why clients were affected for longer than the incident lasted', async
     value: '21 s',
     note: 'including 12 s after the incident',
   });
+});
+
+test('the incident takes the cause that its post-mortem finds', async () => {
+  await saver.get(1);
+  expect(log.symptoms[0]?.causes).toMatchObject([{ name: 'slowDisk', nodes: ['node-2'], isFromRecords: true }]);
 });

@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
+import { isCauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import {
   type IncidentExplanation,
   type IncidentFacts,
@@ -58,7 +59,7 @@ const SAME_SAMPLES_RATIO = 0.8;
 const CLOSING_MS = 1500;
 
 export interface PostMortemDeps extends Pick<IncidentDeps, 'store' | 'clock' | 'log' | 'background'> {
-  readonly incidents: Pick<IncidentDeps['incidents'], 'list'>;
+  readonly incidents: Pick<IncidentDeps['incidents'], 'list' | 'change'>;
   readonly gather: (period: ClusterPeriod) => Promise<IncidentFacts>;
   readonly isReachable: (hostId: string) => boolean;
   /** Incidents of other clusters are left for a later engine to store. Default: all are monitored. */
@@ -108,7 +109,7 @@ export class PostMortems {
       if (!lacksRecords(facts, basis) && !(unexplained && periodsOverlap(unexplained, basis))) return [];
       const found = this.#deps.store.getDocument(POST_MORTEM, String(incident.incidentId), withoutHistorySchema);
       return found?.explanation.clusterId === facts.clusterId
-        ? { incident, explanation: withLocalTimes(found.explanation, timeZone, facts) }
+        ? { incident, explanation: withLocalTimes(found.explanation, timeZone, { shownIn: facts }) }
         : [];
     });
     return withStoredFindings(analysis, stored, incidents);
@@ -181,16 +182,11 @@ export class PostMortems {
     if (!isExplainableIncident(incident) || clusterId === undefined || store.getCluster(clusterId) === null)
       return null;
     const readAtUnixMs = clock();
-    const gathered = await gather({ clusterId, ...periodAroundIncident(incident, readAtUnixMs, incidents.list()) });
-    // Other incidents of that time have post-mortems of their own.
-    const facts = { ...gathered, incidents: [incident] };
-    const explanation = explainIncident(
-      facts,
-      PLACEHOLDER_TIME_ZONE,
-      toUnixMs === null ? undefined : { fromUnixMs, toUnixMs, crashes: incident.crashes },
-    );
+    const facts = await gather({ clusterId, ...periodAroundIncident(incident, readAtUnixMs, incidents.list()) });
+    const explanation = explainOneIncident(facts, incident);
     const postMortem = { explanation, history: evidenceSeries(facts, explanation) };
-    if (toUnixMs === null || this.#isClosed) return postMortem;
+    if (this.#isClosed) return postMortem;
+    if (toUnixMs === null) return this.#withCauseShared(incident, facts, postMortem);
     const basis: Basis = {
       incidentId,
       fromUnixMs,
@@ -211,12 +207,35 @@ export class PostMortems {
     } catch (err) {
       this.#warn(err);
     }
-    return isWorse ? null : postMortem;
+    return isWorse ? null : this.#withCauseShared(incident, facts, postMortem);
+  }
+
+  /** The post-mortem has weighed the incident's cause against the records, so its main cause becomes the incident's. */
+  #withCauseShared({ incidentId, cause }: Incident, facts: IncidentFacts, postMortem: PostMortem): PostMortem {
+    const reasons = postMortem.explanation.causes.filter(({ explains }) => explains);
+    const name = reasons[0]?.cause;
+    if (!isCauseName(name) || (name === cause?.name && !cause.isFromRecords)) return postMortem;
+    const nodeIds = new Set(reasons.flatMap((one) => (one.cause === name ? one.nodeIds : [])));
+    const nodes = facts.nodes.flatMap((node) => (nodeIds.has(node.nodeId) ? node.name : []));
+    try {
+      this.#deps.incidents.change((log) => log.correctCause(incidentId, { name, nodes }));
+    } catch (err) {
+      this.#warn(err);
+    }
+    return postMortem;
   }
 
   #warn(err: unknown): void {
     if (!this.#isClosed) this.#deps.log.warn({ err }, 'a post-mortem could not be stored');
   }
+}
+
+/** Other incidents of that time have post-mortems of their own. The sentences need `withLocalTimes`. */
+export function explainOneIncident(facts: IncidentFacts, incident: Incident): IncidentExplanation {
+  const { beganAtUnixMs: fromUnixMs, endedAtUnixMs, servedAgainAtUnixMs, crashes } = incident;
+  const isClosed = endedAtUnixMs !== null && endedAtUnixMs <= facts.toUnixMs;
+  const closed = isClosed ? { fromUnixMs, toUnixMs: servedAgainAtUnixMs ?? endedAtUnixMs, crashes } : undefined;
+  return explainIncident({ ...facts, incidents: [incident] }, PLACEHOLDER_TIME_ZONE, closed);
 }
 
 function countSamples({ nodes }: IncidentFacts, incident: Period): Basis['samples'] {

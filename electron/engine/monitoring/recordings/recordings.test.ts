@@ -35,3 +35,21 @@ test('if the peers lost power too, the seconds that were not synced are no outag
 test('a recorded exit is exact', () => {
   expect(endSecond('hostRestarted', 5, [{ atUnixMs: 10_000, kind: 'runEnded', text: '' }])).toBe(10);
 });
+
+test('a killed process existed as long as a peer found its port open and unread', () => {
+  const began = {
+    atUnixMs: 40_000,
+    kind: 'runBegan',
+    text: '',
+    lastRun: { way: 'killed', text: '', agoMs: 30_000 },
+  } as const;
+  const existedMsAgo = (atUnixMs: number) => {
+    const unread = { atUnixMs, kind: 'linkFlawed', text: '', flaw: 'unread', memberSlot: 1 } as const;
+    const nodes = [
+      { ...empty, memberSlot: 1, events: [began] },
+      { ...empty, memberSlot: 2, events: [unread] },
+    ];
+    return withCorrectedEndTimes(nodes, 0)[0]?.events[0]?.lastRun?.existedMsAgo;
+  };
+  expect([35_000, 5000, 45_000].map(existedMsAgo)).toEqual([5000, undefined, undefined]);
+});

@@ -127,6 +127,10 @@ interface Report {
 export function withCorrectedEndTimes(nodes: readonly NodeRecording[], sinceUnixMs: number): NodeRecording[] {
   return nodes.map((node) => {
     const reports = reportsOf(nodes, node.memberSlot);
+    // A frozen process keeps its port open.
+    const unread = nodes
+      .flatMap(({ events }) => events)
+      .filter(({ flaw, memberSlot }) => flaw === 'unread' && memberSlot === node.memberSlot);
     let next = 0;
     const corrected = (end: NodeRunEnd, atUnixMs: number, before: RecordedEvent | undefined): NodeRunEnd => {
       const first = next;
@@ -142,7 +146,13 @@ export function withCorrectedEndTimes(nodes: readonly NodeRecording[], sinceUnix
       // If the peers went down together with the node, nobody knows how much of its record is lost.
       const isInDoubt = end.way === 'hostRestarted' && !isWitnessed && lastLineUnixMs >= sinceUnixMs;
       const latestUnixMs = Math.min(lastLineUnixMs + UNSYNCED_MS, atUnixMs - MIN_RESTART_MS);
-      return { ...end, agoMs: atUnixMs - Math.max(heardUnixMs, isInDoubt ? latestUnixMs : 0) };
+      const agoMs = atUnixMs - Math.max(heardUnixMs, isInDoubt ? latestUnixMs : 0);
+      const existedMsAgo = unread.reduce(
+        (least, event) => (event.atUnixMs < atUnixMs ? Math.min(least, atUnixMs - event.atUnixMs) : least),
+        end.existedMsAgo ?? Infinity,
+      );
+      const mayEndFreeze = (end.way === 'killed' || end.way === 'hostRestarted') && existedMsAgo < agoMs;
+      return { ...end, agoMs, existedMsAgo: mayEndFreeze ? existedMsAgo : undefined };
     };
     const events = node.events.map((event, at) =>
       event.lastRun ? { ...event, lastRun: corrected(event.lastRun, event.atUnixMs, node.events[at - 1]) } : event,

@@ -1,6 +1,7 @@
 /** The judge's verdict as a cluster's health: its level, a headline, and a list of what else there is to know. */
 import { activeClientLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { documentedKindsOf } from '../../../../cluster-node/shared/judgement/documented-kinds.ts';
 import { healthHeadlineOf, mainCauseOf, conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
 import { healthConditions, type HealthFinding } from '../../../../cluster-node/shared/judgement/judge.ts';
 import { healthProblemsOf } from '../../../../cluster-node/shared/judgement/health-problem.ts';
@@ -22,17 +23,18 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
   const all = [
     ...[...reasons, ...describeQuorum(status), ...describeAlarms(status)].map((text) => ({ kind: 'service', text })),
     ...describeOthers(findings, situation.quorum.working),
+    ...(level === 'ok' ? [] : describeHeldCauses(status, findings)),
   ];
   const points = all.map(({ text }) => text);
   const remedies: Remedy[] = clients ? remediesForClients(clients, status) : [];
   // A console that is behind judges nodes that the cluster may no longer have.
   if (clients === null && level === 'bad' && !status.behind)
     remedies.push({ kind: 'readRunbook', runbook: 'no-quorum' });
-  if (findings.some(({ condition }) => healthConditions[condition].incident?.[0] === 'certificates'))
+  if (findings.some(({ condition }) => documentedKindsOf(condition).incident?.[0] === 'certificates'))
     remedies.unshift({ kind: 'rotateCertificates', cluster: status.cluster.name });
   for (const { client } of activeClientLimitsIn(status.members.map(({ sample }) => sample?.serving)))
     remedies.push({ kind: 'unlimitClient', cluster: status.cluster.name, client });
-  const isFilling = findings.some(({ condition }) => healthConditions[condition].incident?.[0] === 'growth');
+  const isFilling = findings.some(({ condition }) => documentedKindsOf(condition).incident?.[0] === 'growth');
   const holders = findings.filter(({ condition }) => condition === 'clientHoldsMuch');
   const busy = overloadIn(findings, status);
   return {
@@ -79,6 +81,16 @@ function overloadIn(
   };
 }
 
+/** The causes of the open incidents, unless the present findings name them too. */
+function describeHeldCauses({ trends }: ClusterStatus, findings: readonly HealthFinding[]) {
+  return (trends?.causes ?? [])
+    .filter(({ name }) => !findings.some(({ diagnosis }) => diagnosis?.name === name))
+    .map(({ incidentId, text }) => ({
+      kind: 'incident',
+      text: `Incident ${incidentId} began with this cause: ${text}.`,
+    }));
+}
+
 /** Describes the findings that the sentences about clients, quorum and alarms do not cover. */
 function describeOthers(findings: readonly HealthFinding[], working: readonly number[]) {
   const others = findings.filter(
@@ -90,7 +102,7 @@ function describeOthers(findings: readonly HealthFinding[], working: readonly nu
       const [first] = same as [HealthFinding];
       const names = same.flatMap(({ node }) => node?.name ?? []);
       const part = first.part ? `: ${first.part}` : '';
-      const { diagnosis, incident } = healthConditions[first.condition];
+      const { diagnosis, incident } = documentedKindsOf(first.condition);
       const subject = names.length === 0 ? '' : `${formatList(names)} ${conditionPhrase(first, names.length)}${part}. `;
       return { kind: diagnosis?.[0] ?? incident?.[0] ?? first.condition, text: subject + first.text[0] };
     },

@@ -1,6 +1,8 @@
 /** Converts health findings to diagnoses: what is wrong, where, and what to do. Equal problems are merged. Pure. */
 import { diagnosisKinds } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { isWithinReach } from '../../../../cluster-node/shared/judgement/causes/fault-reach.ts';
+import { documentedKindsOf } from '../../../../cluster-node/shared/judgement/documented-kinds.ts';
 import { describeFindingCause, conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
 import {
   adviceOnFinding,
@@ -49,7 +51,7 @@ interface AtNode {
 
 export function diagnosesOf(status: ClusterStatus): Diagnosis[] {
   if (status.isNew || status.cluster.lifecycle === 'destroying') return [];
-  const findings = healthVerdictOf(status).findings.filter(({ condition }) => healthConditions[condition].diagnosis);
+  const findings = healthVerdictOf(status).findings.filter(({ condition }) => documentedKindsOf(condition).diagnosis);
   const atNodes = findings.flatMap((finding) => atNode(finding, status) ?? []);
   const groups = Map.groupBy(
     atNodes,
@@ -79,7 +81,7 @@ export function adviceForFinding(
   const nodes = status.evidence.filter(({ nodeId }) => members.some((member) => member.nodeId === nodeId));
   const { text, remedies } = adviceOnFinding(finding, nodes, status.evidence);
   const renewal =
-    healthConditions[finding.condition].incident?.[0] === 'certificates'
+    documentedKindsOf(finding.condition).incident?.[0] === 'certificates'
       ? [{ kind: 'rotateCertificates', cluster } as const]
       : [];
   return advice(text, ...renewal, ...remediesInCluster(cluster, remedies));
@@ -113,25 +115,26 @@ function atNode(finding: HealthFinding, status: ClusterStatus): AtNode | null {
   return { condition, finding, member, reason, advice: ownAdvice(finding, member, status) };
 }
 
+const hasLostContact = (condition: HealthConditionName) => condition === 'nodeCutOff' || condition === 'nodeIsolated';
+
 function injectedReason(
-  { condition, node }: HealthFinding,
+  { condition, node, diagnosis: cause }: HealthFinding,
   member: MemberStatus,
   status: ClusterStatus,
 ): ReasonPhrase | null {
   const by = (what: string) => ({ one: `is ${what} by an injected fault`, many: `are ${what} by an injected fault` });
   if (node?.isDisabled && member.fresh) return memberFailureReason(member, status);
   if (condition === 'portBlocked') return hasClientFault(member, status) ? by('cut off from clients') : null;
-  if (healthConditions[condition].diagnosis?.[0] === 'cutOff' && !(condition in peerRefusalConditions))
-    return isCutByFault(member, status) ? by('cut off') : null;
-  const holdsFault = possiblyActiveFaults(status.faults).some(({ nodes }) =>
-    nodes.some(({ nodeId }) => nodeId === member.nodeId),
-  );
-  return (condition === 'diskSlow' || condition === 'nodeStarved') && holdsFault ? by('slowed') : null;
+  if (hasLostContact(condition)) return isCutByFault(member, status) ? by('cut off') : null;
+  const { faults = [] } = healthVerdictOf(status).situation;
+  const isInjected = cause && faults.some((fault) => isWithinReach(fault, cause.name, [member.nodeId]));
+  return (condition === 'diskSlow' || condition === 'nodeStarved') && isInjected ? by('slowed') : null;
 }
 
 function reasonIn(finding: HealthFinding): ReasonPhrase {
   const { alarm, condition, text } = finding;
-  if (alarm && healthConditions[condition].diagnosis?.[0] === 'alarm')
+  const { cause } = healthConditions[condition];
+  if (alarm && (cause === 'alarmRaised' || cause === 'nameUnresolved'))
     return { one: `reports: ${alarm.text}`, many: `report: ${alarm.text}` };
   const more = alarm || condition === 'nodeCutOff' ? '' : `: ${text[0].charAt(0).toLowerCase()}${text[0].slice(1)}`;
   return { one: `${conditionPhrase(finding, 1)}${more}`, many: `${conditionPhrase(finding, 2)}${more}` };
@@ -150,10 +153,9 @@ function ownAdvice(
         ? seeLogAdvice({ cluster: status.cluster.name, node: member.name })
         : null)
     );
-  if (healthConditions[condition].diagnosis?.[0] === 'cutOff') return adviceWhileCutOff(status, member);
+  if (hasLostContact(condition) || condition in peerRefusalConditions) return adviceWhileCutOff(status, member);
   if (cause) return null;
-  if (member.fresh && healthConditions[condition].diagnosis?.[0] === 'notReporting')
-    return adviceWhileStarved(status, member);
+  if (member.fresh && node?.absence) return adviceWhileStarved(status, member);
   return member.fresh ? null : adviceWhileUnreported(status, member);
 }
 
@@ -207,7 +209,7 @@ function diagnosis(
   condition: HealthConditionName,
   { cause, members, next }: { cause: string; members: readonly MemberStatus[]; next: Advice },
 ): Diagnosis {
-  const [kind, level] = healthConditions[condition].diagnosis ?? ['alarm', 'warn'];
+  const [kind, level] = documentedKindsOf(condition).diagnosis ?? ['alarm', 'warn'];
   return {
     kind,
     level,

@@ -3,7 +3,9 @@ import type { Alarm, AlarmKind } from '../../../../cluster-node/shared/contract/
 import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import type { Runbook } from '../../../../cluster-node/shared/contract/common/runbooks.ts';
 import { type CauseName, causeOfAlarm, causeOfExit } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
-import { adviceOnDiagnosis } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
+import type { CauseDetails } from '../../../../cluster-node/shared/judgement/causes/description.ts';
+import { adviceOnDiagnosis, adviceForNodes } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
+import { adviceOnError } from '../../../../cluster-node/shared/judgement/causes/error-advice.ts';
 import { causeSignOfQuota } from '../../../../cluster-node/shared/judgement/client-conditions.ts';
 import { causeOfShortage } from '../../../../cluster-node/shared/judgement/detectors/shortage.ts';
 import type { FailureKind } from '../../../contract/model/failure-kinds.ts';
@@ -14,7 +16,6 @@ import { hasLostMajority, isMissingVoter } from './lost-quorum.ts';
 import type { MemberStatus } from './member-status.ts';
 import { isBlockingFailure } from './observed-cluster.ts';
 import { type RefusedDataNames, refusedDataAdvice } from './refused-data.ts';
-import { adviceOnNodeError } from './system-errors.ts';
 import { assessUnfinishedReseed, unfinishedGenerationAdvice } from './unfinished-order.ts';
 import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
 import { undoRemedies } from './undo-remedies.ts';
@@ -46,6 +47,15 @@ function fromCatalog(name: CauseName, { cluster, node, host }: RefusedDataNames)
   return advice(text, ...remediesInCluster(cluster, remedies));
 }
 
+/** null: the error has no advice of its own. */
+function onError({ cluster, node, host }: RefusedDataNames, error: NonNullable<CauseDetails['error']>): Advice | null {
+  const { text, remedies } = adviceForNodes(
+    [{ name: node, hostId: host }],
+    (places) => adviceOnError({ ...places, error }) ?? [''],
+  );
+  return text === '' ? null : advice(text, ...remediesInCluster(cluster, remedies));
+}
+
 /** The node cannot run again until the cause is removed. */
 const LASTING_EXITS: ReadonlySet<ExitReason> = new Set([
   'badConfig',
@@ -56,12 +66,6 @@ const LASTING_EXITS: ReadonlySet<ExitReason> = new Set([
   'diskStoodDown',
 ]);
 const BLOCKING_ALARMS: ReadonlySet<AlarmKind> = new Set(['diskFull', 'outOfDescriptors', 'activated']);
-
-const saveAndReplace = ({ node }: RefusedDataNames) =>
-  advice(
-    `Back up the data on ${node}, which may be the only copy of acknowledged writes. Then replace the node.`,
-    runbook('replicas-differ'),
-  );
 
 function mendDisk(names: RefusedDataNames, { members }: ClusterStatus): Advice {
   const cause = `The disk of ${names.node} on ${names.host} has lost writes that it had confirmed, or holds an older copy of its data: check the drive's write cache`;
@@ -103,17 +107,6 @@ function afterViolation(names: RefusedDataNames, status: ClusterStatus): Advice 
 
 const afterExit: Readonly<Partial<Record<ExitReason, (names: RefusedDataNames, status: ClusterStatus) => Advice>>> = {
   dataRefused: (names, status) => (hasLostMajority(status) ? recover(names) : refusedDataAdvice(names)),
-  superseded: ({ cluster, node }) =>
-    advice(`Apply the plan, which gives ${node} the current data and sets its old data aside.`, {
-      kind: 'applyPlan',
-      cluster,
-    }),
-  portUnavailable: ({ cluster, node, host }) =>
-    advice(`Free the port on ${host} that is named in the log of ${node}; the node recovers automatically.`, {
-      kind: 'showLog',
-      cluster,
-      node,
-    }),
   invariantViolated: afterViolation,
 };
 
@@ -125,16 +118,7 @@ const underAlarm: Readonly<Partial<Record<AlarmKind, (names: RefusedDataNames, s
     const { text, remedies } = adviceOnDiagnosis({ ...causeSignOfQuota({ nodes, settings }), nodes: [] });
     return advice(text, ...remediesInCluster(cluster, remedies));
   },
-  peerDisk: (names) => advice(`${names.node} has lost its data: replace it.`, replace(names)),
   peerLog: mendDisk,
-  logDiffers: saveAndReplace,
-  peerLogDiffers: saveAndReplace,
-  logsSplit: () =>
-    advice(
-      'Start the nodes that are down, so that a majority can agree on one version of the data. If no majority agrees, back up each version and restore the version that you want to keep.',
-      runbook('replicas-differ'),
-    ),
-  peerRelease: ({ cluster, node }) => advice(`Apply the plan to upgrade ${node}.`, { kind: 'applyPlan', cluster }),
 };
 
 /** For a node that does not run. null: nothing is known to help. */
@@ -152,7 +136,7 @@ export function adviceWhileDown(
     });
   const systemError = member.service?.exitReason === exit ? member.service?.systemError : undefined;
   const ofExit =
-    adviceOnNodeError(names, { exitReason: exit, systemError }) ??
+    onError(names, { exitReason: exit, systemError }) ??
     (exit && afterExit[exit]?.(names, status)) ??
     (exit && LASTING_EXITS.has(exit) ? fromCatalog(causeOfExit({ exitReason: exit }), names) : null);
   if (exit !== 'dataRefused' && exit !== 'superseded' && ofExit !== null) return ofExit;
@@ -208,8 +192,9 @@ export function adviceForAlarm(
 ): Advice | null {
   const about = memberBySlot(status, memberSlot);
   return (
-    adviceOnNodeError(namesOf(status, member), { systemError }) ??
-    (about && underAlarm[kind]?.(namesOf(status, about), status)) ??
+    onError(namesOf(status, member), { systemError }) ??
+    (about &&
+      (underAlarm[kind]?.(namesOf(status, about), status) ?? onError(namesOf(status, about), { alarm: kind }))) ??
     null
   );
 }

@@ -73,7 +73,9 @@ export interface ObservedHostConnection extends Labelled {
 export type FleetHost = HostNetwork & Pick<StoredHost, 'hostId' | 'name' | 'address' | 'port'>;
 
 /** Trends from the open incidents that a single observation does not show. */
-export type IncidentTrends = Required<Pick<HealthEvidence, 'slowCommits' | 'recurring'>>;
+export type IncidentTrends = Required<Pick<HealthEvidence, 'slowCommits' | 'recurring'>> & {
+  readonly causes?: readonly { readonly incidentId: number; readonly name: string; readonly text: string }[];
+};
 
 /** What the hosts show of the work of other consoles. */
 export interface OtherConsoleActivity {

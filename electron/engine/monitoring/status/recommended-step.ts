@@ -1,5 +1,6 @@
 /** The first step to take. Without a quorum, it is the least disruptive action that restores the quorum. Pure. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { documentedKindsOf } from '../../../../cluster-node/shared/judgement/documented-kinds.ts';
 import { mainCauseOf } from '../../../../cluster-node/shared/judgement/headline.ts';
 import { healthConditions } from '../../../../cluster-node/shared/judgement/judge.ts';
 import type { Diagnosis } from '../../../contract/model/diagnoses.ts';
@@ -66,7 +67,7 @@ function firstRepair(status: ClusterStatus, diagnoses: readonly Diagnosis[]): Ad
   const cause = mainCauseOf(verdict);
   const isOfCause = ({ kind, nodeIds }: Diagnosis) =>
     cause &&
-    kind === healthConditions[cause.condition].diagnosis?.[0] &&
+    kind === documentedKindsOf(cause.condition).diagnosis?.[0] &&
     (!cause.node || nodeIds.includes(cause.node.nodeId));
   const ofClients = verdict.situation.quorum.hasQuorum ? diagnosisForClients(status, diagnoses) : undefined;
   const first = diagnoses.find(isOfCause) ?? ofClients ?? diagnoses[0];

@@ -36,7 +36,11 @@ function evidenceOf(status: ClusterStatus): HealthEvidence {
     isConsoleSlow,
     slowCommits: trends?.slowCommits ?? null,
     recurring: trends?.recurring.length ? trends.recurring : [...new Set(recurring)],
-    faults: [...new Set(possiblyActiveFaults(status.faults).map(({ kind }) => faultName(kind)))],
+    faults: possiblyActiveFaults(status.faults).map(({ kind, nodes }) => ({
+      name: faultName(kind),
+      kind,
+      nodeIds: nodes.map(({ nodeId }) => nodeId),
+    })),
     formerMembers: leaving
       .filter(({ former, nodeId }) => former?.hasStoodDown === false && !fenced.has(nodeId))
       .map(({ name }) => name),

@@ -1,19 +1,18 @@
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { documentedKindsOf, incidentKindOf } from '../../../../../cluster-node/shared/judgement/documented-kinds.ts';
 import {
   type HealthConditionName,
   healthConditionNames,
   healthConditions,
 } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { nodeConditions } from '../../../../../cluster-node/shared/judgement/node-conditions.ts';
-import { incidentKindOf } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
 import type { AlertRule } from '../../../../contract/changes/alerts.ts';
 
-/** Only a console reports these conditions. Peers see a node that is down as silent, whatever the cause. */
+/** Only a console reports these conditions. Peers see a node that is down as silent, unless it is frozen. */
 const OF_CONSOLE: ReadonlySet<HealthConditionName> = new Set([
   'silence',
   'slowCommits',
   'nodeDown',
-  'nodeFrozen',
   'nodeStopped',
   'nodeMissing',
   'nodeStarting',
@@ -21,11 +20,11 @@ const OF_CONSOLE: ReadonlySet<HealthConditionName> = new Set([
 ]);
 
 export const sendsAlert = (name: HealthConditionName) =>
-  healthConditions[name].incident !== undefined && !OF_CONSOLE.has(name);
+  documentedKindsOf(name).incident !== undefined && !OF_CONSOLE.has(name);
 
 export function describeCondition(name: HealthConditionName): string {
-  const { incident, says } = healthConditions[name];
-  return `${incident?.[0] === 'host' ? 'A host' : name in nodeConditions ? 'A node' : 'The cluster'} ${says[0]}`;
+  const { says } = healthConditions[name];
+  return `${name === 'hostBad' ? 'A host' : name in nodeConditions ? 'A node' : 'The cluster'} ${says[0]}`;
 }
 
 /** The rows of the table of conditions that send an alert, outages first. */

@@ -240,8 +240,8 @@ test('the cause that opened an incident leads, and is kept even if the records d
   count('failedComparisons', 'shop', 5);
   set({ tooLargeCalls: 1, lockout: clientLockoutFailures.indexOf('tooLarge') + 1 }, 26, 33);
   expect(explainIncident(facts).causes[0]?.cause).toBe('keyContended');
-  facts.incidents = [{ ...incident, causeName: 'requestRefused' }];
+  facts.incidents = [{ ...incident, cause: { name: 'requestRefused', nodes: [], text: '' } }];
   expect(explainIncident(facts).causes[0]?.cause).toBe('requestRefused');
-  facts.incidents = [{ ...incident, causeName: 'slowDisk', hostId: node(3).hostId }];
+  facts.incidents = [{ ...incident, cause: { name: 'slowDisk', nodes: [node(3).name], text: '' } }];
   expect(named()).toContain('slowDisk 3');
 });

@@ -5,9 +5,10 @@ import {
   LinkInterruption,
   MAX_PEER_SILENCE_MS,
   MIN_LOST_HEARTBEATS,
+  isSlowRoundTrip,
 } from '../../../../../cluster-node/shared/judgement/detectors/links.ts';
-import { itemsDuring, episodesOf, toPeriod } from '../../../../shared/periods.ts';
-import { median, total, lowerQuartile } from '../../../../shared/statistics.ts';
+import { itemsDuring, episodesOf, toPeriod, widenPeriod } from '../../../../shared/periods.ts';
+import { median, total, lowerQuartile, lowest } from '../../../../shared/statistics.ts';
 import { type CauseRule, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import {
   type IndexedIncidentFacts,
@@ -62,10 +63,20 @@ function seenFromOneEnd(facts: IndexedIncidentFacts): LinkEpisode[] {
   });
 }
 
+/** On a slow link, connections time out and take their heartbeats with them. With random loss, some round trips stay short. */
+function isOnlySlow(facts: IndexedIncidentFacts, link: LinkEpisode): boolean {
+  const reports = link.sender.reports.filter(({ by }) => by === link.receiver.nodeId);
+  return isSlowRoundTrip(
+    lowest(itemsDuring(reports, widenPeriod(link, -1000)), ({ roundTripMs }) => roundTripMs) ?? 0,
+    facts,
+  );
+}
+
 function lossyGroups(facts: IndexedIncidentFacts) {
   return [
     ...linkInterruptions(facts).filter(
-      ({ cut, stuck, parts }) => cut.length + stuck.length === 0 && parts.some(isLossy),
+      ({ cut, stuck, parts }) =>
+        cut.length + stuck.length === 0 && parts.some((link) => isLossy(link) && !isOnlySlow(facts, link)),
     ),
     ...episodesOf(seenFromOneEnd(facts), 0),
   ];

@@ -38,6 +38,16 @@ test('a node that the watchdog ended late was frozen from its last sample on', (
   expect(explainIncident(facts).causes).toMatchObject([{ cause: 'paused', fromUnixMs: at(20) }]);
 });
 
+test.for([
+  ['by somebody else', []],
+  ['by a restart', [{ kind: 'nodeRestart', title: 'Restart', who: 'ops', why: null, nodeId: 'n-00000002' }]],
+] as const)('a frozen node that is killed %s keeps the freeze as its cause', ([, acts]) => {
+  end(2, 'killed', { existedMsAgo: 500 });
+  facts.acts.push(...acts.map((act) => ({ ...act, fromUnixMs: at(24), toUnixMs: at(31) })));
+  const { causes } = explainIncident(facts);
+  expect(causes.filter(({ explains }) => explains)).toMatchObject([{ cause: 'paused', fromUnixMs: at(20) }]);
+});
+
 test('a node that was stopped and then cannot start has both causes, and needs its files back', () => {
   node(2).samples.splice(21);
   node(2).lastRun = {
@@ -117,12 +127,17 @@ test('a narrow link is slow, although its full queue drops packets and stalls a 
 
 test.each([
   ['are often fast', [1, 400, 800, 1, 2, 600, 1, 1, 400, 1]],
-  ['are long but do not climb', [300, 301, 303, 305, 300, 302, 300, 301, 300, 300]],
+  ['are long but do not climb', [200, 201, 203, 205, 200, 202, 200, 201, 200, 200]],
 ])('a link whose round trips %s is not taken for a narrow one or a wrong MTU', (_, tripsMs) => {
   stalling(tripsMs);
   expect(named()).toEqual(['linkLossy 3']);
   flawed(1, 3, 'largePackets');
   expect(named()).toEqual(['linkLossy 3']);
+});
+
+test('a link whose every round trip nears the election timeout is slow, although heartbeats are lost', () => {
+  stalling([300, 301, 303, 305, 300, 302, 300, 301, 300, 300]);
+  expect(named()).toEqual(['linkSlow 3']);
 });
 
 test('corrupted packets are no cut, once TLS has found them twice', () => {

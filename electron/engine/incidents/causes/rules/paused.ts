@@ -2,8 +2,8 @@
 import { LONG_EVENT_LOOP_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { pauseKindOf } from '../../../../../cluster-node/shared/judgement/detectors/freeze.ts';
 import { causeOfShortage } from '../../../../../cluster-node/shared/judgement/detectors/shortage.ts';
-import { periodMs } from '../../../../shared/periods.ts';
-import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from '../cause.ts';
+import { periodMs, toPeriod } from '../../../../shared/periods.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys, journalEvidence } from '../cause.ts';
 import { longestPauseIn } from '../effect.ts';
 import { findExitCauses } from '../endings.ts';
 import { describeWorstValue, type IndexedIncidentFacts, type NodeIncidentFacts, type TimedSample } from '../facts.ts';
@@ -15,7 +15,7 @@ const SHORTAGES = [causeOfShortage.memory, causeOfShortage.cpu];
 
 export const processPausedRule: CauseRule = {
   find: (facts) => [
-    ...facts.nodes.flatMap((node) => [...pastPauses(node), ...lastingPause(facts, node)]),
+    ...facts.nodes.flatMap((node) => [...pastPauses(node), ...finalPauses(node), ...lastingPause(facts, node)]),
     ...findExitCauses(facts, 'paused').map((one) => ({ ...one, symptomOf: ['memoryPressure'] as const })),
   ],
   sign: (facts) =>
@@ -53,6 +53,19 @@ function pastPauses(node: NodeIncidentFacts): DetectedCause[] {
         ],
       };
     });
+}
+
+/** The process never resumed, so it recorded no pause. */
+function finalPauses(node: NodeIncidentFacts): DetectedCause[] {
+  const proof = `The process of ${node.name} still existed, but recorded nothing and did not respond until it was ended.`;
+  return node.absences
+    .filter(({ way }) => way === 'paused')
+    .map((freeze) => ({
+      ...toPeriod(freeze),
+      ...frozen(node),
+      nodes: [node],
+      evidence: [journalEvidence(freeze, node, proof)],
+    }));
 }
 
 /** The process is there, but its record has ended and nobody hears from it. */

@@ -8,6 +8,7 @@ import {
   findExitAndAlarmCauses,
   hasFailedNodeRun,
   textIfExitsKnown,
+  STOPPING,
 } from '../endings.ts';
 import { textIfCallsCounted, wereCallsCounted, type NodeIncidentFacts } from '../facts.ts';
 import { textIfLinksKnown } from '../links.ts';
@@ -16,15 +17,6 @@ import { signOfHostProblem } from '../signs.ts';
 import { findAuditedExits } from '../silences.ts';
 import { describeMemoryUse, signOfFullMemory } from './memory-pressure.ts';
 
-const STOPPING = [
-  'nodeStop',
-  'nodeRestart',
-  'clusterRestart',
-  'certificatesRotate',
-  'membersChange',
-  'clusterCreate',
-  'clusterRestore',
-];
 /** A node that is short of memory identifies the program that holds the memory twice within this time. */
 const NEIGHBOUR_CHECK_MS = 60_000;
 

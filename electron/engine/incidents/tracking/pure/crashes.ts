@@ -1,6 +1,6 @@
 /** Every unplanned exit is a symptom, however short it was. A node's crashes that follow each other are one symptom. */
 import { isCrash } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
-import { incidentKindOf } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
+import { incidentKindOf } from '../../../../../cluster-node/shared/judgement/documented-kinds.ts';
 import type { IncidentFacts, NodeRecording } from '../../../../contract/incidents/causes.ts';
 import { episodesOf, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { type NodeAbsence, nodeAbsencesOf } from '../../causes/absences.ts';
@@ -23,7 +23,9 @@ export function crashesIn(
 ): TrackedSymptom[] {
   return nodes.flatMap((node) =>
     nodeAbsencesOf(node)
-      .filter((absence) => isCrash(absence) && periodsOverlap(absence, period) && !mayBePlannedReboot(node, absence))
+      // A freeze is a symptom of its own, and the kill that ends it is no crash.
+      .filter(({ way, endsFreeze, ...how }) => way !== 'paused' && !endsFreeze && isCrash({ way, ...how }))
+      .filter((absence) => periodsOverlap(absence, period) && !mayBePlannedReboot(node, absence))
       .map(({ fromUnixMs, toUnixMs, isOver, way, text }): TrackedSymptom => {
         const endUnixMs = isOver ? toUnixMs : Math.min(toUnixMs, fromUnixMs + STILL_DOWN_MS);
         const isKill =
@@ -42,6 +44,7 @@ export function crashesIn(
           hostId: node.hostId,
           ...words,
           past: words,
+          causes: [],
           crashes: [{ fromUnixMs, toUnixMs: endUnixMs, ...(isKill && { isKill }) }],
           beganAtUnixMs: fromUnixMs,
           seenAtUnixMs: endUnixMs,

@@ -1,128 +1,104 @@
 /**
- * Groups symptoms into incidents. The worst symptom names the incident, which includes the symptoms that began and
- * ended with it. A symptom that began long before, lasts long after, or has another cause is a separate incident.
+ * Groups symptoms into incidents. One continuous trouble is one incident, which its worst symptom names. A symptom
+ * that begins long after the last change, or that has another cause, is a separate incident.
  */
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { describeHeldCause, heldCauseOf } from '../../../../../cluster-node/shared/judgement/causes/held-cause.ts';
 import { healthConditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type Incident, MAX_SYMPTOMS } from '../../../../contract/incidents/incidents.ts';
-import type { Period } from '../../../../contract/basics/period.ts';
-import { periodContains, periodMs, periodsOverlap, widenPeriod } from '../../../../shared/periods.ts';
 import type { TrackedSymptom } from './tracked-symptom.ts';
 
 /** The worst comes first. */
 export type SymptomGroup = readonly [TrackedSymptom, ...TrackedSymptom[]];
+type Symptoms = readonly TrackedSymptom[];
 
 /** Symptoms of one cause are noticed up to this long after each other. */
 const APART_MS = 5000;
+/** If nothing has changed for longer, as when a node has been down for days, a new symptom is a new incident. */
 const MAX_LEAD_MS = 60_000;
-const MAX_TAIL_MS = 15_000;
+/** A cluster needs up to this long to recover from an outage. */
+const RECOVERY_MS = 15_000;
 /** Outages that are further apart are separate, even if the cluster was impaired between them. */
 const MAX_PAUSE_MS = 20_000;
 const MAX_REPEATS = 20;
 
 const rankOf = ({ condition }: TrackedSymptom) =>
   condition ? healthConditionNames.indexOf(condition) : healthConditionNames.length;
+const worstFirst = (a: TrackedSymptom, b: TrackedSymptom) => rankOf(a) - rankOf(b) || a.beganAtUnixMs - b.beganAtUnixMs;
 const endOf = ({ endedAtUnixMs }: TrackedSymptom) => endedAtUnixMs ?? Number.POSITIVE_INFINITY;
-/** A symptom of an unknown condition cannot be grouped. Certificate, backup and growth problems are independent. */
-const standsAlone = ({ condition, kind }: TrackedSymptom) =>
-  condition === undefined || kind === 'certificates' || kind === 'backup' || kind === 'growth';
-
-/** A standing warning, however old, becomes part of the outage that it warned of. */
-const hasComeTrueIn = (warning: TrackedSymptom, outage: TrackedSymptom) =>
-  warning.condition === 'certificatesExpired' &&
-  isOutage(outage) &&
-  warning.seenAtUnixMs <= endOf(outage) + MAX_TAIL_MS;
+const lastOf = (some: Symptoms) => some.reduce((latest, one) => (endOf(one) > endOf(latest) ? one : latest));
+const touch = (a: TrackedSymptom, b: TrackedSymptom) =>
+  a.beganAtUnixMs <= endOf(b) + APART_MS && b.beganAtUnixMs <= endOf(a) + APART_MS;
+/** These may last for weeks without affecting the service. A symptom of an unknown condition cannot be grouped. */
+const isStanding = ({ condition, kind }: TrackedSymptom) =>
+  condition === undefined || kind === 'certificates' || kind === 'backup' || kind === 'growth' || kind === 'host';
 
 /** The worst groups come first. */
-export function groupSymptoms(symptoms: readonly TrackedSymptom[]): SymptomGroup[] {
-  const free = new Set(symptoms.toSorted((a, b) => rankOf(a) - rankOf(b) || a.beganAtUnixMs - b.beganAtUnixMs));
-  const groups: SymptomGroup[] = [];
-  for (const worst of free) {
-    free.delete(worst);
-    const group: [TrackedSymptom, ...TrackedSymptom[]] = [worst];
-    // An outage includes every symptom that is close in time to any of its parts.
-    const core = [worst];
-    let [fromUnixMs, toUnixMs] = [worst.beganAtUnixMs, endOf(worst)];
-    for (const other of standsAlone(worst) ? [] : free) {
-      if (other.beganAtUnixMs > toUnixMs + APART_MS || fromUnixMs > endOf(other) + APART_MS) continue;
-      const belongs = standsAlone(other)
-        ? hasComeTrueIn(other, worst)
-        : isNear(other, core) && mayHaveSameCause(other, worst);
-      if (!belongs || !isAtSamePlace(other, group)) continue;
-      group.push(other);
-      free.delete(other);
-      if (!isOutage(worst) || !isOutage(other)) continue;
-      core.push(other);
-      [fromUnixMs, toUnixMs] = [Math.min(fromUnixMs, other.beganAtUnixMs), Math.max(toUnixMs, endOf(other))];
-    }
-    groups.push(group);
+export function groupSymptoms(symptoms: Symptoms): SymptomGroup[] {
+  const settled = symptoms.filter(({ isSettled }) => isSettled);
+  const groups = [...Map.groupBy(settled, ({ partOf }) => partOf).values()];
+  // An outage is placed before the symptoms that begin with it, so that they can join it.
+  const timeOf = (one: TrackedSymptom) =>
+    isStanding(one) ? Number.MAX_SAFE_INTEGER : one.beganAtUnixMs - (isOutage(one) ? APART_MS : 0);
+  for (const one of symptoms
+    .filter(({ isSettled }) => !isSettled)
+    .sort((a, b) => timeOf(a) - timeOf(b) || worstFirst(a, b))) {
+    const near = groups.filter((group) => group.some((other) => touch(one, other) && !isStanding(other)));
+    const found = isStanding(one) ? near.find((group) => warnsOf(one, group)) : groupToContinue(one, near);
+    if (found) found.push(one);
+    else groups.push([one]);
   }
-  return withPhasesJoined(groups, symptoms).map(withFewRepeats);
+  return groups
+    .map((group) => withFewRepeats(group.sort(worstFirst) as Symptoms as SymptomGroup))
+    .sort(([a], [b]) => worstFirst(a, b));
+}
+
+/** A warning about certificates or a host is part of the trouble that it has led to, unless it outlasts that trouble. */
+function warnsOf(warning: TrackedSymptom, group: Symptoms): boolean {
+  if (warning.seenAtUnixMs > endOf(lastOf(group)) + RECOVERY_MS) return false;
+  return group.some((one) =>
+    warning.kind === 'host'
+      ? one.hostId === warning.hostId && Math.abs(one.beganAtUnixMs - warning.beganAtUnixMs) <= MAX_LEAD_MS
+      : warning.condition === 'certificatesExpired' && isOutage(one) && one.clusterId === warning.clusterId,
+  );
+}
+
+function groupToContinue(one: TrackedSymptom, near: readonly TrackedSymptom[][]): TrackedSymptom[] | undefined {
+  const own = near.filter(([first]) => first?.clusterId === one.clusterId);
+  // Lost fault tolerance comes and goes with the load, but belongs to the node that is missing.
+  const isMissingNode = (other: TrackedSymptom) =>
+    other.kind === 'nodeDown' &&
+    touch(one, other) &&
+    endOf(other) >= Math.min(endOf(one), one.beganAtUnixMs + 2 * APART_MS);
+  const ofMissing = one.kind === 'noMargin' ? own.find((group) => group.some(isMissingNode)) : undefined;
+  return ofMissing ?? own.findLast((group) => continues(one, group));
+}
+
+function continues(one: TrackedSymptom, group: Symptoms): boolean {
+  const quietMs = (other: TrackedSymptom) =>
+    one.beganAtUnixMs -
+    (isOutage(other) || endOf(other) <= one.beganAtUnixMs + APART_MS ? endOf(other) : other.beganAtUnixMs);
+  if (isOutage(one)) {
+    const outages = group.filter(isOutage);
+    const isSoon =
+      outages.length > 0
+        ? outages.some((other) => quietMs(other) <= MAX_PAUSE_MS)
+        : group.every((other) => one.beganAtUnixMs - other.beganAtUnixMs <= MAX_LEAD_MS);
+    if (!isSoon || one.beganAtUnixMs > endOf(lastOf(group)) + APART_MS / 2) return false;
+  }
+  return group.some((other) => quietMs(other) <= MAX_LEAD_MS && mayHaveSameCause(one, other));
 }
 
 const isFeltByClients = (one: TrackedSymptom) =>
   isOutage(one) || one.kind === 'clientsImpaired' || one.kind === 'slowCommits';
 
 function mayHaveSameCause(a: TrackedSymptom, b: TrackedSymptom): boolean {
-  const beganTogether = Math.abs(a.beganAtUnixMs - b.beganAtUnixMs) <= MAX_TAIL_MS;
+  const beganTogether = Math.abs(a.beganAtUnixMs - b.beganAtUnixMs) <= RECOVERY_MS;
   if (beganTogether || (a.hostId !== null && a.hostId === b.hostId)) return true;
   // Several faults can bring about one outage.
   if (!a.isRecurring && !b.isRecurring && (isOutage(a) || isOutage(b))) return true;
   if (a.causeName !== b.causeName) return false;
   return a.causeName !== undefined || a.isRecurring === b.isRecurring || (isFeltByClients(a) && isFeltByClients(b));
-}
-
-const spanOf = (symptoms: readonly TrackedSymptom[]): Period => ({
-  fromUnixMs: Math.min(...symptoms.map(({ beganAtUnixMs }) => beganAtUnixMs)),
-  toUnixMs: Math.max(...symptoms.map(endOf)),
-});
-
-/**
- * Merges the phases of one outage. An outage with two causes changes symptoms as the leader moves, and may let a few
- * writes through in between.
- */
-function withPhasesJoined(groups: readonly SymptomGroup[], all: readonly TrackedSymptom[]): SymptomGroup[] {
-  const spans = new Map(groups.map((group) => [group, spanOf(group)]));
-  const joined: SymptomGroup[] = [];
-  for (const worst of spans.keys()) {
-    spans.delete(worst);
-    let group = worst;
-    while (group.some(isFeltByClients) && !standsAlone(worst[0])) {
-      const [known, reach] = [group, widenPeriod(spanOf(group), MAX_PAUSE_MS)];
-      const [next] =
-        [...spans].find(([other, span]) => periodsOverlap(span, reach) && isPhaseOf(known, other, all)) ?? [];
-      if (next === undefined) break;
-      spans.delete(next);
-      group = [...group, ...next];
-    }
-    joined.push(group);
-  }
-  return joined;
-}
-
-function isPhaseOf(group: SymptomGroup, other: SymptomGroup, all: readonly TrackedSymptom[]): boolean {
-  const isRelated = (one: TrackedSymptom) => !standsAlone(one) && one.clusterId === group[0].clusterId;
-  if (!isRelated(other[0]) || !mayHaveSameCause(other[0], group[0])) return false;
-  const felt = spanOf(group.filter(isOutage(group[0]) ? isOutage : isFeltByClients));
-  if (!isOutage(other[0])) {
-    // A symptom that is still open may yet last for days.
-    const span = spanOf(other);
-    return (
-      span.toUnixMs < Infinity &&
-      periodsOverlap(widenPeriod(spanOf(group), APART_MS / 2), span) &&
-      periodContains(widenPeriod(felt, MAX_LEAD_MS), span)
-    );
-  }
-  const next = spanOf(other.filter(isOutage));
-  const pause = {
-    fromUnixMs: Math.min(felt.toUnixMs, next.toUnixMs),
-    toUnixMs: Math.max(felt.fromUnixMs, next.fromUnixMs),
-  };
-  // The cluster has not recovered if another symptom lasts through the pause.
-  return (
-    periodMs(pause) <= MAX_PAUSE_MS &&
-    all.some((one) => isRelated(one) && periodContains(widenPeriod(spanOf([one]), APART_MS / 2), pause))
-  );
 }
 
 /** Keeps the first and last occurrences of a recurring symptom. The first outage absorbs the omitted ones. */
@@ -143,38 +119,32 @@ function withFewRepeats(group: SymptomGroup): SymptomGroup {
   return [kept(worst), ...others.filter((one) => !leftOut.has(one)).map(kept)];
 }
 
-/** A host's symptom names no cluster, so it goes with the symptoms of that host's nodes. */
-function isAtSamePlace({ clusterId, hostId }: TrackedSymptom, group: SymptomGroup): boolean {
-  return clusterId === null ? group.some((one) => one.hostId === hostId) : group[0].clusterId === clusterId;
-}
-
-function isNear(other: TrackedSymptom, core: readonly TrackedSymptom[]): boolean {
-  return core.some((one) => {
-    if (other.beganAtUnixMs > endOf(one) + APART_MS || one.beganAtUnixMs > endOf(other) + APART_MS) return false;
-    if (isOutage(other))
-      return other.beganAtUnixMs <= endOf(one) + APART_MS / 2 && one.beganAtUnixMs <= endOf(other) + APART_MS / 2;
-    const leadMs = one.beganAtUnixMs - other.beganAtUnixMs;
-    // If a node has been down for days, a new problem is a separate incident.
-    const isLate = !isOutage(one) && -leadMs > MAX_LEAD_MS;
-    return leadMs <= MAX_LEAD_MS && !isLate && other.seenAtUnixMs <= endOf(one) + MAX_TAIL_MS;
-  });
-}
-
-/** An outage spans the time in which no client could write. Any other incident spans all its symptoms. */
+/**
+ * An outage begins when no client can write. It includes its tail: the symptoms that outlast the recovery, such as a
+ * node that is still down. Any other incident spans all its symptoms.
+ */
 export function incidentOfGroup(group: SymptomGroup): Incident {
   const [worst] = group;
-  const timed = isOutage(worst) ? group.filter(isOutage) : group;
-  const shown =
-    timed.find(({ endedAtUnixMs }) => endedAtUnixMs === null) ?? (isOutage(worst) ? longestOf(timed) : worst);
-  const last = timed.reduce((latest, one) => (endOf(one) > endOf(latest) ? one : latest));
+  const core = isOutage(worst) ? group.filter(isOutage) : group;
+  const servedAgainAtUnixMs = endOf(lastOf(core));
+  const tail = group.filter(
+    (one) => !isStanding(one) && !one.isSettled && (one.endedAtUnixMs ?? Infinity) > servedAgainAtUnixMs + RECOVERY_MS,
+  );
+  const timed = [...core, ...tail];
+  const shown = core.find(isOpen) ?? (isOutage(worst) ? longestOf(core) : worst);
+  const [symptom, last, remaining] = [symptomOf(shown), lastOf(timed), tail.find(isOpen)];
   const others = group.filter((one) => one !== shown).slice(0, MAX_SYMPTOMS);
+  const cause = causeOfGroup([...core.toSorted((a, b) => a.beganAtUnixMs - b.beganAtUnixMs), ...group]);
   return {
     incidentId: worst.partOf ?? worst.incidentId,
-    ...symptomOf(shown),
-    beganAtUnixMs: Math.min(...timed.map(({ beganAtUnixMs }) => beganAtUnixMs)),
+    ...symptom,
+    ...(remaining && { title: `${symptom.title}; ${remaining.title}`, text: `${symptom.text} ${remaining.text}` }),
+    beganAtUnixMs: Math.min(...core.map(({ beganAtUnixMs }) => beganAtUnixMs)),
     seenAtUnixMs: Math.max(...timed.map(({ seenAtUnixMs }) => seenAtUnixMs)),
     endedAtUnixMs: last.endedAtUnixMs,
     isEndKnown: last.isEndKnown,
+    ...(tail.length > 0 && { servedAgainAtUnixMs }),
+    ...(cause && { cause }),
     ...(timed.some(({ isApproximate }) => isApproximate) && { isApproximate: true }),
     ...(others.length > 0 && { symptoms: others.map(symptomOf).sort((a, b) => a.beganAtUnixMs - b.beganAtUnixMs) }),
     foundIn: worst.foundIn,
@@ -183,8 +153,20 @@ export function incidentOfGroup(group: SymptomGroup): Incident {
   };
 }
 
+const isOpen = ({ endedAtUnixMs }: TrackedSymptom) => endedAtUnixMs === null;
+
+/** The cause of the first symptom that holds one. */
+function causeOfGroup(inOrder: Symptoms): Incident['cause'] {
+  for (const { causes = [], beganAtUnixMs, seenAtUnixMs } of inOrder) {
+    const held = heldCauseOf(causes, { fromUnixMs: beganAtUnixMs, toUnixMs: seenAtUnixMs });
+    if (held)
+      return { name: held.name, nodes: held.nodes, text: describeHeldCause(held), isFromRecords: held.isFromRecords };
+  }
+  return undefined;
+}
+
 /** An outage is named after what caused most of it, not after the restart that ended it. */
-function longestOf(symptoms: readonly TrackedSymptom[]): TrackedSymptom {
+function longestOf(symptoms: Symptoms): TrackedSymptom {
   const lengthOf = (one: TrackedSymptom) => one.seenAtUnixMs - one.beganAtUnixMs;
   return symptoms.reduce((longest, one) => (lengthOf(one) > lengthOf(longest) ? one : longest));
 }
@@ -205,7 +187,6 @@ function symptomOf(kept: TrackedSymptom) {
     endedAtUnixMs,
     isEndKnown,
     ...(kept.isApproximate && { isApproximate: true }),
-    ...(kept.causeName && { causeName: kept.causeName }),
     ...(kept.crashes && { crashes: kept.crashes }),
   };
 }

@@ -104,14 +104,10 @@ describe('an incident', () => {
     expect(chain.symptoms).toHaveLength(40);
   });
 
-  it('leaves out a trouble that began long before it, or lasts long after it', () => {
+  it('leaves out a trouble that began long before it', () => {
     expect(after(['nodeDown', first, 10, 220], ['noQuorum', orders, 200, 220])).toEqual([
       '2 orders had no quorum 200-220',
       '1 node-1 of orders was down 10-220',
-    ]);
-    expect(after(['nodeDown', first, 10, 300], ['noQuorum', orders, 11, 30])).toEqual([
-      '1 orders had no quorum 11-30',
-      '2 node-1 of orders was down 10-300',
     ]);
     expect(after(['nodeDown', first, 10, 300], ['slowCommits', orders, 200, 220])).toHaveLength(2);
   });
@@ -168,7 +164,7 @@ describe('an incident', () => {
 
   it('of an earlier release keeps its number and its words', () => {
     const kept = watch(new IncidentLog(), outage, [0, 70]).symptoms.map(
-      ({ condition: _condition, past: _past, partOf: _partOf, ...one }) => one,
+      ({ condition: _condition, past: _past, partOf: _partOf, causes: _causes, causeName: _name, ...one }) => one,
     );
     const log = new IncidentLog(kept.map(migrateSymptom));
     expect(log.incidents).toEqual(kept);
@@ -213,10 +209,10 @@ it('keeps an outage however often a minor problem recurs', () => {
   expect(kept.at(-1)).toBe('1 orders had no quorum 10-20');
 });
 
-it('keeps the number of an incident when a later one takes over one of its symptoms', () => {
+it('does not let a much later outage take over an incident', () => {
   expect(after(['nodeDown', first, 10, 60], ['slowCommits', orders, 58, 84], ['noQuorum', orders, 80, 100])).toEqual([
-    '2 orders had no quorum 80-100; orders committed slowly',
-    '1 node-1 of orders was down 10-60',
+    '2 orders had no quorum 80-100',
+    '1 node-1 of orders was down 10-84; orders committed slowly',
   ]);
 });
 
@@ -231,6 +227,41 @@ it.each([
   expect(watch(new IncidentLog(), spells, [0, 235]).incidents[0]?.title).toBe(
     `node-1 of orders ${words} on several occasions`,
   );
+});
+
+describe('two frozen nodes that are restarted one after the other', () => {
+  const spells: Spell[] = [
+    ['nodeFrozen', first, 10, 100, 'paused'],
+    ['nodeFrozen', second, 10, 300, 'paused'],
+    ['noQuorum', orders, 11, 100, 'paused'],
+    ['noQuorum', orders, 101, 104, 'killed'],
+    ...[105, 200, 280].map((from): Spell => ['noMargin', orders, from, from + 20]),
+  ];
+
+  it('are one incident, which stays open and names the node that is still frozen', () => {
+    const log = watch(new IncidentLog(), spells, [0, 190]);
+    expect(log.incidents).toMatchObject([
+      { title: 'orders had no quorum; node-2 of orders is frozen', endedAtUnixMs: null, servedAgainAtUnixMs: 104_000 },
+    ]);
+    expect(watch(log, spells, [191, 400]).incidents).toMatchObject([
+      { incidentId: 1, title: 'orders had no quorum', endedAtUnixMs: 300_000, cause: { name: 'paused' } },
+    ]);
+  });
+
+  it('keep their cause when the console restarts, until the records show another', () => {
+    const stored = watch(new IncidentLog(), spells, [0, 102]).symptoms.map((one) => trackedSymptomSchema.parse(one));
+    const log = watch(new IncidentLog(stored.map(migrateSymptom)), spells, [103, 120]);
+    expect(log.incidents[0]?.cause?.name).toBe('paused');
+    log.change((symptoms) => symptoms.correctCause(1, { name: 'memoryPressure', nodes: ['node-1'] }));
+    expect(watch(log, spells, [121, 400]).incidents[0]?.cause?.text).toBe('node-1 short of memory');
+  });
+
+  it('stay the incidents that an earlier release made of them', () => {
+    const stored = watch(new IncidentLog(), spells, [0, 400]).symptoms.map(({ causes: _causes, ...one }) =>
+      migrateSymptom(Object.assign(one, { partOf: one.incidentId })),
+    );
+    expect(new IncidentLog(stored).incidents).toHaveLength(stored.length);
+  });
 });
 
 describe('unrelated faults', () => {
@@ -249,7 +280,7 @@ describe('unrelated faults', () => {
       [0, 225],
     );
     expect(
-      incidents.toReversed().map(({ title, causeName, symptoms = [] }) => [title, causeName, symptoms.length]),
+      incidents.toReversed().map(({ title, cause, symptoms = [] }) => [title, cause?.name, symptoms.length]),
     ).toEqual([
       ['orders had no quorum on several occasions', 'slowDisk', 0],
       ['orders failed to serve some clients', 'clientsUnauthorized', 0],

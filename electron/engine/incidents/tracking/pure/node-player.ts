@@ -20,8 +20,10 @@ import {
 import type { LinkTiming } from '../../../../../cluster-node/shared/judgement/detectors/links.ts';
 import { NodeDetectors } from '../../../../../cluster-node/shared/judgement/detectors/node-detectors.ts';
 import type { NodeRecording } from '../../../../contract/incidents/causes.ts';
+import { frozenMsOf } from '../../causes/absences.ts';
 
 export const FLIGHT_REPLAY_STEP_MS = 1000;
+const FROZEN = { way: 'paused', text: 'was frozen' } as const;
 
 /** A node at one point in time. Without `sample` and `absence`, nothing is known of it. */
 export interface ReplayedNodeState {
@@ -52,10 +54,11 @@ export function createNodeReplayer(node: NodeRecording, timing: LinkTiming): (at
     const without = { node, sample: null, isStill: false, alarms: [] };
     if (sample === undefined || sample.atUnixMs - sample.spanMs - FLIGHT_REPLAY_STEP_MS / 2 > atUnixMs) {
       const end = ends.find(({ upToUnixMs, agoMs }) => atUnixMs <= upToUnixMs && atUnixMs >= upToUnixMs - agoMs);
-      return { ...without, absence: end ?? null };
+      const isFrozen = end !== undefined && atUnixMs < end.upToUnixMs - end.agoMs + frozenMsOf(end);
+      return { ...without, absence: isFrozen ? FROZEN : (end ?? null) };
     }
     if (sample.atUnixMs - (sample.longestPauseMs ?? 0) + FLIGHT_REPLAY_STEP_MS < atUnixMs)
-      return { ...without, absence: { way: 'paused', text: 'was frozen' } };
+      return { ...without, absence: FROZEN };
     for (const unseen of node.samples.slice(detected + 1, next + 1)) detectors.take(unseen, timing);
     detected = next;
     const isStill = node.samples[next - 1]?.decidedUpTo === sample.decidedUpTo;

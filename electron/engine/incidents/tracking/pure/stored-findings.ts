@@ -85,7 +85,9 @@ const covers = (exact: Period, coarse: Period) =>
 
 function severityOf({ effect }: IncidentExplanation, incidents: readonly Incident[], asked: Period): number {
   if (effect === null) return 0;
-  const outages = incidents.filter(isOutage).map(periodOfIncident);
+  const outages = incidents
+    .filter(isOutage)
+    .map((one) => periodOfIncident({ ...one, endedAtUnixMs: one.servedAgainAtUnixMs ?? one.endedAtUnixMs }));
   const stoppedMs = total(outages, (one) => (periodsOverlap(one, effect) ? overlapMs(one, asked) : 0));
   // Any outage is worse than any other effect.
   return stoppedMs > 0 ? stoppedMs : 1 - 1 / (1 + periodMs(effect));

@@ -1,10 +1,11 @@
 /** Turns health problems into symptoms with a beginning and an end. Very brief problems are ignored. */
+import { heldCauseOf, withSighting } from '../../../../../cluster-node/shared/judgement/causes/held-cause.ts';
 import { healthConditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type ProblemRecurrence, RecurrenceTracker } from '../../../../../cluster-node/shared/judgement/recurrence.ts';
 import type { HealthProblem } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
 import type { Symptom } from '../../../../contract/incidents/incidents.ts';
 import { isSameCrashSeries, mergeCrashSeries } from './crashes.ts';
-import type { TrackedSymptom } from './tracked-symptom.ts';
+import { type TrackedSymptom, type TrackedCause } from './tracked-symptom.ts';
 
 /** The problems at one point in time. */
 export interface ProblemSnapshot {
@@ -28,6 +29,7 @@ interface Tracked {
   goneAtUnixMs: number | null;
   /** Number of checks that found the problem, minus those that did not. */
   lead: number;
+  causes: TrackedCause[];
 }
 
 /** An open symptom's `seenAtUnixMs` is renewed this often. */
@@ -50,9 +52,9 @@ export class SymptomLog {
   constructor(symptoms: readonly TrackedSymptom[] = []) {
     this.symptoms = symptoms.toSorted(newestFirst);
     this.#lastId = Math.max(0, ...symptoms.map(({ incidentId }) => incidentId));
-    for (const { key, beganAtUnixMs, seenAtUnixMs, endedAtUnixMs } of symptoms)
+    for (const { key, beganAtUnixMs, seenAtUnixMs, endedAtUnixMs, causes = [] } of symptoms)
       if (endedAtUnixMs === null)
-        this.#tracked.set(key, { sinceUnixMs: beganAtUnixMs, seenAtUnixMs, goneAtUnixMs: null, lead: 0 });
+        this.#tracked.set(key, { sinceUnixMs: beganAtUnixMs, seenAtUnixMs, goneAtUnixMs: null, lead: 0, causes });
   }
 
   take({ atUnixMs, isUnknown, isPlanned, isInjected, ...problems }: ProblemSnapshot, lastsMs: number): void {
@@ -75,13 +77,13 @@ export class SymptomLog {
       if (open !== undefined && isUnknown(open)) continue;
       tracked.goneAtUnixMs ??= atUnixMs;
       tracked.lead -= 1;
-      const { seenAtUnixMs, goneAtUnixMs, lead } = tracked;
+      const { seenAtUnixMs, goneAtUnixMs, lead, causes } = tracked;
       if (this.recurring.some((trouble) => trouble.key === key)) continue;
       // Spikes that are present less than half of the time do not add up to a symptom.
       if (atUnixMs - seenAtUnixMs < lastsMs && (open !== undefined || lead >= 0)) continue;
       this.#tracked.delete(key);
       const isEndKnown = goneAtUnixMs - seenAtUnixMs <= GAP_MS;
-      if (open !== undefined) this.put({ ...open, seenAtUnixMs, endedAtUnixMs: seenAtUnixMs, isEndKnown });
+      if (open !== undefined) this.put({ ...open, seenAtUnixMs, endedAtUnixMs: seenAtUnixMs, isEndKnown, causes });
     }
   }
 
@@ -94,16 +96,21 @@ export class SymptomLog {
     this.#see({ ...trouble, hasLastedMs: atUnixMs - fromMs }, atUnixMs, 0);
   }
 
-  #see({ hasLastedMs = 0, ...trouble }: HealthProblem, atUnixMs: number, lastsMs: number): void {
+  #see(problem: HealthProblem, atUnixMs: number, lastsMs: number): void {
+    const { hasLastedMs = 0, causeName: named, causeNodes: nodes = [], isDueToFault, ...trouble } = problem;
     const open = this.#open(trouble.key) ?? this.#reopen(trouble.key, atUnixMs - hasLastedMs);
     const known = this.#tracked.get(trouble.key);
     const goesOn = known !== undefined && atUnixMs - known.seenAtUnixMs <= Math.max(GAP_MS, lastsMs);
     const { sinceUnixMs, lead } = goesOn
       ? known
       : { sinceUnixMs: this.#beginning(trouble, atUnixMs - hasLastedMs), lead: 0 };
-    this.#tracked.set(trouble.key, { sinceUnixMs, seenAtUnixMs: atUnixMs, goneAtUnixMs: null, lead: lead + 1 });
-    const causeName = open?.causeName ?? trouble.causeName;
-    const seen = { ...trouble, seenAtUnixMs: atUnixMs, ...(causeName && { causeName }) };
+    const name = isDueToFault ? 'faultInjected' : named;
+    const earlier = goesOn ? known.causes : (open?.causes ?? []);
+    const sighting = name && { name, nodes, fromUnixMs: goesOn ? atUnixMs : sinceUnixMs, toUnixMs: atUnixMs };
+    const causes = sighting ? withSighting(earlier, sighting) : earlier;
+    this.#tracked.set(trouble.key, { sinceUnixMs, seenAtUnixMs: atUnixMs, goneAtUnixMs: null, lead: lead + 1, causes });
+    const causeName = heldCauseOf(causes, { fromUnixMs: open?.beganAtUnixMs ?? sinceUnixMs, toUnixMs: atUnixMs })?.name;
+    const seen = { ...trouble, seenAtUnixMs: atUnixMs, causes, causeName };
     if (open === undefined) {
       if (atUnixMs - sinceUnixMs >= lastsMs)
         this.#add({ ...seen, beganAtUnixMs: sinceUnixMs, endedAtUnixMs: null, isEndKnown: false, foundIn: 'live' });
@@ -129,7 +136,7 @@ export class SymptomLog {
   }
 
   /** A symptom never begins before the previous symptom of its kind has ended. */
-  #beginning({ key }: HealthProblem, earliestUnixMs: number): number {
+  #beginning({ key }: Pick<HealthProblem, 'key'>, earliestUnixMs: number): number {
     return Math.max(earliestUnixMs, this.symptoms.find((one) => one.key === key)?.endedAtUnixMs ?? earliestUnixMs);
   }
 
@@ -146,10 +153,10 @@ export class SymptomLog {
         this.#join(known, later);
       else if (known !== undefined) this.#correct(known, found, blindUpToUnixMs);
       else {
-        const { key, beganAtUnixMs: sinceUnixMs, seenAtUnixMs } = found;
+        const { key, beganAtUnixMs: sinceUnixMs, seenAtUnixMs, causes = [] } = found;
         const staysOpen = found.endedAtUnixMs === null && this.#open(key) === undefined;
         this.#add({ ...found, foundIn: 'recordings', endedAtUnixMs: staysOpen ? null : seenAtUnixMs });
-        if (staysOpen) this.#tracked.set(key, { sinceUnixMs, seenAtUnixMs, goneAtUnixMs: null, lead: 0 });
+        if (staysOpen) this.#tracked.set(key, { sinceUnixMs, seenAtUnixMs, goneAtUnixMs: null, lead: 0, causes });
       }
     }
   }
@@ -190,6 +197,17 @@ export class SymptomLog {
     }
   }
 
+  /** Replaces what the status has named for the symptoms of an incident with what its flight records show. */
+  correctCause(incidentId: number, cause: Pick<TrackedCause, 'name' | 'nodes'>): void {
+    for (const one of this.symptoms.filter(({ partOf }) => partOf === incidentId)) {
+      const tracked = one.endedAtUnixMs === null ? this.#tracked.get(one.key) : undefined;
+      const period = { fromUnixMs: one.beganAtUnixMs, toUnixMs: tracked?.seenAtUnixMs ?? one.seenAtUnixMs };
+      const causes = [{ ...cause, ...period, isFromRecords: true }];
+      if (tracked) tracked.causes = causes;
+      this.put({ ...one, causes, causeName: cause.name });
+    }
+  }
+
   put(symptom: TrackedSymptom): void {
     this.symptoms = [symptom, ...this.symptoms.filter(({ incidentId }) => incidentId !== symptom.incidentId)].sort(
       newestFirst,
@@ -214,7 +232,10 @@ const asRecurring = (trouble: HealthProblem) => ({
 });
 
 /** Keeps the worst condition so far, so that an outage that ends with an election is still named after its lost quorum. */
-function worstOf({ condition, past }: TrackedSymptom, now: HealthProblem): Pick<TrackedSymptom, 'condition' | 'past'> {
+function worstOf(
+  { condition, past }: TrackedSymptom,
+  now: Pick<HealthProblem, 'condition' | 'past'>,
+): Pick<TrackedSymptom, 'condition' | 'past'> {
   const wasWorse =
     condition !== undefined && healthConditionNames.indexOf(condition) < healthConditionNames.indexOf(now.condition);
   return wasWorse ? { condition, past } : { condition: now.condition, past: now.past };

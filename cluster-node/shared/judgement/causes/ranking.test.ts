@@ -1,0 +1,99 @@
+import { describe, expect, test } from 'vitest';
+import { Random } from '../../basics/random.ts';
+import { faultKinds } from '../../contract/faults/fault-kinds.ts';
+import { causeCatalog, type CauseName } from './catalog.ts';
+import { isMildFault, isWithinReach } from './fault-reach.ts';
+import { type CauseSighting, heldCauseOf, withSighting } from './held-cause.ts';
+import { ACT_DATING_MS, CAUSE_DATING_MS, type CauseCandidate, rankCauses, RECOVERY_MS } from './ranking.ts';
+
+const names = Object.keys(causeCatalog) as CauseName[];
+const acts = names.filter((name) => causeCatalog[name].isAct);
+const others = names.filter((name) => !causeCatalog[name].isAct);
+const seconds = (from: number, to: number) => ({ fromUnixMs: from * 1000, toUnixMs: to * 1000 });
+
+/** Effects with up to five different causes around them, and their rankings. */
+const examples = Array.from({ length: 3000 }, (_, seed) => {
+  const random = new Random(seed);
+  const length = random.integer(3, 120);
+  const effect = seconds(0, length);
+  const candidates = random
+    .shuffled(names)
+    .slice(0, random.integer(1, 5))
+    .map((name): CauseCandidate => {
+      const from = random.chance(0.5) ? random.integer(-20, 3) : random.integer(0, length);
+      return { name, ...seconds(from, from + random.integer(1, 1.5 * length)), isRoutine: random.chance(0.15) };
+    });
+  return { random, length, effect, candidates, ranked: rankCauses(effect, candidates) };
+});
+const explained = examples.flatMap(({ ranked: [main], ...one }) => (main ? { ...one, main } : []));
+
+describe('in random examples', () => {
+  test('some effects have a cause and some have none', () => {
+    expect(explained.length / examples.length).toSatisfy((share: number) => share > 0.3 && share < 0.9);
+  });
+
+  test('the main cause begins no later than its effect', () => {
+    expect(explained.filter(({ main }) => main.fromUnixMs >= CAUSE_DATING_MS)).toEqual([]);
+  });
+
+  test('causes are named only if they cover most of a long effect', () => {
+    for (const { length, candidates } of explained) {
+      const isCovered = (ms: number) =>
+        candidates.some((one) => one.fromUnixMs <= ms && ms < one.toUnixMs + RECOVERY_MS);
+      const open = Array.from({ length }, (_, second) => second * 1000).filter((ms) => !isCovered(ms)).length;
+      expect(open).toBeLessThanOrEqual(Math.max(length / 2, CAUSE_DATING_MS / 1000));
+    }
+  });
+
+  test('a later act is never a cause, and does not replace the main one', () => {
+    for (const { random, length, effect, candidates, main } of explained) {
+      const name = random.pick(acts.filter((act) => candidates.every((one) => one.name !== act)));
+      const from = random.integer(ACT_DATING_MS / 1000, length + 10);
+      const ranked = rankCauses(effect, [{ name, ...seconds(from, length + 60) }, ...candidates]);
+      expect(ranked.map((one) => one.name)).not.toContain(name);
+      expect(ranked[0]).toBe(main);
+    }
+  });
+
+  test('a cause that spans the effect from its beginning outranks those that are late or brief', () => {
+    for (const { random, length, effect, candidates } of examples.filter((one) => one.length >= 30)) {
+      const lesser = candidates.filter((one) => one.fromUnixMs >= CAUSE_DATING_MS || one.toUnixMs < length * 500);
+      const whole = { name: random.pick(others.filter((name) => lesser.every((one) => one.name !== name))), ...effect };
+      expect(rankCauses(effect, random.shuffled([...lesser, whole]))[0]).toBe(whole);
+    }
+  });
+
+  test('what is seen after the first minute does not replace the cause of an open incident', () => {
+    for (const { random } of examples.slice(0, 200)) {
+      let sightings: CauseSighting[] = [];
+      const first = random.pick(others);
+      const held = Array.from({ length: 150 }, (_, second) => {
+        const name = second <= 60 ? first : random.pick([first, ...acts, ...others.slice(0, 2)]);
+        sightings = withSighting(sightings, { name, nodes: [], ...seconds(second, second) });
+        return heldCauseOf(sightings, seconds(0, second))?.name;
+      });
+      expect(new Set(held)).toEqual(new Set([first]));
+    }
+  });
+});
+
+test('an early sign gives way to a lasting cause that is detected later', () => {
+  const sightings = [
+    { name: 'clientPortBlocked', nodes: [], ...seconds(1, 5) },
+    { name: 'linkSlow', nodes: [], ...seconds(6, 68) },
+  ] as const;
+  expect(heldCauseOf(sightings, seconds(0, 68))?.name).toBe('linkSlow');
+});
+
+test.each(faultKinds)('the fault %s leads to nothing but catching up at a node that it does not touch', (kind) => {
+  const fault = { kind, nodeIds: ['n-1'] };
+  expect(names.filter((name) => name !== 'catchUp' && isWithinReach(fault, name, ['n-2']))).toEqual([]);
+});
+
+test.each(faultKinds.filter((kind) => isMildFault({ kind, nodeIds: [] })))(
+  'the mild fault %s ends no process',
+  (kind) => {
+    const endings = ['killed', 'stopped', 'failed', 'paused', 'outOfMemory', 'hostRestarted'] as const;
+    expect(endings.filter((name) => isWithinReach({ kind, nodeIds: [] }, name))).toEqual([]);
+  },
+);
