@@ -85,7 +85,9 @@ export function contradictionsOf({ calls, glances, incidents }: Evidence) {
   });
   const shown = (level: Glance['level']) => runsOf(glances ?? [], (glance) => glance.level === level);
   const troubled = incidents.flatMap((incident) => [incident, ...(incident.symptoms ?? [])]).map(periodOf);
-  const stopped = incidents.filter(isOutage).map(periodOf);
+  const stopped = incidents
+    .filter(isOutage)
+    .map((one) => periodOf({ ...one, endedAtUnixMs: one.servedAgainAtUnixMs ?? one.endedAtUnixMs }));
   const green = glances === null ? without(failing, troubled) : shared(failing, shown('ok'));
   return {
     failedMs: longest(failing),

@@ -35,7 +35,7 @@ export async function* keptIn(folder: string): AsyncGenerator<Trial & { readonly
   const names = readdirSync(folder).filter((name) => name.endsWith('.json'));
   for (const path of names.sort().map((name) => join(folder, name.slice(0, -'.json'.length)))) {
     const { trial, cluster } = JSON.parse(readFileSync(`${path}.json`, 'utf8')) as Kept;
-    const { attachments, faults } = await readBundle(new Blob([readFileSync(`${path}.incident`)]));
+    const { attachments, faults, actions } = await readBundle(new Blob([readFileSync(`${path}.incident`)]));
     const nodes = attachments.flatMap(({ content }) => nodeRecordingSchema.safeParse(content).data ?? []);
     const { clusterId, heartbeatMs, electionTimeoutMs } = cluster;
     const { fromUnixMs, toUnixMs } = trial.explanation;
@@ -47,7 +47,15 @@ export async function* keptIn(folder: string): AsyncGenerator<Trial & { readonly
       electionTimeoutMs,
       nodes,
       faults,
-      acts: [],
+      acts: actions.map(({ kind, title, who, why, startedAtUnixMs, endedAtUnixMs }) => ({
+        kind,
+        title,
+        who,
+        why,
+        nodeId: nodes.find(({ name }) => title.split(' ').includes(name))?.nodeId ?? null,
+        fromUnixMs: startedAtUnixMs,
+        toUnixMs: endedAtUnixMs ?? trial.whole.toUnixMs,
+      })),
     };
     const trend = new ClusterTrend(null);
     const thresholds = incidentThresholdsSchema.parse({});

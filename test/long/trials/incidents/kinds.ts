@@ -44,6 +44,8 @@ export interface Kind {
   readonly exitCodes?: readonly ExitCode[];
   /** No node runs to send a critical alert, so this warning is due afterwards. It lasts, so the lab is replaced. */
   readonly laterWarning?: string;
+  /** Its lab has cables that can delay packets. They cost CPU time, so other labs have none. */
+  readonly hasSlowCables?: true;
   /** How many nodes may each send the critical alert, because they cannot reach each other. 0: none runs. Default: 1. */
   readonly senders?: number;
 }
@@ -64,6 +66,11 @@ function kind(parts: readonly Part[], more: Partial<Kind> = {}): Kind {
 /** Lasts long enough for status and alerts to settle. */
 function ops(name: string, parts: readonly Part[], exitCodes: readonly ExitCode[]): Kind {
   return kind(parts, { name: `ops-${name}`, exitCodes, console: 'open', lastsMs: 25_000 });
+}
+
+/** Lasts for over a minute, so that every alert is due. The replay test counts these. */
+function long(name: string, parts: readonly Part[], more: Partial<Kind> = {}): Kind {
+  return kind(parts, { name: `long-${name}`, console: 'open', lastsMs: 68_000, ...more });
 }
 
 export const kinds: readonly Kind[] = [
@@ -167,4 +174,15 @@ export const kinds: readonly Kind[] = [
   ops('powerAndSsh', ['sshLost@leader', 'powerCut@follower'], [3]),
   ops('bastionDown', ['sshLost', 'sshLost', 'sshLost'], [3, 5]),
   ops('pingBlocked', ['pingBlocked'], [0]),
+
+  long('frozenMajority', ['lastingFreeze', 'lastingFreeze']),
+  long('farHosts', ['farHost@leader', 'farHost@follower'], { hasSlowCables: true }),
+  long('oversizedBatch', ['oversizedBatch']),
+  long('secondClient', ['oversizedBatch', 'withoutTls']),
+  long('withoutTls', ['withoutTls']),
+  long('oldPassword', ['oldPassword']),
+  long('lostWatch', ['lostWatch']),
+  long('noRoutes', ['noRoute', 'noRoute', 'otherEnd'], { senders: 3 }),
+  long('unreadableKeys', ['keyUnreadable', 'keyUnreadable']),
+  long('addressChanged', ['addressChanged@leader']),
 ];

@@ -157,8 +157,10 @@ async function makeAll(
   try {
     for (const [at, plan] of queue) {
       try {
-        if (testbed === null) {
-          testbed = await Testbed.start({}, { spareHosts: plan.followsAdvice ? 1 : 0 });
+        const { hasSlowCables = false, laterWarning } = plan.kind;
+        if (testbed === null || hasSlowCables) {
+          await testbed?.down();
+          testbed = await Testbed.start({}, { spareHosts: plan.followsAdvice ? 1 : 0, hasSlowCables });
           await warmUp(testbed);
         }
         const trial = await makeTrial(testbed, plan);
@@ -168,7 +170,7 @@ async function makeAll(
           report.say(`   kept: ${path}.incident`);
         }
         if (drills) report.addDrilled(await drillOf(testbed, trial));
-        if (plan.kind.laterWarning === undefined && !trial.advice?.some(isLasting)) continue;
+        if (laterWarning === undefined && !hasSlowCables && !trial.advice?.some(isLasting)) continue;
       } catch (error) {
         report.addBroken(plan.kind, error);
       }

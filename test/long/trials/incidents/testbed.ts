@@ -62,10 +62,9 @@ export class Testbed {
   }
 
   /** `spareHosts` come last in the lab, and get no node. */
-  static async start(settings: ClusterSettings = {}, { spareHosts = 0 } = {}): Promise<Testbed> {
-    const testbed = new Testbed(
-      await startLab({ hosts: Array.from({ length: 3 + spareHosts }, () => ({ dataDiskMiB: 1024 })) }),
-    );
+  static async start(settings: ClusterSettings = {}, { spareHosts = 0, hasSlowCables = false } = {}): Promise<Testbed> {
+    const host = { dataDiskMiB: 1024, ...(hasSlowCables && ({ cable: 'slow' } as const)) };
+    const testbed = new Testbed(await startLab({ hosts: Array.from({ length: 3 + spareHosts }, () => host) }));
     try {
       await testbed.#provision(settings);
       return testbed;

@@ -1,7 +1,9 @@
 /** Troubles that only applications feel, while the cluster is healthy. */
 import { spawn } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { writeFileSync, readFileSync } from 'node:fs';
+import { request } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Compare, Compare_CompareTarget, RequestOp } from '../../../../../cluster-node/shared/contract/etcd/rpc.ts';
@@ -48,7 +50,79 @@ async function etcdctlAs({ node, testbed }: Setting, application: string) {
   };
 }
 
+/** The independent client needs a user too, under the name in its certificate. */
+function usersIn({ access }: Setting['testbed']): Set<string> {
+  const { subject } = new X509Certificate(readFileSync(access.cert));
+  return new Set(['root', 'shop', /CN=(.*)/.exec(subject)?.[1] ?? 'root']);
+}
+
+/** A node reports only clients that it has served. */
+async function becomeKnown(client: EtcdClient): Promise<void> {
+  for (let count = 0; count < 4; count++) await client.put(`${PREFIX}state`, '');
+}
+
 export const applicationTroubles = {
+  /** A batch has outgrown the limit of 128 operations. The application's heartbeats still succeed. */
+  oversizedBatch: {
+    ...lasting,
+    cause: 'requestRefused',
+    make: async (setting) => {
+      const shop = await connectShop(setting);
+      await becomeKnown(shop);
+      const success = Array.from({ length: 150 }, (_, at) => putOf(`${PREFIX}${at}`));
+      const save = () => Promise.allSettled([shop.txn({ compare: [], success, failure: [] }), shop.put(PREFIX, '')]);
+      return ending(setting, shop, [repeating(save, 700)]);
+    },
+  },
+  /** An application is redeployed with http://. */
+  withoutTls: {
+    ...lasting,
+    cause: 'clientsUnauthorized',
+    make: async (setting) => {
+      const { node, testbed } = setting;
+      const edge = new EtcdClient({ endpoint: node.endpoint, tls: await testbed.credentialsOf('edge') });
+      await becomeKnown(edge);
+      const plain = () => once(request(node.endpoint.replace('https', 'http'), { method: 'POST' }).end(), 'response');
+      return ending(setting, edge, [repeating(plain, 500)]);
+    },
+  },
+  /** An application restarts with an old password. */
+  oldPassword: {
+    ...lasting,
+    cause: 'clientsUnauthorized',
+    prepare: async ({ testbed }) => {
+      for (const user of usersIn(testbed)) {
+        await testbed.etcdctl('user', 'add', `${user}:new`);
+        await testbed.etcdctl('user', 'grant-role', user, 'root');
+      }
+      await testbed.etcdctl('auth', 'enable');
+    },
+    make: async (setting) => {
+      const shop = await etcdctlAs(setting, 'shop');
+      const save = (password: string) => shop('--user', `shop:${password}`, 'put', `${PREFIX}state`, 'v').answered;
+      for (let count = 0; count < 3; count++) await save('new');
+      const stop = repeating(() => save('old'), 1500);
+      return async () => {
+        await stop();
+        await setting.testbed.etcdctl('--user', 'root:new', 'auth', 'disable');
+        for (const user of usersIn(setting.testbed)) await setting.testbed.etcdctl('user', 'delete', user);
+      };
+    },
+  },
+  /** A watcher keeps asking for a revision that is compacted. */
+  lostWatch: {
+    ...lasting,
+    cause: 'requestRefused',
+    prepare: (setting) => dropKeys(setting, PREFIX),
+    make: async (setting) => {
+      const shop = await connectShop(setting);
+      await becomeKnown(shop);
+      const watch = async () => {
+        for await (const { canceled } of shop.watch(PREFIX, 1)) if (canceled) break;
+      };
+      return ending(setting, shop, [repeating(watch, 1500)]);
+    },
+  },
   /** A job compacts up to the newest revision, so the second page of each list is refused. */
   earlyCompaction: {
     ...lasting,

@@ -59,4 +59,13 @@ export const linkTroubles = {
     make: ({ node: { host }, random }) =>
       host.limitRate(random.integer(130, 180)).then(() => () => host.limitRate(null)),
   },
+  farHost: {
+    cause: 'linkSlow',
+    isEverywhere: true,
+    make: async ({ node: { host } }) => {
+      const far = { delayMs: 300, jitterMs: 30 };
+      await host.link({ in: far, out: far });
+      return () => host.link({});
+    },
+  },
 } as const satisfies Record<string, Trouble>;

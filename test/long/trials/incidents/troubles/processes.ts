@@ -17,6 +17,16 @@ export const processTroubles = {
     failsClient: true,
     make: ({ node }) => signal(node, 'STOP').then(() => () => signal(node, 'CONT')),
   },
+  /** No watchdog ends the freeze, as under the supervisor. */
+  lastingFreeze: {
+    cause: 'paused',
+    failsClient: true,
+    prepare: ({ node: { host, unit } }) =>
+      host.root(
+        `printf '[Service]\\nWatchdogSec=0\\n' > /etc/systemd/system/${unit}.d/watchdog.conf; systemctl daemon-reload; systemctl restart ${unit}; sleep 5`,
+      ),
+    make: ({ node }) => signal(node, 'STOP').then(() => () => signal(node, 'CONT')),
+  },
   blip: {
     cause: 'paused',
     lastsMs: 1500,

@@ -1,0 +1,68 @@
+/**
+ * Counts the flight records in which the status, the alerts that were sent and the post-mortem all name the true cause
+ * while the trouble lasts. Most short records end before an alert is due.
+ */
+import { expect, it } from 'vitest';
+import { replayReaders } from '../../fixtures/incidents/readers.ts';
+import { readRecord, recordNames, sideEventsOf } from '../../fixtures/incidents/records.ts';
+
+/** This list may only grow. */
+const AGREED = [
+  'alarm',
+  'authEnabled',
+  'descriptors',
+  'field-addressChanged',
+  'long-addressChanged',
+  'long-farHosts',
+  'long-frozenMajority',
+  'long-lostWatch',
+  'long-oldPassword',
+  'long-oversizedBatch',
+  'long-secondClient',
+  'long-withoutTls',
+  'mtu@follower',
+  'ops-storageStall',
+  'peerCertificate',
+  'quota',
+  'wide-allDisksThrottled',
+  'wide-linkAndDisk',
+];
+
+/** The hosts were starved of CPU as well, and the post-mortem names that instead of the load. */
+const KNOWN_WRONG: Readonly<Record<string, readonly string[]>> = { hugeRanges: ['cpuStarved'] };
+
+/** In these trials, nodes without a peer link could still reach each other's client ports. */
+const OPEN_CLIENT_PORTS = new Set(['oneWay+slowDisk', 'field-corruptPackets']);
+
+it('has a record for each name in the list', () => {
+  expect(recordNames()).toEqual(expect.arrayContaining(AGREED));
+});
+
+it.each(recordNames())('%s', async (name) => {
+  const { facts, truths } = readRecord(name);
+  const { named, everNamed } = await replayReaders(facts, { areClientPortsOpen: OPEN_CLIENT_PORTS.has(name) });
+  const causes: unknown[] = truths.map(({ cause }) => cause);
+  const wrong = everNamed.filter((cause) => !causes.includes(cause) && !sideEventsOf(name).includes(cause));
+  expect(wrong, 'wrong causes').toEqual(KNOWN_WRONG[name] ?? []);
+  const agree = causes.some((cause) => Object.values(named).every((all: unknown[]) => all.includes(cause)));
+  expect(agree, `the readers agree, so that the record belongs in the list: ${JSON.stringify(named)}`).toBe(
+    AGREED.includes(name),
+  );
+});
+
+it.each([
+  ['long-frozenMajority', 'paused'],
+  ['long-farHosts', 'linkSlow'],
+])('%s is one incident with the cause %s, also after its remedy', async (name, cause) => {
+  const { facts } = readRecord(name);
+  const toUnixMs = Math.min(...facts.nodes.map(({ samples }) => samples.at(-1)?.atUnixMs ?? 0));
+  expect(toUnixMs).toBeGreaterThan(facts.toUnixMs);
+  const { incidents, named } = await replayReaders({ ...facts, toUnixMs });
+  expect([incidents.map((one) => one.cause?.name), named.postMortem]).toEqual([[cause], [cause]]);
+});
+
+it('sends a message about each of two refused clients', async () => {
+  const { messages } = await replayReaders(readRecord('long-secondClient').facts);
+  const causes = messages.flat().map(({ alert }) => alert.advice?.cause ?? 'none');
+  expect(causes.sort()).toEqual(['clientsUnauthorized', 'requestRefused']);
+});
