@@ -163,7 +163,11 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const probes: PortProbes = new PortProbes(shared, () => fleet.monitored());
   const gaps = new HistoryGapFiller(shared);
   const judging = { ...shared, incidents: new IncidentStore(store), fleet, health };
-  const drills = new DrillService({ ...shared, faults });
+  const drills = new DrillService({
+    ...shared,
+    faults,
+    gatherFacts: (period) => gatherIncidentFacts(judging, period, { withTraffic: false }),
+  });
   const watch = new IncidentMonitor(judging);
   new CrashMonitor(judging).start();
   const postMortems = new PostMortems({

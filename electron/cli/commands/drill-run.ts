@@ -12,6 +12,7 @@ import {
   seedOfRepetition,
 } from '../../contract/drills/drills.ts';
 import { type Failure, operationIdSchema } from '../../contract/model/model.ts';
+import { drillSeriesPage } from '../../engine/drills/report/series-page.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatRerunCommand } from '../printing/rerun-command.ts';
 import type { CommandArgs } from '../parsing/command.ts';
@@ -58,7 +59,7 @@ export const drillRepeatOption = {
 export const drillRunOptions = {
   ...drillOptions,
   ...drillRepeatOption,
-  '--report <file>': 'write an HTML report of the first run that does not pass, or of the last run if all pass',
+  '--report <file>': 'write an HTML report of all drills, with a summary by drill and by application',
   '--junit <file>': 'write the results of all runs to this file as JUnit XML',
   '--allow-commands': 'run the shell commands in the drill file without confirmation (not implied by --yes)',
   ...consentOptions('cluster'),
@@ -131,11 +132,12 @@ export async function runDrills(client: EngineClient, given: string[], options: 
   }
 }
 
+const runsOf = ({ source, reports, missing }: QueuedDrill) => [
+  ...reports,
+  ...(missing === null ? [] : [{ drill: source, reason: missing }]),
+];
+
 function save(queuedDrills: readonly QueuedDrill[], { junit }: RunOptions): void {
-  const runsOf = ({ source, reports, missing }: QueuedDrill) => [
-    ...reports,
-    ...(missing === null ? [] : [{ drill: source, reason: missing }]),
-  ];
   writeJunit(junit, queuedDrills.flatMap(runsOf));
 }
 
@@ -262,7 +264,8 @@ async function printQueuedDrills(
   });
   const ok = drills.every(({ verdict }) => verdict === 'pass');
   const page = await client.drills.page({ operationId: report.operationId });
-  writeDrillReportPage(options.report, { report, page });
+  if (options.report)
+    writeDrillReportPage(options.report, { report, page: { html: drillSeriesPage(queuedDrills.flatMap(runsOf)) } });
   const remedies = error?.remedies?.filter(({ kind }) => kind !== 'showDrillReport');
   const details = [describeDrillReport(report, page), ...remedyHintsFor({ remedies })];
   const rows = drills.map(({ source, operationId, summary }) => [source, operationId ?? '', summary ?? '']);

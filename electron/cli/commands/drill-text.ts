@@ -73,7 +73,7 @@ export function describeDrillPrediction(prediction: DrillPrediction, seed: numbe
 
 export function describeDrillReport(
   report: DrillReport,
-  { comparison, outages, disks, again }: RenderedDrillReport,
+  { comparison, outages, incidents, disks, again }: RenderedDrillReport,
 ): OutputLines {
   const requests = formatTable(report.figures.counterexample, {
     client: (one) => one.client,
@@ -83,6 +83,7 @@ export function describeDrillReport(
   });
   return joinParagraphs([
     formatTable(report.expectations, expectationColumns) ?? [],
+    ...(incidents ? [formatGrid(incidents.head, incidents.rows)] : []),
     ...(disks ? [[formatGrid(disks.head, disks.rows), ...disks.notes]] : []),
     ...(outages ? [formatGrid(outages.head, outages.rows)] : []),
     ...(requests ? [['Counterexample:', requests]] : []),
@@ -103,7 +104,7 @@ export const drillRunColumns: TableColumns<DrillRun> = {
 
 export function writeDrillReportPage(
   given: string | undefined,
-  { report, page }: { report: DrillReport; page: RenderedDrillReport },
+  { report, page }: { report: DrillReport; page: Pick<RenderedDrillReport, 'html'> },
 ): void {
   if (!given) return;
   const path = resolveLocalPath(given);

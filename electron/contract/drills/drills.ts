@@ -299,6 +299,10 @@ export const drillReportSchema = drillRunSchema.extend({
   clientWays: z.array(z.object({ node: z.string(), way: z.enum(['direct', 'ssh']) })),
   /** The drill's steps were aborted. A broken guarantee makes the verdict `fail` nevertheless. */
   wasAborted: z.boolean().optional(),
+  /** Failures of nodes during the drill that none of its faults accounts for. Missing: unknown. */
+  incidents: z
+    .array(z.object({ cause: z.string(), title: z.string(), text: z.string(), fromMs: z.number(), toMs: z.number() }))
+    .optional(),
   /** The checks after the last step. `holds` false: the expected state was not observed. */
   healing: z.array(z.object({ text: z.string(), holds: z.boolean() })),
   /** A string explains why there is no prediction. */
@@ -335,6 +339,8 @@ const drillPageSchema = z.object({
   comparison: z.object({ head: z.array(z.string()), rows: z.array(z.array(z.string())), notes: z.array(z.string()) }),
   /** When the probes of the application were not good, and why. */
   outages: z.object({ head: z.array(z.string()), rows: z.array(z.array(z.string())) }).optional(),
+  /** The real incidents during the drill. */
+  incidents: z.object({ head: z.array(z.string()), rows: z.array(z.array(z.string())) }).optional(),
   /** What the disks held after a power cut. */
   disks: z
     .object({ head: z.array(z.string()), rows: z.array(z.array(z.string())), notes: z.array(z.string()) })

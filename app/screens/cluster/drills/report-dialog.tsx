@@ -63,6 +63,7 @@ function Report({ report, page }: { report: DrillReport; page: RenderedDrillRepo
   return (
     <ScrollRegion label="Report" className="grid gap-4">
       <DrillVerdictBadge {...report} className="text-lg" />
+      {page.incidents && <TextTable {...page.incidents} />}
       <DrillThroughputChart {...report} {...report.figures} />
       <div className="grid grid-cols-2 items-start gap-6">
         <ExpectationsTable {...report} />

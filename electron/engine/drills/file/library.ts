@@ -101,9 +101,9 @@ expect:
   write gap: 2 failovers
 `,
   `name: minority-site
-about: The site with the leader and a minority of the nodes is cut off. The other site keeps working.
+about: The hosts with the leader's site label, or without labels a minority with the leader, are cut off. The others must keep working.
 steps:
-  - cut: leader-in-minority
+  - cut: leader-site
     for: 60 s
   - until: new leader
   - until: writes

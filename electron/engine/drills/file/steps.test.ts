@@ -19,10 +19,11 @@ const nodes = [1, 2, 3, 4, 5].map((slot) => ({
 }));
 
 /** The moves of steps, which are separated by semicolons, on five nodes. */
-function movesOf(written: string) {
+function movesOf(written: string, sites: readonly string[] = []) {
   const { steps } = parseDrill(`name: mine\nsteps: [{${written.replaceAll(';', '}, {')}}]`, 'mine.yaml');
   const moves = new DrillActionGenerator(steps, 7);
-  return steps.map((step) => moves.of(step, { clusterId: 'c-00000001', nodes, leader: 2 }));
+  const labelled = nodes.map((node, at) => ({ ...node, ...(sites[at] && { labels: { site: sites[at] } }) }));
+  return steps.map((step) => moves.of(step, { clusterId: 'c-00000001', nodes: labelled, leader: 2 }));
 }
 
 it.each(faultKinds)('has a step for %s, with its settings', (kind) => {
@@ -33,6 +34,14 @@ it.each(faultKinds)('has a step for %s, with its settings', (kind) => {
   });
   const [move] = movesOf(`${faultName(kind)}: ${on === 'cluster' ? 'all' : 'leader'}, for: 2 s${entries.join('')}`);
   expect(move).toMatchObject({ kind: 'act', action: { ...faultFields(kind, {}), ttlMs: 2000 } });
+});
+
+it("cuts off the leader's site by its labels, and refuses if the other sites have no majority", () => {
+  expect(movesOf('cut: leader-site, for: 2 s', ['b', 'a', 'b', 'a', 'c'])).toEqual(
+    movesOf('isolate: "node-2, node-4", for: 2 s'),
+  );
+  expect(movesOf('cut: leader-site, for: 2 s', ['a', 'a', 'b', 'a', 'c'])[0]).toContain('site a has 3 of 5 voters');
+  expect(movesOf('cut: leader-site, for: 2 s')).toEqual(movesOf('cut: leader-in-minority, for: 2 s'));
 });
 
 it('selects clients, and where their fault acts', () => {

@@ -1,5 +1,6 @@
 /** The verbs of drill steps. Each kind of fault is a verb, and most other verbs are actions that operators can run. */
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { faultName, type Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { type FaultSetting, faultLayers } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
@@ -15,6 +16,7 @@ import {
 import { type Action, actionSchema } from '../../../contract/changes/actions.ts';
 import type { DrillGrammarEntry } from '../../../contract/drills/drills.ts';
 import { parseBandwidthInput, parseSizeInput } from '../../../contract/basics/quantities.ts';
+import { labelOf } from '../../../contract/model/labels.ts';
 import {
   FAULT_CLIENTS_HELP,
   FAULT_LAYER_HELP,
@@ -78,7 +80,9 @@ const theirLinks: Aim<{ links: Link[] }> = {
   takes: linksOfNodes.takes,
   read: (given, verb) => readNamedLinks(given, verb) ?? linksOfNodes.read(given, verb),
 };
-const shape = refined(word(['halves', 'leader-in-minority', 'ring', 'all']), ({ is }, context) => linksOf(is, context));
+const shape = refined(word(['halves', 'leader-in-minority', 'leader-site', 'ring', 'all']), ({ is }, context) =>
+  is === 'leader-site' ? linksOfLeaderSite(context) : linksOf(is, context),
+);
 const shapeOrNodes: Aim<{ links: Link[] }> = {
   takes: { values: [...new Set([...theirLinks.takes.values, ...partitionNames])], names: 'nodes' },
   read: (given, verb) => {
@@ -259,6 +263,19 @@ function linksOf(
   const slotsOf = (some: readonly DrilledNode[]) => some.map(({ memberSlot }) => memberSlot);
   const links = namedPartition(name, { members: slotsOf(nodes), leader, ...(about && { targets: slotsOf(about) }) });
   return typeof links === 'string' ? links : { links };
+}
+
+/** Without two labelled sites, the largest minority stands in for the leader's site. */
+function linksOfLeaderSite(context: DrillStepContext): { links: Link[] } | string {
+  const { nodes, leader } = context;
+  const sites = Map.groupBy(nodes, (node) => labelOf(node, 'site'));
+  const [site, own] = [...sites].find(([, same]) => same.some(({ memberSlot }) => memberSlot === leader)) ?? [];
+  if (!site || own === undefined || sites.size < 2) return linksOf('leader-in-minority', context);
+  const votersOf = (some: readonly DrilledNode[]) => some.filter(({ standing }) => standing === 'voter').length;
+  const [inside, all] = [votersOf(own), votersOf(nodes)];
+  return isMajority(all - inside, all)
+    ? linksOf('isolate', context, own)
+    : `site ${site} has ${inside} of ${all} voters, so its loss would stop writes; spread the voters over three sites`;
 }
 
 function entryOf(name: string, setting: FaultSetting): DrillGrammarEntry {

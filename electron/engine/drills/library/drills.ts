@@ -48,7 +48,7 @@ const PARTING_MS = 1500;
 const HEALING_MS = 10_000;
 const FAILURE_KINDS = { fail: 'drillFailed', aborted: 'drillAborted', notInjected: 'drillNotInjected' } as const;
 
-type DrillServiceOptions = ProvisioningDeps & Pick<DrillDeps, 'faults'>;
+type DrillServiceOptions = ProvisioningDeps & Pick<DrillDeps, 'faults' | 'gatherFacts'>;
 
 function noStepOfDrills(): never {
   throw new Error('no step of a drill abandons a change or disarms an alarm');

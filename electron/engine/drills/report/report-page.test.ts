@@ -9,6 +9,7 @@ import { ProbeCallStats } from '../probe/probe-log.ts';
 import { toJunitXml } from './junit.ts';
 import { drillReportPage } from './report-page.ts';
 import { getDrillReport, saveDrillReport, listDrillReports } from './reports.ts';
+import { drillSeriesPage } from './series-page.ts';
 
 const figures = {
   ...new ProbeCallStats(() => 0).figures(),
@@ -158,4 +159,19 @@ it('gives each run of a drill its own name in JUnit', () => {
   const xml = toJunitXml(['a', 'b', 'a', 'a'].map((drill) => ({ drill, reason: 'left out' })));
   for (const names of [/(?<=<testsuite name=")[^"]+/g, /(?<=classname=")[^"]+/g])
     expect(xml.match(names)).toEqual(['a', 'b', 'a (run 2)', 'a (run 3)']);
+});
+
+it('sums up several drills by drill and by application, and shows real incidents', () => {
+  const times = { longestBadMs: 4000, longestNotGoodMs: 4000, totalBadMs: 7000, slowestMs: [] };
+  const probes = [{ name: 'shop', ...times, attempts: 9, afterHealing: 'good' as const, outages: [] }];
+  const incidents = [{ cause: 'killed', title: 'Process killed', text: 'node-3 was killed', fromMs: 2000, toMs: 5000 }];
+  const html = drillSeriesPage([
+    { ...report, drill: 'first', text: 'name: first', verdict: 'pass', incidents },
+    { ...report, drill: 'second', figures: { ...figures, probes } },
+  ]);
+  const text = html.replace(/<[^>]+>/g, ' ').replace(/\s+/g, ' ');
+  expect(text).toContain('1 of 2 drill runs passed on orders');
+  expect(text).toMatch(/By drill .* first .* second .* By application .* shop second 4 s 7 s yes/);
+  expect(text).toContain('node-3 was killed');
+  expect(html.match(/<section>/g)).toHaveLength(2);
 });

@@ -23,7 +23,8 @@ const STYLE = `${PALETTE_CSS}
 body { font: 15px/1.5 system-ui, sans-serif; color: var(--text); background: var(--back); max-width: ${DRILL_CHART_WIDTH}px; margin: 2rem auto; padding: 0 1rem; overflow-wrap: break-word }
 h1 { font-size: 1.5rem; margin: 0 } h2 { font-size: 1.05rem; margin: 2rem 0 .5rem } figure { margin: 1rem 0 } figcaption { margin-bottom: .3rem; font-size: .9rem }
 table { border-collapse: collapse; width: 100% } th, td { text-align: left; padding: .3rem .8rem .3rem 0; border-bottom: 1px solid var(--line); vertical-align: top } th { color: var(--soft); font-weight: 500 } td:first-child { white-space: nowrap }
-pre { border: 1px solid var(--line); padding: .8rem; white-space: pre-wrap } .soft { color: var(--soft); font-size: .9rem } .pass { color: var(--good) } .fail { color: var(--bad) } svg { width: 100%; height: auto }`;
+pre { border: 1px solid var(--line); padding: .8rem; white-space: pre-wrap } .soft { color: var(--soft); font-size: .9rem } .pass { color: var(--good) } .fail { color: var(--bad) } svg { width: 100%; height: auto }
+section { margin-top: 3rem; padding-top: 2rem; border-top: 2px solid var(--line); break-before: page }`;
 const LEFT = 140;
 const RIGHT = DRILL_CHART_WIDTH - 40;
 const ROW_HEIGHT = 44;
@@ -41,8 +42,14 @@ const rows: Record<string, (run: Compared) => string> = {
 };
 
 export function drillReportPage(report: DrillReport): RenderedDrillReport {
+  const parts = partsOf(report);
+  const title = `${drillVerdictLabels[report.verdict]}: ${report.drill} on ${report.cluster}`;
+  return { ...parts, html: htmlPage(title, drillReportSection(report, parts)) };
+}
+
+function partsOf(report: DrillReport): Omit<RenderedDrillReport, 'html'> {
   const { figures, prediction } = report;
-  const deps = {
+  return {
     pictures: [
       ...(figures.counterexample.length > 0 ? [counterexamplePicture(figures.counterexample)] : []),
       ...drillChartsOf(report),
@@ -52,11 +59,20 @@ export function drillReportPage(report: DrillReport): RenderedDrillReport {
     ],
     comparison: comparisonOf(report),
     outages: outagesOf(report),
+    incidents: incidentsOf(report),
     disks: diskDurabilityTable(figures),
     junit: toJunitXml([report]),
     again: `synod drill run ${report.operationId} --cluster ${report.cluster} --seed ${report.seed}`,
   };
-  return { ...deps, html: htmlOf(report, deps) };
+}
+
+function incidentsOf({ incidents = [] }: DrillReport): RenderedDrillReport['incidents'] {
+  const rows = incidents.map(({ title, text, fromMs, toMs }) => [
+    `at ${(fromMs / 1000).toFixed(1)} s for ${formatDuration(Math.round((toMs - fromMs) / 100) * 100)}`,
+    title,
+    text,
+  ]);
+  return rows.length === 0 ? undefined : { head: ['real incident', 'cause', 'what happened'], rows };
 }
 
 function outagesOf({ figures: { probes = [] } }: DrillReport): RenderedDrillReport['outages'] {
@@ -70,9 +86,9 @@ function outagesOf({ figures: { probes = [] } }: DrillReport): RenderedDrillRepo
   return rows.length === 0 ? undefined : { head: ['probe', 'longest outages', 'first response'], rows };
 }
 
-function htmlOf(
+export function drillReportSection(
   report: DrillReport,
-  { pictures, comparison, outages, disks, again }: Omit<RenderedDrillReport, 'html'>,
+  { pictures, comparison, outages, incidents, disks, again } = partsOf(report),
 ): string {
   const title = escapeXml(`${report.drill} on ${report.cluster}`);
   const verdict = drillVerdictLabels[report.verdict];
@@ -88,35 +104,40 @@ function htmlOf(
     step,
     outcome,
   ]);
-  return `<!doctype html>
-<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>${verdict}: ${title}</title>
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'"><style>${STYLE}</style></head><body><main>
-<h1><span class="${report.verdict}">${verdict}</span> · ${title}</h1>
+  return `<h1><span class="${report.verdict}">${verdict}</span> · ${title}</h1>
 <p>${escapeXml(report.about)}</p><p><b>${escapeXml(report.summary)}</b></p>
 <p class="soft">Run by ${escapeXml(report.who)} from ${formatReportTime(report.startedAtUnixMs)} to ${formatReportTime(report.endedAtUnixMs)}. Reason: ${escapeXml(report.why ?? 'none given')}</p>
+${incidents ? `<h2>Real incidents during the drill</h2>${htmlTable(incidents.head, incidents.rows)}` : ''}
 <h2>Expectations</h2>
-${table(['expectation', 'expected', 'observed', 'met'], expectations)}
-${disks ? `<h2>Disks after the power cut</h2>${table(disks.head, disks.rows)}<p>${disks.notes.map(escapeXml).join('<br>')}</p>` : ''}
-${outages ? `<h2>Application outages</h2>${table(outages.head, outages.rows)}` : ''}
+${htmlTable(['expectation', 'expected', 'observed', 'met'], expectations)}
+${disks ? `<h2>Disks after the power cut</h2>${htmlTable(disks.head, disks.rows)}<p>${disks.notes.map(escapeXml).join('<br>')}</p>` : ''}
+${outages ? `<h2>Application outages</h2>${htmlTable(outages.head, outages.rows)}` : ''}
 <h2>Client results</h2>
 ${pictures.map((one) => `<figure><figcaption>${escapeXml(one.title)}</figcaption>${one.svg}</figure>`).join('\n')}
-${errors.length === 0 ? '' : table(['requests', 'error'], errors)}
+${errors.length === 0 ? '' : htmlTable(['requests', 'error'], errors)}
 <h2>Comparison</h2>
-${table(comparison.head, comparison.rows)}
+${htmlTable(comparison.head, comparison.rows)}
 <p class="soft">${comparison.notes.map(escapeXml).join('<br>')}</p>
 <h2>Steps</h2>
-${table(['at', 'step', 'result'], steps)}
+${htmlTable(['at', 'step', 'result'], steps)}
 <h2>Healing</h2>
 <ul>${report.healing.map(({ text, holds }) => `<li${holds ? '' : ' class="fail"'}>${escapeXml(text)}`).join('')}</ul>
 <h2>Run it again</h2>
 <pre>${escapeXml(again)}</pre>
 <p class="soft">On another console, save this file and specify its name instead of ${report.operationId}:</p>
-<pre>${escapeXml(report.text)}</pre>
+<pre>${escapeXml(report.text)}</pre>`;
+}
+
+export function htmlPage(title: string, body: string): string {
+  return `<!doctype html>
+<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>${escapeXml(title)}</title>
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'"><style>${STYLE}</style></head><body><main>
+${body}
 </main></body></html>
 `;
 }
 
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+export function htmlTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const row = (tag: string, cells: readonly string[]) =>
     `<tr>${cells.map((cell) => `<${tag}>${escapeXml(cell)}`).join('')}`;
   return `<table>${row('th', head)}${rows.map((cells) => row('td', cells)).join('')}</table>`;

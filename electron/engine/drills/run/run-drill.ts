@@ -2,15 +2,19 @@
  * Runs a drill: executes the steps in order while clients work, always heals everything afterwards, and judges the
  * clients' calls. The nodes hold the faults, and end them at their deadlines even if this console is gone.
  */
-import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { setTimeout as delay } from 'node:timers/promises';
+import { formatDuration, formatList, asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DrillOutcome, DrillReport } from '../../../contract/drills/drills.ts';
 import type { Operation } from '../../../contract/model/model.ts';
+import { capitalized } from '../../../shared/post-mortem.ts';
 import { clusterStepName } from '../../changes/actions/node-service.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { OperationRun, StepProgressReporter, OperationStepResult } from '../../state/operations/operations.ts';
 import { DrillActionGenerator, DRILL_RECOVERY_TIMEOUT_MS } from '../file/actions.ts';
+import { judgeExpectations } from '../file/expectations.ts';
 import { Ended, drillVerdictOf } from '../file/verdict.ts';
 import { diskDurabilityGuarantee } from '../report/disks.ts';
+import { describeDisturbance, realIncidentsIn } from './disturbances.ts';
 import { checkApplicationRecovery, healAndCheckRecovery, recoveryCheck } from './healing.ts';
 import { runDrillStep } from './run-step.ts';
 import { type RunningDrill, waitUntil } from './running.ts';
@@ -18,6 +22,7 @@ import { type RunningDrill, waitUntil } from './running.ts';
 const GUARD_INTERVAL_MS = 250;
 const TELL_INTERVAL_MS = 1000;
 const FINAL_READ_MS = 30_000;
+const RECORDS_MS = 5000;
 /** Operations that end or replace a node's process, and so clear its faults. */
 const RENEWING = new Set<Operation['kind']>(['nodeStart', 'nodeStop', 'nodeRestart', 'nodeKill', 'clusterRestart']);
 const BEGIN = 'Start the clients';
@@ -32,7 +37,7 @@ export async function runDrill(
   running: RunningDrill,
   run: OperationRun,
   closed: AbortSignal,
-): Promise<DrillOutcome & Pick<DrillReport, 'healing' | 'wasAborted'>> {
+): Promise<DrillOutcome & Pick<DrillReport, 'healing' | 'wasAborted' | 'incidents'>> {
   const { drill, probe, watch, application, ownFaults, disks } = running;
   const hasProbes = drill.probes.length > 0;
   run.announce(
@@ -49,7 +54,7 @@ export async function runDrill(
     const limited = () => work(AbortSignal.any([closed, limit.signal])).finally(() => clearTimeout(timer));
     return run.step({ ...clusterStepName(name), runsAfterStop: true }, limited);
   };
-  const { steps, ended } = await runSteps(running, run);
+  const { steps, ended, stallMs } = await runSteps(running, run);
   const { proofs } = await always(HEAL, DRILL_RECOVERY_TIMEOUT_MS, (signal) =>
     healAndCheckRecovery(running, signal).then(resultOf),
   );
@@ -64,6 +69,7 @@ export async function runDrill(
   const { leaderChanges } = watch;
   const unproven = running.doubts.unproven(watch.status);
   const faults = [...watch.periods, ...probe.lock.periods];
+  const reading = readRealIncidents(running, steps, run.signal);
   const judged = await always(JUDGE, FINAL_READ_MS, async (signal) => ({
     state: 'succeeded',
     detail: null,
@@ -86,6 +92,12 @@ export async function runDrill(
   const inVain = unproven.filter(({ isWhole }) => isWhole).map(({ title }) => title);
   const idle = inVain.length === 0 ? null : new Ended('notInjected', `no effect was seen from ${formatList(inVain)}`);
   const unhealed = healing.filter(({ holds }) => !holds).map(({ text }) => text);
+  const incidents = await reading;
+  const disturbance = describeDisturbance({ incidents, stallMs, writeGapMs: figures.writeGapMs });
+  // A limit that was met in spite of a disturbance holds. One that was missed says nothing about the drill's faults.
+  const isSpoiled =
+    disturbance !== null && judgeExpectations(drill.expect, figures).some(({ holds }) => holds === false);
+  const spoiled = isSpoiled ? new Ended('unknown', `${disturbance}. Run the drill again`) : null;
   const verdict = drillVerdictOf([...drill.expect, ...(hasDisks ? [diskDurabilityGuarantee] : [])], {
     figures,
     ended:
@@ -94,13 +106,34 @@ export async function runDrill(
       idle ??
       ownFaults.inVain(watch.status) ??
       ownFaults.withoutTarget(watch.status) ??
-      judged.shortfall,
+      judged.shortfall ??
+      spoiled,
     unhealed,
   });
-  verdict.summary = [verdict.summary, ...ownFaults.remarks].join(' ');
+  const isSaid = disturbance === null || verdict.summary.includes(disturbance);
+  verdict.summary = [
+    verdict.summary,
+    ...ownFaults.remarks,
+    ...(isSaid ? [] : [asSentence(capitalized(disturbance))]),
+  ].join(' ');
   for (const { title, names, isWhole } of unproven)
     if (!isWhole) verdict.summary += ` On ${formatList(names)}, this fault showed no effect: ${title}.`;
-  return { ...verdict, steps, faults, figures, healing, wasAborted: ended?.verdict === 'aborted' };
+  return { ...verdict, steps, faults, figures, healing, incidents, wasAborted: ended?.verdict === 'aborted' };
+}
+
+/** undefined: the flight records could not be read in time. */
+async function readRealIncidents(
+  { port, order, drill, watch }: RunningDrill,
+  steps: DrillOutcome['steps'],
+  stopped: AbortSignal,
+) {
+  if (stopped.aborted) return undefined;
+  const period = { clusterId: order.clusterId, fromUnixMs: watch.startedAtUnixMs, toUnixMs: port.faults.clock() };
+  // The first step starts the clients.
+  const actions = steps.slice(1).filter((_, at) => !['wait', 'until'].includes(drill.steps[at]?.verb ?? ''));
+  const found = port.gatherFacts(period).then((facts) => realIncidentsIn(facts, actions));
+  const late = delay(RECORDS_MS, undefined, { ref: false, signal: stopped });
+  return await Promise.race([found, late]).catch(() => undefined);
 }
 
 /** Never rejects. */
@@ -152,9 +185,9 @@ async function runSteps(running: RunningDrill, run: OperationRun) {
       await foreignHeals.poll();
       if (foreignHeals.found !== null) throw healedElsewhere(foreignHeals.found);
     }
-    return { steps, ended: null };
+    return { steps, ended: null, stallMs: guard.longestStallMs() };
   } catch (error) {
-    return { steps, ended: endedBy(rootOf(error)) };
+    return { steps, ended: endedBy(rootOf(error)), stallMs: guard.longestStallMs() };
   } finally {
     guard.stop();
   }
@@ -201,7 +234,11 @@ function startGuard({
   disks,
 }: RunningDrill) {
   const abort = new AbortController();
-  const standstill = createSuspendDetector();
+  let stallMs = 0;
+  const standstill = createSuspendDetector(
+    Date.now,
+    (pauseMs) => (stallMs = Math.max(stallMs, pauseMs - GUARD_INTERVAL_MS)),
+  );
   const check = () => {
     // Check for a suspended console first, or the cluster would be blamed for the write gap.
     const slept = standstill();
@@ -237,18 +274,22 @@ function startGuard({
     stopChecking();
     unsubscribe();
   };
-  return { signal: abort.signal, check, stop };
+  return { signal: abort.signal, check, stop, longestStallMs: () => stallMs };
 }
 
 /**
  * Notices that the console did not run, as in a closed laptop. Its clients and probes saw nothing of that time.
  * Returns a check to call several times a second. It uses the wall clock, because the monotonic one may stop during sleep.
  */
-export function createSuspendDetector(clock: () => number = Date.now): () => Ended | null {
+export function createSuspendDetector(
+  clock: () => number = Date.now,
+  onPause?: (ms: number) => void,
+): () => Ended | null {
   let lastUnixMs = clock();
   return () => {
     const pauseMs = clock() - lastUnixMs;
     lastUnixMs += pauseMs;
+    onPause?.(pauseMs);
     if (pauseMs < STANDSTILL_MS) return null;
     return new Ended(
       'aborted',

@@ -1,6 +1,8 @@
 /** What the parts of a running drill share. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DrillRequest } from '../../../contract/drills/drills.ts';
+import type { IncidentFacts } from '../../../contract/incidents/causes.ts';
+import type { ClusterPeriod } from '../../../contract/incidents/incidents.ts';
 import type { Operation } from '../../../contract/model/model.ts';
 import type { ActionDeps } from '../../changes/actions/action-kind.ts';
 import type { MembershipChange } from '../../../contract/changes/members.ts';
@@ -24,6 +26,7 @@ import type { BackgroundWork } from '../../state/operations/background.ts';
 const POLL_INTERVAL_MS = 100;
 
 export interface DrillDeps extends ActionDeps {
+  readonly gatherFacts: (period: ClusterPeriod) => Promise<IncidentFacts>;
   readonly store: FleetStore;
   readonly operations: OperationManager;
   readonly background: BackgroundWork;
