@@ -154,3 +154,11 @@ groups:
         annotations:
           summary: 'The host of {{ $labels.instance }} has a problem: {{ $labels.part }}. `synod host health` says more.'
           runbook: disk-or-host-dead
+
+      - alert: SynodStandbyBehind
+        expr: min by (job) (synod_standby_lag_seconds) > 10 or max by (job) (synod_standby_stopped) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The standby {{ $labels.job }} does not follow its source. `synod status` says why.'
+          runbook: site-lost

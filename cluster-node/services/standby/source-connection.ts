@@ -3,12 +3,12 @@ import { once } from 'node:events';
 import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
 import { unescape } from 'node:querystring';
 import { grpcCode } from '../../kv/errors.ts';
+import { names } from '../../server/net/names.ts';
+import { startConnectTimeout } from '../../shared/basics/name-lookup.ts';
 import { VERSION } from '../../shared/basics/version.ts';
 import { STANDBY_HEADER } from '../../shared/contract/clients/standby.ts';
 import { framedGrpcMessage, splitGrpcMessages } from '../../shared/formats/grpc-messages.ts';
 
-/** Name resolution takes several seconds for each name server that is down. */
-const RESOLVE_MS = 30_000;
 const SILENCE_MS = 3000;
 const CALL_MS = 10_000;
 const STREAM_WINDOW_BYTES = 4 << 20;
@@ -50,19 +50,16 @@ export class SourceConnection {
     // Only a standby loads this module.
     const { connect } = await import('node:http2');
     const settings = { initialWindowSize: STREAM_WINDOW_BYTES };
-    const session = connect(endpoint, { ...tls, settings, maxSessionMemory: 256 });
+    const session = connect(endpoint, { ...tls, settings, maxSessionMemory: 256, lookup: names.lookup });
     const connection = new SourceConnection(endpoint, session);
     const close = () => session.destroy();
     signal.addEventListener('abort', close);
     session.once('close', () => signal.removeEventListener('abort', close));
-    const giveUpAfter = (ms: number) => setTimeout(() => session.destroy(new Error('no connection in time')), ms);
-    let timer = giveUpAfter(RESOLVE_MS);
-    session.socket.once('connectionAttempt', () => {
-      clearTimeout(timer);
-      timer = giveUpAfter(SILENCE_MS);
-    });
+    const timeout = startConnectTimeout(session.socket, SILENCE_MS, () =>
+      session.destroy(new Error('no connection in time')),
+    );
     await Promise.race([once(session, 'remoteSettings'), once(session, 'close')]).catch(() => undefined);
-    clearTimeout(timer);
+    timeout.stop();
     if (signal.aborted) close();
     if (!connection.isOpen) throw new SourceCallError(`${endpoint}: ${connection.#failure}`, null);
     // A watch that waits for the standby's log must leave room for the other calls.

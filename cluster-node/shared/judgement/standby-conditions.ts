@@ -59,7 +59,6 @@ export const frozenConditions = {
     advice: () =>
       "Check the standby's status. It finishes or thaws this cluster as soon as it has a quorum and reaches it.",
     runbook: 'site-lost',
-    incident: ['clientsNotServed', 'bad'],
   },
   replacedByStandby: {
     rule: clusterHealthRule(
@@ -81,7 +80,6 @@ export const standbyConditions = {
     advice: () =>
       "If the source's data is right, create the standby again, which sets its present data aside. Otherwise promote it, and accept the loss.",
     runbook: 'site-lost',
-    incident: ['standby', 'bad'],
   },
   standbyBehind: {
     rule: following((report) => {
@@ -94,7 +92,6 @@ export const standbyConditions = {
     advice: () =>
       "Check the source, and that the standby's hosts reach it. If its certificate or password has changed, create the standby again, which keeps its data. If the source is lost, promote the standby.",
     runbook: 'site-lost',
-    incident: ['standby', 'warn'],
   },
   sourceNotFrozen: {
     rule: clusterHealthRule((now) => {

@@ -48,11 +48,13 @@ export class ModelEtcd {
     const events = writes.flatMap(([name, value, lease = 0n]): Event | [] => {
       const key = Buffer.from(name);
       if (value === null)
-        return keys.delete(name) ? { type: EventType.DELETE, kv: KeyValue.create({ key, modRevision }) } : [];
+        return keys.delete(name)
+          ? { type: EventType.DELETE, kv: KeyValue.create({ key, modRevision }), prevKv: undefined }
+          : [];
       const { createRevision = modRevision, version = 0n } = keys.get(name) ?? {};
       const kv = { key, value: Buffer.from(value), lease, createRevision, modRevision, version: version + 1n };
       keys.set(name, kv);
-      return { type: EventType.PUT, kv };
+      return { type: EventType.PUT, kv, prevKv: undefined };
     });
     if (events.length > 0) this.history.push({ atMs: this.#nowMs(), events, keys });
   }

@@ -37,6 +37,8 @@ const healthy: Series = {
   'etcd_server_quota_backend_bytes{': [100, 0],
   'synod_disk_full{': [0, 0],
   'synod_faulty_slots{': [0, 0],
+  'synod_standby_lag_seconds{': [3, 0],
+  'synod_standby_stopped{': [0, 0],
   'synod_host_findings{part="drive",level="warn",': [1, 0],
 };
 const noneServed: Series = { [calls('ok')]: [9, 0], [calls('rejected')]: [9, 0] };
@@ -64,6 +66,9 @@ const days: readonly (readonly [Series, number, readonly string[]])[] = [
   [{ 'synod_disk_full{': [1, 0] }, 1, ['SynodDiskFull']],
   [{ 'synod_faulty_slots{': [3, 0] }, 1, ['SynodLogDamaged']],
   [{ 'synod_host_findings{part="drive",level="bad",': [1, 0] }, 1, ['SynodHostBad']],
+  [{ 'synod_standby_lag_seconds{': [60, 0] }, 1, []],
+  [{ 'synod_standby_lag_seconds{': [60, 0] }, 2, ['SynodStandbyBehind']],
+  [{ 'synod_standby_stopped{': [1, 0] }, 1, ['SynodStandbyBehind']],
 ];
 
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
