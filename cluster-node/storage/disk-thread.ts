@@ -68,7 +68,7 @@ export class DiskThread {
       this.#failure = Object.assign(new Error(message), code === undefined ? {} : { code });
     });
     this.#ended = new Promise((resolve) => this.#worker.once('exit', () => resolve()));
-    this.#worker.once('error', (error) => this.#die(error));
+    this.#worker.once('error', (error: Error) => this.#die(error));
     this.#worker.once('exit', () => this.#die(new Error('the thread that writes the log has ended')));
   }
 

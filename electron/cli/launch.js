@@ -1,11 +1,9 @@
 #!/usr/bin/env node
 /**
- * The `synod` command. It runs on Node 20 or later, installs missing dependencies, builds if the sources have changed,
- * then starts the real command with the pinned Node runtime. Plain JavaScript without dependencies, because it runs
- * before they are installed.
+ * The `synod` command. It installs missing dependencies, builds if the sources have changed, and then starts the real
+ * command. Plain JavaScript without dependencies, because it runs before they are installed.
  */
 import { createRequire } from 'node:module';
-import { installedPackage } from '../build/installed.js';
 import { LAUNCHER_VARIABLE, LAUNCHER_PIPE_FD, LAUNCHER_EVENTS } from './starting/launcher-line.js';
 
 // Every command waits for this file. An `import` of one of Node's modules would also load all of its optional parts.
@@ -14,12 +12,16 @@ const { spawn } = require('node:child_process');
 const { once } = require('node:events');
 const { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } = require('node:fs');
 const { constants } = require('node:os');
-const { dirname, join } = require('node:path');
+const { delimiter, dirname, join } = require('node:path');
 const { fileURLToPath } = require('node:url');
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 /** The desktop package has the built programs right in its folder. */
 const dist = existsSync(join(root, 'build.json')) ? root : join(root, 'dist');
+const MIN_NODE_VERSION = 26;
+/** The desktop package starts this file with its own runtime. A script of npm finds the hosts' runtime first on the PATH. */
+const isOwnRuntime = /\/(runtime|node_modules\/node-linux-\w+)\/bin\/node$/.test(process.execPath);
+const node = (isOwnRuntime && dist !== root && process.env['npm_node_execpath']) || process.execPath;
 const firstParentPid = process.ppid;
 const ENDING = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 /**
@@ -136,28 +138,9 @@ async function install() {
   writeFileSync(stamp, lockDigest());
 }
 
-/**
- * On Linux the pinned runtime, which npm has installed for the hosts. Otherwise the Node that runs this file.
- * @returns {string}
- */
-function runtime() {
-  const name = `node-linux-${process.arch}`;
-  const isPinned = process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch);
-  const packaged = isPinned ? installedPackage(root, name) : null;
-  if (packaged !== null) return join(packaged, 'bin/node');
-  if (Number(process.versions.node.split('.')[0]) >= 24) return process.execPath;
-  return fail(
-    isPinned
-      ? `the npm package ${name} is missing. npm skips it if the download fails. Install Synod again, or install Node 24 or later.`
-      : `Node ${process.versions.node} is too old for this system. Install Node 24 or later.`,
-  );
-}
-
 async function prepare({ build: wantsBuild }) {
-  if (Number(process.versions.node.split('.')[0]) < 20)
-    fail(`Node ${process.versions.node} is too old. Install 20 or later.`);
-  // Fail early if this Node is too old, on platforms where the installation provides no other.
-  if (process.platform !== 'linux') runtime();
+  if (!isOwnRuntime && Number(process.versions.node.split('.')[0]) < MIN_NODE_VERSION)
+    fail(`Node ${process.versions.node} is too old. Install Node ${MIN_NODE_VERSION} or later.`);
   const isCheckout = existsSync(join(root, 'package-lock.json'));
   if (!isCheckout) return;
   if (!isInstalled()) await withLock(() => isInstalled() || install());
@@ -167,7 +150,7 @@ async function prepare({ build: wantsBuild }) {
   await withLock(async () => {
     if (isBuildFresh(root)) return;
     say('building (under a minute)');
-    await run(runtime(), [join(root, 'electron/build/build.ts')], 'See the messages above.');
+    await run(node, [join(root, 'electron/build/build.ts')], 'See the messages above.');
   });
 }
 
@@ -176,7 +159,6 @@ async function prepare({ build: wantsBuild }) {
  * @param {import('node:child_process').SpawnOptions} options
  */
 function handOver(script, options = {}, passCtrlC = (child) => child.kill('SIGINT')) {
-  const node = runtime();
   // Keeps compiled code for the next start, which is then a third faster.
   const env = { NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/compiled'), ...process.env, ...options.env };
   const child = spawn(node, ['--disable-warning=ExperimentalWarning', ...script], {
@@ -215,7 +197,7 @@ function handOverCommand(words) {
 
 /** npm passes SIGTERM only to its shell, which dies alone. A test run would go on without anybody waiting for it. */
 function handOverScript(script) {
-  const child = handOver(script);
+  const child = handOver(script, { env: { PATH: `${dirname(node)}${delimiter}${process.env['PATH']}` } });
   if (process.env['npm_lifecycle_event']?.startsWith('test'))
     setInterval(() => process.ppid === firstParentPid || child.kill('SIGTERM'), 500).unref();
 }
@@ -230,8 +212,7 @@ function hasTerminal() {
 }
 
 // For npm scripts: `--prepare-only` installs and builds, `--run SCRIPT` installs and runs a script of this tree. Everything
-// else is a command. Scripts are started here and not by `node` in package.json, because the shell of `npm run` looks up
-// `node` before the pinned one is installed.
+// else is a command.
 const args = process.argv.slice(2);
 const [first, ...rest] = args;
 if (args.length === 1 && ['--version', '-V', 'version'].includes(first)) {

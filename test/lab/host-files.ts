@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { hostRuntime } from '../fixtures/built.ts';
 import { run } from './command.ts';
 import type { HostOptions } from './host-options.ts';
 import { type HostKey, preparation, type RootPlan, writeRootFiles } from './root-files.ts';
@@ -85,7 +86,7 @@ function environmentOf({ subnet, number, options, rootFileSystem, cgroups }: Hos
     DATA_MIB: options.dataDiskMiB ?? 64,
     SYSTEM_MIB: options.systemDiskMiB ?? 2048,
     ROOT_FILE_SYSTEM: rootFileSystem,
-    NODE: process.execPath,
+    NODE: hostRuntime,
     CGROUPS: cgroups.join(' '),
     GATEWAY: `10.77.${subnet}.1`,
     FRONT_ADDRESS: front === null ? '' : `${front}/24`,

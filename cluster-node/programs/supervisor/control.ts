@@ -106,7 +106,7 @@ export async function serveSupervisorSocket(
 function serveSocket(socket: Socket, actions: SupervisorActions): void {
   const splitter = new LineSplitter(64 * 1024);
   socket.on('error', () => socket.destroy());
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     try {
       for (const line of splitter.push(chunk)) void answer(line, actions).then((reply) => send(socket, reply));
     } catch {

@@ -79,7 +79,7 @@ function exchangeLine(request: AnySocketCall): Promise<string> {
       patience.progress();
       socket.write(`${JSON.stringify({ id: 1, call: request.call, params: request.params })}\n`);
     });
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       try {
         const line = splitter.push(chunk)[0];
         if (line === undefined) return;

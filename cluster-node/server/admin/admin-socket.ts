@@ -116,7 +116,7 @@ function removeOldSocket(path: string): void {
 
 function readLines(socket: Socket, onLine: (line: string) => void): void {
   const splitter = new LineSplitter(MAX_LINE_BYTES);
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     try {
       for (const line of splitter.push(chunk)) onLine(line);
     } catch {

@@ -42,7 +42,7 @@ export class SourceConnection {
   private constructor(endpoint: string, session: ClientHttp2Session) {
     this.endpoint = endpoint;
     this.#session = session;
-    session.on('error', (error) => (this.#failure = error.message.trim() || String(error.code)));
+    session.on('error', (error: NodeJS.ErrnoException) => (this.#failure = error.message.trim() || String(error.code)));
   }
 
   /** Rejects with SourceCallError. The signal closes the connection, also after it has opened. */

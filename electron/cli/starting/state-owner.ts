@@ -60,6 +60,7 @@ export function becomeOwnerOfStateDir(stateDir: string): void {
   const gid = account?.gid ?? (owner.gid || NO_GROUP);
   try {
     process.setgroups?.([]);
+    // @ts-expect-error Node's types lack this function.
     if (account !== null) process.initgroups?.(name, gid);
     process.setgid?.(gid);
     process.setuid?.(owner.uid);

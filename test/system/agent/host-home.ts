@@ -8,7 +8,7 @@ import {
   type ProcessIdentity,
   processIdentitySchema,
 } from '../../../cluster-node/programs/supervisor/process-identity.ts';
-import { testProgram } from '../../fixtures/built.ts';
+import { testProgram, hostRuntime } from '../../fixtures/built.ts';
 import { until } from '../../fixtures/until.ts';
 import { AgentClient } from '../../fixtures/agent/agent-client.ts';
 
@@ -40,10 +40,7 @@ export class HostHome {
       electionTimeoutMs: 300,
     };
     writeFileSync(join(nodeDir, nodeLayout.config), JSON.stringify(config));
-    writeFileSync(
-      join(nodeDir, nodeLayout.launch),
-      JSON.stringify({ runtime: process.execPath, release: standInRelease }),
-    );
+    writeFileSync(join(nodeDir, nodeLayout.launch), JSON.stringify({ runtime: hostRuntime, release: standInRelease }));
     this.behave(nodeId, behaviour);
     return nodeDir;
   }
@@ -55,7 +52,7 @@ export class HostHome {
   /** An agent on this home, with its hello already received. */
   async agent(release = standInRelease): Promise<AgentClient> {
     const agent = new AgentClient(
-      spawn(process.execPath, [release, 'agent', '--interval-ms', '100'], {
+      spawn(hostRuntime, [release, 'agent', '--interval-ms', '100'], {
         env: { ...process.env, HOME: this.path, SYNOD_LAB_ROOT: this.path, SOME_PASSWORD: 'hunter2' },
       }),
     );

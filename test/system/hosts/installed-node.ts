@@ -20,7 +20,7 @@ import {
   peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { AgentClient } from '../../fixtures/agent/agent-client.ts';
-import { nodeBundle } from '../../fixtures/built.ts';
+import { nodeBundle, hostRuntime } from '../../fixtures/built.ts';
 import { until } from '../../fixtures/until.ts';
 import type { LabHost } from '../../lab/host.ts';
 
@@ -113,7 +113,7 @@ function writeProgram(tree: string, place: HostPaths, { versionLinks }: NodePath
   const [runtime, release] = [place.runtime(VERSION), place.release(VERSION)];
   for (const path of [runtime, release, versionLinks.runtime])
     mkdirSync(dirname(join(tree, path)), { recursive: true });
-  copyFileSync(process.execPath, join(tree, runtime));
+  copyFileSync(hostRuntime, join(tree, runtime));
   copyFileSync(nodeBundle, join(tree, release));
   symlinkSync(`../../runtime/${VERSION}`, join(tree, versionLinks.runtime));
   symlinkSync(`../../releases/${VERSION}`, join(tree, versionLinks.release));

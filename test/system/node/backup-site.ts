@@ -9,7 +9,7 @@ import type { ConfigurationChange } from '../../../cluster-node/shared/contract/
 import { serializeDuties } from '../../../cluster-node/shared/contract/services/duties.ts';
 import { backupsViewOf } from '../../../electron/engine/monitoring/status/backups-view.ts';
 import type { ClusterStatus } from '../../../electron/engine/monitoring/status/cluster-status.ts';
-import { nodeBundle } from '../../fixtures/built.ts';
+import { nodeBundle, hostRuntime } from '../../fixtures/built.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
@@ -48,7 +48,7 @@ export class BackupSite {
       await site.cluster.close();
     });
     // Other users may not be allowed into the checkout.
-    copyFileSync(process.execPath, join(root, 'node'));
+    copyFileSync(hostRuntime, join(root, 'node'));
     copyFileSync(nodeBundle, join(root, 'node.cjs'));
     for (const node of site.members) site.start(node);
     await site.cluster.level();

@@ -36,7 +36,7 @@ async function startRelay(port: number, etcd: string, onCall: (isFreeze: boolean
     stream.respond(response, { waitForTrailers: !('grpc-status' in response) });
     call.pipe(stream.on('wantTrailers', () => stream.sendTrailers(trailers)));
   }
-  const server = createServer().on('stream', (stream, headers) => {
+  const server = createServer().on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
     relay(
       stream.on('error', () => undefined),
       headers,

@@ -52,7 +52,7 @@ function report(message: LabServerReport): void {
   if (process.send === undefined) return;
   // The process that started the lab may have ended. The lab keeps running.
   process.on('error', () => {});
-  process.send(message, () => process.connected && process.disconnect());
+  process.send(message, () => process.connected && process.disconnect?.());
 }
 
 process.on('SIGTERM', () => process.exit(0));

@@ -52,6 +52,7 @@ interface Relay {
 /** Resolves when a target has accepted. The signal aborts only the opening. */
 export function openRelay(start: (signal: AbortSignal) => Promise<HostChannel>, signal: AbortSignal): Promise<Relay> {
   const [sent, received] = [new PassThrough(), new PassThrough()];
+  // @ts-expect-error Node accepts a pair of its own streams, but its types list only web streams.
   const stream = Duplex.from({ writable: sent, readable: received });
   const { promise, resolve, reject } = Promise.withResolvers<Relay>();
   const closed = new AbortController();

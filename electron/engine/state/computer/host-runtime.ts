@@ -8,6 +8,7 @@ export interface RuntimePackage {
   readonly bytes: number;
 }
 
+/** Later major versions need libatomic, which most servers lack, and which only root can install. */
 export const HOST_RUNTIME_VERSION = '24.24.0';
 
 /** The keys are architectures, in the names of Node. No other file is sent to a host. */

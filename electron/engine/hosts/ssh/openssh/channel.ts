@@ -177,6 +177,7 @@ export class SshChannel implements RunningShell {
 /** Combines the channel's stdin and stdout into one stream for a forwarded connection. */
 export function duplexOf(channel: SshChannel): Duplex {
   channel.stderr.resume();
+  // @ts-expect-error Node accepts a pair of its own streams, but its types list only web streams.
   const stream = Duplex.from({ readable: channel.stdout, writable: channel.stdin });
   stream.on('close', () => channel.close());
   return stream.on('error', () => {});

@@ -64,7 +64,7 @@ export class HistoryStore {
     const workerData: HistoryThreadOptions = { path, nowUnixMs };
     this.#worker = new Worker(program, { workerData, name: 'synod-history' });
     this.#worker.on('message', (message: FromHistoryThread) => this.#hear(message));
-    this.#worker.on('error', (error) => this.#give(error.message));
+    this.#worker.on('error', (error: Error) => this.#give(error.message));
     this.#worker.on('exit', () => {
       this.#give('its thread has exited');
       this.#refuseAll('its thread has exited');
