@@ -132,7 +132,10 @@ describe.each(['grpc', 'json'] as const)('by %s', (way) => {
   });
 });
 
-test('a write whose deadline has passed is timed out, and no write although it is applied later', async () => {
+test.for([
+  { whose: 'client has given up', timeout: '1H', cancels: true },
+  { whose: 'deadline has passed', timeout: '500m', cancels: false },
+])('a write whose $whose is timed out, and no write although it is applied later', async ({ timeout, cancels }) => {
   const { node, endpoint, meter } = await serve();
   const decided = Promise.withResolvers<void>();
   const propose = node.propose.bind(node);
@@ -141,10 +144,14 @@ test('a write whose deadline has passed is timed out, and no write although it i
     .mockImplementation((...all) => decided.promise.then(() => propose(...all)));
   const session = http2.connect(endpoint, texts(api));
   onTestFinished(() => session.destroy());
-  const headers = { ':method': 'POST', 'content-type': 'application/grpc', 'grpc-timeout': '500m' };
+  const headers = { ':method': 'POST', 'content-type': 'application/grpc', 'grpc-timeout': timeout };
   const stream = session.request({ ...headers, ':path': '/etcdserverpb.KV/Put' });
   stream.end(grpcFrame(PutRequest.encode(PutRequest.fromPartial({ key: Buffer.from('a') })).finish()));
   await until('the proposal', () => proposed.mock.calls.length === 1);
+  if (cancels) {
+    vi.spyOn(meter, 'nowMs').mockImplementation(() => performance.now() + 1000);
+    stream.close(http2.constants.NGHTTP2_CANCEL);
+  }
   await until('the end of the call', () => meter.totals().calls.timedOut === 1);
   decided.resolve();
   await until('the write', () => node.machine.keyCount === 1);
