@@ -70,8 +70,10 @@ export function keyPairOf(entry: unknown, format: EntryFormat, refuse: Refuse): 
   const { key, value, lease } = format(entry, refuse);
   const valueBytes = Math.floor((value.replace(/=+$/, '').length * 3) / 4);
   if (key.length + valueBytes > MAX_REQUEST_BYTES) refuse(`a node accepts at most ${formatBytes(MAX_REQUEST_BYTES)}`);
-  const text = keyText(key);
-  if (3 * text.length > MAX_KEY_TEXT_BYTES && encoder.encode(text).length > MAX_KEY_TEXT_BYTES)
-    refuse('its key is too long for Synod to read or delete it afterwards');
-  return { key: text, value, lease };
+  return { key: keyText(key), value, lease };
+}
+
+/** Whether the commands and the console refuse this key, in the form of `keyText`. */
+export function isKeyTooLongToName(text: string): boolean {
+  return 3 * text.length > MAX_KEY_TEXT_BYTES && encoder.encode(text).length > MAX_KEY_TEXT_BYTES;
 }

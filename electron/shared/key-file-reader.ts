@@ -1,10 +1,10 @@
 /** Reads and validates a file of keys from Synod, etcdctl or Consul as a stream. */
 import { MAX_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { formatDistinctByteSizes } from '../../cluster-node/shared/contract/common/wording.ts';
+import { formatDistinctByteSizes, pluralize } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { KeyValuePair } from '../contract/keys/key-file.ts';
 import { decodeTextChunks, encodingProblem, type FileSource } from '../contract/basics/text-file.ts';
 import { JsonError, JsonReader } from './json-reader.ts';
-import { keyEntryFormats, keyPairOf } from './key-file-entries.ts';
+import { isKeyTooLongToName, keyEntryFormats, keyPairOf } from './key-file-entries.ts';
 
 export const KEY_FILE_FORMAT = 'synod-keys';
 export const MAX_KEY_FILE_BYTES = 256 * 2 ** 20;
@@ -27,11 +27,17 @@ export class KeyFileError extends Error {
   }
 }
 
-export interface ValidatedKeyFile {
+/** What is known about a file once it has been read to its end. */
+interface KeyFileFindings {
+  warnings: string[];
+  /** The file is from etcdctl and all its values are empty, which cannot be told from an export without values. */
+  mayLackValues: boolean;
+}
+
+export interface ValidatedKeyFile extends Readonly<KeyFileFindings> {
   readonly source: FileSource;
   /** The number of keys that had a lease. */
   readonly leased: number;
-  readonly warnings: readonly string[];
 }
 
 /** Reads the whole file, and keeps eight bytes per key to find duplicates. Throws KeyFileError. */
@@ -45,8 +51,8 @@ export async function validateKeyFile(source: FileSource): Promise<ValidatedKeyF
     throw new KeyFileError(`The file does not end like JSON. ${HINTS.cutOff}`);
   const fingerprints = new Float64Array(Math.ceil(source.size / MIN_ENTRY_BYTES));
   let [count, leased] = [0, 0];
-  const warnings: string[] = [];
-  for await (const { key, lease } of readKeyFilePairs(source, warnings)) {
+  const findings: KeyFileFindings = { warnings: [], mayLackValues: false };
+  for await (const { key, lease } of readKeyFilePairs(source, findings)) {
     fingerprints[count++] = hash53(key);
     if (lease !== null) leased++;
   }
@@ -57,7 +63,7 @@ export async function validateKeyFile(source: FileSource): Promise<ValidatedKeyF
     previous = value;
   }
   if (suspects.size > 0) await refuseDuplicates(source, suspects);
-  return { source, leased, warnings };
+  return { source, leased, ...findings };
 }
 
 async function refuseDuplicates(source: FileSource, suspects: ReadonlySet<number>): Promise<void> {
@@ -89,15 +95,15 @@ const notAnExport = () =>
     `The file is not a key export: it needs "format": "${KEY_FILE_FORMAT}", "version": 1 and one "keys" list, or must be the output of "etcdctl get -w json" or "consul kv export".`,
   );
 
-/** Adds to `warnings` at the end. Throws KeyFileError. */
+/** Fills in `findings` at the end. Throws KeyFileError. */
 export async function* readKeyFilePairs(
   source: FileSource,
-  warnings: string[] = [],
+  findings: KeyFileFindings = { warnings: [], mayLackValues: false },
 ): AsyncGenerator<KeyValuePair, void> {
   const json = new JsonReader(readableBlocks(source), MAX_ENTRY_LENGTH);
   /** The members of the outer object that tell the format. A list is represented by its length. */
   const members = new Map<unknown, unknown>();
-  let [entry, others, hasValues] = [0, 0, false];
+  let [entry, others, longKeys, hasValues] = [0, 0, 0, false];
   try {
     const first = await json.peek();
     if (first === undefined) throw new KeyFileError('The file is empty.');
@@ -120,13 +126,25 @@ export async function* readKeyFilePairs(
       for (let hasEntry = await json.enter('['); hasEntry; hasEntry = await json.next(']')) {
         entry++;
         const pair = keyPairOf(await json.value(), format, refuse);
+        if (isKeyTooLongToName(pair.key)) {
+          // Synod must read back whatever it has exported.
+          if (name !== 'keys') refuse('its key is too long for Synod to read or delete it afterwards');
+          longKeys++;
+        }
         hasValues ||= pair.value !== '';
         yield pair;
       }
       members.set(name, entry);
     }
     await json.end();
-    if (!isList) warnings.push(...checkMembers(members, hasValues));
+    const { warnings } = findings;
+    if (!isList) warnings.push(...checkMembers(members));
+    findings.mayLackValues = members.has('kvs') && entry > 0 && !hasValues;
+    if (findings.mayLackValues) warnings.push('All values in the file are empty, as after "etcdctl get --keys-only".');
+    if (longKeys > 0)
+      warnings.push(
+        `The file has ${pluralize(longKeys, 'very long key')}, which only an etcd client can read or delete afterwards.`,
+      );
   } catch (error) {
     if (!(error instanceof JsonError)) throw error;
     throw new KeyFileError(`The file is not valid JSON at line ${error.line}. ${HINTS[error.kind]}`);
@@ -139,7 +157,7 @@ const TELLING_MEMBERS: ReadonlySet<unknown> = new Set(['format', 'version', 'hea
 const OTHER_MEMBER = Symbol('other');
 
 /** Returns warnings. */
-function checkMembers(members: ReadonlyMap<unknown, unknown>, hasValues: boolean): string[] {
+function checkMembers(members: ReadonlyMap<unknown, unknown>): string[] {
   if (members.has('keys') && members.get('format') === KEY_FILE_FORMAT && members.get('version') === 1) return [];
   // etcdctl omits all that is empty or zero, and the output of its other commands has a header too.
   const foundNothing = members.has('header') && !members.has(OTHER_MEMBER);
@@ -150,11 +168,8 @@ function checkMembers(members: ReadonlyMap<unknown, unknown>, hasValues: boolean
       `The file has only ${listed} of ${count} keys.`,
       'Nothing was changed. Run "etcdctl get" again without --limit and --count-only.',
     );
-  return [
-    // etcd counts the keys before it filters them.
-    ...(count > listed ? [`The file has ${listed} of ${count} keys, as after a filter by revision.`] : []),
-    ...(listed > 0 && !hasValues ? ['All values in the file are empty, as after "etcdctl get --keys-only".'] : []),
-  ];
+  // etcd counts the keys before it filters them.
+  return count > listed ? [`The file has ${listed} of ${count} keys, as after a filter by revision.`] : [];
 }
 
 async function* readableBlocks(source: FileSource): AsyncGenerator<string, void> {

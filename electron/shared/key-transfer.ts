@@ -3,7 +3,7 @@
  * A key is in the form of `keyText`. A value is in `value` if it is text, and in `base64` otherwise.
  */
 import { MAX_INSPECTION_PAGE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
-import { formatBytes, formatTimeLeft } from '../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, formatTimeLeft, pluralize } from '../../cluster-node/shared/contract/common/wording.ts';
 import {
   type KeyImportPreview,
   type KeyExportPage,
@@ -127,6 +127,12 @@ export async function previewKeyImport(
   return { ...sum, ...source, batches, total: totalKeyCount(sum.tallies), leased: source.file.leased };
 }
 
+/** Why this import must not overwrite the values that differ. null: it may. */
+export function overwriteRefusalOf({ file, tallies }: KeyImportPlan): string | null {
+  if (!file.mayLackValues || tallies.different === 0) return null;
+  return `Overwriting would erase the value of ${pluralize(tallies.different, 'key')}, because the file has no values. Export the keys again without --keys-only, or import without overwriting.`;
+}
+
 async function* batchesOf({ file, withLeased }: ImportSource): AsyncGenerator<KeyValuePair[], void> {
   let [pairs, bytes]: [KeyValuePair[], number] = [[], 0];
   for await (const pair of readKeyFilePairs(file.source)) {
@@ -150,6 +156,8 @@ export async function* runKeyImport(
   plan: KeyImportPlan,
   { overwrite, ...about }: Pick<KeyImportBatch, 'clusterId' | 'fileName' | 'why'> & { readonly overwrite: boolean },
 ): AsyncGenerator<KeyImportResult> {
+  const refusal = overwrite ? overwriteRefusalOf(plan) : null;
+  if (refusal !== null) throw new KeyFileError(refusal, 'Nothing was changed.');
   let last: KeyImportResult | null = null;
   const overwriteUpTo = overwrite ? plan.revision : null;
   const batches = batchesOf(plan);

@@ -10,6 +10,7 @@ import {
   type KeyImportPlan,
   totalKeyCount,
   emptyImportCounts,
+  overwriteRefusalOf,
   previewKeyImport,
   runKeyImport,
 } from '../../shared/key-transfer.ts';
@@ -93,7 +94,7 @@ export const keyFileCommands = [
       const { tallies, missing, different, leased } = plan;
       const fileName = basename(given.file);
       const title = `Import ${fileName} into ${name}`;
-      const preview = { title, ...wordsOf(plan, given), refusals: [], tallies, missing, different, leased };
+      const preview = { title, ...wordsOf(plan, given), tallies, missing, different, leased };
       await confirmPreview(given, preview, { more: different.map((key) => `     differs: ${key}`) });
       const batches = runKeyImport((batch) => client.keys.import(batch), plan, { clusterId, overwrite, fileName, why });
       const last = await runBatches(batches, ({ outcome }) => showProgressLines([outcome])).finally(clearProgressLines);
@@ -108,7 +109,9 @@ export const keyFileCommands = [
   }),
 ];
 
-function wordsOf({ tallies, leased, file }: KeyImportPlan, given: OptionValues<typeof importOptions>) {
+function wordsOf(plan: KeyImportPlan, given: OptionValues<typeof importOptions>) {
+  const { tallies, leased, file } = plan;
+  const refusal = overwriteRefusalOf(plan);
   const others = `${pluralize(tallies.different, 'key')} with a different value`;
   const ofLeases = `${pluralize(leased, 'key')} had a lease`;
   return {
@@ -117,10 +120,11 @@ function wordsOf({ tallies, leased, file }: KeyImportPlan, given: OptionValues<t
       ...(given.overwrite ? [`Overwrite ${others}.`] : []),
       `Skip ${pluralize(tallies.same, 'key')} with the same value.`,
     ],
+    refusals: given.overwrite && refusal !== null ? [refusal] : [],
     warnings: [
       ...file.warnings,
       ...(tallies.different > 0 && !given.overwrite
-        ? [`This skips ${others}. To write such keys too, add --overwrite.`]
+        ? [`This skips ${others}.${refusal === null ? ' To write such keys too, add --overwrite.' : ''}`]
         : []),
       ...(leased === 0
         ? []

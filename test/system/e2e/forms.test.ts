@@ -86,6 +86,20 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('forms
     await here.closeDialog();
   });
 
+  it('does not overwrite values from a file of only keys', async () => {
+    await client.keys.put({ clusterId, key: 'a', value: btoa('precious'), seenRevision: 0, why: null });
+    await open(`cluster/${clusterId}/data`);
+    await here.at('keys-import').click();
+    const buffer = Buffer.from(JSON.stringify({ header: {}, kvs: [{ key: btoa('a') }, { key: btoa('b') }], count: 2 }));
+    await field('File').setInputFiles({ name: 'keys.json', mimeType: 'application/json', buffer });
+    await here.shown(here.dialog, /All values in the file are empty/);
+    expect(await button('Write 1 key').isDisabled()).toBe(false);
+    await here.dialog.getByLabel(/^Overwrite 1 key/).click();
+    await here.shown(here.dialog, /would erase the value of 1 key/);
+    expect(await button('Write 2 keys').isDisabled()).toBe(true);
+    await here.closeDialog();
+  });
+
   it('says that the repeated password is too short', async () => {
     await open(`cluster/${clusterId}/access`);
     await here.at('user-add').click();

@@ -265,6 +265,33 @@ describe('export and import', () => {
     expect(await valueOf('k1000')).toBe('v');
   });
 
+  it('does not erase values with an export of only keys, but with its own export of empty values', async () => {
+    await write('a', 'precious');
+    const keysOnly = Buffer.from(
+      JSON.stringify({ header: {}, kvs: [{ key: btoa('a') }, { key: btoa('b') }], count: 2 }),
+    );
+    await expect(run(await plan(keysOnly), true)).rejects.toThrow('would erase the value of 1 key');
+    expect([await valueOf('a'), await valueOf('b')]).toEqual(['precious', null]);
+    await run(await plan(keysOnly));
+    expect([await valueOf('a'), await valueOf('b')]).toEqual(['precious', '']);
+    await run(await plan(fileOf([{ key: 'a', value: '' }])), true);
+    expect(await valueOf('a')).toBe('');
+    expect(await run(await plan(keysOnly), true)).toContain('2 already identical');
+  });
+
+  it('imports its own export of keys that are too long for a command, with a warning', async () => {
+    const keys = [Buffer.alloc(40_000, 1), Buffer.alloc(200_000, 'k')];
+    for (const key of keys) await write(key, 'v');
+    const file = await exported();
+    await here.close();
+    here = await start();
+    const planned = await plan(file);
+    expect(planned.file.warnings).toEqual([expect.stringContaining('2 very long keys')]);
+    await run(planned);
+    const stored = here.node.machine.keys;
+    expect(keys.map((key) => Buffer.from(stored.versions.value(stored.latest(key))).toString())).toEqual(['v', 'v']);
+  });
+
   it('writes nothing that was edited in the file after the preview', async () => {
     const file = numbered(2500);
     const planned = await plan(file);

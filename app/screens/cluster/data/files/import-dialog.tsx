@@ -8,6 +8,7 @@ import { KeyFileError, validateKeyFile } from '../../../../../electron/shared/ke
 import {
   type KeyImportPlan,
   totalKeyCount,
+  overwriteRefusalOf,
   previewKeyImport,
   runKeyImport,
 } from '../../../../../electron/shared/key-transfer.ts';
@@ -68,9 +69,12 @@ export function ImportKeyValuesDialog({ clusterId, clusterName, onClose }: Targe
       preview={{
         ask: planOf,
         busy: 'Comparing the file with the cluster…',
-        terms: ({ tallies }) => {
+        terms: (plan) => {
+          const { tallies } = plan;
           const writes = tallies.missing + (overwrite ? tallies.different : 0);
-          return { verb: `Write ${pluralizeWithCommas(writes, 'key')}`, obstacle: writes === 0 && NOTHING_TO_CHANGE };
+          const obstacle =
+            overwrite && overwriteRefusalOf(plan) ? 'This change is refused.' : writes === 0 && NOTHING_TO_CHANGE;
+          return { verb: `Write ${pluralizeWithCommas(writes, 'key')}`, obstacle };
         },
         render: (plan) => (
           <>
@@ -83,6 +87,7 @@ export function ImportKeyValuesDialog({ clusterId, clusterName, onClose }: Targe
                 {...form.check('overwrite')}
               />
             )}
+            {overwrite && <MessageList tone="refusal" items={[overwriteRefusalOf(plan) ?? []].flat()} />}
             {plan.leased > 0 && (
               <CheckboxField
                 label={`Also import ${pluralizeWithCommas(plan.leased, 'key')} that had a lease`}
