@@ -76,6 +76,12 @@ test('settings are created, checked, changed and removed', { timeout: 240_000 },
   writeFileSync(globSync(join(home, '.synod/nodes/*/data/backups', backup.name))[0]!, 'damaged on the host');
   expect(JSON.parse(await run(`backup verify ${backup.name}`)).manifest.revision).toBe(backup.revision);
 
+  const [endpoint] = JSON.parse(await run('cluster access orders')).endpoints;
+  const misfits = `cluster configure orders --listen-metrics ${new URL(endpoint).port} --leader-site b`;
+  for (const line of [misfits, `${misfits} --apply --yes`])
+    expect(await run(line, 1)).toMatch(/a node uses this port.*no host of the cluster has the label site=b/);
+  await run('cluster plan orders');
+
   await run(`cluster configure orders --listen-metrics ${taken}`);
   expect(await run('cluster plan orders', 3)).toContain(`port ${taken} of ${address} is in use`);
 
@@ -86,6 +92,16 @@ test('settings are created, checked, changed and removed', { timeout: 240_000 },
   expect(onHost('clusters/*.json').cluster.settings).toEqual({ watchProgressMs: 5000 });
   expect(Object.keys(onHost('nodes/*/config.json')).filter((name) => name in settings)).toEqual(['watchProgressMs']);
   await expect(metrics()).rejects.toThrow('fetch failed');
+});
+
+test('a file of only keys creates keys, but does not erase values', { timeout: 60_000 }, async () => {
+  const file = join(place, 'keys-only.json');
+  writeFileSync(file, JSON.stringify({ header: {}, kvs: [{ key: btoa('a') }, { key: btoa('b') }], count: 2 }));
+  await run('kv put a precious');
+  expect(await run(`kv import ${file} --overwrite --yes`, 1)).toContain('would erase the value of 1 key');
+  expect(await run(`kv import ${file}`, 2)).not.toContain('add --overwrite');
+  expect(await run(`kv import ${file} --yes`)).toContain('{"missing":1,"same":0,"different":1}');
+  expect(await run('kv get a')).toContain(btoa('precious'));
 });
 
 test('a changed cluster file needs consent, and names to delete nodes', { timeout: 120_000 }, async () => {

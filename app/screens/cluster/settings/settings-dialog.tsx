@@ -3,8 +3,8 @@ import { type ReactNode, useState } from 'react';
 import { paxosTimingBounds } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import type { ConfigureClusterRequest } from '../../../../electron/contract/changes/clusters.ts';
 import { parseDurationInput } from '../../../../electron/contract/basics/quantities.ts';
-import { labelOf } from '../../../../electron/contract/model/labels.ts';
 import { pendingSettingsOf } from '../../../../electron/contract/model/settings.ts';
+import { settingMisfitsOf } from '../../../../electron/shared/setting-misfits.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import { type ClusterDialogProps, openClusterDialog } from '../../../dialogs/requests.ts';
@@ -21,14 +21,8 @@ export function ClusterSettingsDialog(props: ClusterDialogProps) {
   const settings = settingsChangeFromForm(typed);
   const { nodes } = props.cluster;
   const hosts = useHosts().filter(({ hostId }) => nodes.some((node) => node.hostId === hostId));
-  const [port, site] = [settings?.listenMetrics?.port, settings?.leaderSite];
-  const isPortTaken = nodes.some(({ peerPort, clientPort }) => port === peerPort || port === clientPort);
-  const isSiteEmpty = site && hosts.every((host) => labelOf(host, 'site') !== site);
-  const misfits = {
-    ...(isPortTaken && { listenMetrics: 'a node uses this port for peers or clients' }),
-    ...(isSiteEmpty && { leaderSite: `no host of the cluster has the label site=${site}` }),
-  };
-  const change = settings === null || isPortTaken || isSiteEmpty ? null : { settings };
+  const misfits = settingMisfitsOf(settings ?? {}, { nodes, hosts });
+  const change = settings === null || Object.keys(misfits).length > 0 ? null : { settings };
   return (
     <SaveThenApply {...props} title={`Settings of ${props.cluster.name}`} change={change}>
       <SettingsFields before={props.cluster.settings ?? {}} misfits={misfits} typed={typed} onChange={setTyped} />

@@ -11,7 +11,7 @@ import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import { refusalError } from '../runner/admission.ts';
 import type { ChangeCalls } from '../runner/change-calls.ts';
 import { beginChange } from '../runner/runner.ts';
-import { withWantedSettings } from './cluster-acts.ts';
+import { withWantedSettings, refuseMisfits } from './cluster-acts.ts';
 import { createClusterChange, previewClusterCreation } from './new-cluster.ts';
 import { clusterApplyChange, previewApply, withRestartRisks } from './provisioning.ts';
 import {
@@ -36,6 +36,7 @@ export const clusterCreationCalls: Calls<ParsedNewClusterRequest> = {
 export const clusterApplyCalls: Calls<z.output<typeof applyRequestSchema>> = {
   async preview(deps, { cluster, configure }) {
     const stored = findCluster(deps, cluster) ?? deps.store.cluster(cluster);
+    if (configure) refuseMisfits(deps, stored.clusterId, configure);
     const plan = await previewApply(deps, withWantedSettings(stored, configure));
     return withRestartRisks(plan, deps.nodes.status(stored.clusterId));
   },

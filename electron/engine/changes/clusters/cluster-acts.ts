@@ -1,6 +1,7 @@
 /** Changes to what this console stores about clusters. They change no node, and are recorded in the audit log. */
 import type { ConfigureClusterRequest, WantedSettings } from '../../../contract/changes/clusters.ts';
 import { applySettingsChange, describeSettingChanges, titleWithChanges } from '../../../contract/model/settings.ts';
+import { settingMisfitsOf } from '../../../shared/setting-misfits.ts';
 import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
@@ -24,6 +25,8 @@ export async function configureCluster(deps: ClusterContext, wanted: ConfigureCl
     `Configure ${before.name}`,
     describeSettingChanges(before, withWantedSettings(before, wanted)),
   );
+  // A cluster file can change the nodes too, so its own plan checks these settings.
+  if (askedBy === undefined) refuseMisfits(deps, clusterId, wanted);
   await refuseUnsignable(deps, wanted);
   const refusals = wanted.settings?.clientCertificates
     ? await refusalsWithoutAuth(deps, withWantedSettings(before, wanted))
@@ -51,6 +54,19 @@ export function withWantedSettings(cluster: StoredCluster, wanted: WantedSetting
   const { heartbeatMs, electionTimeoutMs } = wanted;
   const settings = applySettingsChange(cluster.settings, wanted.settings);
   return withPendingSettings(cluster, { heartbeatMs, electionTimeoutMs, settings });
+}
+
+/** Throws FailureError `refused` if a wanted setting cannot work on the cluster's nodes. */
+export function refuseMisfits({ store }: ClusterContext, clusterId: string, { settings = {} }: WantedSettings): void {
+  const nodes = store.listMembers(clusterId);
+  const hosts = nodes.flatMap(({ hostId }) => store.getHost(hostId) ?? []);
+  const { listenMetrics, leaderSite } = settingMisfitsOf(settings, { nodes, hosts });
+  const refusals = [
+    listenMetrics &&
+      `The metrics port cannot be ${settings.listenMetrics?.port}: ${listenMetrics}. Choose another port.`,
+    leaderSite && `The leader site cannot be ${settings.leaderSite}: ${leaderSite}. Label a host first.`,
+  ].flatMap((refusal) => refusal ?? []);
+  if (refusals.length > 0) throw refusalError({ refusals });
 }
 
 /** Refuses names that the CA cannot sign. A recovery or restore would find them only after stopping the nodes. */
