@@ -1,11 +1,12 @@
 /**
- * The second half of docs/reference/command-line.md is the help of each command, with shared options said once. To write
- * it anew after a change: `npm test -- electron/cli/command-line-page.test.ts -u`
+ * The second half of docs/reference/command-line.md is the help of each command, without what the manual says elsewhere.
+ * To write it anew after a change: `npm test -- electron/cli/command-line-page.test.ts -u`
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Command, Help, type Option } from 'commander';
 import { expect, it } from 'vitest';
+import { settingTexts } from '../contract/model/settings.ts';
 import { createCliProgram } from './program.ts';
 import { helpTopics } from './parsing/topics.ts';
 
@@ -13,13 +14,26 @@ const PAGE = join(import.meta.dirname, '../../docs/reference/command-line.md');
 /** Everything from this heading on is generated. */
 const GENERATED = '\n## Shared options\n';
 const COLUMNS = 110;
+/** The pages that say what the notes of these commands say. */
+const EXPLAINED_IN: Readonly<Record<string, string>> = {
+  'cluster restore': 'Restore and recovery',
+  'cluster undo-restore': 'Restore and recovery',
+  'cluster recover': 'The majority is lost',
+  'cluster rotate-certificates': 'Certificates',
+  'cluster abandon': 'How Synod changes a cluster',
+  'standby create': 'Standby clusters',
+  'standby promote': 'Standby clusters',
+  'backup verify': 'Backups',
+  'ca import': 'Certificates',
+};
+const TIME_FORMATS = /: a relative time \(.*?\), a time of day \(14:02\), or a date and time/;
 
 let printed = '';
 const program = createCliProgram('', { writeOut: (text) => (printed += text) });
 const help = Object.assign(new Help(), { helpWidth: COLUMNS });
 
 type Row = readonly [term: string, text: string];
-const rowOf = (option: Option): Row => [option.flags, help.optionDescription(option)];
+const rowOf = (option: Option): Row => [option.flags, help.optionDescription(option).replace(TIME_FORMATS, '')];
 const rowsOf = ({ options }: Command) => options.filter(({ hidden }) => !hidden).map(rowOf);
 const allOf = (command: Command): Command[] => [command, ...command.commands.flatMap(allOf)];
 const pathOf = (command: Command): string =>
@@ -36,6 +50,11 @@ const shared = [...Map.groupBy(allOf(program).flatMap(rowsOf), keyOf).values()].
 /** What stands before a row's name in place of its text, once that text is on the page. */
 const references = new Map(shared.map((row) => [keyOf(row), '']));
 
+const isSetting = ([term]: Row) => Object.values(settingTexts).some(({ flag }) => flag === term);
+/** The page's introduction says which commands take these. */
+const isCommon = (row: Row) =>
+  row[0] === 'cluster' || (['--cluster', '--why'].includes(flagOf(row)) && references.get(keyOf(row)) === '');
+
 function aligned(rows: readonly Row[]): string[] {
   const width = Math.max(...rows.map(([term]) => term.length));
   return rows.map(([term, text]) => help.formatItem(term, width, text, help));
@@ -44,13 +63,17 @@ function aligned(rows: readonly Row[]): string[] {
 function notesOf(command: Command): string {
   printed = '';
   command.outputHelp();
-  return printed.slice(command.helpInformation().length).trim();
+  return printed
+    .slice(command.helpInformation().length)
+    .replace(/^Examples:\n(?: .*\n?)+/m, '')
+    .trim();
 }
 
 function entryOf(command: Command): string {
   const args = command.registeredArguments.map((one): Row => [one.name(), help.argumentDescription(one)]);
-  const notes: Row = ['notes', notesOf(command)];
-  const rows = [...args, ...rowsOf(command), notes].filter(([, text]) => text !== '');
+  const page = EXPLAINED_IN[pathOf(command)];
+  const notes: Row = ['notes', page === undefined ? notesOf(command) : ''];
+  const rows = [...args, ...rowsOf(command), notes].filter((row) => row[1] !== '' && !isCommon(row));
   const byReference = Map.groupBy(rows, (row) => references.get(keyOf(row)));
   const own = byReference.get(undefined) ?? [];
   byReference.delete(undefined);
@@ -61,6 +84,7 @@ function entryOf(command: Command): string {
     ...aligned(own.filter((row) => row !== notes)),
     ...[...byReference].map(([lead, same]) => indented(`${lead}${same.map(flagOf).join(' ')}`)),
     ...(own.includes(notes) ? [indented(notes[1])] : []),
+    ...(page === undefined ? [] : [indented(`See "${page}".`)]),
   ].join('\n');
 }
 
@@ -69,11 +93,13 @@ it('docs/reference/command-line.md has the help of every command', async () => {
   const generated = [
     'Every command takes `--help`, and these:',
     fenced(aligned(rowsOf(program))),
-    'Where a command below only names an option, it means this:',
-    fenced(aligned(shared)),
+    'Where a command below only names an option, it is a [setting](../operating/settings.md) or one of these:',
+    fenced(aligned(shared.filter((row) => !isSetting(row)))),
     '## Every command',
     ...program.commands.flatMap((one) => [`### synod ${pathOf(one)}`, fenced([allOf(one).map(entryOf).join('\n\n')])]),
-    ...Object.entries(helpTopics).flatMap(([name, text]) => [`### synod help ${name}`, fenced([text])]),
+    ...Object.entries(helpTopics)
+      .filter(([name]) => name !== 'files')
+      .flatMap(([name, text]) => [`### synod help ${name}`, fenced([text])]),
   ];
   const [written] = readFileSync(PAGE, 'utf8').split(GENERATED);
   await expect(`${written}${GENERATED}\n${generated.join('\n\n')}\n`).toMatchFileSnapshot(PAGE);
