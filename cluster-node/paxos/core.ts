@@ -296,7 +296,7 @@ export class PaxosCore {
     this.#learner.onRound();
     this.#lag.onRound();
     this.#learner.record();
-    if (this.#requests.count > 0) this.#requests.onRound(this.#health.quorumSyncMs());
+    this.#requests.onRound(this.#health.quorumSyncMs());
     if (this.#reads.count > 0) this.#reads.onRound();
   }
 

@@ -213,10 +213,10 @@ export class Leadership {
     }
   }
 
-  /** Only a notice needs a tick. It waits for one tick interval after its batch, because the next batch may carry it. */
+  /** A notice needs a tick, and so do slots that wait to be proposed. The next batch may make it unnecessary. */
   get restsUntilMs(): number {
-    if (!this.#owesNotice) return Number.POSITIVE_INFINITY;
-    if (this.undecidedSlots > 0) return Number.NEGATIVE_INFINITY;
+    if (this.#owesNotice && this.undecidedSlots > 0) return Number.NEGATIVE_INFINITY;
+    if (!this.#owesNotice && this.undecidedSlots === this.#inFlightSlots) return Number.POSITIVE_INFINITY;
     return this.#batchSentAtMs + this.#deps.options.heartbeatMs / TICKS_PER_HEARTBEAT;
   }
 

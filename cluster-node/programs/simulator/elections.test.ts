@@ -81,7 +81,7 @@ it.each(SEEDS)('elects one of two quick nodes that need the promise of a slow on
   expect(failoverMs('kill')).toBeLessThan(5000);
 });
 
-it('sends half as many heartbeats while nothing is written or lost', () => {
+it('sends half as many heartbeats while little is written and nothing is lost', () => {
   const { world, pass, leader } = clusterOf(1);
   const messagesInASecond = (lostEvery = Number.POSITIVE_INFINITY) => {
     let count = 0;
@@ -92,7 +92,9 @@ it('sends half as many heartbeats while nothing is written or lost', () => {
   pass(4000);
   expect(messagesInASecond()).toBe(120);
   leader().call(1, true);
-  expect(messagesInASecond()).toBeGreaterThan(200);
+  expect(messagesInASecond(), 'after one write').toBeLessThan(135);
+  for (let count = 0; count < 30; count++) leader().call(1, true);
+  expect(messagesInASecond(), 'after many writes').toBeGreaterThan(200);
   pass(4000);
   leader().hintLink((leader().member % 3) + 1, true);
   expect(messagesInASecond(), 'after a new connection').toBeGreaterThan(150);

@@ -19,10 +19,10 @@ const PERIODS_MS = {
   // Messages to peers
   compareLogs: EVERY_TICK,
   fetchGrantors: EVERY_TICK,
+  reportRevocations: EVERY_TICK,
   reportMaintenance: EVERY_TICK,
   placeLeader: EVERY_TICK,
   exchangeClocks: 500,
-  reportRevocations: 500,
   reportSharing: 500,
   reportMemory: 1000,
   proveCaughtUp: 1000,

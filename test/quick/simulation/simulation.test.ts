@@ -86,7 +86,7 @@ describe('the simulator', () => {
     ['does not write down what it learned', 1, 'a decided value is in the log', 'durable before sent'],
     [
       'counts what is decided for a leader that it has left',
-      1278,
+      47,
       'a node proposes and votes only under its promised ballot',
       'accepted is of this ballot',
     ],
