@@ -44,7 +44,7 @@ const namesSchema = z
   })
   .partial();
 const nested = namesSchema.optional().catch(undefined);
-const inputSchema = namesSchema.extend({ change: nested, on: nested });
+const inputSchema = namesSchema.extend({ change: nested, on: nested, source: nested });
 
 const previewSchema = z.looseObject({ refusals: z.array(z.string()).optional(), warnings: z.array(z.string()) });
 
@@ -60,11 +60,11 @@ export function withClusterRecordSync(
   follower: Follower,
 ) {
   return os.middleware(async ({ next, path }, input: unknown, answer) => {
-    const { change, on, kind = '', ...given } = inputSchema.safeParse(subjectOfCall(path, input)).data ?? {};
+    const { change, on, source, kind = '', ...given } = inputSchema.safeParse(subjectOfCall(path, input)).data ?? {};
     const names = [path[0] ?? '', path.join('.'), ...(path[0] === 'changes' ? [kind] : [])];
     const isIn = (listed: ReadonlySet<string>) => names.some((one) => listed.has(one));
     if (isIn(INDEPENDENT_CALLS)) return next();
-    const all = { ...change, ...on, ...given };
+    const all = { ...source, ...change, ...on, ...given };
     const {
       cluster,
       clusterId = cluster,

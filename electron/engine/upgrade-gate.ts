@@ -30,7 +30,7 @@ const namesSchema = z
   })
   .partial();
 const nested = namesSchema.optional().catch(undefined);
-const inputSchema = namesSchema.extend({ change: nested, on: nested, of: nested, period: nested });
+const inputSchema = namesSchema.extend({ change: nested, on: nested, of: nested, period: nested, source: nested });
 
 type Store = Pick<FleetStore, 'getCluster' | 'getMember' | 'listMembersOnHost' | 'listUnfinishedChanges'>;
 
@@ -53,14 +53,14 @@ export function withUpgradeGate(store: Store, follower: Pick<ClusterRecordSyncer
 function gatedClusterIds(store: Store, path: readonly string[], input: unknown): string[] {
   const call = path.join('.');
   if (CALLS_BEFORE_UPGRADE.has(call) || CALLS_BEFORE_UPGRADE.has(path[0] ?? '')) return [];
-  const { change, on, of, period, ...given } = inputSchema.safeParse(subjectOfCall(path, input)).data ?? {};
+  const { change, on, of, period, source, ...given } = inputSchema.safeParse(subjectOfCall(path, input)).data ?? {};
   const {
     kind = '',
     clusterId,
     nodeId,
     hostId,
     hostIds = hostId ? [hostId] : [],
-  } = { ...change, ...on, ...of, ...period, ...given };
+  } = { ...source, ...change, ...on, ...of, ...period, ...given };
   if (CHANGES_BEFORE_UPGRADE.has(kind)) return [];
   if (STOPPING_HOSTS.has(kind))
     return hostIds.flatMap((one) => store.listMembersOnHost(one).map((node) => node.clusterId));

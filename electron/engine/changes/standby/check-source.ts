@@ -5,6 +5,7 @@ import { compareReleases } from '../../../contract/changes/downgrade.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { type EtcdClient, rangeOfPrefix } from '../../hosts/etcd/client.ts';
 import { openEtcdSession } from '../../hosts/etcd/open-session.ts';
+import { hostNamesIn } from '../../state/certificates/names.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { SourceDuty } from '../install/cluster/duties.ts';
 import type { ClusterContext } from '../install/host/context.ts';
@@ -125,8 +126,5 @@ async function certificateNamesAt(route: Parameters<typeof withSourceClient>[0],
   const limits = { connectMs: 5000, signal: new AbortController().signal };
   const { session, certificate } = await openEtcdSession({ ...route, tls: { ca, cert, key } }, limits);
   session.destroy();
-  return Array.from(
-    certificate?.subjectAltName?.matchAll(/(?:DNS|IP Address):([^,]+)/g) ?? [],
-    ([, name = '']) => name,
-  );
+  return certificate ? hostNamesIn(certificate) : [];
 }

@@ -9,6 +9,7 @@ import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice, failureAsAdvice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
+import { upgradeNeedOf } from '../../state/store/upgrade-need.ts';
 import { previewClusterCreation } from '../clusters/new-cluster.ts';
 import { clusterApplyChange } from '../clusters/provisioning.ts';
 import { findInheritance, type Inheritance } from '../clusters/restore/inheritance.ts';
@@ -125,6 +126,8 @@ export const standbyCreationCalls: ChangeCalls<StandbyRequest, ProvisioningDeps>
 async function findRoute(deps: ClusterContext, request: StandbyRequest): Promise<Route> {
   const { store } = deps;
   const existing = store.listClusters().find(({ name }) => name === request.name);
+  const need = existing && upgradeNeedOf(store, existing);
+  if (need) throw new FailureError(need);
   if (existing && findBegunCluster(deps, existing.name) && deps.seeds.of(existing)?.isStandby)
     return { kind: 'resume', clusterId: existing.clusterId };
   const hostIds = existing ? store.listMembers(existing.clusterId).map(({ hostId }) => hostId) : request.hostIds;
@@ -186,7 +189,7 @@ async function roomRefusals(
   { hostIds, quotaBytes }: { hostIds: readonly string[]; quotaBytes: number | null | undefined },
 ): Promise<Advice[]> {
   const tooSmall = (limitBytes: number, text: (limit: string) => string) => {
-    const [size, limit = ''] = formatDistinctByteSizes(bytes, limitBytes);
+    const [size, limit] = formatDistinctByteSizes(bytes, limitBytes);
     return bytes > limitBytes ? [`The source holds ${size}, but ${text(limit)}`] : [];
   };
   await Promise.all(hostIds.map((hostId) => hosts.gather(hostId)));

@@ -71,7 +71,7 @@ async function loginFromFiles(source: Extract<StandbySourceRequest, { kind: 'etc
       'Specify the same files that etcdctl uses.',
     );
   const cert = [...new Set([own, ...certificates])].join('');
-  return { ...login, ca, cert, key: String(key.export({ type: 'pkcs8', format: 'pem' })) };
+  return { ...login, ca, cert, key: key.export({ type: 'pkcs8', format: 'pem' }) };
 }
 
 /** What the nodes need, as a duty and its secrets. */
