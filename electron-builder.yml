@@ -32,7 +32,7 @@ extraResources:
     to: synod/LICENSE
   - from: electron
     to: synod/electron
-    filter: [cli/launch.js, cli/starting/launcher-line.js, build/installed.js, build/sources.js]
+    filter: [cli/launch.js, cli/starting/launcher-line.js, build/sources.js]
   - from: electron/desktop/resources
     to: synod/bin
     filter: [synod, synod.cmd]

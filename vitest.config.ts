@@ -43,8 +43,6 @@ export default defineConfig({
           name: 'main-job',
           include: testFiles['main-job'] ?? [],
           setupFiles: ['./test/run/own-processes.ts', './test/run/costs/meter-tree.ts'],
-          // grpc-js gives TLS an IP address as the server's name.
-          execArgv: ['--disable-warning=DEP0123'],
           sequence: { groupOrder: 1 },
         },
       },

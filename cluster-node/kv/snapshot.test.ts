@@ -318,9 +318,9 @@ describe('damage', () => {
 
   test('an unknown format is refused, and the error names the supported formats', async () => {
     const bytes = await sample();
-    bytes.writeUInt32LE(4, 5);
+    bytes.writeUInt32LE(5, 5);
     await expect(KeyValueMachine.restore([bytes])).rejects.toThrow(
-      /format 4, and this version of Synod reads formats 1 to 3/,
+      /format 5, and this version of Synod reads formats 1 to 4/,
     );
   });
 });

@@ -139,8 +139,11 @@ async function install() {
 }
 
 async function prepare({ build: wantsBuild }) {
-  if (!isOwnRuntime && Number(process.versions.node.split('.')[0]) < MIN_NODE_VERSION)
-    fail(`Node ${process.versions.node} is too old. Install Node ${MIN_NODE_VERSION} or later.`);
+  const ofNpm =
+    node === process.execPath ? undefined : /node\/v(\S+)/.exec(process.env['npm_config_user_agent'] ?? '')?.[1];
+  const version = isOwnRuntime ? ofNpm : process.versions.node;
+  if (version !== undefined && Number.parseInt(version, 10) < MIN_NODE_VERSION)
+    fail(`Node ${version} is too old. Install Node ${MIN_NODE_VERSION} or later.`);
   const isCheckout = existsSync(join(root, 'package-lock.json'));
   if (!isCheckout) return;
   if (!isInstalled()) await withLock(() => isInstalled() || install());

@@ -30,9 +30,9 @@ test.for<[string, Record<number, number>, number, [string, number] | null]>([
   expect(memory.limit && [memory.limit.name, memory.limit.bytes]).toEqual(limit);
 });
 
-test('a voter that is away still sets the limit', () => {
+test('a voter that is away still sets the limit, with its full size', () => {
   const { memory, connected } = setUp();
-  memory.hear(3, room(200));
+  memory.hear(3, { ...room(100), capacityBytes: 200 });
   connected.delete(3);
   memory.exchange(room(900), 0, 3_600_000);
   expect(memory.limit?.bytes).toBe(200);

@@ -60,7 +60,10 @@ async function prepare(promotion: Promotion): Promise<void> {
   await catchUp(promotion);
 }
 
-async function drain(promotion: Promotion, { freeze, isThorough }: { freeze: bigint; isThorough: boolean }): Promise<void> {
+async function drain(
+  promotion: Promotion,
+  { freeze, isThorough }: { freeze: bigint; isThorough: boolean },
+): Promise<void> {
   const revision = await catchUp(promotion);
   await mirrorAccess(promotion, promotion.editor, { isThorough });
   if ((await promotion.lag.probe()) !== revision) throw new Error('the source has changed although it was frozen');

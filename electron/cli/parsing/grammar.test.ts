@@ -160,6 +160,7 @@ it('suggests the command of another group only if it does the same job', () => {
     'node add-node',
     'node failover',
     'node health',
+    'node promote',
     'node remove-node',
     'node replace-node',
   ]);

@@ -20,6 +20,7 @@ import { cpus, release, totalmem } from 'node:os';
 import { basename, join, relative, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
+import { HOST_RUNTIME_VERSION } from '../../../electron/engine/state/computer/host-runtime.ts';
 import { nodeBundle, root } from '../../fixtures/built.ts';
 import { COMMIT_OF, releasedCommand } from '../../fixtures/released-bundle.ts';
 import { buildLoad } from '../load/program.ts';
@@ -112,7 +113,7 @@ function synodIn(checkout: string, title: string): Contestant {
 
 function describeMachine(): string {
   const hardware = `${cpus().length} cores (${cpus()[0]?.model}), ${Math.round(totalmem() / 2 ** 30)} GiB`;
-  return `${hardware}, Linux ${release()}, Node.js ${process.versions.node}`;
+  return `${hardware}, Linux ${release()}, Node.js ${HOST_RUNTIME_VERSION}`;
 }
 
 function progressOf({ round, contestant, rows, seconds, figures, error }: Measurement): string {

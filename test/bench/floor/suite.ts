@@ -14,6 +14,7 @@ import {
   issueCertificate,
   peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
+import { hostRuntime } from '../../fixtures/built.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { rows } from '../etcd/rows.ts';
 import { buildLoad } from '../load/program.ts';
@@ -48,7 +49,7 @@ async function startFloorCluster(): Promise<BenchCluster> {
   writeFileSync(join(dir, 'node.key'), key, { mode: 0o600 });
   const nodes = [0, 1, 2].map((index): BenchNode => {
     const words = [join(import.meta.dirname, 'node.ts'), dir, ...[index, ...ports].map(String)];
-    const child = spawn(process.execPath, words, { stdio: 'inherit', detached: true });
+    const child = spawn(hostRuntime, words, { stdio: 'inherit', detached: true });
     const gone = once(child, 'close');
     return {
       name: `floor-${index + 1}`,

@@ -69,7 +69,7 @@ async function measureLoad(): Promise<void> {
   const [followed, alone] = [await openSource(stack), await openSource(stack)];
   const [port = 0] = await freePorts(1);
   await site.succeeds(
-    `synod standby create orders --hosts ${HOSTS} --from ${followed.endpoint} --listen-metrics ${port} --yes`,
+    `synod standby create orders --hosts ${HOSTS.join()} --from ${followed.endpoint} --listen-metrics ${port} --yes`,
   );
   const [node = ''] = await endpointsOf(site, 'orders');
   await site.closeConsole();
@@ -120,11 +120,11 @@ async function measurePause(megabytes: number): Promise<void> {
 
   const beganAtMs = performance.now();
   await etcdctlAt(site, [endpoint])('snapshot save etcd.db --command-timeout 10m');
-  await site.succeeds(`synod cluster restore etcd.db --name orders --hosts ${HOSTS} --bump-revision 0`);
+  await site.succeeds(`synod cluster restore etcd.db --name orders --hosts ${HOSTS.join()} --bump-revision 0`);
   const restoreSeconds = (performance.now() - beganAtMs) / 1000;
   await site.succeeds('synod cluster destroy orders --confirm orders --accept-loss');
 
-  await site.succeeds(`synod standby create orders --hosts ${HOSTS} --from ${endpoint} --yes`);
+  await site.succeeds(`synod standby create orders --hosts ${HOSTS.join()} --from ${endpoint} --yes`);
   await awaitStatus(site, 'orders', FOLLOWS, 600_000);
   const standby = stack.adopt(await site.newClient(), (one) => one.close());
   const promotion = site.succeeds('synod standby promote orders --confirm orders');

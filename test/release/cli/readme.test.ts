@@ -12,12 +12,7 @@ import type { HostView } from '../../../electron/contract/model/model.ts';
 import { asOrdinaryUser, linkBuild, linkedInto, ownFolder } from '../../fixtures/desktop/ordinary-user.ts';
 import { isBuilt, root } from '../../fixtures/cli/synod.ts';
 
-const LAUNCHER = [
-  'electron/build/installed.js',
-  'electron/build/sources.js',
-  'electron/cli/launch.js',
-  'electron/cli/starting/launcher-line.js',
-];
+const LAUNCHER = ['electron/build/sources.js', 'electron/cli/launch.js', 'electron/cli/starting/launcher-line.js'];
 /** Hosts that the pages name: db1 to db4. */
 const HOSTS = 4;
 

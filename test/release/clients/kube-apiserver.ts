@@ -67,7 +67,7 @@ export async function startApiServer(
   for (const [name, content] of Object.entries(cluster.files)) site.write(name, content);
   const [port] = await freePorts(1);
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-  site.write('sa.key', privateKey.export({ type: 'pkcs1', format: 'pem' }).toString());
+  site.write('sa.key', privateKey.export({ type: 'pkcs1', format: 'pem' }));
   site.write('tokens', `${TOKEN},admin,1,system:masters\n`);
   site.start(`${documented('Kubernetes', await cluster.endpoints())} ${OPTIONS} ${options} --secure-port=${port}`);
   const ca = await until(

@@ -13,6 +13,8 @@ import { GO_CLIENT, goSettings } from '../../run/setup/places.ts';
 
 interface Library {
   readonly heading: string;
+  /** In place of the nodes' address. */
+  readonly host?: string;
   readonly job: string;
   readonly command: string;
   readonly whyNot?: () => string | false;
@@ -22,6 +24,7 @@ interface Library {
 const libraries: Library[] = [
   {
     heading: 'Node',
+    host: 'localhost',
     job: 'job.mjs',
     command: `"${process.execPath}" job.mjs`,
     prepare: (dir) => symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(dir, 'node_modules')),
@@ -54,7 +57,9 @@ test.for(libraries)(
     const job = readFileSync(join(import.meta.dirname, 'jobs', library.job), 'utf8');
     site.write(
       library.job,
-      job.replace(/^.*The lines of the manual.*$/m, () => site.lines(library.heading)),
+      job.replace(/^.*The lines of the manual.*$/m, () =>
+        site.lines(library.heading).replaceAll('127.0.0.1', library.host ?? '127.0.0.1'),
+      ),
     );
     await library.prepare?.(site.dir);
     const child = site.start(library.command);

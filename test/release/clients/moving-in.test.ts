@@ -12,6 +12,7 @@ import { expect, test } from 'vitest';
 import { root } from '../../fixtures/cli/synod.ts';
 import { missing, startPatroni } from '../../fixtures/clients/patroni.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
+import { WITHOUT_IP_AS_NAME } from '../../fixtures/kv-client.ts';
 import { until } from '../../fixtures/until.ts';
 import { Site } from '../../system/runbooks/site.ts';
 import { AS_ROOT, endpointsOf, etcdctlAt, startSecureEtcd } from '../../system/standby/source.ts';
@@ -68,13 +69,16 @@ test.for(['3.4', '3.5'] as const)(
     const { api } = await startApiServer({ files: filesOf('root'), endpoints }, context);
     const postgres = async () => {
       const all = await Promise.all(patroni.restPorts.map((rest) => fetch(`http://127.0.0.1:${rest}/primary`)));
-      const { postmaster_start_time, timeline } = (await all.find(({ ok }) => ok)?.json()) as Record<string, unknown>;
+      const response = all.find(({ ok }) => ok);
+      if (response === undefined) return null;
+      const { postmaster_start_time, timeline } = (await response.json()) as Record<string, unknown>;
       return { at: all.findIndex(({ ok }) => ok), postmaster_start_time, timeline };
     };
     const primary = await until('a primary', postgres, WAIT_MS);
 
     const read = (name: string) => Buffer.from(company.text(name));
     const app = new Etcd3({
+      grpcOptions: WITHOUT_IP_AS_NAME,
       hosts: `https://${balancer}`,
       credentials: {
         rootCertificate: read('ca.pem'),

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { missing, startPatroni } from '../../fixtures/clients/patroni.ts';
+import { WITHOUT_IP_AS_NAME } from '../../fixtures/kv-client.ts';
 import { until } from '../../fixtures/until.ts';
 import { Site } from '../../system/runbooks/site.ts';
 import { programsIn, skipWithout, WAIT_MS } from './client-site.ts';
@@ -19,6 +20,7 @@ const jobFor = (endpoints: readonly string[]) => `import { readFileSync } from '
 import { Etcd3 } from 'etcd3';
 const client = new Etcd3({
   hosts: ${JSON.stringify(endpoints.map((one) => `https://${one}`))},
+  grpcOptions: ${JSON.stringify(WITHOUT_IP_AS_NAME)},
   credentials: { rootCertificate: readFileSync('ca.pem') },
   auth: { username: 'app', password: 'sesame' },
 });

@@ -90,7 +90,7 @@ class Story {
     const { opened } = this.#checker;
     etcd.expireLeases();
     if (opened === null || term === null) return;
-    for (const { id, ttl } of [...machine.leases.all()]) {
+    for (const { id, ttl } of machine.leases.all()) {
       if (time.nowMs < Math.max(opened.atMs, term.beganAtMs) + ttl * 1000) continue;
       if (!this.#control.ignoresGuard && term.leader.guard.holdsLease(id)) continue;
       // Nothing can protect a client that still reaches a source which the standby cannot reach.

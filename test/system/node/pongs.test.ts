@@ -10,7 +10,12 @@ import {
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { UNMEASURED_HEALTH } from '../../../cluster-node/paxos/health-comparison.ts';
 import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
-import { createHelloFrame, decodePeerFrame, encodePeerFrame, type PeerFrame } from '../../../cluster-node/server/peer/codec.ts';
+import {
+  createHelloFrame,
+  decodePeerFrame,
+  encodePeerFrame,
+  type PeerFrame,
+} from '../../../cluster-node/server/peer/codec.ts';
 import { FrameSplitter } from '../../../cluster-node/server/peer/frame-splitter.ts';
 import { InboundPeerServer } from '../../../cluster-node/server/peer/inbound-server.ts';
 

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { root } from '../../fixtures/cli/synod.ts';
 import { hasEtcd, hasEtcdctl } from '../../fixtures/etcd/real-etcd.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
+import { WITHOUT_IP_AS_NAME } from '../../fixtures/kv-client.ts';
 import { sectionsIn } from '../../fixtures/runbooks/page.ts';
 import { until } from '../../fixtures/until.ts';
 import { Site } from '../runbooks/site.ts';
@@ -135,6 +136,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('a standby of etcd', { timeout: 400_000 },
   it('takes over with the same contents, history, users and leases', async () => {
     const read = (name: string) => readFileSync(join(site.dir, name));
     const stayer = new Etcd3({
+      grpcOptions: WITHOUT_IP_AS_NAME,
       hosts: from(),
       credentials: { rootCertificate: read('ca.crt'), certChain: read('root.crt'), privateKey: read('root.key') },
     });

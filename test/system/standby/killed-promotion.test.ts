@@ -82,7 +82,7 @@ it('never lets both sides write, and leaves one that does', { timeout: 600_000 }
   await startRelay(relayPort, etcd.endpoint, (isFreeze) => onCall(isFreeze));
   await site.openPlain();
   await site.succeeds(
-    `synod standby create orders --hosts ${HOSTS} --from ${relay} --listen-metrics ${metricsPort} --yes`,
+    `synod standby create orders --hosts ${HOSTS.join()} --from ${relay} --listen-metrics ${metricsPort} --yes`,
   );
   const nodes = await endpointsOf(site, 'orders');
   const standby = await etcdctlOf(site, 'orders');

@@ -11,7 +11,10 @@ export const AS_ROOT = '--cacert ca.crt --cert root.crt --key root.key';
 /** Three members with mutual TLS and authentication. The site gets `ca`, `root` and `app` as `.crt` and `.key` files. */
 export async function startSecureEtcd(site: Site, release: keyof typeof etcdReleases, flags: readonly string[] = []) {
   const company = new Company(site.dir).make('ca');
-  const forBoth = ['extendedKeyUsage=serverAuth,clientAuth', 'subjectAltName=IP:127.0.0.1,DNS:etcd.example.com'];
+  const forBoth = [
+    'extendedKeyUsage=serverAuth,clientAuth',
+    'subjectAltName=IP:127.0.0.1,DNS:etcd.example.com,DNS:localhost',
+  ];
   // etcd's gateway refuses a certificate with a common name while authentication is on.
   company.make('server', { by: 'ca', subject: '/O=etcd', extensions: forBoth });
   for (const name of ['root', 'app']) company.make(name, { by: 'ca', extensions: AS_CLIENT });
@@ -62,7 +65,7 @@ export async function contentsOf(etcdctl: Etcdctl, options = ''): Promise<string
   const [, revision, pairs] =
     /"revision":(\d+).*?\},(.*)/s.exec(await etcdctl(`get '' --from-key -w json ${options}`)) ?? [];
   if (!pairs?.includes('"kvs"')) throw new Error('the store has no keys');
-  return options === '' ? `${revision} ${pairs}` : `${pairs}`;
+  return options === '' ? `${revision} ${pairs}` : pairs;
 }
 
 export const acceptsWrites = (etcdctl: Etcdctl): Promise<boolean> =>

@@ -23,7 +23,7 @@ export const standbyReportSchema = z.object({
   /** Time since all keys were found equal to the source's. null: never. */
   verifiedMsAgo: z.number().min(0).nullable(),
   stop: standbyStopSchema.nullable(),
-  /** The last failure of a call to the source, if it persists. */
+  /** The last failure of a call to the source, until a call succeeds. */
   failure: z.string().nullable(),
   isSourceFrozen: z.boolean(),
   /** Only the leader talks to the source. The other nodes know what it has logged, which is a few seconds old. */

@@ -145,7 +145,7 @@ function taken(name: string, what: string): FailureError {
 }
 
 function pemOf(key: KeyObject): string {
-  return key.export({ type: 'pkcs8', format: 'pem' }).toString();
+  return key.export({ type: 'pkcs8', format: 'pem' });
 }
 
 function isSameKey(one: KeyObject, other: KeyObject): boolean {

@@ -35,9 +35,10 @@ test('the table has every kind of change that the contract has', () => {
   expect(Object.values(CHANGES).filter((entry) => Object.keys(entry).length === 0)).toEqual([]);
 });
 
-test('the simulator runs every kind but the faults, the client limits and the fix of a host', () => {
+test('the simulator runs every kind but the faults, the client limits, the fix of a host and standbys', () => {
   const notRun = Object.entries(CHANGES).flatMap(([kind, entry]) => (typeof entry === 'string' ? kind : []));
-  expect(notRun.sort()).toEqual([...faultKinds, 'heal', 'healAll', 'clientLimit', 'clientUnlimit', 'hostFix'].sort());
+  const others = ['heal', 'healAll', 'clientLimit', 'clientUnlimit', 'hostFix', 'standbyCreate', 'standbyPromote'];
+  expect(notRun.sort()).toEqual([...faultKinds, ...others].sort());
 });
 
 describe('on a healthy cluster of three voters', () => {

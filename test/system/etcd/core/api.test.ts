@@ -13,6 +13,7 @@ import {
   operatorLeafRequest,
 } from '../../../../electron/engine/state/certificates/certificates.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
+import { WITHOUT_IP_AS_NAME } from '../../../fixtures/kv-client.ts';
 
 const closing: (() => unknown)[] = [];
 afterEach(async () => {
@@ -26,7 +27,7 @@ async function serve(node: SingleMachinePort, tls: ClientTls | null = null): Pro
 }
 
 function connect(address: string, credentials = grpc.credentials.createInsecure()): grpc.Client {
-  const client = new grpc.Client(address, credentials, { 'grpc.max_send_message_length': -1 });
+  const client = new grpc.Client(address, credentials, { ...WITHOUT_IP_AS_NAME, 'grpc.max_send_message_length': -1 });
   closing.push(() => client.close());
   return client;
 }

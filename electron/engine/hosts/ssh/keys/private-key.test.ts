@@ -11,7 +11,7 @@ const pairs = {
 };
 
 describe.each(Object.entries(pairs))('an %s key in PKCS #8', (_type, { privateKey, publicKey }) => {
-  const plain = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+  const plain = privateKey.export({ type: 'pkcs8', format: 'pem' });
   const locked = privateKey.export({ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: 'secret' });
   /** True if ssh2's signature with the opened key matches this key. */
   const signs = (text: string | Buffer, passphrase?: string) => {
@@ -19,7 +19,7 @@ describe.each(Object.entries(pairs))('an %s key in PKCS #8', (_type, { privateKe
     if (opened.kind !== 'open') return opened.kind;
     const key = ssh2.utils.parseKey(opened.key, opened.passphrase);
     if (key instanceof Error) throw key;
-    const spki = publicKey.export({ type: 'spki', format: 'pem' }).toString();
+    const spki = publicKey.export({ type: 'spki', format: 'pem' });
     const isSame = key.getPublicPEM().replace(/\s/g, '') === spki.replace(/\s/g, '');
     return isSame && key.verify('data', key.sign('data'));
   };
