@@ -17,6 +17,7 @@ import { parseArgs } from 'node:util';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { startEtcd } from '../../fixtures/etcd/real-etcd.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
+import { buildLightDist } from '../../fixtures/light.ts';
 import { Site } from '../../system/runbooks/site.ts';
 import { awaitStatus, endpointsOf, etcdctlAt, FOLLOWS, metricOf, REVISION } from '../../system/standby/source.ts';
 import { parseCount } from '../options.ts';
@@ -25,6 +26,8 @@ const LIMITS = { lagMs: 1000, putRatio: 1.1, pauseMs: 3000 };
 const HOSTS = ['db1', 'db2', 'db3'];
 const VALUE_BYTES = 10_000;
 const LOAD_MS = 8000;
+/** A node keeps its metrics for a second. */
+const FRESH_METRICS_MS = 1050;
 const ROUNDS = 3;
 
 const medianOf = (values: number[]) => values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN;
@@ -43,6 +46,7 @@ export async function benchStandby(args: readonly string[]): Promise<void> {
   } as const;
   const { values } = parseArgs({ args: [...args], options });
   const sizes = values.megabytes.split(',').map((text) => parseCount('megabytes', text));
+  buildLightDist();
   if (values.only.includes('load')) await measureLoad();
   if (values.only.includes('pause')) for (const megabytes of sizes) await measurePause(megabytes);
 }
@@ -63,21 +67,25 @@ async function measureLoad(): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const [last, half] = [availableParallelism() - 1, availableParallelism() >> 1];
   stack.defer(() => void runOn(`0-${last}`));
-  runOn(`${half}-${last}`);
-  const site = await openSite(stack);
-  runOn(`0-${Math.max(0, half - 1)}`);
+  const [ofSource, ofStandby] = [`0-${Math.max(0, half - 1)}`, `${half}-${last}`];
+  runOn(ofSource);
   const [followed, alone] = [await openSource(stack), await openSource(stack)];
+  runOn(ofStandby);
+  const site = await openSite(stack);
   const [port = 0] = await freePorts(1);
   await site.succeeds(
     `synod standby create orders --hosts ${HOSTS.join()} --from ${followed.endpoint} --listen-metrics ${port} --yes`,
   );
   const [node = ''] = await endpointsOf(site, 'orders');
   await site.closeConsole();
+  runOn(ofSource);
+  // It is asked during both loads, because that costs the client time.
+  const standbyRevision = () => metricOf(node, port, REVISION);
   const rounds = [];
   // The first round warms up.
   for (let round = 0; round <= ROUNDS; round++) {
-    const without = await load(alone.client, async () => Infinity);
-    const { putMs, lagMs } = await load(followed.client, () => metricOf(node, port, REVISION));
+    const without = await load(alone.client, standbyRevision);
+    const { putMs, lagMs } = await load(followed.client, standbyRevision);
     if (round > 0) rounds.push({ ratio: putMs / without.putMs, lagMs });
   }
   const [ratio, lagMs] = [medianOf(rounds.map((one) => one.ratio)), Math.max(...rounds.map((one) => one.lagMs))];
@@ -97,7 +105,7 @@ async function load(client: EtcdClient, standbyRevision: () => Promise<number>) 
     answeredAtMs.set(Number(header?.revision), performance.now());
   };
   const watchLag = async () => {
-    for (; performance.now() - beganAtMs < LOAD_MS; await sleep(250)) {
+    for (; performance.now() - beganAtMs < LOAD_MS; await sleep(FRESH_METRICS_MS)) {
       const revision = await standbyRevision();
       lags.push(Number.isNaN(revision) ? Infinity : performance.now() - (answeredAtMs.get(revision + 1) ?? Infinity));
     }
