@@ -145,11 +145,8 @@ test.for(['3.4', '3.5'] as const)(
 
     const stored = (await etcdctl('get app/n/ --prefix --keys-only --sort-by CREATE')).split('\n').filter(Boolean);
     expect(stored).toEqual(expect.arrayContaining(written));
-    await until(
-      'all events',
-      () => watched.length >= stored.length && announced.includes(created.at(-1) ?? ''),
-      WAIT_MS,
-    );
+    await until("etcdctl's events", () => watched.includes(stored.at(-1) ?? ''), WAIT_MS);
+    await until("Kubernetes' events", () => announced.includes(created.at(-1) ?? ''), WAIT_MS);
     expect([...new Set(watched)]).toEqual(stored);
     expect(announced).toEqual(expect.arrayContaining(created));
     expect({ rivalHasLock, holderExit: holder.exitCode }).toEqual({ rivalHasLock: false, holderExit: null });

@@ -13,7 +13,7 @@ const BEGINS_AT: ReadonlyMap<string, number> = new Map([
   ['overlooks a missing page of a promise', 88],
   ['proposes before it learned what is decided', 23],
   ['believes a notice about any ballot', 11],
-  ['counts what is decided for a leader that it has left', 1278],
+  ['counts what is decided for a leader that it has left', 47],
   ['takes a barrier for one of the leader that proposed it again', 1070],
   ['proposes past a stop entry', 25],
   ['counts a learner as a voter', 23],
@@ -34,7 +34,7 @@ const BEGINS_AT: ReadonlyMap<string, number> = new Map([
   ['ends leases by a clock that runs twice as fast', 29],
   ['leaves the leases out of a snapshot', 109],
   ['never tells a follower to stop', 171],
-  ['writes again for a retried request', 68],
+  ['writes again for a retried request', 50],
 ]);
 /** These controls break liveness only: the cluster does not recover in time. */
 const ONLY_SLOW: ReadonlySet<string> = new Set(['never tells a follower to stop']);
