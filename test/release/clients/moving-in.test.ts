@@ -12,7 +12,6 @@ import { expect, test } from 'vitest';
 import { root } from '../../fixtures/cli/synod.ts';
 import { missing, startPatroni } from '../../fixtures/clients/patroni.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
-import { WITHOUT_IP_AS_NAME } from '../../fixtures/kv-client.ts';
 import { until } from '../../fixtures/until.ts';
 import { Site } from '../../system/runbooks/site.ts';
 import { AS_ROOT, endpointsOf, etcdctlAt, startSecureEtcd } from '../../system/standby/source.ts';
@@ -78,8 +77,7 @@ test.for(['3.4', '3.5'] as const)(
 
     const read = (name: string) => Buffer.from(company.text(name));
     const app = new Etcd3({
-      grpcOptions: WITHOUT_IP_AS_NAME,
-      hosts: `https://${balancer}`,
+      hosts: `https://localhost:${port}`,
       credentials: {
         rootCertificate: read('ca.pem'),
         certChain: read('nameless.pem'),

@@ -6,8 +6,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { hostRuntime } from '../../fixtures/built.ts';
 import { missing, startPatroni } from '../../fixtures/clients/patroni.ts';
-import { WITHOUT_IP_AS_NAME } from '../../fixtures/kv-client.ts';
 import { until } from '../../fixtures/until.ts';
 import { Site } from '../../system/runbooks/site.ts';
 import { programsIn, skipWithout, WAIT_MS } from './client-site.ts';
@@ -20,7 +20,6 @@ const jobFor = (endpoints: readonly string[]) => `import { readFileSync } from '
 import { Etcd3 } from 'etcd3';
 const client = new Etcd3({
   hosts: ${JSON.stringify(endpoints.map((one) => `https://${one}`))},
-  grpcOptions: ${JSON.stringify(WITHOUT_IP_AS_NAME)},
   credentials: { rootCertificate: readFileSync('ca.pem') },
   auth: { username: 'app', password: 'sesame' },
 });
@@ -70,7 +69,8 @@ test('applications outlive the loss of all hosts', { timeout: 600_000 }, async (
   symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(dir, 'node_modules'));
   const startJob = (at: string[]) => {
     programs.write('job.mjs', jobFor(at));
-    return programs.start(`"${process.execPath}" job.mjs`);
+    // On later versions of Node, the library cannot log in at an IP address.
+    return programs.start(`"${hostRuntime}" job.mjs`);
   };
   const job = startJob(endpoints);
   await (await startApiServer({ files, endpoints: async () => endpoints }, context)).api.create('kept');
