@@ -95,7 +95,9 @@ test.for(['3.4', '3.5'] as const)(
     const watcher = programs.start(`${etcdctl.line} watch app/n/ --prefix --rev ${revision}`);
     if (watcher.stdout)
       createInterface(watcher.stdout).on('line', (line) => line.startsWith('app/') && watched.push(line));
-    const maps = await api.open('GET', `${MAPS}?watch=1`);
+    // An informer also begins at version 0.
+    const maps = await api.open('GET', `${MAPS}?watch=1&resourceVersion=0`);
+    expect(maps.statusCode).toBe(200);
     createInterface(maps.on('error', () => undefined))
       .on('line', (line) => announced.push((JSON.parse(line) as { object: Resource }).object.metadata.name))
       .on('error', () => undefined);
