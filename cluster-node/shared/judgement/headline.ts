@@ -1,8 +1,10 @@
 /** Summarizes a verdict in one short sentence: what clients get, the main cause, and what Synod itself is doing. */
 import { formatList } from '../contract/common/wording.ts';
 import { causeCatalog } from './causes/catalog.ts';
+import { isDueToFaults } from './causes/fault-reach.ts';
 import { healthConditions, type HealthFinding, isCausedByChange, type HealthVerdict } from './judge.ts';
 import { networkPathConditions } from './link-conditions.ts';
+import { isVotingNode } from './quorum.ts';
 import { isDueToDisks } from './stalls.ts';
 
 /** Above this number, nodes are counted instead of named. */
@@ -78,9 +80,22 @@ export function mainCauseOf(verdict: HealthVerdict): HealthFinding | undefined {
   // While most disks hang, repairing a single node does not help.
   const isCommon = ({ condition, diagnosis }: HealthFinding) =>
     condition === 'diskHangs' && level === 'bad' && (diagnosis?.nodes.length ?? 0) >= quorum.size;
-  const main = causes.filter(isCommon).find(isMain) ?? causes.find(isMain);
+  const real = quorum.hasQuorum === false ? realFailureBesideFaults(verdict, causes) : undefined;
+  const main = causes.filter(isCommon).find(isMain) ?? real ?? causes.find(isMain);
   // Name the injected fault as the cause, because a node cannot tell an injected fault from a real one.
   return main?.node?.isDisabled ? causes.find(({ condition }) => condition === 'faultInjected') : main;
+}
+
+/** While faults are injected, the worst finding at a voter that is out of service for another reason. */
+export function realFailureBesideFaults({ findings, situation }: HealthVerdict, among = findings) {
+  const { faults = [], voters, quorum } = situation;
+  return among.find((finding) => {
+    const { node, diagnosis } = finding;
+    if (faults.length === 0 || !node || node.isDisabled || isVotingNode(node)) return false;
+    if (!voters.includes(node.memberSlot) || quorum.vouchedFor.includes(node.memberSlot)) return false;
+    const isWorst = finding === among.find((one) => one.node === node);
+    return isWorst && !isDueToFaults(faults, { name: diagnosis?.name, nodes: [node] });
+  });
 }
 
 /** A sentence with the cause of a finding. Empty: none is known, or the finding's own words say it. */

@@ -2,10 +2,10 @@
 import type { AlarmKind } from '../contract/common/alarms.ts';
 import { type IncidentKind, isOutage } from '../contract/common/conditions.ts';
 import type { CauseName } from './causes/catalog.ts';
-import { isWithinReach } from './causes/fault-reach.ts';
+import { isDueToFaults } from './causes/fault-reach.ts';
 import type { ConditionOccurrence } from './condition.ts';
 import { documentedKindsOf, incidentKindOf } from './documented-kinds.ts';
-import { mainCauseOf } from './headline.ts';
+import { mainCauseOf, realFailureBesideFaults } from './headline.ts';
 import { type HealthConditionName, healthConditions, type HealthFinding, type HealthVerdict } from './judge.ts';
 
 interface Affected {
@@ -81,12 +81,9 @@ function causeOf(finding: HealthFinding, verdict: HealthVerdict): Partial<Health
   const nodes = [
     ...new Set(causeName ? alike.flatMap(({ diagnosis }) => diagnosis?.nodes ?? []) : [behind?.node ?? []].flat()),
   ];
-  const isReached = (at: string[]) =>
-    verdict.situation.faults?.some((fault) => isWithinReach(fault, causeName ?? 'unheard', at));
-  const isDueToFault = isReached([]) && nodes.every(({ nodeId }) => isReached([nodeId]));
   return {
     ...(causeName && { causeName, causeNodes: nodes.map(({ name }) => name) }),
-    ...(isDueToFault && { isDueToFault }),
+    ...(isDueToFaults(verdict.situation.faults, { name: causeName, nodes }) && { isDueToFault: true }),
   };
 }
 
@@ -95,7 +92,10 @@ function causeBehind(finding: HealthFinding, verdict: HealthVerdict): HealthFind
   const { findings, situation } = verdict;
   const { condition } = finding;
   if (condition === 'noMargin')
-    return findings.find(({ node }) => node && !situation.quorum.working.includes(node.memberSlot));
+    return (
+      realFailureBesideFaults(verdict) ??
+      findings.find(({ node }) => node && !situation.quorum.working.includes(node.memberSlot))
+    );
   if (condition === 'slowCommits')
     return findings.find((one) => healthConditions[one.condition].explains?.includes('stalled'));
   if (!isOutage(incidentKindOf(condition)) && condition !== 'clientsImpaired') return finding;

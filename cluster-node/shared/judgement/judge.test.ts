@@ -5,6 +5,7 @@ import { isLinkRefusal, type LinkProblem, linkProblemSchema } from '../contract/
 import type { AlarmKind } from '../contract/common/alarms.ts';
 import { isOutage, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
 import type { ClientServiceReport } from '../contract/clients/serving.ts';
+import type { FaultKindName } from '../contract/faults/fault-kinds.ts';
 import { documentedKindsOf } from './documented-kinds.ts';
 import type { AbsenceReason, HealthEvidence, NodeEvidence, NodeHealthReport } from './evidence.ts';
 import { healthHeadlineOf } from './headline.ts';
@@ -427,4 +428,30 @@ it.each([
 ] as const)('an injected fault %s leaves slow links to be named: %s', (kind, isNamed) => {
   const { findings } = verdictOn([slowTo(3), slowTo(3), slowTo(1, 2)], { faults: [{ name: kind, kind, nodeIds: [] }] });
   expect(findings.some(({ condition }) => condition === 'linksSlow')).toBe(isNamed);
+});
+
+describe('a lost quorum beside an injected fault', () => {
+  const outageOf = (nodes: Node[], kind: FaultKindName, nodeIds: string[]) => {
+    const verdict = verdictOn(nodes, { faults: [{ name: kind, kind, nodeIds }] });
+    return { ...healthProblemsOf(verdict).find(isOutage), headline: healthHeadlineOf(verdict, '') };
+  };
+  const everywhere = ['n-1', 'n-2', 'n-3'];
+
+  it('is not due to a delay if two hosts are silent', () => {
+    const outage = outageOf(['unreachable', 'unreachable', alone], 'slowLinks', everywhere);
+    expect([outage.condition, outage.isDueToFault]).toEqual(['noQuorum', undefined]);
+  });
+
+  it('is due to a delay if all nodes run and elect no leader', () => {
+    expect(outageOf([electing, electing, electing], 'slowLinks', everywhere).isDueToFault).toBe(true);
+  });
+
+  it('is due to a kill only if the kill reaches every absent node', () => {
+    expect(outageOf(['exited', 'exited', alone], 'kill', ['n-1', 'n-2']).isDueToFault).toBe(true);
+    const outage = outageOf(['exited', 'unreachable', alone], 'kill', ['n-1']);
+    expect([outage.isDueToFault, outage.headline]).toEqual([
+      undefined,
+      'Writes have stopped: node-2 does not respond.',
+    ]);
+  });
 });

@@ -199,7 +199,8 @@ function onLinks(
   { nodes, faults = [] }: ClusterSituation,
 ): ConditionOccurrence | null {
   // A node cannot tell an injected fault from a real one.
-  if (faults.some((fault) => isWithinReach(fault, 'linkLossy'))) return null;
+  const isInjected = ({ nodeId }: NodeEvidence) => faults.some((fault) => isWithinReach(fault, 'linkLossy', [nodeId]));
+  if (links.every(({ ends }) => ends.some(isInjected))) return null;
   // A node that knows only its own links would always blame itself.
   if (nodes.filter(({ report }) => report).length < 2) return tenselessOccurrence(`${text}.`);
   const place = nodesCommonToBadLinks(links);

@@ -62,3 +62,18 @@ export function isWithinReach({ kind, nodeIds }: InjectedFault, name: CauseName,
 /** Whether a fault of this kind leaves its nodes in service. */
 export const isMildFault = (fault: InjectedFault) =>
   fault.kind === 'slowLinks' || !isWithinReach(fault, 'majorityGone');
+
+/** Whether injected faults account for a cause at each of these nodes. No `name`: the cause is unknown. */
+export function isDueToFaults(
+  faults: readonly InjectedFault[] = [],
+  { name, nodes }: { name: CauseName | undefined; nodes: readonly { nodeId: string; report: unknown }[] },
+): boolean {
+  const isReached = (node?: (typeof nodes)[number]) => {
+    const isOutOfService = name === 'linkCut' || (name === undefined && node?.report === null);
+    return faults.some(
+      (fault) =>
+        isWithinReach(fault, name ?? 'unheard', node && [node.nodeId]) && !(isOutOfService && isMildFault(fault)),
+    );
+  };
+  return isReached() && nodes.every(isReached);
+}

@@ -1,7 +1,7 @@
 /** Converts health findings to diagnoses: what is wrong, where, and what to do. Equal problems are merged. Pure. */
 import { diagnosisKinds } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { isWithinReach } from '../../../../cluster-node/shared/judgement/causes/fault-reach.ts';
+import { isDueToFaults } from '../../../../cluster-node/shared/judgement/causes/fault-reach.ts';
 import { documentedKindsOf } from '../../../../cluster-node/shared/judgement/documented-kinds.ts';
 import { describeFindingCause, conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
 import {
@@ -126,8 +126,8 @@ function injectedReason(
   if (node?.isDisabled && member.fresh) return memberFailureReason(member, status);
   if (condition === 'portBlocked') return hasClientFault(member, status) ? by('cut off from clients') : null;
   if (hasLostContact(condition)) return isCutByFault(member, status) ? by('cut off') : null;
-  const { faults = [] } = healthVerdictOf(status).situation;
-  const isInjected = cause && faults.some((fault) => isWithinReach(fault, cause.name, [member.nodeId]));
+  const isInjected =
+    cause && isDueToFaults(healthVerdictOf(status).situation.faults, { ...cause, nodes: node ? [node] : [] });
   return (condition === 'diskSlow' || condition === 'nodeStarved') && isInjected ? by('slowed') : null;
 }
 
