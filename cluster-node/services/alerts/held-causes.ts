@@ -49,9 +49,10 @@ function withHeldCause(trouble: LocatedHealthProblem, followed: Followed): Locat
     troubles.set(name, trouble);
   }
   const held = heldCauseOf(followed.sightings, { fromUnixMs: sinceMs, toUnixMs: seenAtMs });
-  if (held === undefined) return trouble;
+  const latest = followed.sightings.findLast((one) => one.name === name);
+  const isReplaced = latest !== undefined && name !== held?.name && isLastingSighting(latest);
+  if (held === undefined) return isReplaced ? { ...trouble, news: [...(trouble.news ?? []), latest.name] } : trouble;
   const before = troubles.get(held.name) ?? trouble;
-  const isReplaced = followed.sightings.some((one) => one.name === name && one !== held && isLastingSighting(one));
   const shown =
     isReplaced || !name
       ? { ...trouble, causeName: name || held.name, advice: trouble.advice ?? before.advice }

@@ -63,18 +63,39 @@ describe('in random examples', () => {
     }
   });
 
-  test('what is seen after the first minute does not replace the cause of an open incident', () => {
-    for (const { random } of examples.slice(0, 200)) {
-      let sightings: CauseSighting[] = [];
-      const first = random.pick(others);
-      const held = Array.from({ length: 150 }, (_, second) => {
-        const name = second <= 60 ? first : random.pick([first, ...acts, ...others.slice(0, 2)]);
-        sightings = withSighting(sightings, { name, nodes: [], ...seconds(second, second) });
-        return heldCauseOf(sightings, seconds(0, second))?.name;
-      });
-      expect(new Set(held)).toEqual(new Set([first]));
-    }
+  test('whatever the beginning of an open incident showed, nothing that is seen later changes its cause', () => {
+    const settled = examples.slice(0, 300).map(({ random }) => {
+      const few = [undefined, random.pick(acts), ...random.shuffled(others).slice(0, 3)];
+      const spells = Array.from({ length: 400 }, () =>
+        Array.from({ length: random.pick([1, 4, 12, 40]) }).fill(random.pick(few)),
+      );
+      // A sighting that began within the first minute may need a few seconds more to count.
+      const later = heldOver(spells.flat().slice(0, 400) as (CauseName | undefined)[]).slice(80);
+      expect(new Set(later).size).toBe(1);
+      return later[0];
+    });
+    expect(settled).toContain(undefined);
+    expect(new Set(settled).size).toBeGreaterThan(10);
   });
+});
+
+/** The cause that is held in each second, given the cause that the judge names in each second. */
+function heldOver(named: readonly (CauseName | undefined)[]) {
+  let sightings: CauseSighting[] = [];
+  return named.map((name, second) => {
+    if (name) sightings = withSighting(sightings, { name, nodes: [], ...seconds(second, second) });
+    return heldCauseOf(sightings, seconds(0, second))?.name;
+  });
+}
+
+test('an early sign that returns for a second does not take the cause back', () => {
+  const named = Array.from({ length: 310 }, (_, at) => (at <= 5 || at === 300 ? 'clientPortBlocked' : 'linkSlow'));
+  expect(new Set(heldOver(named).slice(20))).toEqual(new Set(['linkSlow']));
+});
+
+test('what is first seen after half an hour is not the cause', () => {
+  const named = Array.from({ length: 1900 }, (_, at) => (at < 1800 ? undefined : 'slowDisk'));
+  expect(new Set(heldOver(named))).toEqual(new Set([undefined]));
 });
 
 test('an early sign gives way to a lasting cause that is detected later', () => {

@@ -179,7 +179,12 @@ export class SymptomLog {
   #correct(before: TrackedSymptom, found: TrackedSymptom, blindUpToUnixMs: number): void {
     // Coarse samples do not improve times that are already known.
     if (found.isApproximate && found.isEndKnown && before.isEndKnown) return;
-    const known = found.isApproximate ? { ...before, isApproximate: true } : before;
+    // The beginning decides the cause, and only the recordings show an earlier beginning.
+    const earlier = (found.causes ?? []).filter((one) => one.fromUnixMs < (before.causes?.[0]?.fromUnixMs ?? Infinity));
+    const causes = [...earlier, ...(before.causes ?? [])];
+    const known = { ...before, causes, ...(found.isApproximate && { isApproximate: true }) };
+    const tracked = before.endedAtUnixMs === null ? this.#tracked.get(known.key) : undefined;
+    if (tracked) tracked.causes = [...earlier, ...tracked.causes];
     const beganAtUnixMs = Math.min(known.beganAtUnixMs, found.beganAtUnixMs);
     const { seenAtUnixMs } = found;
     const isEndKnown = found.isEndKnown || known.isEndKnown;
@@ -192,7 +197,6 @@ export class SymptomLog {
     else if (known.endedAtUnixMs !== null || found.endedAtUnixMs !== null) this.put(ended);
     else {
       this.put({ ...known, beganAtUnixMs, seenAtUnixMs });
-      const tracked = this.#tracked.get(known.key);
       if (tracked) tracked.seenAtUnixMs = Math.max(tracked.seenAtUnixMs, seenAtUnixMs);
     }
   }
