@@ -21,6 +21,7 @@ import { OutboundPeerQueue } from './outbound-queue.ts';
 import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import { InFlightLogPage } from './in-flight-page.ts';
 import { negotiatedRelease, releaseAlpnOptions } from './release.ts';
+import { isDueToMissingRoute } from './route.ts';
 import { whyHandshakeStalls } from './small-packets.ts';
 import type { ReportedLogLength } from './reported-log-length.ts';
 import {
@@ -64,7 +65,7 @@ export interface OutboundLinkOptions {
   readonly onDown: (reason: string) => void;
   /** The peer cannot be reached, or refuses this node: reported when the reason changes. */
   readonly onFailure: (reason: string) => void;
-  /** The peer answers, but the connection fails. Repeated every `LINK_PROBLEM_REPEAT_MS`. */
+  /** The connection fails for a known reason. Repeated every `LINK_PROBLEM_REPEAT_MS`. */
   readonly onFlaw?: (flaw: LinkProblem, reason: string) => void;
   /** The peer's name does not resolve. null: that no longer keeps the link down. */
   readonly onUnresolved?: (error: SystemError | null) => void;
@@ -229,6 +230,7 @@ export class OutboundLink {
       if (socket.authorizationError) this.#tellFlaw(linkProblemOfCertificate(error), reason);
       // Found by this end, or reported by the other.
       else if (code?.endsWith('BAD_RECORD_MAC')) this.#tellFlaw('corrupted', 'bytes were changed on the way');
+      else void this.#checkRoute(error as NodeJS.ErrnoException);
     });
     socket.on('close', () => {
       clearTimeout(guard);
@@ -264,6 +266,11 @@ export class OutboundLink {
     const flaw = performance.now() >= this.#flawDueAtMs ? await whyHandshakeStalls(address) : null;
     const although = flaw === 'unread' ? 'the host accepts connections' : 'small packets pass';
     if (flaw !== null && !this.#isUp) this.#tellFlaw(flaw, `the TLS handshake gets no response, although ${although}`);
+  }
+
+  async #checkRoute(error: NodeJS.ErrnoException): Promise<void> {
+    if (performance.now() >= this.#flawDueAtMs && (await isDueToMissingRoute(error)) && !this.#isUp)
+      this.#tellFlaw('noRoute', 'this host has no route to it');
   }
 
   /** Reports only from the second failed lookup on, because a single timeout may be caused by a stall of this process. */

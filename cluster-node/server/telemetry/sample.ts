@@ -187,6 +187,6 @@ export function briefNodeSample(sources: NodeSampleSources): BriefNodeSample {
     refusals: core.peers.flatMap(({ member }) => sources.refusalOf?.(member) ?? []),
     pathFlaws: sources.pathFlaws,
     crashes: sources.crashes?.repeated(),
-    faults: sources.faults.map(({ faultId, remainingMs }) => ({ faultId, remainingMs })),
+    faults: sources.faults.map(({ faultId, remainingMs, fault }) => ({ faultId, remainingMs, kind: fault.kind })),
   };
 }

@@ -1,6 +1,7 @@
 /** A node's alerts. An alert opens when a problem persists, and ends when no node has seen the problem for a while. */
 import { isOutage } from '../../shared/contract/common/conditions.ts';
 import type { AlertSilence } from '../../shared/contract/services/alert-settings.ts';
+import { CAUSE_DATING_MS } from '../../shared/judgement/causes/ranking.ts';
 import { healthConditionNames } from '../../shared/judgement/judge.ts';
 import {
   MAX_OBSERVATION_SPAN_MS,
@@ -186,7 +187,10 @@ export class AlertTable {
     // Cap the count, so that a long problem does not stay suspected long after it has ended.
     suspicion.lead = Math.min(suspicion.lead + 1, 4);
     this.#suspected.set(suspectOf(trouble), suspicion);
-    if (!this.#isRipe(trouble, input.nowMs - suspicion.since.nowMs, input.afterMs) || this.#isCovered(trouble, input))
+    if (
+      !this.#isRipe(trouble, input.nowMs - suspicion.since.nowMs, input.afterMs) ||
+      this.#isCovered(trouble, suspicion.since.unixMs, input)
+    )
       return;
     this.#suspected.delete(suspectOf(trouble));
     // A sustained episode gets its own alert, even while an alert about short episodes is open.
@@ -248,9 +252,16 @@ export class AlertTable {
     return alert;
   }
 
-  #isCovered(trouble: LocatedHealthProblem, { silences }: AlertTableInput): boolean {
+  /** Whether an open alert is about the same cut or slow link: it began at the same time, or names the same nodes. */
+  #isCovered(trouble: LocatedHealthProblem, sinceUnixMs: number, { silences }: AlertTableInput): boolean {
+    const isSame = (alert: Alert) =>
+      Math.abs(alert.sinceUnixMs - sinceUnixMs) < CAUSE_DATING_MS ||
+      (trouble.nodeIds.length > 0 && trouble.nodeIds.every((nodeId) => alert.nodeIds.includes(nodeId)));
     const covers = (alert: Alert) =>
-      alert.endedAtUnixMs === null && alert.advice?.cause === trouble.causeName && !isAlertSilenced(alert, silences);
+      alert.endedAtUnixMs === null &&
+      alert.advice?.cause === trouble.causeName &&
+      isSame(alert) &&
+      !isAlertSilenced(alert, silences);
     return !isOutage(trouble) && ONE_ALERT_CAUSES.has(trouble.causeName) && this.alerts.some(covers);
   }
 

@@ -2,7 +2,6 @@
 
 import type { CapacitySettings } from '../../shared/contract/cluster/cluster-settings.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
-import { LINK_PROBLEM_REPEAT_MS } from '../../shared/contract/cluster/link-problems.ts';
 import { isStoppedByAlarm } from '../../shared/contract/common/alarms.ts';
 import { type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
 import { formatList } from '../../shared/contract/common/wording.ts';
@@ -120,7 +119,8 @@ export function healthEvidenceFromVitals({
     const vitals = reports.get(memberSlot);
     // A node knows hosts only by their nodes.
     const place = { memberSlot, nodeId, name, hostId: nodeId, hostName: address };
-    const absence = all.some((one) => provesFreeze(one, memberSlot)) ? 'frozen' : 'unreachable';
+    const isFrozen = all.some((one) => one.longSilent?.includes(memberSlot) && one.unread?.includes(memberSlot));
+    const absence = isFrozen ? 'frozen' : 'unreachable';
     if (!vitals) return { ...place, report: null, absence, isDiskHanging: false };
     // Reports are up to a second old and have no ballot, so a report that names another leader counts as outdated.
     const believedLeader = vitals.believedLeader && (reports.get(self)?.believedLeader || vitals.believedLeader);
@@ -145,22 +145,11 @@ export function healthEvidenceFromVitals({
     voters,
     nodes,
     certificatesExpireAtUnixMs: Math.min(...all.map((one) => one.certificatesExpireAtUnixMs)),
-    faults: members
-      .filter(({ memberSlot }) => reports.get(memberSlot)?.holdsFault)
-      .map(({ name, nodeId }) => ({ name: `at ${name}`, kind: 'command', nodeIds: [nodeId] })),
+    faults: members.flatMap(({ memberSlot, name, nodeId }) =>
+      (reports.get(memberSlot)?.faults ?? []).map((kind) => ({ name: `at ${name}`, kind, nodeIds: [nodeId] })),
+    ),
     backupTrouble: backupAlertIn(all.flatMap(({ backups }) => backups ?? [])),
   };
-}
-
-/** The member's host accepts connections, but its process has long neither read them nor sent anything. */
-function provesFreeze({ longSilent = [], pathFlaws = [] }: NodeVitals, slot: number): boolean {
-  return (
-    longSilent.includes(slot) &&
-    pathFlaws.some(
-      ({ memberSlot, flaw, agoMs }) =>
-        memberSlot === slot && flaw === 'unread' && agoMs <= 1.5 * LINK_PROBLEM_REPEAT_MS,
-    )
-  );
 }
 
 /**
@@ -223,14 +212,23 @@ function placed(trouble: HealthProblem, verdict: HealthVerdict, known: ClusterVi
   };
 }
 
-/** A node that hears nobody cannot tell whose fault that is, so it blames nobody. */
+/** A node that hears nobody cannot tell whose fault that is, unless its own host has no route to them. */
 function asAlone(verdict: HealthVerdict, { members, self, reports }: ClusterVitals) {
   const own = members.find(({ memberSlot }) => memberSlot === self);
   const isAlone = reports.size === 1 && reports.get(self)?.hears.length === 0;
   if (!own || !isAlone || mainCauseOf(verdict)?.condition !== 'nodeSilent') return null;
-  const text = `${own.name} has lost contact with all other nodes and accepts no writes. It cannot determine whether they are down or the network has failed.`;
+  const isUnroutable = members.every(
+    ({ memberSlot }) => memberSlot === self || reports.get(self)?.unroutable?.includes(memberSlot),
+  );
+  const why = isUnroutable
+    ? 'Its host has no route to them.'
+    : 'It cannot determine whether they are down or the network has failed.';
+  const text = `${own.name} has lost contact with all other nodes and accepts no writes. ${why}`;
+  const nodes = verdict.situation.nodes.filter(({ memberSlot }) => memberSlot === self);
   return {
     text: [text, ...circumstancesIn(verdict)].join(' '),
+    ...(isUnroutable &&
+      ({ causeName: 'linkCut', advice: adviceIn({ diagnosis: { name: 'linkCut', nodes } }) } as const)),
     nodeIds: [],
     where: placeOf(own),
   } as const;
@@ -255,7 +253,7 @@ function explained(
 }
 
 /** `alike`: all findings that the alert stands for. */
-function adviceIn(finding: HealthFinding, alike = [finding]): Alert['advice'] {
+function adviceIn(finding: Pick<HealthFinding, 'diagnosis'>, alike = [finding]): Alert['advice'] {
   if (finding.diagnosis === undefined) return undefined;
   const nodes = [...new Set(alike.flatMap(({ diagnosis }) => diagnosis?.nodes ?? []))];
   const { text, runbook } = adviceOnDiagnosis({ ...finding.diagnosis, nodes });

@@ -24,12 +24,11 @@ test('a second client that is refused gets its own alert, with its one reason', 
   ]);
 });
 
-test('a cause that becomes known during an outage is sent once', async () => {
+test.each([20, 200])('a cause that becomes known %i s into an outage is sent once', async (seconds) => {
   const site = await calm(3);
   site.down.add(1).add(2);
-  await site.run(20);
-  const pathFlaws = [1, 2].map((memberSlot) => ({ memberSlot, flaw: 'unread' as const, agoMs: 0 }));
-  site.extras.set(3, { longSilent: [1, 2], pathFlaws });
+  await site.run(seconds);
+  site.extras.set(3, { longSilent: [1, 2], unread: [1, 2] });
   await site.run(300);
   expect(notices(site).map(({ alert, isUpdate }) => [alert.condition, alert.advice?.cause, isUpdate])).toEqual([
     ['noQuorum', undefined, undefined],
@@ -51,4 +50,50 @@ test('a cut between one node and the others is one alert', async () => {
   await site.run(300);
   expect(site.messages).toHaveLength(1);
   expect(notices(site)[0]?.alert.advice?.cause).toBe('linkCut');
+});
+
+test('a node that is cut off later gets an alert of its own', async () => {
+  const site = await calm(5);
+  site.areClientPortsOpen = true;
+  const slots = [1, 2, 3, 4, 5];
+  const cutOff = async (...apart: number[]) => {
+    for (const slot of slots) {
+      const longSilent = slots.filter((other) => other !== slot && (apart.includes(slot) || apart.includes(other)));
+      for (const other of longSilent) site.cut.add(`${slot}-${other}`);
+      site.extras.set(slot, { longSilent, pathFlaws: [] });
+    }
+    await site.run(300);
+  };
+  await cutOff(5);
+  await cutOff(4, 5);
+  const down = notices(site).filter(({ alert }) => alert.condition === 'nodeCutOff');
+  expect(down.map(({ alert }) => [alert.nodeIds, alert.advice?.cause])).toEqual([
+    [['n-5'], 'linkCut'],
+    [['n-4'], 'linkCut'],
+  ]);
+});
+
+test.each([
+  ['slowDisk', ['beginning linksSlow']],
+  ['slowLinks', []],
+] as const)('while the fault %s is injected, slow links send %j', async (kind, sent) => {
+  const site = await calm(3);
+  const slowTo = (...slots: number[]) => slots.map((memberSlot) => ({ memberSlot, roundTripMs: 600 }));
+  site.extras.set(1, { slowLinks: slowTo(3) }).set(2, { slowLinks: slowTo(3) });
+  site.extras.set(3, { slowLinks: slowTo(1, 2), faults: [kind] });
+  await site.run(120);
+  expect(site.told()).toEqual(sent);
+});
+
+test.each([
+  [[2, 3], 'linkCut'],
+  [[2], undefined],
+])('a lone node whose host has no route to %j names the cause %s', async (unroutable, cause) => {
+  const site = await calm(3);
+  site.down.add(2).add(3);
+  site.extras.set(1, { unroutable });
+  await site.run(120);
+  expect(notices(site).map(({ alert }) => [alert.title, alert.advice?.cause])).toEqual([
+    ['orders has no quorum, or a node is cut off', cause],
+  ]);
 });

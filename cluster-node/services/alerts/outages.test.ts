@@ -100,7 +100,7 @@ test('nodes that hear nobody blame nobody, and their pages have one identity', a
 
 test('a page names a busy host and an injected fault', async () => {
   const site = await calm();
-  site.extras.set(1, { serving: { ...quiet, stalledMs: 9000 }, isHostBusy: true }).set(2, { holdsFault: true });
+  site.extras.set(1, { serving: { ...quiet, stalledMs: 9000 }, isHostBusy: true }).set(2, { faults: ['slowDisk'] });
   await site.run(30);
   expect(site.messages[0]?.notices[0]?.alert.text).toMatch(
     /fault is active: at node-2\. CPU is overloaded on node-1\.$/,

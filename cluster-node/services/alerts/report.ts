@@ -1,8 +1,15 @@
 /** The report that a node sends to its peers, so that each node can evaluate the whole cluster. */
 import * as z from 'zod';
-import { networkPathProblemsSchema, peerRefusalSchema } from '../../shared/contract/cluster/link-problems.ts';
+import {
+  networkPathProblemsSchema,
+  peerRefusalSchema,
+  isPathProblem,
+  LINK_PROBLEM_REPEAT_MS,
+  type LinkProblem,
+} from '../../shared/contract/cluster/link-problems.ts';
 import { alarmSchema } from '../../shared/contract/common/alarms.ts';
 import { storageGrowthSchema } from '../../shared/contract/common/growth.ts';
+import { faultKindSchema } from '../../shared/contract/faults/fault.ts';
 import { backupReportSchema } from '../../shared/contract/services/backups.ts';
 import type { Member } from '../../shared/contract/cluster/configuration.ts';
 import {
@@ -22,13 +29,18 @@ const vitalsSchema = z.object({
   alarms: z.array(alarmSchema),
   refusals: z.array(peerRefusalSchema),
   pathFlaws: networkPathProblemsSchema,
+  /** The members whose hosts accept connections that no process reads. */
+  unread: z.array(z.number().int()).optional(),
+  /** The members to which the node's host has no route. */
+  unroutable: z.array(z.number().int()).optional(),
   crashes: repeatedCrashesSchema.optional(),
   /** The period in which the node was down. Reported for a few minutes after a crash. */
   lastCrash: z.object({ fromUnixMs: z.number(), toUnixMs: z.number() }).optional(),
   writePendingMs: z.number(),
   ...detectorVerdictsSchema.shape,
   isHostBusy: z.boolean().optional(),
-  holdsFault: z.boolean().optional(),
+  /** The kinds of the injected faults that the node holds. */
+  faults: z.array(z.union([faultKindSchema, z.literal('command')]).catch('command')).optional(),
   serving: clientServiceReportSchema,
   store: z.object({ bytes: z.number(), quotaBytes: z.number().nullable() }),
   certificatesExpireAtUnixMs: z.number(),
@@ -59,6 +71,10 @@ export const MAX_VITALS_TEXT_LENGTH = 600;
 export function nodeVitalsOf(glance: BriefNodeSample, electionTimeoutMs: number): NodeVitals {
   const host = glance.host.findings.flatMap(({ level, ...rest }) => (level === 'bad' ? { level, ...rest } : []));
   const silenceMs = peerSilenceLimitMs(electionTimeoutMs);
+  const membersWith = (wanted: LinkProblem) =>
+    glance.pathFlaws?.flatMap(({ memberSlot, flaw, agoMs }) =>
+      flaw === wanted && agoMs <= 1.5 * LINK_PROBLEM_REPEAT_MS ? memberSlot : [],
+    );
   return {
     believedLeader: glance.believedLeader,
     hears: glance.peers
@@ -66,7 +82,9 @@ export function nodeVitalsOf(glance: BriefNodeSample, electionTimeoutMs: number)
       .map((peer) => peer.memberSlot),
     alarms: glance.activeAlarms.slice(0, MAX_FINDINGS).map(shortened),
     refusals: glance.refusals,
-    pathFlaws: glance.pathFlaws,
+    pathFlaws: glance.pathFlaws?.filter(({ flaw }) => isPathProblem(flaw)),
+    unread: membersWith('unread'),
+    unroutable: membersWith('noRoute'),
     longSilent: glance.longSilent,
     lossyLinks: glance.lossyLinks,
     slowLinks: glance.slowLinks,
@@ -77,7 +95,7 @@ export function nodeVitalsOf(glance: BriefNodeSample, electionTimeoutMs: number)
     slowSyncPauseMs: glance.slowSyncPauseMs,
     shortage: glance.shortage,
     isHostBusy: glance.host.isBusy,
-    holdsFault: glance.faults.length > 0 || undefined,
+    faults: [...new Set(glance.faults.map(({ kind }) => kind ?? 'command'))],
     inMaintenance: glance.maintenance?.nodeId,
     serving: glance.serving,
     store: glance.store,

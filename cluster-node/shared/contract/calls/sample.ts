@@ -4,6 +4,7 @@
 import * as z from 'zod';
 import { networkPathProblemsSchema, peerRefusalSchema } from '../cluster/link-problems.ts';
 import { alarmSchema } from '../common/alarms.ts';
+import { faultKindSchema } from '../faults/fault.ts';
 import { alertStatusSchema } from '../services/alerts.ts';
 import { backupReportSchema } from '../services/backups.ts';
 import { clientsSampleSchema } from '../clients/client-calls.ts';
@@ -179,7 +180,13 @@ export const nodeSampleSchema = z.object({
   pathFlaws: networkPathProblemsSchema,
   /** Only while the node keeps crashing. */
   crashes: repeatedCrashesSchema.optional(),
-  faults: z.array(z.object({ faultId: z.string(), remainingMs: z.number().min(0) })),
+  faults: z.array(
+    z.object({
+      faultId: z.string(),
+      remainingMs: z.number().min(0),
+      kind: faultKindSchema.optional().catch(undefined),
+    }),
+  ),
   // Only the console that downgrades a cluster reads these fields. `alarms` has the texts of `activeAlarms`.
   alarms: z.array(z.string()),
   knowsProxy: z.boolean().optional(),

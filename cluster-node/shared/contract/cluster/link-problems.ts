@@ -1,4 +1,4 @@
-/** Why a connection between two nodes fails although the peer answers. */
+/** Why a connection between two nodes fails, if more is known than that the peer does not answer. */
 import * as z from 'zod';
 
 export const linkProblemSchema = z.enum([
@@ -19,13 +19,15 @@ export const linkProblemSchema = z.enum([
   'corrupted',
   // The peer's host accepts connections, but no process reads them.
   'unread',
+  // The node's own host has no route to the peer.
+  'noRoute',
 ]);
 export type LinkProblem = z.infer<typeof linkProblemSchema>;
 /** A persistent link problem is recorded at this interval. */
 export const LINK_PROBLEM_REPEAT_MS = 10_000;
 
 export const isPathProblem = (flaw: LinkProblem) => flaw === 'largePackets' || flaw === 'corrupted';
-export const isLinkRefusal = (flaw: LinkProblem) => !isPathProblem(flaw) && flaw !== 'unread';
+export const isLinkRefusal = (flaw: LinkProblem) => !isPathProblem(flaw) && flaw !== 'unread' && flaw !== 'noRoute';
 export const isLinkRefusalByPeer = (flaw: LinkProblem) =>
   flaw === 'refusedByPeer' || flaw === 'ownCertificate' || flaw === 'peerClockBehind';
 

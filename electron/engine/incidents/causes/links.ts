@@ -6,6 +6,7 @@ import {
   isLinkRefusal,
   LINK_PROBLEM_REPEAT_MS,
   type LinkProblem,
+  isPathProblem,
 } from '../../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import { LONG_EVENT_LOOP_PAUSE_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import {
@@ -117,7 +118,9 @@ export function linkProblemsOf({ nodes }: IndexedIncidentFacts): LinkProblemPeri
       ...alarmsFor(receiver, 'peerRefused').map((alarm) => ({ ...alarm, flaw: 'data' as const })),
     ].flatMap(({ memberSlot, flaw, text, ...period }) => {
       const sender = nodes.find((node) => node.memberSlot === memberSlot);
-      return sender && flaw && flaw !== 'unread' ? { ...toPeriod(period), sender, receiver, flaw, text } : [];
+      return sender && flaw && (isLinkRefusal(flaw) || isPathProblem(flaw))
+        ? { ...toPeriod(period), sender, receiver, flaw, text }
+        : [];
     }),
   );
 }
