@@ -287,6 +287,9 @@ const listedRunSchema = drillRunSchema.extend({
 });
 export type DrillRun = z.infer<typeof listedRunSchema>;
 
+export const REAL_INCIDENTS_UNKNOWN =
+  "It is not known whether a real incident occurred during the drill, because the nodes' flight records were not read.";
+
 export const drillReportSchema = drillRunSchema.extend({
   ...drillOutcomeSchema.shape,
   about: z.string(),

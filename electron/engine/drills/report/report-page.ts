@@ -108,6 +108,7 @@ export function drillReportSection(
 <p>${escapeXml(report.about)}</p><p><b>${escapeXml(report.summary)}</b></p>
 <p class="soft">Run by ${escapeXml(report.who)} from ${formatReportTime(report.startedAtUnixMs)} to ${formatReportTime(report.endedAtUnixMs)}. Reason: ${escapeXml(report.why ?? 'none given')}</p>
 ${incidents ? `<h2>Real incidents during the drill</h2>${htmlTable(incidents.head, incidents.rows)}` : ''}
+${report.incidents?.length === 0 ? '<p class="soft">No real incident was found during the drill.</p>' : ''}
 <h2>Expectations</h2>
 ${htmlTable(['expectation', 'expected', 'observed', 'met'], expectations)}
 ${disks ? `<h2>Disks after the power cut</h2>${htmlTable(disks.head, disks.rows)}<p>${disks.notes.map(escapeXml).join('<br>')}</p>` : ''}

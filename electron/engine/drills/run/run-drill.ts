@@ -3,18 +3,16 @@
  * clients' calls. The nodes hold the faults, and end them at their deadlines even if this console is gone.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { formatDuration, formatList, asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DrillOutcome, DrillReport } from '../../../contract/drills/drills.ts';
 import type { Operation } from '../../../contract/model/model.ts';
-import { capitalized } from '../../../shared/post-mortem.ts';
 import { clusterStepName } from '../../changes/actions/node-service.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { OperationRun, StepProgressReporter, OperationStepResult } from '../../state/operations/operations.ts';
 import { DrillActionGenerator, DRILL_RECOVERY_TIMEOUT_MS } from '../file/actions.ts';
-import { judgeExpectations } from '../file/expectations.ts';
 import { Ended, drillVerdictOf } from '../file/verdict.ts';
 import { diskDurabilityGuarantee } from '../report/disks.ts';
-import { describeDisturbance, realIncidentsIn } from './disturbances.ts';
+import { judgeDisturbances, realIncidentsIn } from './disturbances.ts';
 import { checkApplicationRecovery, healAndCheckRecovery, recoveryCheck } from './healing.ts';
 import { runDrillStep } from './run-step.ts';
 import { type RunningDrill, waitUntil } from './running.ts';
@@ -22,7 +20,7 @@ import { type RunningDrill, waitUntil } from './running.ts';
 const GUARD_INTERVAL_MS = 250;
 const TELL_INTERVAL_MS = 1000;
 const FINAL_READ_MS = 30_000;
-const RECORDS_MS = 5000;
+const RECORDS_MS = 15_000;
 /** Operations that end or replace a node's process, and so clear its faults. */
 const RENEWING = new Set<Operation['kind']>(['nodeStart', 'nodeStop', 'nodeRestart', 'nodeKill', 'clusterRestart']);
 const BEGIN = 'Start the clients';
@@ -54,7 +52,7 @@ export async function runDrill(
     const limited = () => work(AbortSignal.any([closed, limit.signal])).finally(() => clearTimeout(timer));
     return run.step({ ...clusterStepName(name), runsAfterStop: true }, limited);
   };
-  const { steps, ended, stallMs } = await runSteps(running, run);
+  const { steps, ended, stall } = await runSteps(running, run);
   const { proofs } = await always(HEAL, DRILL_RECOVERY_TIMEOUT_MS, (signal) =>
     healAndCheckRecovery(running, signal).then(resultOf),
   );
@@ -93,11 +91,7 @@ export async function runDrill(
   const idle = inVain.length === 0 ? null : new Ended('notInjected', `no effect was seen from ${formatList(inVain)}`);
   const unhealed = healing.filter(({ holds }) => !holds).map(({ text }) => text);
   const incidents = await reading;
-  const disturbance = describeDisturbance({ incidents, stallMs, writeGapMs: figures.writeGapMs });
-  // A limit that was met in spite of a disturbance holds. One that was missed says nothing about the drill's faults.
-  const isSpoiled =
-    disturbance !== null && judgeExpectations(drill.expect, figures).some(({ holds }) => holds === false);
-  const spoiled = isSpoiled ? new Ended('unknown', `${disturbance}. Run the drill again`) : null;
+  const { spoiled, remarks } = judgeDisturbances({ incidents, stall }, { expect: drill.expect, figures });
   const verdict = drillVerdictOf([...drill.expect, ...(hasDisks ? [diskDurabilityGuarantee] : [])], {
     figures,
     ended:
@@ -110,12 +104,7 @@ export async function runDrill(
       spoiled,
     unhealed,
   });
-  const isSaid = disturbance === null || verdict.summary.includes(disturbance);
-  verdict.summary = [
-    verdict.summary,
-    ...ownFaults.remarks,
-    ...(isSaid ? [] : [asSentence(capitalized(disturbance))]),
-  ].join(' ');
+  verdict.summary = [verdict.summary, ...ownFaults.remarks, ...(run.signal.aborted ? [] : remarks)].join(' ');
   for (const { title, names, isWhole } of unproven)
     if (!isWhole) verdict.summary += ` On ${formatList(names)}, this fault showed no effect: ${title}.`;
   return { ...verdict, steps, faults, figures, healing, incidents, wasAborted: ended?.verdict === 'aborted' };
@@ -185,9 +174,9 @@ async function runSteps(running: RunningDrill, run: OperationRun) {
       await foreignHeals.poll();
       if (foreignHeals.found !== null) throw healedElsewhere(foreignHeals.found);
     }
-    return { steps, ended: null, stallMs: guard.longestStallMs() };
+    return { steps, ended: null, stall: guard.longestStall() };
   } catch (error) {
-    return { steps, ended: endedBy(rootOf(error)), stallMs: guard.longestStallMs() };
+    return { steps, ended: endedBy(rootOf(error)), stall: guard.longestStall() };
   } finally {
     guard.stop();
   }
@@ -234,11 +223,11 @@ function startGuard({
   disks,
 }: RunningDrill) {
   const abort = new AbortController();
-  let stallMs = 0;
-  const standstill = createSuspendDetector(
-    Date.now,
-    (pauseMs) => (stallMs = Math.max(stallMs, pauseMs - GUARD_INTERVAL_MS)),
-  );
+  let stall = { fromMs: 0, toMs: 0 };
+  const standstill = createSuspendDetector(Date.now, (pauseMs) => {
+    const [stallMs, toMs] = [pauseMs - GUARD_INTERVAL_MS, probe.log.elapsedMs];
+    if (stallMs > stall.toMs - stall.fromMs) stall = { fromMs: toMs - stallMs, toMs };
+  });
   const check = () => {
     // Check for a suspended console first, or the cluster would be blamed for the write gap.
     const slept = standstill();
@@ -274,7 +263,7 @@ function startGuard({
     stopChecking();
     unsubscribe();
   };
-  return { signal: abort.signal, check, stop, longestStallMs: () => stallMs };
+  return { signal: abort.signal, check, stop, longestStall: () => stall };
 }
 
 /**
