@@ -256,11 +256,13 @@ describe('two frozen nodes that are restarted one after the other', () => {
     expect(watch(log, spells, [121, 400]).incidents[0]?.cause?.text).toBe('node-1 short of memory');
   });
 
-  it('stay the incidents that an earlier release made of them', () => {
+  it('stay the incidents that an earlier release made of them, with their causes', () => {
     const stored = watch(new IncidentLog(), spells, [0, 400]).symptoms.map(({ causes: _causes, ...one }) =>
       migrateSymptom(Object.assign(one, { partOf: one.incidentId })),
     );
-    expect(new IncidentLog(stored).incidents).toHaveLength(stored.length);
+    const { incidents } = new IncidentLog(stored);
+    expect(incidents).toHaveLength(stored.length);
+    expect(incidents.find(({ kind }) => kind === 'writesStopped')?.cause?.name).toBe('paused');
   });
 });
 
