@@ -8,8 +8,9 @@ import {
 } from '../contract/common/conditions.ts';
 import { describeGrowthForecast, describeGrowthRate } from '../contract/common/growth.ts';
 import { formatBytes, formatDuration, roundDuration } from '../contract/common/wording.ts';
-import { causeOfAlarm, causeOfExit } from './causes/catalog.ts';
+import { causeOfAlarm, causeOfExit, type CauseName } from './causes/catalog.ts';
 import type { AdviceTargets } from './causes/description.ts';
+import type { CauseSign } from './causes/diagnosis.ts';
 import { networkPathCauses } from './causes/network-causes.ts';
 import { causeSignOfQuota } from './client-conditions.ts';
 import {
@@ -345,7 +346,10 @@ function underAlarm(isMeant: (kind: AlarmKind) => boolean): HealthCondition['rul
   };
 }
 
-function causeSignOfAlarm(alarm: Alarm, now: ClusterSituation): ConditionOccurrence['sign'] {
+export function causeSignOfAlarm(
+  alarm: Alarm,
+  now: Pick<ClusterSituation, 'nodes' | 'settings'>,
+): Partial<CauseSign<NodeEvidence>> & { name: CauseName } {
   const name = causeOfAlarm(alarm);
   if (name === 'quotaReached') return causeSignOfQuota(now);
   const details = { isAlarm: true, error: { alarm: alarm.kind, systemError: alarm.systemError } };

@@ -25,7 +25,7 @@ import { hasClientFault, isInjectedFailure } from './clients-view.ts';
 import { type ClusterStatus, hostNameOf, memberById } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 import {
-  adviceForAlarm,
+  adviceOnLostWrites,
   adviceWhileCutOff,
   adviceWhileDown,
   adviceWhileMissing,
@@ -101,7 +101,7 @@ function atNode(finding: HealthFinding, status: ClusterStatus): AtNode | null {
   const injected = injectedReason(finding, member, status);
   if (injected !== null) return { condition: 'faultInjected', member, reason: injected, advice: null };
   if (alarm)
-    return { condition, finding, member, reason: reasonIn(finding), advice: adviceForAlarm(status, member, alarm) };
+    return { condition, finding, member, reason: reasonIn(finding), advice: adviceOnLostWrites(status, alarm) };
   const works = status.working.includes(member.memberSlot) || finding.ofClients !== undefined;
   const reason =
     works ||

@@ -1,17 +1,17 @@
 /** Advice that depends on what only a console knows, such as an unfinished change. The rest is in the catalog of causes. Pure. */
-import type { Alarm, AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
+import { type Alarm, stoppedByAlarm } from '../../../../cluster-node/shared/contract/common/alarms.ts';
+import { nodeErrorKindOf } from '../../../../cluster-node/shared/contract/common/error-kinds.ts';
 import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import type { Runbook } from '../../../../cluster-node/shared/contract/common/runbooks.ts';
-import { type CauseName, causeOfAlarm, causeOfExit } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
+import { type CauseName, causeOfExit } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { CauseDetails } from '../../../../cluster-node/shared/judgement/causes/description.ts';
-import { adviceOnDiagnosis, adviceForNodes } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
-import { adviceOnError } from '../../../../cluster-node/shared/judgement/causes/error-advice.ts';
-import { causeSignOfQuota } from '../../../../cluster-node/shared/judgement/client-conditions.ts';
+import { adviceOnDiagnosis } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import { causeOfShortage } from '../../../../cluster-node/shared/judgement/detectors/shortage.ts';
+import { causeSignOfAlarm } from '../../../../cluster-node/shared/judgement/node-conditions.ts';
 import type { FailureKind } from '../../../contract/model/failure-kinds.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';
 import { type Advice, advice, adviceText } from '../../state/failures/pure/advice.ts';
-import { type ClusterStatus, hostNameOf, memberBySlot } from './cluster-status.ts';
+import { type ClusterStatus, hostNameOf, memberBySlot, memberById } from './cluster-status.ts';
 import { hasLostMajority, isMissingVoter } from './lost-quorum.ts';
 import type { MemberStatus } from './member-status.ts';
 import { isBlockingFailure } from './observed-cluster.ts';
@@ -38,22 +38,10 @@ const replace = ({ cluster, node, host }: RefusedDataNames): Remedy => ({ kind: 
 export const remediesInCluster = (cluster: string, remedies: readonly Remedy[]) =>
   remedies.map((remedy) => (remedy.kind === 'readRunbook' ? remedy : { ...remedy, cluster }));
 
-function fromCatalog(name: CauseName, { cluster, node, host }: RefusedDataNames): Advice {
-  const { text, remedies } = adviceOnDiagnosis({
-    name,
-    nodes: [{ name: node, hostId: host }],
-    details: { isDown: true },
-  });
+function fromCatalog(name: CauseName, { cluster, node, host }: RefusedDataNames, details: CauseDetails = {}): Advice {
+  const nodes = [{ name: node, hostId: host }];
+  const { text, remedies } = adviceOnDiagnosis({ name, nodes, details: { isDown: true, ...details } });
   return advice(text, ...remediesInCluster(cluster, remedies));
-}
-
-/** null: the error has no advice of its own. */
-function onError({ cluster, node, host }: RefusedDataNames, error: NonNullable<CauseDetails['error']>): Advice | null {
-  const { text, remedies } = adviceForNodes(
-    [{ name: node, hostId: host }],
-    (places) => adviceOnError({ ...places, error }) ?? [''],
-  );
-  return text === '' ? null : advice(text, ...remediesInCluster(cluster, remedies));
 }
 
 /** The node cannot run again until the cause is removed. */
@@ -64,13 +52,18 @@ const LASTING_EXITS: ReadonlySet<ExitReason> = new Set([
   'diskFull',
   'outOfDescriptors',
   'diskStoodDown',
+  'superseded',
+  'portUnavailable',
 ]);
-const BLOCKING_ALARMS: ReadonlySet<AlarmKind> = new Set(['diskFull', 'outOfDescriptors', 'activated']);
 
-function mendDisk(names: RefusedDataNames, { members }: ClusterStatus): Advice {
+/** For the alarm `peerLog`, which is about the member in `memberSlot`. null: it is another alarm. */
+export function adviceOnLostWrites(status: ClusterStatus, { kind, memberSlot }: Alarm): Advice | null {
+  const member = kind === 'peerLog' && memberSlot !== undefined && memberBySlot(status, memberSlot);
+  if (!member) return null;
+  const names = namesOf(status, member);
   const cause = `The disk of ${names.node} on ${names.host} has lost writes that it had confirmed, or holds an older copy of its data: check the drive's write cache`;
   // The quorum needs this node for as long as another node is unavailable.
-  const isNeeded = members.some(({ sample }) => sample?.activeAlarms.some(({ kind }) => kind === 'logDiffers'));
+  const isNeeded = status.members.some(({ sample }) => sample?.activeAlarms.some(({ kind }) => kind === 'logDiffers'));
   return isNeeded
     ? advice(`${cause}, and replace this node last.`, runbook('replicas-differ'))
     : advice(`${cause}, and replace the node.`, replace(names), runbook('replicas-differ'));
@@ -110,17 +103,6 @@ const afterExit: Readonly<Partial<Record<ExitReason, (names: RefusedDataNames, s
   invariantViolated: afterViolation,
 };
 
-/** Advice by kind of alarm. Each function receives the names of the member that the alarm is about. */
-const underAlarm: Readonly<Partial<Record<AlarmKind, (names: RefusedDataNames, status: ClusterStatus) => Advice>>> = {
-  // This must not use the verdict, which itself asks for next steps.
-  memoryShort: ({ cluster }, { evidence: nodes, cluster: stored }) => {
-    const { settings = {} } = stored.lastApplied ?? stored;
-    const { text, remedies } = adviceOnDiagnosis({ ...causeSignOfQuota({ nodes, settings }), nodes: [] });
-    return advice(text, ...remediesInCluster(cluster, remedies));
-  },
-  peerLog: mendDisk,
-};
-
 /** For a node that does not run. null: nothing is known to help. */
 export function adviceWhileDown(
   status: ClusterStatus,
@@ -135,10 +117,11 @@ export function adviceWhileDown(
       cluster: names.cluster,
     });
   const systemError = member.service?.exitReason === exit ? member.service?.systemError : undefined;
-  const ofExit =
-    onError(names, { exitReason: exit, systemError }) ??
-    (exit && afterExit[exit]?.(names, status)) ??
-    (exit && LASTING_EXITS.has(exit) ? fromCatalog(causeOfExit({ exitReason: exit }), names) : null);
+  const error = { exitReason: exit, systemError };
+  const isLasting = (exit && LASTING_EXITS.has(exit)) || nodeErrorKindOf(error) !== null;
+  const ofExit = isLasting
+    ? fromCatalog(causeOfExit(error), names, { error })
+    : ((exit && afterExit[exit]?.(names, status)) ?? null);
   if (exit !== 'dataRefused' && exit !== 'superseded' && ofExit !== null) return ofExit;
   // An unfinished restore or recovery takes precedence: resuming it gives the node its data, and abandoning it removes the
   // fence.
@@ -175,28 +158,17 @@ function stepsFor(member: MemberStatus, status: ClusterStatus): Advice[] {
   const exit =
     service === null || service.state === 'running' ? null : adviceWhileDown(status, member, service.exitReason);
   if (exit !== null) return [exit];
-  if (service?.state === 'failed')
-    return [advice(`Start ${member.name}.`, { kind: 'startNode', cluster: status.cluster.name, node: member.name })];
-  return (sample?.activeAlarms ?? []).flatMap(
-    (alarm) =>
-      adviceForAlarm(status, member, alarm) ??
-      (BLOCKING_ALARMS.has(alarm.kind) ? fromCatalog(causeOfAlarm(alarm), namesOf(status, member)) : []),
-  );
+  if (service?.state === 'failed') return [fromCatalog('stopped', namesOf(status, member))];
+  return (sample?.activeAlarms ?? []).flatMap((alarm) => adviceForAlarm(status, member, alarm) ?? []);
 }
 
-/** For an alarm that `member` raises. null: the console knows no more than the catalog. */
-export function adviceForAlarm(
-  status: ClusterStatus,
-  member: MemberStatus,
-  { kind, memberSlot = member.memberSlot, systemError }: Alarm,
-): Advice | null {
-  const about = memberBySlot(status, memberSlot);
-  return (
-    onError(namesOf(status, member), { systemError }) ??
-    (about &&
-      (underAlarm[kind]?.(namesOf(status, about), status) ?? onError(namesOf(status, about), { alarm: kind }))) ??
-    null
-  );
+/** For an alarm that `member` raises. null: it is only a warning. This must not use the verdict, which asks for next steps. */
+function adviceForAlarm(status: ClusterStatus, member: MemberStatus, alarm: Alarm): Advice | null {
+  const { settings = {} } = status.cluster.lastApplied ?? status.cluster;
+  const { name, details, nodes } = causeSignOfAlarm(alarm, { nodes: status.evidence, settings });
+  if (name === 'alarmRaised' && stoppedByAlarm[alarm.kind] === null && !nodes) return null;
+  const about = memberById(status, nodes?.[0]?.nodeId) ?? member;
+  return adviceOnLostWrites(status, alarm) ?? fromCatalog(name, namesOf(status, about), details);
 }
 
 /** For a node that stalls. null: its host has not reported that it waits for CPU or memory. */
