@@ -219,3 +219,17 @@ test.each([
   });
   expect(reported.indexOf('rejected')).toBe(second);
 });
+
+test('a watch that keeps being repeated at a compacted revision counts sooner than rejected writes', () => {
+  const client = { address: '10.0.0.1', certificate: 'api', user: null };
+  const stream = new MeteredCall(meter, watch, { key: clientKey(client), client });
+  const repeats = Array.from({ length: 10 }, () => {
+    stream.prefix = 'kind/';
+    stream.answered(null);
+    stream.answered(etcdErrors.compacted);
+    return reportedInRounds(1, { everyMs: 3000, good: 1, errors: [] })[0];
+  });
+  expect(repeats.indexOf('rejected')).toBe(5);
+  nowMs += 60_000;
+  expect(reportedInRounds(10, { everyMs: 3000, good: 1 }).indexOf('rejected') + 1).toBe(8);
+});
