@@ -3,6 +3,7 @@
  * while the trouble lasts. Most short records end before an alert is due.
  */
 import { expect, it } from 'vitest';
+import { alertFingerprint, alertItemOf } from '../../../cluster-node/services/alerts/message.ts';
 import { replayReaders } from '../../fixtures/incidents/readers.ts';
 import { readRecord, recordNames, sideEventsOf } from '../../fixtures/incidents/records.ts';
 
@@ -16,6 +17,7 @@ const AGREED = [
   'long-farHosts',
   'long-frozenMajority',
   'long-lostWatch',
+  'long-noRoutes',
   'long-oldPassword',
   'long-oversizedBatch',
   'long-secondClient',
@@ -27,9 +29,6 @@ const AGREED = [
   'wide-allDisksThrottled',
   'wide-linkAndDisk',
 ];
-
-/** The hosts were starved of CPU as well, and the post-mortem names that instead of the load. */
-const KNOWN_WRONG: Readonly<Record<string, readonly string[]>> = { hugeRanges: ['cpuStarved'] };
 
 /** In these trials, nodes without a peer link could still reach each other's client ports. */
 const OPEN_CLIENT_PORTS = new Set(['oneWay+slowDisk', 'field-corruptPackets']);
@@ -43,7 +42,7 @@ it.each(recordNames())('%s', async (name) => {
   const { named, everNamed } = await replayReaders(facts, { areClientPortsOpen: OPEN_CLIENT_PORTS.has(name) });
   const causes: unknown[] = truths.map(({ cause }) => cause);
   const wrong = everNamed.filter((cause) => !causes.includes(cause) && !sideEventsOf(name).includes(cause));
-  expect(wrong, 'wrong causes').toEqual(KNOWN_WRONG[name] ?? []);
+  expect(wrong, 'wrong causes').toEqual([]);
   const agree = causes.some((cause) => Object.values(named).every((all: unknown[]) => all.includes(cause)));
   expect(agree, `the readers agree, so that the record belongs in the list: ${JSON.stringify(named)}`).toBe(
     AGREED.includes(name),
@@ -65,4 +64,12 @@ it('sends a message about each of two refused clients', async () => {
   const { messages } = await replayReaders(readRecord('long-secondClient').facts);
   const causes = messages.flat().map(({ alert }) => alert.advice?.cause ?? 'none');
   expect(causes.sort()).toEqual(['clientsUnauthorized', 'requestRefused']);
+});
+
+it('gives one fingerprint to the alerts of nodes that cannot reach each other, so that a receiver merges them', async () => {
+  const { messages } = await replayReaders(readRecord('long-noRoutes').facts);
+  const sender = { clusterId: 'c-1', cluster: 'orders', node: '', consoleUrl: undefined };
+  const notices = messages.flat();
+  expect(notices.map(({ alert }) => alert.openedBy).sort()).toEqual([1, 2, 3]);
+  expect(new Set(notices.map((notice) => alertFingerprint(alertItemOf(notice, sender)))).size).toBe(1);
 });
