@@ -2,7 +2,7 @@
 import { type ReactNode, useContext } from 'react';
 import { isOutage } from '../../cluster-node/shared/contract/common/conditions.ts';
 import { wasMemberDuring, type ChartMark } from '../../electron/contract/monitoring/history.ts';
-import type { Incident } from '../../electron/contract/incidents/incidents.ts';
+import { type Incident, effectEndOf } from '../../electron/contract/incidents/incidents.ts';
 import { incidentUrl } from '../live/incidents/incidents.ts';
 import { ChartSubjectContext, IncidentOverlayContext, useShownRecording } from './chart-context.ts';
 import { TimelineLane } from './lane.tsx';
@@ -38,9 +38,9 @@ export function useEventSpans(): EventSpan[] {
       }),
     ),
     ...incidents.flatMap((incident): EventSpan[] => {
-      const { title, level, beganAtUnixMs, endedAtUnixMs } = incident;
+      const { title, level, beganAtUnixMs } = incident;
       const whole = {
-        ...span({ title, fromUnixMs: beganAtUnixMs, toUnixMs: endedAtUnixMs }, level),
+        ...span({ title, fromUnixMs: beganAtUnixMs, toUnixMs: effectEndOf(incident) }, level),
         priority: level === 'bad' ? 2 : 1,
         incident,
       };

@@ -4,6 +4,7 @@
  */
 import { isOutage } from '../../cluster-node/shared/contract/common/conditions.ts';
 import type { FleetSnapshot } from '../../electron/contract/fleet.ts';
+import { effectEndOf } from '../../electron/contract/incidents/incidents.ts';
 import type { ClusterView } from '../../electron/contract/model/model.ts';
 import { useDerivedFromNow } from '../state/clock.ts';
 import { useEngineConnected } from '../state/connection.ts';
@@ -40,10 +41,7 @@ export function useOutage({ clusterId }: ClusterView): Outage | null {
   const began = useStore(
     incidentsStore,
     (all) =>
-      all.find(
-        (one) =>
-          one.clusterId === clusterId && isOutage(one) && (one.servedAgainAtUnixMs ?? one.endedAtUnixMs) === null,
-      )?.beganAtUnixMs,
+      all.find((one) => one.clusterId === clusterId && isOutage(one) && effectEndOf(one) === null)?.beganAtUnixMs,
   );
   return reached && isLasting && outage ? withIncidentStart(outage, began) : null;
 }

@@ -7,7 +7,7 @@ import type {
   CauseFinding,
   IncidentReport,
 } from '../contract/incidents/causes.ts';
-import { durationQualifier, type Symptom } from '../contract/incidents/incidents.ts';
+import { durationQualifier, type Symptom, type Incident } from '../contract/incidents/incidents.ts';
 import { type AdvisedMember, mergeAdvice } from './incident-advice.ts';
 import { formatTime, formatZonedTime } from './times.ts';
 
@@ -77,11 +77,19 @@ export function mainAdviceIn(explanation: IncidentExplanation): CauseFinding[] {
   return main.length > 0 ? main : [...new Set([...todo, ...stillDown])];
 }
 
-/** How long an incident has lasted. Its row in a list and its post-mortem both show this. */
-export function describeIncidentDuration(symptom: Symptom, nowUnixMs: number): string {
-  const { beganAtUnixMs, endedAtUnixMs } = symptom;
-  const length = formatDuration(Math.max(1, Math.round(((endedAtUnixMs ?? nowUnixMs) - beganAtUnixMs) / 1000)) * 1000);
-  return endedAtUnixMs === null ? `open for ${length}` : `${durationQualifier(symptom)}${length}`;
+const lengthOf = (ms: number) => formatDuration(Math.max(1, Math.round(ms / 1000)) * 1000);
+
+/** How long an incident has lasted. An outage counts until clients were served again, and its tail is named apart. */
+export function describeIncidentDuration(
+  incident: Symptom & Pick<Incident, 'servedAgainAtUnixMs'>,
+  nowUnixMs: number,
+): string {
+  const { beganAtUnixMs, servedAgainAtUnixMs: servedUnixMs, endedAtUnixMs } = incident;
+  const length = lengthOf((endedAtUnixMs ?? nowUnixMs) - (servedUnixMs ?? beganAtUnixMs));
+  const ended = `${durationQualifier(incident)}${length}`;
+  if (servedUnixMs === undefined) return endedAtUnixMs === null ? `open for ${length}` : ended;
+  const outage = `${durationQualifier({ ...incident, isEndKnown: true })}${lengthOf(servedUnixMs - beganAtUnixMs)}`;
+  return `${outage} (${endedAtUnixMs === null ? 'still impaired' : `then impaired for ${ended}`})`;
 }
 
 const amount = (value: number) => value.toLocaleString('en-US', { maximumFractionDigits: value < 10 ? 1 : 0 });

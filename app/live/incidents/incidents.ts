@@ -1,14 +1,13 @@
 /** The incidents that the engine keeps. They are counted in the sidebar and, if switched on, shown as notifications. */
 
-import { formatDuration, roundDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { fromJsonDiffs } from '../../../electron/contract/basics/json-diff.ts';
 import {
-  durationQualifier,
   isExplainableIncident,
   type Incident,
   periodAroundIncident,
 } from '../../../electron/contract/incidents/incidents.ts';
 import type { ClusterView } from '../../../electron/contract/model/model.ts';
+import { describeIncidentDuration } from '../../../electron/shared/post-mortem.ts';
 import { clusterUrl, formatRoute, hostUrl } from '../../route/route.ts';
 import { engineNow } from '../../state/clock.ts';
 import { engineConnectionStore, engineClient } from '../../state/connection.ts';
@@ -93,8 +92,7 @@ function notifyIncidents(news: readonly Incident[]): void {
     const about = { tag: `incident ${incidentId} ${level}`, hash: incidentUrl(incident) };
     if (endedAtUnixMs === null) notifyDesktop({ ...about, title, text });
     else {
-      const lasted = formatDuration(Math.max(1000, roundDuration(endedAtUnixMs - incident.beganAtUnixMs)));
-      const ended = `The incident ended after ${durationQualifier(incident)}${lasted}.`;
+      const ended = `The incident lasted ${describeIncidentDuration(incident, endedAtUnixMs)}.`;
       notifyDesktop({ ...about, title: `Ended: ${title}`, text: ended });
     }
   }

@@ -1,7 +1,7 @@
 /** An incident for a terminal: its title, duration, cause and what to do, and then the timeline and the evidence. */
 import { asSentence } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { CauseFinding, IncidentExplanation } from '../../contract/incidents/causes.ts';
-import type { Incident } from '../../contract/incidents/incidents.ts';
+import { type Incident, effectEndOf } from '../../contract/incidents/incidents.ts';
 import type { Remedy } from '../../contract/model/remedies.ts';
 import { describeIncidentDuration, incidentFindingsByRole } from '../../shared/post-mortem.ts';
 import { formatZonedTime } from '../../shared/times.ts';
@@ -63,7 +63,7 @@ function describeDuration(incident: Incident, nowUnixMs: number): string {
   const began = `It began at ${formatZonedTime(incident.beganAtUnixMs)}`;
   const duration = describeIncidentDuration(incident, nowUnixMs);
   return incident.endedAtUnixMs === null
-    ? `${began} and has been ${duration}.`
+    ? `${began} and ${effectEndOf(incident) === null ? 'has been' : 'lasted'} ${duration}.`
     : `${began}, lasted ${duration}, and is over.`;
 }
 

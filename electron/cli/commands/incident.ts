@@ -11,6 +11,7 @@ import {
   type Incident,
   periodAroundIncident,
   type Symptom,
+  effectEndOf,
 } from '../../contract/incidents/incidents.ts';
 import { parseDurationInput } from '../../contract/basics/quantities.ts';
 import type { TableColumns } from '../../contract/basics/table-columns.ts';
@@ -255,7 +256,7 @@ const incidentColumns: TableColumns<Incident> = {
 };
 
 function lasted(symptom: Symptom): string {
-  return symptom.endedAtUnixMs === null ? 'open' : describeIncidentDuration(symptom, symptom.endedAtUnixMs);
+  return effectEndOf(symptom) === null ? 'open' : describeIncidentDuration(symptom, symptom.seenAtUnixMs);
 }
 
 function symptomLines(symptom: Symptom): string[] {

@@ -83,6 +83,10 @@ export const incidentSchema = symptomSchema.extend({
 });
 export type Incident = z.infer<typeof incidentSchema>;
 
+/** When an outage ended, which may be long before its incident ends. Otherwise the incident's end. null: not yet. */
+export const effectEndOf = (incident: Pick<Incident, 'servedAgainAtUnixMs' | 'endedAtUnixMs'>) =>
+  incident.servedAgainAtUnixMs ?? incident.endedAtUnixMs;
+
 /** A period that this console did not observe and could not search completely, so incidents may be missing. */
 export const unsearchedPeriodSchema = z.object({
   clusterId: clusterIdSchema,

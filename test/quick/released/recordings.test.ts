@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { createCliProgram } from '../../../electron/cli/program.ts';
+import { incidentSchema } from '../../../electron/contract/incidents/incidents.ts';
 import { clusterViewSchema } from '../../../electron/contract/model/model.ts';
 import { hostHealthSchema } from '../../../electron/contract/monitoring/host-health.ts';
 import { auditEntrySchema } from '../../../electron/contract/state/audit.ts';
@@ -51,6 +52,7 @@ describe("the manual's fields for scripts", () => {
     'cluster list': status,
     'host health': z.object({ hosts: z.array(hostHealthSchema) }),
     audit: z.object({ entries: z.array(auditEntrySchema) }),
+    'incident list': z.object({ incidents: z.array(incidentSchema) }),
   };
 
   function pathsIn(schema: unknown, path = ''): string[] {

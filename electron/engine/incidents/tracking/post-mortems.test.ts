@@ -5,6 +5,7 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { postMortemSchema } from '../../../contract/incidents/causes.ts';
 import type { Incident } from '../../../contract/incidents/incidents.ts';
+import { describeIncidentDuration } from '../../../shared/post-mortem.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { explainIncident } from '../causes/explain.ts';
 import { at, calmDown, facts, hear, node, nothing, suffer } from '../causes/records-under-test.ts';
@@ -113,6 +114,18 @@ function freezeMajority(times: Partial<Incident> = {}): void {
   }
   incidents = [{ ...incidents[0]!, kind: 'writesStopped', isEndKnown: true, ...times }];
 }
+
+test('is stored when the outage ends, although a node that stays down keeps its incident open', async () => {
+  freezeMajority({ servedAgainAtUnixMs: at(30), endedAtUnixMs: null });
+  await saver.saveDue();
+  loseRecords();
+  now = at(7 * 86_400);
+  expect(await cause()).toBe('node-1 and node-3 frozen');
+  expect(describeIncidentDuration(incidents[0]!, now)).toBe('9 s (still impaired)');
+  incidents = [{ ...incidents[0]!, endedAtUnixMs: at(630) }];
+  expect(await cause()).toBe('node-1 and node-3 frozen');
+  expect(describeIncidentDuration(incidents[0]!, now)).toBe('9 s (then impaired for 10 min)');
+});
 
 const removeNode3 = () => facts.nodes.pop();
 const frozenIn = ({ causes }: ReturnType<typeof explainIncident>) =>

@@ -1,6 +1,6 @@
 /**
- * Stores the post-mortem of each closed incident, so that it outlasts the flight records and their nodes. It is written
- * again when the incident changes or a missing record arrives, but never from less evidence than it has.
+ * Stores the post-mortem of each incident whose effect has ended, so that it outlasts the flight records and their nodes.
+ * It is written again when the incident changes or a missing record arrives, but never from less evidence than it has.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
@@ -18,6 +18,7 @@ import {
   INCIDENT_MARGIN_MS,
   type Incident,
   periodAroundIncident,
+  effectEndOf,
 } from '../../../contract/incidents/incidents.ts';
 import { splitSeriesKey } from '../../../contract/monitoring/metrics.ts';
 import type { Period } from '../../../contract/basics/period.ts';
@@ -89,7 +90,7 @@ export class PostMortems {
     const incident = this.#deps.incidents.list().find((one) => one.incidentId === incidentId);
     if (incident === undefined) return null;
     const found =
-      (this.#isDue(incident) ? await this.#renew(incident) : null) ??
+      (this.#isOutdated(incident) ? await this.#renew(incident) : null) ??
       this.#deps.store.getDocument(POST_MORTEM, String(incidentId), postMortemSchema);
     return found && { ...found, explanation: withLocalTimes(found.explanation, timeZone) };
   }
@@ -105,7 +106,7 @@ export class PostMortems {
     const unexplained = fresh.verdict === 'unknown' ? fresh.effect : null;
     const stored = incidents.flatMap((incident) => {
       const basis = this.#bases.get(incident.incidentId);
-      if (basis === undefined || incident.endedAtUnixMs === null) return [];
+      if (basis === undefined || effectEndOf(incident) === null) return [];
       if (!lacksRecords(facts, basis) && !(unexplained && periodsOverlap(unexplained, basis))) return [];
       const found = this.#deps.store.getDocument(POST_MORTEM, String(incident.incidentId), withoutHistorySchema);
       return found?.explanation.clusterId === facts.clusterId
@@ -133,7 +134,7 @@ export class PostMortems {
   }
 
   #closedIds(): number[] {
-    return this.#deps.incidents.list().flatMap((one) => (one.endedAtUnixMs === null ? [] : one.incidentId));
+    return this.#deps.incidents.list().flatMap((one) => (effectEndOf(one) === null ? [] : one.incidentId));
   }
 
   async #saveEach(): Promise<void> {
@@ -144,7 +145,8 @@ export class PostMortems {
       this.#bases.delete(id);
     }
     for (const incident of incidents.list()) {
-      const { incidentId, endedAtUnixMs } = incident;
+      const { incidentId } = incident;
+      const endedAtUnixMs = effectEndOf(incident);
       if (this.#isClosed) return;
       if (endedAtUnixMs === null || clock() < (this.#retryAtUnixMs.get(incidentId) ?? 0) || !this.#isDue(incident))
         continue;
@@ -160,24 +162,34 @@ export class PostMortems {
     return clusterId ?? this.#deps.store.listMembersOnHost(hostId ?? '')[0]?.clusterId;
   }
 
-  #isDue({ incidentId, beganAtUnixMs, endedAtUnixMs }: Incident): boolean {
-    const basis = this.#bases.get(incidentId);
-    if (basis?.fromUnixMs !== beganAtUnixMs || basis.toUnixMs !== endedAtUnixMs) return true;
-    const completeAtUnixMs = basis.toUnixMs + INCIDENT_MARGIN_MS;
+  /** The advice on an open incident depends on which nodes are still down. */
+  #isOutdated(incident: Incident): boolean {
+    return incident.endedAtUnixMs === null || this.#isDue(incident);
+  }
+
+  #isDue(incident: Incident): boolean {
+    const basis = this.#bases.get(incident.incidentId);
+    if (basis?.fromUnixMs !== incident.beganAtUnixMs || basis.toUnixMs !== effectEndOf(incident)) return true;
+    const endUnixMs = incident.endedAtUnixMs ?? basis.toUnixMs;
+    if (basis.readAtUnixMs < endUnixMs) return true;
+    const completeAtUnixMs = endUnixMs + INCIDENT_MARGIN_MS;
     const lacksRecovery = basis.readAtUnixMs < completeAtUnixMs && this.#deps.clock() >= completeAtUnixMs;
     return lacksRecovery || basis.unreadHostIds.some(this.#deps.isReachable);
   }
 
   /** null: there is nothing better than what is stored. */
   #renew(incident: Incident): Promise<PostMortem | null> {
-    const result = this.#queue.then(() => (!this.#isClosed && this.#isDue(incident) ? this.#read(incident) : null));
+    const result = this.#queue.then(() =>
+      !this.#isClosed && this.#isOutdated(incident) ? this.#read(incident) : null,
+    );
     this.#queue = result.catch(() => undefined);
     return result;
   }
 
   async #read(incident: Incident): Promise<PostMortem | null> {
     const { store, incidents, gather, clock } = this.#deps;
-    const { incidentId, beganAtUnixMs: fromUnixMs, endedAtUnixMs: toUnixMs } = incident;
+    const { incidentId, beganAtUnixMs: fromUnixMs } = incident;
+    const toUnixMs = effectEndOf(incident);
     const clusterId = this.#clusterOf(incident);
     if (!isExplainableIncident(incident) || clusterId === undefined || store.getCluster(clusterId) === null)
       return null;

@@ -1,7 +1,7 @@
 /** Completes the explanation of a period with stored post-mortems, which outlast the flight records. */
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { CauseFinding, IncidentExplanation, IncidentReport } from '../../../../contract/incidents/causes.ts';
-import type { Incident } from '../../../../contract/incidents/incidents.ts';
+import { type Incident, effectEndOf } from '../../../../contract/incidents/incidents.ts';
 import type { Period } from '../../../../contract/basics/period.ts';
 import {
   episodesOf,
@@ -87,7 +87,7 @@ function severityOf({ effect }: IncidentExplanation, incidents: readonly Inciden
   if (effect === null) return 0;
   const outages = incidents
     .filter(isOutage)
-    .map((one) => periodOfIncident({ ...one, endedAtUnixMs: one.servedAgainAtUnixMs ?? one.endedAtUnixMs }));
+    .map((one) => periodOfIncident({ ...one, endedAtUnixMs: effectEndOf(one) }));
   const stoppedMs = total(outages, (one) => (periodsOverlap(one, effect) ? overlapMs(one, asked) : 0));
   // Any outage is worse than any other effect.
   return stoppedMs > 0 ? stoppedMs : 1 - 1 / (1 + periodMs(effect));
