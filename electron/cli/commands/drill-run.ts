@@ -37,6 +37,7 @@ import {
   describeDrillReport,
   writeJunit,
   writeDrillReportPage,
+  writeInterimReportPage,
 } from './drill-text.ts';
 
 export const drillArgument = {
@@ -137,8 +138,9 @@ const runsOf = ({ source, reports, missing }: QueuedDrill) => [
   ...(missing === null ? [] : [{ drill: source, reason: missing }]),
 ];
 
-function save(queuedDrills: readonly QueuedDrill[], { junit }: RunOptions): void {
+function save(queuedDrills: readonly QueuedDrill[], { junit, report }: RunOptions): void {
   writeJunit(junit, queuedDrills.flatMap(runsOf));
+  writeInterimReportPage(report, queuedDrills.flatMap(runsOf));
 }
 
 async function ordersFor(client: EngineClient, given: string[], options: RunOptions): Promise<DrillRequest[]> {

@@ -10,6 +10,7 @@ import {
   type DrillPrediction,
 } from '../../contract/drills/drills.ts';
 import type { TableColumns } from '../../contract/basics/table-columns.ts';
+import { drillSeriesPage } from '../../engine/drills/report/series-page.ts';
 import { expectationColumns, formatInSeconds, drillStepColumns } from '../../shared/tables.ts';
 import { JUNIT_HEAD, toJunitXml, type SkippedDrill } from '../../engine/drills/report/junit.ts';
 import { errorReason } from '../../engine/state/computer/error-text.ts';
@@ -102,6 +103,22 @@ export const drillRunColumns: TableColumns<DrillRun> = {
   result: (one) => one.summary,
 };
 
+const isHtmlPath = (path: string) => /\.html?$/i.test(path);
+
+/** Writes the runs so far. Any other file than a page can be written only once, at the end. */
+export function writeInterimReportPage(given: string | undefined, runs: readonly (DrillReport | SkippedDrill)[]): void {
+  if (given === undefined || !isHtmlPath(given)) return;
+  const path = resolveLocalPath(given);
+  try {
+    writeWholeFileSync(path, drillSeriesPage(runs), 'overwrite');
+  } catch (error) {
+    throw cannotWrite(
+      `Cannot write the report to ${path}: ${errorReason(error)}.`,
+      'For --report, specify a writable file.',
+    );
+  }
+}
+
 export function writeDrillReportPage(
   given: string | undefined,
   { report, page }: { report: DrillReport; page: Pick<RenderedDrillReport, 'html'> },
@@ -110,7 +127,7 @@ export function writeDrillReportPage(
   const path = resolveLocalPath(given);
   try {
     // An earlier page is replaced; any other file is not.
-    writeWholeFileSync(path, page.html, /\.html?$/i.test(path) ? 'overwrite' : 'refuse');
+    writeWholeFileSync(path, page.html, isHtmlPath(path) ? 'overwrite' : 'refuse');
   } catch (error) {
     throw cannotWrite(
       `${report.summary} Cannot write the report to ${path}: ${errorReason(error)}.`,

@@ -128,8 +128,11 @@ describe('a drill', { timeout: 240_000 }, () => {
   it('goes on after a failure in a pipeline, but not after a heal from another console', async () => {
     const other = await cluster.otherConsole();
     const strict = drillOf(['until: writes'], 'expect: {write gap: 1 ms}');
-    const running = command([strict, LONG, strict], '--yes', '--junit', file('out/drills.xml'));
+    const files = ['--junit', file('out/drills.xml'), '--report', file('drills.html')];
+    const running = command([strict, LONG, strict], '--yes', ...files);
     await faultHolds();
+    // This is what a job that is killed now would leave behind.
+    expect(readFileSync(file('drills.html'), 'utf8')).toMatch(/0 of 3 drill runs passed.*<td>Fail.*<td>No result/s);
     const heal = await healAll(other.client);
     await ended(other.client, heal.operationId);
     const drills = [
