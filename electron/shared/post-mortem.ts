@@ -79,17 +79,23 @@ export function mainAdviceIn(explanation: IncidentExplanation): CauseFinding[] {
 
 const lengthOf = (ms: number) => formatDuration(Math.max(1, Math.round(ms / 1000)) * 1000);
 
-/** How long an incident has lasted. An outage counts until clients were served again, and its tail is named apart. */
-export function describeIncidentDuration(
-  incident: Symptom & Pick<Incident, 'servedAgainAtUnixMs'>,
-  nowUnixMs: number,
-): string {
+type TimedIncident = Symptom & Pick<Incident, 'servedAgainAtUnixMs'>;
+
+/** How long an incident has lasted. An outage counts until clients were served again, and its `tail` is named apart. */
+export function incidentDurationOf(incident: TimedIncident, nowUnixMs: number): { length: string; tail?: string } {
   const { beganAtUnixMs, servedAgainAtUnixMs: servedUnixMs, endedAtUnixMs } = incident;
-  const length = lengthOf((endedAtUnixMs ?? nowUnixMs) - (servedUnixMs ?? beganAtUnixMs));
-  const ended = `${durationQualifier(incident)}${length}`;
-  if (servedUnixMs === undefined) return endedAtUnixMs === null ? `open for ${length}` : ended;
-  const outage = `${durationQualifier({ ...incident, isEndKnown: true })}${lengthOf(servedUnixMs - beganAtUnixMs)}`;
-  return `${outage} (${endedAtUnixMs === null ? 'still impaired' : `then impaired for ${ended}`})`;
+  const last = lengthOf((endedAtUnixMs ?? nowUnixMs) - (servedUnixMs ?? beganAtUnixMs));
+  const ended = `${durationQualifier(incident)}${last}`;
+  if (servedUnixMs === undefined) return { length: endedAtUnixMs === null ? `open for ${last}` : ended };
+  return {
+    length: `${durationQualifier({ ...incident, isEndKnown: true })}${lengthOf(servedUnixMs - beganAtUnixMs)}`,
+    tail: endedAtUnixMs === null ? 'still impaired' : `then impaired for ${ended}`,
+  };
+}
+
+export function describeIncidentDuration(incident: TimedIncident, nowUnixMs: number): string {
+  const { length, tail } = incidentDurationOf(incident, nowUnixMs);
+  return tail ? `${length} (${tail})` : length;
 }
 
 const amount = (value: number) => value.toLocaleString('en-US', { maximumFractionDigits: value < 10 ? 1 : 0 });

@@ -10,7 +10,7 @@ import type { Incident } from '../../../electron/contract/incidents/incidents.ts
 import type { Failure } from '../../../electron/contract/model/model.ts';
 import {
   capitalized,
-  describeIncidentDuration,
+  incidentDurationOf,
   describeSignalChange,
   incidentReportIn,
   NO_SIGNAL_CHANGE_MESSAGE,
@@ -49,8 +49,9 @@ export function PostMortemView(props: {
   const isInHeader = useEngineConnected() && cluster && incident && incidentsInHeadline(cluster, [incident]).length > 0;
   const duration = useDerivedFromNow(
     (now) =>
-      incident !== undefined && describeIncidentDuration(incident, isOfBundle ? (explanation?.toUnixMs ?? now) : now),
+      incident !== undefined && incidentDurationOf(incident, isOfBundle ? (explanation?.toUnixMs ?? now) : now).length,
   );
+  const tail = incident && incidentDurationOf(incident, incident.seenAtUnixMs).tail;
   const { title, figures = [], timeline = [], changes } = explanation ? incidentReportIn(explanation) : {};
   return (
     <>
@@ -83,7 +84,7 @@ export function PostMortemView(props: {
             {incident && (
               <HeadlineMetric
                 term="Duration"
-                note={`from ${formatClock(incident.beganAtUnixMs)}\u00a0${formatTimeZone(incident.beganAtUnixMs)}`}
+                note={`from ${formatClock(incident.beganAtUnixMs)}\u00a0${formatTimeZone(incident.beganAtUnixMs)}${tail ? `; ${tail}` : ''}`}
               >
                 {duration}
               </HeadlineMetric>

@@ -70,6 +70,6 @@ it('gives one fingerprint to the alerts of nodes that cannot reach each other, s
   const { messages } = await replayReaders(readRecord('long-noRoutes').facts);
   const sender = { clusterId: 'c-1', cluster: 'orders', node: '', consoleUrl: undefined };
   const notices = messages.flat();
-  expect(notices.map(({ alert }) => alert.openedBy).sort()).toEqual([1, 2, 3]);
+  expect(notices.map(({ alert }) => alert.openedBy).sort((a, b) => a - b)).toEqual([1, 2, 3]);
   expect(new Set(notices.map((notice) => alertFingerprint(alertItemOf(notice, sender)))).size).toBe(1);
 });
