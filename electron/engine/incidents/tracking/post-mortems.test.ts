@@ -104,6 +104,17 @@ test('is deleted with its incident', async () => {
   expect(count()).toBe(0);
 });
 
+test.each([null, at(50)])(
+  'does not give two crashes the cause of what happened between them (end: %s)',
+  async (end) => {
+    const crashes = [5, 49].map((second) => ({ fromUnixMs: at(second), toUnixMs: at(second + 1) }));
+    const whole = { ...incidents[0]!, kind: 'nodeDown', beganAtUnixMs: at(5), endedAtUnixMs: end } as const;
+    incidents = [{ ...whole, symptoms: [{ ...whole, crashes }] }];
+    await saver.get(1);
+    expect(log.symptoms[0]?.causeName).not.toBe('slowDisk');
+  },
+);
+
 function freezeMajority(times: Partial<Incident> = {}): void {
   calmDown();
   suffer([2], { hasQuorum: 0, writes: 0, decidedUpTo: 600 });

@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
+import { isOutage } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import { isCauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import {
   type IncidentExplanation,
@@ -223,8 +224,12 @@ export class PostMortems {
   }
 
   /** The post-mortem has weighed the incident's cause against the records, so its main cause becomes the incident's. */
-  #withCauseShared({ incidentId, cause }: Incident, facts: IncidentFacts, postMortem: PostMortem): PostMortem {
-    const reasons = postMortem.explanation.causes.filter(({ explains }) => explains);
+  #withCauseShared(incident: Incident, facts: IncidentFacts, postMortem: PostMortem): PostMortem {
+    const { incidentId, cause } = incident;
+    const spells = spellsOfCrashes(incident);
+    const reasons = postMortem.explanation.causes.filter(
+      (one) => one.explains && (spells?.some((spell) => periodsOverlap(spell, one)) ?? true),
+    );
     const name = reasons[0]?.cause;
     if (!isCauseName(name) || (name === cause?.name && !cause.isFromRecords)) return postMortem;
     const nodeIds = new Set(reasons.flatMap((one) => (one.cause === name ? one.nodeIds : [])));
@@ -244,10 +249,20 @@ export class PostMortems {
 
 /** Other incidents of that time have post-mortems of their own. The sentences need `withLocalTimes`. */
 export function explainOneIncident(facts: IncidentFacts, incident: Incident): IncidentExplanation {
-  const { beganAtUnixMs: fromUnixMs, endedAtUnixMs, servedAgainAtUnixMs, crashes } = incident;
+  const { beganAtUnixMs: fromUnixMs, endedAtUnixMs, servedAgainAtUnixMs } = incident;
+  const crashes = incident.crashes ?? spellsOfCrashes(incident);
   const isClosed = endedAtUnixMs !== null && endedAtUnixMs <= facts.toUnixMs;
   const closed = isClosed ? { fromUnixMs, toUnixMs: servedAgainAtUnixMs ?? endedAtUnixMs, crashes } : undefined;
   return explainIncident({ ...facts, incidents: [incident] }, PLACEHOLDER_TIME_ZONE, closed);
+}
+
+/** For an incident with a series of crashes: when it had symptoms. Another incident may lie between those periods. */
+function spellsOfCrashes(incident: Incident): Period[] | undefined {
+  const { symptoms = [] } = incident;
+  if (![incident, ...symptoms].some(({ crashes = [] }) => crashes.length > 1)) return undefined;
+  // The incident's own times span all its symptoms, unless it is an outage.
+  const all = isOutage(incident) || incident.crashes ? [incident, ...symptoms] : symptoms;
+  return all.flatMap((one) => one.crashes ?? { fromUnixMs: one.beganAtUnixMs, toUnixMs: one.seenAtUnixMs });
 }
 
 function countSamples({ nodes }: IncidentFacts, incident: Period): Basis['samples'] {
