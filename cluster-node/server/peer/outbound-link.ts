@@ -230,7 +230,7 @@ export class OutboundLink {
       if (socket.authorizationError) this.#tellFlaw(linkProblemOfCertificate(error), reason);
       // Found by this end, or reported by the other.
       else if (code?.endsWith('BAD_RECORD_MAC')) this.#tellFlaw('corrupted', 'bytes were changed on the way');
-      else void this.#checkRoute(error as NodeJS.ErrnoException);
+      else void this.#checkRoute(error);
     });
     socket.on('close', () => {
       clearTimeout(guard);
