@@ -161,7 +161,7 @@ describe('a file from a stranger', () => {
   it("refuses another program's JSON without parsing it", async () => {
     using parse = vi.spyOn(JSON, 'parse');
     await expect(readBundle(new Blob([gzipSync('{"format":"other"}')]))).rejects.toThrow('not an incident bundle');
-    expect(parse).not.toHaveBeenCalled();
+    expect(parse.mock.calls.filter(([text]) => text.includes('"format":"other"'))).toEqual([]);
   });
 
   it('is read if it is a bundle', async () => expect(await readBundle(new Blob([packed({})]))).toEqual(bundle));

@@ -5,6 +5,7 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { postMortemSchema } from '../../../contract/incidents/causes.ts';
 import type { Incident } from '../../../contract/incidents/incidents.ts';
+import { describeIncidentDuration } from '../../../shared/post-mortem.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { explainIncident } from '../causes/explain.ts';
 import { at, calmDown, facts, hear, node, nothing, suffer } from '../causes/records-under-test.ts';
@@ -103,6 +104,17 @@ test('is deleted with its incident', async () => {
   expect(count()).toBe(0);
 });
 
+test.each([null, at(50)])(
+  'does not give two crashes the cause of what happened between them (end: %s)',
+  async (end) => {
+    const crashes = [5, 49].map((second) => ({ fromUnixMs: at(second), toUnixMs: at(second + 1) }));
+    const whole = { ...incidents[0]!, kind: 'nodeDown', beganAtUnixMs: at(5), endedAtUnixMs: end } as const;
+    incidents = [{ ...whole, symptoms: [{ ...whole, crashes }] }];
+    await saver.get(1);
+    expect(log.symptoms[0]?.causeName).not.toBe('slowDisk');
+  },
+);
+
 function freezeMajority(times: Partial<Incident> = {}): void {
   calmDown();
   suffer([2], { hasQuorum: 0, writes: 0, decidedUpTo: 600 });
@@ -113,6 +125,18 @@ function freezeMajority(times: Partial<Incident> = {}): void {
   }
   incidents = [{ ...incidents[0]!, kind: 'writesStopped', isEndKnown: true, ...times }];
 }
+
+test('is stored when the outage ends, although a node that stays down keeps its incident open', async () => {
+  freezeMajority({ servedAgainAtUnixMs: at(30), endedAtUnixMs: null });
+  await saver.saveDue();
+  loseRecords();
+  now = at(7 * 86_400);
+  expect(await cause()).toBe('node-1 and node-3 frozen');
+  expect(describeIncidentDuration(incidents[0]!, now)).toBe('9 s (still impaired)');
+  incidents = [{ ...incidents[0]!, endedAtUnixMs: at(630) }];
+  expect(await cause()).toBe('node-1 and node-3 frozen');
+  expect(describeIncidentDuration(incidents[0]!, now)).toBe('9 s (then impaired for 10 min)');
+});
 
 const removeNode3 = () => facts.nodes.pop();
 const frozenIn = ({ causes }: ReturnType<typeof explainIncident>) =>
