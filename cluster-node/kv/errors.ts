@@ -59,6 +59,7 @@ export const etcdErrors = {
   corrupt: failure(grpcCode.dataLoss, 'corrupt cluster'),
   /** Specific to Synod. Only a console gets this far. */
   standby: failure(grpcCode.failedPrecondition, 'a standby accepts no changes until it is promoted'),
+  frozen: failure(grpcCode.failedPrecondition, 'a standby has frozen this cluster, and serves its clients'),
   tooManyRequests: failure(grpcCode.resourceExhausted, 'too many requests'),
   authNotEnabled: failure(grpcCode.failedPrecondition, 'authentication is not enabled'),
   notLeader: failure(grpcCode.failedPrecondition, 'not leader'),

@@ -138,6 +138,7 @@ export class AdminState {
 
   #alarmAgainst({ kind, request }: KvOperation): EtcdError | null {
     if (this.#alarms.length === 0 || PASS_ALARMS.has(kind)) return null;
+    if (this.#freeze !== null) return etcdErrors.frozen;
     if (this.#alarms.some(({ type }) => type === AlarmType.CORRUPT)) return etcdErrors.corrupt;
     const grows = kind === 'put' || kind === 'leaseGrant' || (kind === 'txn' && txnHasPut(request));
     return grows ? etcdErrors.noSpace : null;

@@ -4,7 +4,7 @@
  * The log decides whether an attempt opens the standby or is given up, and only an attempt that was given up is thawed.
  * So the two sides never both accept writes, whichever leader fails at whichever step.
  */
-import { freezeMemberId, parseFreezeAlarm } from '../../shared/contract/clients/standby.ts';
+import { freezeMemberId, parseFreezeAlarm, AFTER_PROMOTION } from '../../shared/contract/clients/standby.ts';
 import type { PromotionOrder } from '../../shared/contract/services/standby.ts';
 import type { LagMeter } from './lag-meter.ts';
 import { mirrorAccess } from './mirror.ts';
@@ -24,6 +24,9 @@ export class RivalStandbyError extends Error {
 export interface Promotion extends StandbyDeps {
   readonly editor: StandbyEditor;
   readonly lag: LagMeter;
+  /** Whether the keys were found equal, and the watch has not broken since. A source that was away may have been restored. */
+  readonly isVerified: () => boolean;
+  readonly verify: () => Promise<void>;
 }
 
 /** Returns how long the source was frozen before the standby opened. After an error, call `abandonPromotion`. */
@@ -56,6 +59,8 @@ export async function promoteStandby(promotion: Promotion, { bumpIfLossy }: Prom
 async function prepare(promotion: Promotion): Promise<void> {
   const { stop } = promotion.editor.state;
   if (stop !== null) throw new StandbyStopError(stop, 'the standby has stopped following');
+  await catchUp(promotion);
+  if (!promotion.isVerified()) await promotion.verify();
   await mirrorAccess(promotion, promotion.editor, { isThorough: true });
   await catchUp(promotion);
 }
@@ -67,6 +72,7 @@ async function drain(
   const revision = await catchUp(promotion);
   await mirrorAccess(promotion, promotion.editor, { isThorough });
   if ((await promotion.lag.probe()) !== revision) throw new Error('the source has changed although it was frozen');
+  if (!promotion.isVerified()) throw new Error('the keys were not compared since the source was last away');
   await checkFreeze(promotion, freeze);
 }
 
@@ -84,6 +90,13 @@ async function checkFreeze({ source, node }: Promotion, freeze: bigint): Promise
   if (alarms.some((id) => (parseFreezeAlarm(id)?.standby ?? node.freezeId) !== node.freezeId))
     throw new RivalStandbyError();
   if (!alarms.includes(freeze)) throw new Error('somebody has disarmed the alarm that freezes the source');
+}
+
+/** Throws StandbyStopError if another standby has been promoted. */
+export async function checkNotReplaced({ source, node }: StandbyDeps): Promise<void> {
+  const freezes = (await source.corruptAlarms()).map(parseFreezeAlarm);
+  if (freezes.some((one) => one?.attempt === AFTER_PROMOTION && one.standby !== node.freezeId))
+    throw new StandbyStopError('replaced', 'another standby has replaced the source');
 }
 
 async function timeOut({ clock }: Promotion): Promise<never> {

@@ -7,7 +7,7 @@ import { compareKeys } from './compare.ts';
 import { followRevisions } from './follow.ts';
 import { LagMeter } from './lag-meter.ts';
 import { mirrorAccess, mirrorCompaction } from './mirror.ts';
-import { abandonPromotion, promoteStandby, RivalStandbyError } from './promotion.ts';
+import { abandonPromotion, checkNotReplaced, promoteStandby, RivalStandbyError } from './promotion.ts';
 import { SourceGuard } from './source-guard.ts';
 import { type StandbyDeps, StandbyStopError } from './source.ts';
 import { StandbyEditor } from './state-editor.ts';
@@ -30,7 +30,9 @@ export class StandbyLeader {
   #stop: StandbyStop | null = null;
   #verifiedAtUnixMs: number | null = null;
   #usersAreDue = false;
-  #wasAway = false;
+  /** Counts the watches that have ended. A new leader does not know what happened before it. */
+  #breaks = 1;
+  #breaksWhenVerified = 0;
   /** The tasks that edit the state take turns. */
   #editing: Promise<unknown> = Promise.resolve();
 
@@ -41,7 +43,7 @@ export class StandbyLeader {
     this.#lag = new LagMeter(deps);
     this.guard = new SourceGuard(deps);
     const follows = () => isStandbyStage(this.#state?.stage) && (this.#stop ?? this.#state?.stop) === null;
-    void this.#repeat('follow', follows, () => followRevisions(deps));
+    void this.#repeat('follow', follows, () => followRevisions(deps).finally(() => this.#breaks++));
     void this.#repeat('probe', follows, () => this.#probe());
     void this.#repeat(
       'compare',
@@ -83,8 +85,12 @@ export class StandbyLeader {
     const outcome = await this.#edit(async (editor) => {
       if (!isStandbyStage(editor.state.stage)) return null;
       await editor.change({ set: this.findings });
-      return promoteStandby({ ...deps, editor, lag: this.#lag }, order);
+      return promoteStandby(
+        { ...deps, editor, lag: this.#lag, isVerified: () => this.#isVerified, verify: () => this.#compare() },
+        order,
+      );
     }).catch((error: Error) => error);
+    if (outcome instanceof StandbyStopError) this.#stop ??= outcome.stop;
     if (!(outcome instanceof Error)) return this.#promoted(outcome);
     // The entry that opens the standby may have been applied although its proposal has failed.
     return this.#edit(async (editor): Promise<PromotionResult> => {
@@ -102,6 +108,10 @@ export class StandbyLeader {
 
   #promoted(frozenMs: number | null): PromotionResult {
     return { state: 'promoted', isComplete: !this.#state?.isLossy, frozenMs };
+  }
+
+  get #isVerified(): boolean {
+    return this.#breaksWhenVerified === this.#breaks;
   }
 
   get #state(): StandbyState | null {
@@ -136,10 +146,7 @@ export class StandbyLeader {
   }
 
   async #probe(): Promise<void> {
-    const revision = await this.#lag.probe().catch((error: unknown) => {
-      this.#wasAway = true;
-      throw error;
-    });
+    const revision = await this.#lag.probe();
     // The watch runs until it fails, so only its progress shows that it works again.
     if (revision <= this.#deps.node.machine.revision) this.#failures.delete('follow');
   }
@@ -150,6 +157,7 @@ export class StandbyLeader {
     if (!isDeepStrictEqual({ ...editor.state, ...findings }, editor.state)) await editor.change({ set: findings });
     await abandonPromotion(this.#deps, editor);
     if (findings.stop !== null) return;
+    await checkNotReplaced(this.#deps);
     await mirrorAccess(this.#deps, editor, { isThorough: this.#usersAreDue });
     this.#usersAreDue = false;
     await mirrorCompaction(this.#deps, editor);
@@ -160,15 +168,14 @@ export class StandbyLeader {
     const everyMs = COMPARE_EVERY_MS * Math.max(1, node.machine.storedBytes / 1e8);
     const sinceMs = clock.nowUnixMs() - (this.findings.verifiedAtUnixMs ?? 0);
     return (
-      this.#lag.syncedAtUnixMs !== null && Math.abs(sinceMs) * (this.#wasAway ? SOONER_AFTER_ABSENCE : 1) >= everyMs
+      this.#lag.syncedAtUnixMs !== null && Math.abs(sinceMs) * (this.#isVerified ? 1 : SOONER_AFTER_ABSENCE) >= everyMs
     );
   }
 
   async #compare(): Promise<void> {
-    const beganAtUnixMs = this.#deps.clock.nowUnixMs();
-    this.#wasAway = false;
+    const [beganAtUnixMs, breaks] = [this.#deps.clock.nowUnixMs(), this.#breaks];
     if (!(await compareKeys(this.#deps))) return;
     this.#usersAreDue = this.findings.verifiedAtUnixMs !== null;
-    this.#verifiedAtUnixMs = beganAtUnixMs;
+    [this.#verifiedAtUnixMs, this.#breaksWhenVerified] = [beganAtUnixMs, Math.max(breaks, this.#breaksWhenVerified)];
   }
 }

@@ -12,6 +12,7 @@ export const STANDBY_STOP_TEXTS: Readonly<Record<StandbyStop, string>> = {
   differs: "The standby's keys differ from the source's.",
   tooLarge: 'A revision of the source is too large for one log entry.',
   recovered: 'The standby was recovered from a lost majority.',
+  replaced: 'Another standby has replaced the source, so this cluster must follow that one.',
 };
 
 const reportOf = ({ nodes }: Pick<ClusterSituation, 'nodes'>) =>
@@ -90,7 +91,7 @@ export const standbyConditions = {
     health: 'warn',
     says: ['is falling behind its source', 'fell behind its source'],
     advice: () =>
-      "Check the source, and that the standby's hosts reach it. If its certificate or password has changed, create the standby again, which keeps its data. If the source is lost, promote the standby.",
+      "Check the source, and that the standby's hosts reach it. If its certificate or password has changed, create the standby again, which keeps its data if the source is the same cluster. If the source is lost, promote the standby.",
     runbook: 'site-lost',
   },
   sourceNotFrozen: {

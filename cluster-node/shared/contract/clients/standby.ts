@@ -5,7 +5,7 @@ import * as z from 'zod';
 export const STANDBY_HEADER = 'synod-standby';
 
 /** Why a standby has stopped following for good. It keeps its data. */
-export const standbyStopSchema = z.enum(['compacted', 'wentBack', 'differs', 'tooLarge', 'recovered']);
+export const standbyStopSchema = z.enum(['compacted', 'wentBack', 'differs', 'tooLarge', 'recovered', 'replaced']);
 export type StandbyStop = z.infer<typeof standbyStopSchema>;
 
 /** `promoted`: it serves clients, and keeps its source frozen. `released`: it no longer contacts its source. */

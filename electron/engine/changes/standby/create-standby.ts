@@ -4,7 +4,7 @@ import { maxDatabaseBytes } from '../../../../cluster-node/shared/contract/clust
 import { formatBytes, formatDistinctByteSizes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { StandbyRequest } from '../../../contract/changes/standby.ts';
 import { readBackup } from '../../backups/backup-file.ts';
-import { isServing, standbyReportOf } from '../../monitoring/status/cluster-status.ts';
+import { isServing, standbyReportOf, isClosedToClients } from '../../monitoring/status/cluster-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice, failureAsAdvice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
@@ -144,7 +144,7 @@ async function findRoute(deps: ClusterContext, request: StandbyRequest): Promise
     const { clusterId, duties, settings } = existing;
     const status = await awaitHostReports(deps.nodes, { clusterId }, (now) => isServing(now) !== null);
     const { stage, stop } = standbyReportOf(status) ?? {};
-    const isClosed = isStandbyStage(stage) || status.members.some(({ sample }) => sample?.serving.freeze);
+    const isClosed = isClosedToClients(status);
     const follows =
       isStandbyStage(stage) && stop === null && duties?.standby?.etcdClusterId === facts.source.etcdClusterId;
     if (follows && unfinishedReseed(existing) === null) return { kind: 'update', clusterId, facts, isClosed };

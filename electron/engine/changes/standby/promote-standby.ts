@@ -13,10 +13,12 @@ import {
   isServing,
   leaderMember,
   standbyReportOf,
+  isFrozenByStandby,
 } from '../../monitoring/status/cluster-status.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { progressTimeoutsMs } from '../../state/failures/limits.ts';
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import { endpointOf, type StoredCluster } from '../../state/store/records.ts';
 import { LEASES_END_WARNING } from '../generations/steps/lease-words.ts';
 import { CLUSTER_WIDE_STEP, type ClusterStepContext, type ProvisioningDeps } from '../install/cluster/rollout.ts';
@@ -65,13 +67,13 @@ export const promoteStandbyChange: Change<{ readonly clusterId: string }, Facts,
     const isPending = isStandbyStage(report?.stage);
     const loss = report && lossOf(name, report);
     const noQuorum = isServing(status) ? [] : [`${name} has no quorum.`, ...nextStepsOf(status)];
-    const text = `This freezes ${source} for good, and ${name} serves its clients at ${formatList(endpoints)}.`;
+    const text = `This freezes ${source}, and ${name} serves its clients at ${formatList(endpoints)}.`;
     let outcome: Awaited<ReturnType<typeof promote>> = null;
     return {
       kind: 'standbyPromote',
       title: `Promote ${name}`,
       cluster,
-      refusals: noQuorum.length === 0 && report === undefined ? [`${name} is not a standby.`] : noQuorum,
+      refusals: noQuorum.length === 0 ? notStandbyRefusals(status) : noQuorum,
       warnings:
         isPending && report?.verifiedMsAgo === null
           ? [`The contents of ${name} have not been compared with ${source} yet.`]
@@ -111,6 +113,13 @@ export const promoteStandbyChange: Change<{ readonly clusterId: string }, Facts,
     };
   },
 };
+
+function notStandbyRefusals(status: ClusterStatus): Advice[] {
+  const { name } = status.cluster;
+  if (!isFrozenByStandby(status)) return standbyReportOf(status) ? [] : [`${name} is not a standby.`];
+  const wayBack = { kind: 'createStandby', cluster: name, source: status.standbyName ?? 'SUCCESSOR' } as const;
+  return [advice(`A standby has replaced ${name}. First make ${name} a standby of that cluster.`, wayBack)];
+}
 
 /** Possible only, as long as the standby follows closely. */
 function lossOf(name: string, { source, stop, lagMs, failure }: StandbyReport): PlannedRisk {

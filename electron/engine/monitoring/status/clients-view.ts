@@ -14,7 +14,7 @@ import { servingNodes } from '../../../../cluster-node/shared/judgement/judge.ts
 import { isVotingNode } from '../../../../cluster-node/shared/judgement/quorum.ts';
 import { isDueToDisks } from '../../../../cluster-node/shared/judgement/stalls.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';
-import { type ClusterStatus, memberNameLookup } from './cluster-status.ts';
+import { type ClusterStatus, memberNameLookup, isClosedToClients } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 import { possiblyActiveFaults } from './observed-cluster.ts';
 import { healthVerdictOf } from './verdict.ts';
@@ -36,6 +36,7 @@ export function clientsViewOf(status: ClusterStatus): ClientServiceView {
  * quorum is connected, a missing leader counts only if it was also missing a second earlier.
  */
 export function clientStateMetric(status: ClusterStatus, wasJustLed = false): number | null {
+  if (isClosedToClients(status)) return null;
   const { quorum, clients, nodes, voters } = healthVerdictOf(status).situation;
   const connected = nodes.filter(
     (node) => voters.includes(node.memberSlot) && isVotingNode(node) && node.report?.reachesQuorum,

@@ -3,7 +3,11 @@
  * members work with it.
  */
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { type StandbyReport, standbyReportIn } from '../../../../cluster-node/shared/contract/clients/standby.ts';
+import {
+  type StandbyReport,
+  standbyReportIn,
+  isStandbyStage,
+} from '../../../../cluster-node/shared/contract/clients/standby.ts';
 import type { NodeEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { type BelievedLeader, quorumStatusOf } from '../../../../cluster-node/shared/judgement/quorum.ts';
 import type { NodeView } from '../../../contract/model/model.ts';
@@ -202,3 +206,9 @@ export function hostNameOf({ hosts }: Pick<ClusterStatus, 'hosts'>, { hostId }: 
 export function standbyReportOf({ members }: ClusterStatus): StandbyReport | undefined {
   return standbyReportIn(members.map(({ sample }) => sample?.serving));
 }
+
+export const isFrozenByStandby = ({ members }: ClusterStatus) => members.some(({ sample }) => sample?.serving.freeze);
+
+/** The cluster refuses clients on purpose: it is a standby, or a standby has frozen it. */
+export const isClosedToClients = (status: ClusterStatus) =>
+  isFrozenByStandby(status) || isStandbyStage(standbyReportOf(status)?.stage);

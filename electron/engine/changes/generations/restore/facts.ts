@@ -2,7 +2,7 @@
 
 import { isStandbyStage } from '../../../../../cluster-node/shared/contract/clients/standby.ts';
 import type { KeyChangeCounts, InPlaceRestoreRequest } from '../../../../contract/changes/restore.ts';
-import { standbyReportOf } from '../../../monitoring/status/cluster-status.ts';
+import { standbyReportOf, isFrozenByStandby } from '../../../monitoring/status/cluster-status.ts';
 import { blockingReseedAdvice } from '../../../monitoring/status/unfinished.ts';
 import { describeUnfinishedReseed } from '../../../monitoring/status/unfinished-order.ts';
 import { unfinishedReseed, nodesAwaitingDataRollback } from '../../../state/store/pure/reseed-states.ts';
@@ -88,7 +88,7 @@ export async function observeRestore(deps: ClusterContext, order: RestoreInput):
 /** A restored standby would serve clients beside its source, and a restored source beside its successor. */
 function standbyError({ nodes }: ClusterContext, { clusterId, name }: StoredCluster): FailureError | null {
   const status = nodes.status(clusterId);
-  if (status.members.some(({ sample }) => sample?.serving.freeze))
+  if (isFrozenByStandby(status))
     return new FailureError({
       kind: 'refused',
       message: `A standby has frozen ${name}, and serves its clients.`,

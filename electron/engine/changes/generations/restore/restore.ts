@@ -149,7 +149,7 @@ function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted
     ...(storeSource ? [{ id: 'storeSource', title: 'Store how to reach the source', run: storeSource }] : []),
     begin,
     ...startGenerationSteps({
-      setAside: 'Set the current data aside on each host. It is not deleted, and you can roll back to it.',
+      setAside: `Set the current data aside on each host. It is not deleted${storeSource ? '' : ', and you can roll back to it'}.`,
       start: storeSource
         ? `Start ${nodes} as a standby.`
         : `Start ${nodes} at a revision ${revisionBump.toLocaleString('en-US')} above the highest so far, so that watchers resynchronize.`,
