@@ -63,7 +63,7 @@ it.for([0, 70, 101, 250])(
 it('--help needs one process, and only the files of the launcher', () => {
   const file = join(folder, 'help.json');
   execFileSync(process.execPath, [launcher, '--help'], { env: { ...process.env, ...countingTo(file) } });
-  expect(countsIn(file).map(({ files }) => files.length)).toEqual([4]);
+  expect(countsIn(file).map(({ files }) => files.length)).toEqual([3]);
 });
 
 it('the help of a command loads neither the engine, nor the schemas, nor the code for connections', async () => {

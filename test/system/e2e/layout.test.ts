@@ -102,7 +102,7 @@ describe.skipIf(!runs)('a window of 1280 by 800', { timeout: 90_000 }, () => {
       page.getByTestId(id),
     ) as [Locator, Locator, Locator];
     expect(await page.getByTestId('incident-title').innerText()).toBe(headline);
-    expect(await happened.innerText()).toBe(cause);
+    expect(await happened.innerText()).toBe(`Cause: 3 nodes stopped on request.\n\n${cause}`);
     expect(await next.getByRole('button').first().innerText()).toBe(start);
     const listings = (await page.getByRole('region', { name: 'Events, logs and actions' }).boundingBox())!;
     for (const element of [happened, affected, next, plot]) await expectInWindow(element, listings.y);
