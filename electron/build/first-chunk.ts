@@ -7,8 +7,8 @@
 import { join, relative } from 'node:path';
 import type { Plugin } from 'esbuild';
 
-/** The WebSocket library requires these at its start. A command needs some only to connect, and the others never. */
-const LATER_IN_WS = /^(crypto|http|https|tls|zlib)$/;
+/** The WebSocket library requires these at its start, but the engine's socket uses neither TLS nor compression. */
+const UNUSED_BY_WS = /^(https|tls|zlib)$/;
 
 /** The RPC library tests each message with `instanceof FormData`. Reading that global loads all of Node's `fetch`. */
 const LAZY_FORM_DATA = `
@@ -25,15 +25,12 @@ export function firstChunkPlugin(root: string, first: string): Plugin {
       build.initialOptions.inject = ['synod:form-data'];
       build.onResolve({ filter: /^synod:form-data$/ }, () => ({ path: 'form-data', namespace: 'form-data' }));
       build.onLoad({ filter: /./, namespace: 'form-data' }, () => ({ contents: LAZY_FORM_DATA }));
-      build.onResolve({ filter: LATER_IN_WS }, ({ path, importer }) =>
+      build.onResolve({ filter: UNUSED_BY_WS }, ({ path, importer }) =>
         /[\\/]node_modules[\\/]ws[\\/]/.test(importer) ? { path, namespace: 'lazy-builtin' } : undefined,
       );
-      build.onLoad({ filter: /./, namespace: 'lazy-builtin' }, ({ path }) => {
-        const member = `process.getBuiltinModule(${quoted(path)})[name]`;
-        // The library takes its functions out of `crypto` at once.
-        const got = path === 'crypto' ? `(...args) => ${member}(...args)` : member;
-        return { contents: `module.exports = new Proxy({}, { get: (_, name) => ${got} });` };
-      });
+      build.onLoad({ filter: /./, namespace: 'lazy-builtin' }, ({ path }) => ({
+        contents: `module.exports = new Proxy({}, { get: (_, name) => process.getBuiltinModule(${quoted(path)})[name] });`,
+      }));
       build.onResolve({ filter: /^\..*\.ts$/ }, ({ kind, path, resolveDir }) =>
         kind === 'dynamic-import' ? { path: relative(root, join(resolveDir, path)), namespace: 'later' } : undefined,
       );

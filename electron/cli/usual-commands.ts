@@ -11,9 +11,8 @@ import { leaseCommands } from './commands/lease.ts';
 import { statusCommands } from './commands/status.ts';
 import { normalizeCommand } from './parsing/spellings.ts';
 import { createProgramWith } from './program-frame.ts';
-// These commands load them later, but nearly always.
+// These commands load it later, but nearly always. The socket's code stays out, because it loads `http` and `crypto`.
 import './starting/engine.ts';
-import '../serve/engine-socket.ts';
 
 export const usualCommands = [
   statusCommands,
