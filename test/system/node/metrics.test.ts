@@ -183,7 +183,9 @@ scrape_configs:
         return ((await answer.json()) as { data: { result: unknown[] } }).data.result.length > 0;
       };
       const usedByRules = readFileSync(rulesPath, 'utf8').match(/\b(job:|instance:)?(synod|etcd)_[\w:]+/g) ?? [];
-      for (const series of new Set([...usedByEtcd, ...usedByRules])) await until(series, () => isFound(series));
+      // test/system/standby finds the series that only a standby has.
+      const ofEveryNode = usedByRules.filter((series) => !series.startsWith('synod_standby_'));
+      for (const series of new Set([...usedByEtcd, ...ofEveryNode])) await until(series, () => isFound(series));
     } finally {
       writes.close();
       child.kill('SIGTERM');

@@ -107,6 +107,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('a standby of etcd', { timeout: 400_000 },
     const codes = await Promise.all(['/readyz', '/health', '/livez'].map(async (path) => (await probe(path)).status));
     expect(codes).toEqual([503, 503, 200]);
     expect(await metricOf(nodes[0] ?? '', metricsPort, 'synod_standby_lag_seconds')).toBeLessThan(10);
+    expect(await metricOf(nodes[0] ?? '', metricsPort, 'synod_standby_stopped')).toBe(0);
     const key = readFileSync(join(site.dir, 'root.key'), 'utf8').split('\n')[1] ?? '';
     const stored = globSync(join(site.stateDir, '*.db*')).map((path) => readFileSync(path, 'latin1'));
     expect(stored.filter((text) => text.includes(key))).toEqual([]);
