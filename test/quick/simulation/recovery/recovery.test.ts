@@ -5,7 +5,7 @@ import { simulateRecovery } from '../../../simulation/recovery/simulate-recovery
 
 const SEEDS = 20;
 /** This bug shows only in a race. `npm run sim -- --recovery --controls` says where, if a change moves it. */
-const FIRST_SEEDS: Partial<Record<string, number>> = { 'recovers the value of the lowest ballot': 35 };
+const FIRST_SEEDS: Partial<Record<string, number>> = { 'recovers the value of the lowest ballot': 9 };
 
 describe('a simulated recovery', () => {
   it(`keeps its promises in ${SEEDS} seeds, in some of which former members serve beside it until they are told`, async () => {
