@@ -178,8 +178,12 @@ async function workAt(size: number, trial: Trial): Promise<number> {
   }
 }
 
+/** The count covers the whole process, so work that is no part of the call can only add to it. */
+const leastWorkAt = async (size: number, trial: Trial) =>
+  Math.min(await workAt(size, trial), await workAt(size, trial));
+
 test.for(Object.entries(trials))('%s', async ([, [size, trial]]) => {
-  const usual = await workAt(size, trial);
+  const usual = await leastWorkAt(size, trial);
   expect(usual).toBeGreaterThan(size);
-  expect((await workAt(10 * size, trial)) / usual).toBeLessThanOrEqual(15);
+  expect((await leastWorkAt(10 * size, trial)) / usual).toBeLessThanOrEqual(15);
 });
