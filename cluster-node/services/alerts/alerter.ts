@@ -4,7 +4,7 @@
  * earlier nodes have failed to deliver. None of this needs a leader or a quorum.
  */
 import * as z from 'zod';
-import { isStandbyStage } from '../../shared/contract/clients/standby.ts';
+import { isClosedIn } from '../../shared/contract/clients/standby.ts';
 import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import type { AlertSettings } from '../../shared/contract/services/alert-settings.ts';
 import { type AlertStatus, DEFAULT_ALERT_AFTER_MS } from '../../shared/contract/services/alerts.ts';
@@ -118,7 +118,7 @@ export class Alerter {
     this.isServed = findings.isServed && vitals.believedLeader !== 0;
     const others = members.map(({ memberSlot }) => memberSlot).filter((slot) => slot !== self);
     this.unheard = others.filter((slot) => !vitals.hears.includes(slot));
-    const isClosed = vitals.serving.freeze !== undefined || isStandbyStage(vitals.serving.standby?.stage);
+    const isClosed = isClosedIn([vitals.serving]);
     const priority = { ...this.#now, afterMs, silences: this.#silences(), isServed: this.isServed, isClosed };
     // After `FRESH_MS`, this node has received the other nodes' reports and alerts.
     const blackout = this.isServed && nowMs >= FRESH_MS ? findAllNodesOutage({ cluster, members, reports }) : null;

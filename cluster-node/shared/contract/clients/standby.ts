@@ -35,13 +35,19 @@ export type StandbyReport = z.infer<typeof standbyReportSchema>;
 export const freezeSchema = z.enum(['frozen', 'replaced']);
 export type Freeze = z.infer<typeof freezeSchema>;
 
-type Reports = readonly ({ readonly standby?: StandbyReport | undefined } | null | undefined)[];
+type Report = { readonly standby?: StandbyReport | undefined; readonly freeze?: Freeze | undefined };
+type Reports = readonly (Report | null | undefined)[];
 
 /** The most recent of the nodes' reports. undefined: the cluster was never a standby, or no node reports. */
 export function standbyReportIn(reports: Reports): StandbyReport | undefined {
   const all = reports.flatMap((report) => report?.standby ?? []);
   const newestFirst = all.toSorted((a, b) => (a.lagMs ?? Number.MAX_VALUE) - (b.lagMs ?? Number.MAX_VALUE));
   return newestFirst.find(({ isFirstHand }) => isFirstHand) ?? newestFirst[0];
+}
+
+/** The cluster refuses clients on purpose: it is a standby, or a standby has frozen it. */
+export function isClosedIn(reports: Reports): boolean {
+  return reports.some((report) => report?.freeze) || isStandbyStage(standbyReportIn(reports)?.stage);
 }
 
 /**

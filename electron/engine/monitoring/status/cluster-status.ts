@@ -6,7 +6,7 @@ import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/c
 import {
   type StandbyReport,
   standbyReportIn,
-  isStandbyStage,
+  isClosedIn,
 } from '../../../../cluster-node/shared/contract/clients/standby.ts';
 import type { NodeEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { type BelievedLeader, quorumStatusOf } from '../../../../cluster-node/shared/judgement/quorum.ts';
@@ -209,6 +209,5 @@ export function standbyReportOf({ members }: ClusterStatus): StandbyReport | und
 
 export const isFrozenByStandby = ({ members }: ClusterStatus) => members.some(({ sample }) => sample?.serving.freeze);
 
-/** The cluster refuses clients on purpose: it is a standby, or a standby has frozen it. */
-export const isClosedToClients = (status: ClusterStatus) =>
-  isFrozenByStandby(status) || isStandbyStage(standbyReportOf(status)?.stage);
+export const isClosedToClients = ({ members }: ClusterStatus) =>
+  isClosedIn(members.map(({ sample }) => sample?.serving));
