@@ -8,6 +8,8 @@ const SPACE = /[ \t\n\r]*/y;
 /** Most scalars are plain strings or whole numbers, which need no further check. */
 const PLAIN_SCALAR = /"[ !#-[\]-\uffff]*"|(?:0|[1-9]\d*)(?=[,\s\]}])/y;
 const BARE_WORD = /[\w.+-]*/y;
+/** Up to the last object that another object follows. Inside a string, the next object's quote would be escaped. */
+const OBJECTS = /.*\}(?=\s*,\s*\{\s*")/sy;
 
 export class JsonError extends Error {
   override readonly name = 'JsonError';
@@ -29,6 +31,10 @@ export class JsonReader {
   #at = 0;
   /** The line on which `#text` begins. */
   #firstLine = 1;
+  /** Where the latest result of `items` begins. */
+  #itemsAt = 0;
+  /** The rest of `#text` cannot be decoded at once. */
+  #isIrregular = false;
 
   constructor(blocks: AsyncIterator<string, void>, maxValueLength: number) {
     this.#blocks = blocks;
@@ -72,7 +78,7 @@ export class JsonReader {
 
   async value(): Promise<unknown> {
     for (await this.peek(); ; ) {
-      const start = this.#at;
+      const start = (this.#itemsAt = this.#at);
       try {
         this.#skipValue(0);
         return JSON.parse(this.#text.slice(start, this.#at));
@@ -83,6 +89,31 @@ export class JsonReader {
         if (!(await this.#readMore())) throw error;
       }
     }
+  }
+
+  /** The next items of an array, at least one. Decoding many objects at once takes a fraction of the time. */
+  async items(): Promise<unknown[]> {
+    OBJECTS.lastIndex = this.#itemsAt = this.#at;
+    if (!this.#isIrregular && OBJECTS.test(this.#text))
+      try {
+        const items = JSON.parse(`[${this.#text.slice(this.#at, OBJECTS.lastIndex)}]`) as unknown[];
+        this.#at = OBJECTS.lastIndex;
+        return items;
+      } catch {
+        // `value` finds the line of the error, if there is one.
+      }
+    this.#isIrregular = true;
+    return [await this.value()];
+  }
+
+  /** The line on which an item of the latest result of `items` ends. The reader cannot be used afterwards. */
+  lineOfItem(index: number): number {
+    this.#at = this.#itemsAt;
+    for (let at = 0; at <= index; at++) {
+      if (at > 0) this.#take(',');
+      this.#skipValue(0);
+    }
+    return this.line;
   }
 
   async end(): Promise<void> {
@@ -97,6 +128,7 @@ export class JsonReader {
   /** Doubles the unread text, so that a long value is scanned only a few times. false: the file has ended. */
   async #readMore(): Promise<boolean> {
     [this.#firstLine, this.#text, this.#at] = [this.line, this.#text.slice(this.#at), 0];
+    this.#isIrregular = false;
     const unread = this.#text.length;
     while (this.#text.length <= Math.min(2 * unread, this.#maxValueLength)) {
       const block = await this.#blocks.next();

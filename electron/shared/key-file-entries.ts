@@ -4,15 +4,18 @@ import { formatLeaseId, leaseIdSchema } from '../../cluster-node/shared/contract
 import { MAX_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { formatBytes } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { KeyValuePair } from '../contract/keys/key-file.ts';
-import { keyBytes, keyText } from '../contract/basics/key-text.ts';
+import { isPlainKey, keyBytes, keyText } from '../contract/basics/key-text.ts';
 import { MAX_KEY_TEXT_BYTES } from '../contract/keys/kv.ts';
 import { base64OfBytes, bytesOfBase64 } from './value-text.ts';
 
 /** Throws with the entry's place. */
 type Refuse = (why: string) => never;
-type EntryFormat = (entry: unknown, refuse: Refuse) => Omit<KeyValuePair, 'key'> & { readonly key: Uint8Array };
+/** A plain key stays text, because converting it to bytes and back takes longer than all other checks of an entry. */
+type EntryKey = string | Uint8Array;
+type EntryFormat = (entry: unknown, refuse: Refuse) => Omit<KeyValuePair, 'key'> & { readonly key: EntryKey };
 
 const encoder = new TextEncoder();
+const base64OfText = (text: string) => (/\P{ASCII}/u.test(text) ? base64OfBytes(encoder.encode(text)) : btoa(text));
 const base64Schema = z.base64('it is not base64');
 
 const ownSchema = z.strictObject({
@@ -40,37 +43,42 @@ function parsed<T>(schema: z.ZodType<T>, entry: unknown, refuse: Refuse): T {
 }
 
 function checkUnicode(text: string, refuse: Refuse): void {
-  if (/\p{Surrogate}/u.test(text)) refuse('it contains an unpaired Unicode surrogate');
+  if (!text.isWellFormed()) refuse('it contains an unpaired Unicode surrogate');
 }
 
 /** `keys` and `kvs` are the names of the lists in the files of Synod and etcdctl. */
 export const keyEntryFormats = {
   keys: (entry, refuse) => {
     const { key, value, base64, lease = null } = parsed(ownSchema, entry, refuse);
-    const bytes =
-      keyBytes(key) ?? refuse(String.raw`in a key, write a backslash as \\ and a byte as \x with two hex digits`);
+    const bytes = isPlainKey(key) ? key : keyBytes(key);
+    if (bytes === null) return refuse(String.raw`in a key, write a backslash as \\ and a byte as \x with two hex digits`);
     if ((value === undefined) === (base64 === undefined)) refuse('it needs either "value" or "base64"');
-    checkUnicode(`${key} ${value}`, refuse);
-    return { key: bytes, value: base64 ?? base64OfBytes(encoder.encode(value)), lease };
+    for (const text of [key, value ?? '']) checkUnicode(text, refuse);
+    return { key: bytes, value: base64 ?? base64OfText(value ?? ''), lease };
   },
   kvs: (entry, refuse) => {
     const { key, value = '', lease = 0 } = parsed(etcdSchema, entry, refuse);
     // JSON.parse rounds the ID, which does no harm: an import only asks whether a key had a lease.
     const id = Math.trunc(Number(lease));
-    return { key: bytesOfBase64(key), value, lease: id === 0 ? null : formatLeaseId(BigInt(id)) };
+    const text = atob(key);
+    return {
+      key: isPlainKey(text) ? text : bytesOfBase64(key),
+      value,
+      lease: id === 0 ? null : formatLeaseId(BigInt(id)),
+    };
   },
   consul: (entry, refuse) => {
     const { key, value } = parsed(consulSchema, entry, refuse);
     checkUnicode(key, refuse);
-    return { key: encoder.encode(key), value: value ?? '', lease: null };
+    return { key: isPlainKey(key) ? key : encoder.encode(key), value: value ?? '', lease: null };
   },
 } satisfies Record<string, EntryFormat>;
 
 export function keyPairOf(entry: unknown, format: EntryFormat, refuse: Refuse): KeyValuePair {
   const { key, value, lease } = format(entry, refuse);
-  const valueBytes = Math.floor((value.replace(/=+$/, '').length * 3) / 4);
+  const valueBytes = (value.length * 3) / 4 - Number(value.endsWith('=')) - Number(value.endsWith('=='));
   if (key.length + valueBytes > MAX_REQUEST_BYTES) refuse(`a node accepts at most ${formatBytes(MAX_REQUEST_BYTES)}`);
-  return { key: keyText(key), value, lease };
+  return { key: typeof key === 'string' ? key : keyText(key), value, lease };
 }
 
 /** Whether the commands and the console refuse this key, in the form of `keyText`. */

@@ -34,8 +34,10 @@ it('reads only a little ahead, even if the file is one line', async () => {
     readUpTo = offset + length;
     return source.read(offset, length);
   };
-  for await (const _ of readKeyFilePairs({ ...source, read }))
-    maxAhead = Math.max(maxAhead, readUpTo / source.size - ++count / keys.length);
+  for await (const pairs of readKeyFilePairs({ ...source, read })) {
+    maxAhead = Math.max(maxAhead, readUpTo / source.size - count / keys.length);
+    count += pairs.length;
+  }
   expect(count).toBe(keys.length);
   expect(maxAhead).toBeLessThan(0.2);
 });
@@ -102,10 +104,19 @@ it.each([
 });
 
 async function pairsOf(content: string) {
-  const pairs = [];
-  for await (const pair of readKeyFilePairs(sourceOf(content))) pairs.push(pair);
-  return pairs;
+  return (await Array.fromAsync(readKeyFilePairs(sourceOf(content)))).flat();
 }
+
+it('decodes many entries at once, also if their values look like the end of an entry', async () => {
+  const values = ['[{"a":1},{"b":"é"}]', '},{', ''];
+  const entries = keys.map(({ key }, at) => ({ key, value: values[at % values.length] ?? '' }));
+  const fileOf = (some: typeof entries) => JSON.stringify({ format: 'synod-keys', version: 1, keys: some });
+  expect(await pairsOf(fileOf(entries))).toEqual(
+    entries.map(({ key, value }) => ({ key, value: Buffer.from(value).toString('base64'), lease: null })),
+  );
+  const ordinary = entries.filter(({ value }) => value !== '},{');
+  expect((await Array.fromAsync(readKeyFilePairs(sourceOf(fileOf(ordinary))))).length).toBeLessThan(10);
+});
 
 it('reads the output of etcdctl, with binary keys, empty values and leases', async () => {
   const output =

@@ -52,10 +52,11 @@ export async function validateKeyFile(source: FileSource): Promise<ValidatedKeyF
   const fingerprints = new Float64Array(Math.ceil(source.size / MIN_ENTRY_BYTES));
   let [count, leased] = [0, 0];
   const findings: KeyFileFindings = { warnings: [], mayLackValues: false };
-  for await (const { key, lease } of readKeyFilePairs(source, findings)) {
-    fingerprints[count++] = hash53(key);
-    if (lease !== null) leased++;
-  }
+  for await (const pairs of readKeyFilePairs(source, findings))
+    for (const { key, lease } of pairs) {
+      fingerprints[count++] = hash53(key);
+      if (lease !== null) leased++;
+    }
   const suspects = new Set<number>();
   let previous = -1;
   for (const value of fingerprints.subarray(0, count).sort()) {
@@ -68,10 +69,11 @@ export async function validateKeyFile(source: FileSource): Promise<ValidatedKeyF
 
 async function refuseDuplicates(source: FileSource, suspects: ReadonlySet<number>): Promise<void> {
   const seen = new Set<string>();
-  for await (const { key } of readKeyFilePairs(source)) {
-    if (seen.has(key)) throw new KeyFileError(`The key ${key} appears twice in the file.`);
-    if (suspects.has(hash53(key))) seen.add(key);
-  }
+  for await (const pairs of readKeyFilePairs(source))
+    for (const { key } of pairs) {
+      if (seen.has(key)) throw new KeyFileError(`The key ${key} appears twice in the file.`);
+      if (suspects.has(hash53(key))) seen.add(key);
+    }
 }
 
 /** A 53-bit hash. It detects accidents, not forgery. */
@@ -95,11 +97,11 @@ const notAnExport = () =>
     `The file is not a key export: it needs "format": "${KEY_FILE_FORMAT}", "version": 1 and one "keys" list, or must be the output of "etcdctl get -w json" or "consul kv export".`,
   );
 
-/** Fills in `findings` at the end. Throws KeyFileError. */
+/** Yields the pairs of one block at a time, and fills in `findings` at the end. Throws KeyFileError. */
 export async function* readKeyFilePairs(
   source: FileSource,
   findings: KeyFileFindings = { warnings: [], mayLackValues: false },
-): AsyncGenerator<KeyValuePair, void> {
+): AsyncGenerator<KeyValuePair[], void> {
   const json = new JsonReader(readableBlocks(source), MAX_ENTRY_LENGTH);
   /** The members of the outer object that tell the format. A list is represented by its length. */
   const members = new Map<unknown, unknown>();
@@ -118,21 +120,25 @@ export async function* readKeyFilePairs(
         continue;
       }
       if (members.has('keys') || members.has('kvs') || ((await json.peek()) ?? '[') !== '[') throw notAnExport();
+      let pairs: KeyValuePair[] = [];
       const refuse = (why: string) => {
-        throw new KeyFileError(
-          `Entry ${entry}${isList ? '' : ` of "${String(name)}"`}, on line ${json.line}, is not valid: ${why}.`,
-        );
+        const place = `${isList ? '' : ` of "${String(name)}"`}, on line ${json.lineOfItem(pairs.length)}`;
+        throw new KeyFileError(`Entry ${entry}${place}, is not valid: ${why}.`);
       };
       for (let hasEntry = await json.enter('['); hasEntry; hasEntry = await json.next(']')) {
-        entry++;
-        const pair = keyPairOf(await json.value(), format, refuse);
-        if (isKeyTooLongToName(pair.key)) {
-          // Synod must read back whatever it has exported.
-          if (name !== 'keys') refuse('its key is too long for Synod to read or delete it afterwards');
-          longKeys++;
+        pairs = [];
+        for (const item of await json.items()) {
+          entry++;
+          const pair = keyPairOf(item, format, refuse);
+          if (isKeyTooLongToName(pair.key)) {
+            // Synod must read back whatever it has exported.
+            if (name !== 'keys') refuse('its key is too long for Synod to read or delete it afterwards');
+            longKeys++;
+          }
+          hasValues ||= pair.value !== '';
+          pairs.push(pair);
         }
-        hasValues ||= pair.value !== '';
-        yield pair;
+        yield pairs;
       }
       members.set(name, entry);
     }

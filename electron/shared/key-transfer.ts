@@ -135,16 +135,17 @@ export function overwriteRefusalOf({ file, tallies }: KeyImportPlan): string | n
 
 async function* batchesOf({ file, withLeased }: ImportSource): AsyncGenerator<KeyValuePair[], void> {
   let [pairs, bytes]: [KeyValuePair[], number] = [[], 0];
-  for await (const pair of readKeyFilePairs(file.source)) {
-    if (pair.lease !== null && !withLeased) continue;
-    const size = 3 * pair.key.length + pair.value.length;
-    if (pairs.length === MAX_IMPORT_BATCH_KEYS || (pairs.length > 0 && bytes + size > BATCH_BYTES)) {
-      yield pairs;
-      [pairs, bytes] = [[], 0];
+  for await (const block of readKeyFilePairs(file.source))
+    for (const pair of block) {
+      if (pair.lease !== null && !withLeased) continue;
+      const size = 3 * pair.key.length + pair.value.length;
+      if (pairs.length === MAX_IMPORT_BATCH_KEYS || (pairs.length > 0 && bytes + size > BATCH_BYTES)) {
+        yield pairs;
+        [pairs, bytes] = [[], 0];
+      }
+      pairs.push(pair);
+      bytes += size;
     }
-    pairs.push(pair);
-    bytes += size;
-  }
   if (pairs.length > 0) yield pairs;
 }
 

@@ -14,9 +14,12 @@ const WRITTEN = /\\x[0-9a-f]{2}|\\[\\ntr]|[^\\]+/giy;
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const encoder = new TextEncoder();
 
+/** Such a text is its own bytes, and needs no escapes. */
+export const isPlainKey = (text: string): boolean => PLAIN.test(text);
+
 export function keyText(key: Uint8Array): string {
   const whole = decoded(key);
-  if (whole !== null) return PLAIN.test(whole) ? whole : Array.from(whole, writtenCharacter).join('');
+  if (whole !== null) return isPlainKey(whole) ? whole : Array.from(whole, writtenCharacter).join('');
   let text = '';
   for (let at = 0; at < key.length; ) {
     const sequence = key.subarray(at, at + sequenceBytes(key[at] ?? 0));
