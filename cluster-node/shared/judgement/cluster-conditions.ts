@@ -276,6 +276,7 @@ export const warningConditions = {
     health: 'warn',
     says: ['has certificates that expire soon', 'had certificates that were about to expire'],
     advice: () => 'Replace the certificates.',
+    remedies: ['rotateCertificates'],
   },
   clientCertificateExpiring: {
     rule: (now) =>
@@ -286,6 +287,7 @@ export const warningConditions = {
     says: ['has a client whose certificate needs renewal', 'had a client whose certificate needed renewal'],
     advice: () =>
       "Renew the certificate where it was issued, give the client the new files, and make the client reconnect. Replacing the cluster's certificates also renews the client certificates that Synod issued.",
+    remedies: ['rotateCertificates'],
   },
   clientCertificateShortLived: {
     rule: clusterHealthRule((now) => {

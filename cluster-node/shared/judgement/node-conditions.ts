@@ -354,7 +354,9 @@ export function causeSignOfAlarm(
   if (name === 'quotaReached') return causeSignOfQuota(now);
   const details = { isAlarm: true, error: { alarm: alarm.kind, systemError: alarm.systemError } };
   if (name !== 'peerRefused' && alarm.kind !== 'peerLogDiffers') return { name, details };
-  return { name, details, nodes: now.nodes.filter(({ memberSlot }) => memberSlot === alarm.memberSlot) };
+  const isNeeded = now.nodes.some(({ report }) => report?.alarms.some(({ kind }) => kind === 'logDiffers'));
+  const nodes = now.nodes.filter(({ memberSlot }) => memberSlot === alarm.memberSlot);
+  return { name, details: { ...details, isNeeded }, nodes };
 }
 
 /** An absent node is no problem if its peers vouch for it. An absent learner does not affect the health. */

@@ -14,7 +14,7 @@ export type AdviceTargets = Readonly<Record<'nodes' | 'hosts' | 'ports', string>
 
 export const nodeRemedies = ['startNode', 'restartNode', 'replaceNode', 'moveNode', 'showLog', 'showHost'] as const;
 type View = 'showStatus' | 'showPlan' | 'showClients' | 'showAccess' | 'checkHosts';
-type ClusterChange = 'applyPlan' | 'healFaults' | 'unwatchPorts' | 'disarmAlarms';
+type ClusterChange = 'applyPlan' | 'healFaults' | 'unwatchPorts' | 'disarmAlarms' | 'rotateCertificates' | 'recoverCluster';
 /** The console's remedies that the catalog and the conditions recommend. */
 export type RemedyKind = (typeof nodeRemedies)[number] | View | ClusterChange;
 export type ClientRemedy =
@@ -63,6 +63,10 @@ export interface CauseDetails {
   readonly isBusy?: boolean;
   /** Nothing could be read from the host, so its own state is unknown. */
   readonly isHostUnknown?: boolean;
+  /** Too few nodes may remain for a quorum. Replacing a node needs one. */
+  readonly isMajorityLost?: boolean;
+  /** The quorum needs the node, because another node's log differs. */
+  readonly isNeeded?: boolean;
   /** The node has left the cluster since. */
   readonly isRemoved?: boolean | undefined;
   readonly isOver?: boolean;

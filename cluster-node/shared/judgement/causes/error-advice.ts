@@ -2,10 +2,11 @@
 import type { AlarmKind } from '../../contract/common/alarms.ts';
 import { nodeErrorKindOf } from '../../contract/common/error-kinds.ts';
 import { SYSTEM_USER } from '../../contract/host/host-layout.ts';
-import type { AdviceStep, AdviceTargets, CauseDetails } from './description.ts';
+import type { AdviceStep, AdviceTargets, CauseDescription, CauseDetails } from './description.ts';
 
 /** undefined: the cause's own advice applies. */
-export function adviceOnError({ nodes, hosts, error }: AdviceTargets & CauseDetails): AdviceStep | undefined {
+export function adviceOnError(known: AdviceTargets & CauseDetails): AdviceStep | undefined {
+  const { nodes, hosts, error } = known;
   if (error === undefined) return undefined;
   const { code, path, address } = error.systemError ?? {};
   const resumes = (mend: string): AdviceStep => [`${mend}; ${nodes} resumes automatically.`, ['showHost', 'showLog']];
@@ -28,7 +29,7 @@ export function adviceOnError({ nodes, hosts, error }: AdviceTargets & CauseDeta
     case 'portTaken':
       return resumes(`On ${hosts}, stop the process that listens on ${address} (ss -ltnp shows it)`);
     case 'addressMissing':
-      return resumes(`Restore the address of ${hosts}, or enter the new address for the host and apply the plan`);
+      return undefined;
     case null:
       break;
   }
@@ -39,19 +40,33 @@ export function adviceOnError({ nodes, hosts, error }: AdviceTargets & CauseDeta
       `Free the port on ${hosts} that is named in the log of ${nodes}; the node recovers automatically.`,
       ['showLog'],
     ];
-  return error.alarm && onAlarm[error.alarm]?.(nodes);
+  if (error.exitReason === 'invariantViolated') return afterViolation(known);
+  return error.alarm && onAlarm[error.alarm]?.(known);
 }
 
-const saveAndReplace = (node: string): AdviceStep => [
-  `Back up the data on ${node}, which may be the only copy of acknowledged writes. Then replace the node.`,
+function afterViolation({ nodes, hosts, isDown, isMajorityLost }: AdviceTargets & CauseDetails): AdviceStep {
+  const save = `Save the log of ${nodes} for a bug report${isDown ? ', then start the node' : ''}.`;
+  const text = `${save} If it stops again, test the memory of ${hosts} and ${isMajorityLost ? 'recover the cluster' : 'replace the node'}.`;
+  if (!isDown) return [text, ['showLog']];
+  if (isMajorityLost) return [text, ['showLog', 'startNode'], 'majority-lost'];
+  return [text, isMajorityLost === undefined ? ['showLog', 'startNode'] : ['showLog', 'startNode', 'replaceNode']];
+}
+
+const saveAndReplace = ({ nodes }: AdviceTargets): AdviceStep => [
+  `Back up the data on ${nodes}, which may be the only copy of acknowledged writes. Then replace the node.`,
   [],
   'replicas-differ',
 ];
 
-/** Each function receives the name of the member that the alarm is about. */
-const onAlarm: Readonly<Partial<Record<AlarmKind, (node: string) => AdviceStep>>> = {
-  peerDisk: (node) => [`${node} has lost its data: replace it.`, ['replaceNode']],
-  peerRelease: (node) => [`Apply the plan to upgrade ${node}.`, ['applyPlan']],
+/** `nodes` is the member that the alarm is about. */
+const onAlarm: Readonly<Partial<Record<AlarmKind, CauseDescription['advice']>>> = {
+  peerDisk: ({ nodes }) => [`${nodes} has lost its data: replace it.`, ['replaceNode']],
+  peerLog: ({ nodes, hosts, isNeeded }) => [
+    `The disk of ${nodes} on ${hosts} has lost writes that it had confirmed, or holds an older copy of its data: check the drive's write cache, and replace ${isNeeded ? 'this node last' : 'the node'}.`,
+    isNeeded ? [] : ['replaceNode'],
+    'replicas-differ',
+  ],
+  peerRelease: ({ nodes }) => [`Apply the plan to upgrade ${nodes}.`, ['applyPlan']],
   logDiffers: saveAndReplace,
   peerLogDiffers: saveAndReplace,
   logsSplit: () => [

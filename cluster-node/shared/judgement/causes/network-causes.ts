@@ -97,7 +97,7 @@ export const networkCauses = {
     advice: ({ step }) =>
       step ?? [
         "Replace the certificates, unless the hosts' clocks are wrong, and distribute the new client certificates. No data is lost.",
-        [],
+        ['rotateCertificates'],
         'certificates-expired',
       ],
   },

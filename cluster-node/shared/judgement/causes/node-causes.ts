@@ -95,14 +95,17 @@ export const nodeCauses = {
     brief: (nodes) => `data of ${nodes} lost or damaged`,
     exits: { dataRefused: 'refused to start with missing, damaged or foreign data' },
     alarms: { filesLost: FILES_LOST, filesRewritten: FILES_LOST },
-    advice: ({ nodes, hosts, isAlarm }) =>
-      isAlarm
-        ? [`Find the program on ${hosts} that changes the data directory, such as a clean-up job.`, ['showLog']]
-        : [
-            `Check the end of the log of ${nodes} to see what is wrong with its data. If the data cannot be repaired, replace the node. If too few nodes remain for a quorum, recover the cluster instead.`,
-            ['showLog'],
-            'disk-or-host-dead',
-          ],
+    advice: ({ nodes, hosts, isAlarm, isMajorityLost }) => {
+      if (isAlarm)
+        return [`Find the program on ${hosts} that changes the data directory, such as a clean-up job.`, ['showLog']];
+      const check = `Check the end of the log of ${nodes} to see what is wrong with its data.`;
+      const recover = 'Replacing a node requires a quorum: if too few nodes can be brought back, recover the cluster.';
+      if (isMajorityLost) return [`${check} ${recover}`, ['showLog', 'recoverCluster']];
+      const replace = `${check} If the data cannot be repaired, replace the node.`;
+      return isMajorityLost === undefined
+        ? [`${replace} ${recover}`, ['showLog'], 'disk-or-host-dead']
+        : [`${replace} The new node can use the same host if the host is healthy.`, ['showLog', 'replaceNode']];
+    },
   },
   killed: {
     title: 'Killed',

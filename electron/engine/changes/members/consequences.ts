@@ -8,9 +8,8 @@ import { type ClusterStatus, isServing, memberById } from '../../monitoring/stat
 import { emptyLeaderSiteWarning } from '../../monitoring/status/leader-site.ts';
 import { lostQuorumAdvice } from '../../monitoring/status/lost-quorum.ts';
 import { maintenanceCautions } from '../../monitoring/status/maintenance.ts';
-import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
+import { adviceWhileDown, nextStepsOf } from '../../monitoring/status/next-steps.ts';
 import { describeHangingDisks } from '../../monitoring/status/node-words.ts';
-import { refusedDataAdvice } from '../../monitoring/status/refused-data.ts';
 import {
   type LabelledVoter,
   labelledVoters,
@@ -181,11 +180,9 @@ function moveRefusals({ status, member, hosts }: MembershipChangeContext, to: st
     return [`The data of ${name} is partly moved to ${say(moving.to)}. Finish the move to that directory first.`];
   if (moving !== null) return [];
   if (dataFolder === to) return [`The data of ${name} is already in ${say(dataFolder)}.`];
-  const service = memberById(status, member.nodeId)?.service;
-  const names = { cluster: status.cluster.name, node: name, host: hosts.present };
-  return service?.exitReason === 'dataRefused'
-    ? [joinAdvice([`${name} refuses to use its data, and would also refuse a copy of it.`, refusedDataAdvice(names)])]
-    : [];
+  const node = memberById(status, member.nodeId);
+  const repair = node?.service?.exitReason === 'dataRefused' && adviceWhileDown(status, node, 'dataRefused');
+  return repair ? [joinAdvice([`${name} refuses to use its data, and would also refuse a copy of it.`, repair])] : [];
 }
 
 /** A node in maintenance may go down at any moment, so a change must not make the quorum need it. */

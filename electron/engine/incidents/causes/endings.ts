@@ -102,7 +102,7 @@ export const alarmsFor = ({ alarms: spans }: NodeIncidentFacts, cause: CauseName
 export function findAlarmCauses(facts: IndexedIncidentFacts, cause: CauseName): DetectedCause[] {
   return facts.nodes.flatMap((node) =>
     episodesOf(alarmsFor(node, cause)).map((episode) => {
-      const { kind = 'unknown', systemError } = episode.parts[0] ?? {};
+      const { kind = 'unknown', systemError, memberSlot } = episode.parts[0] ?? {};
       const text =
         describeNodeError('could not', { systemError }) ?? causeCatalog[cause].alarms?.[kind] ?? 'had an alarm';
       return {
@@ -113,7 +113,8 @@ export function findAlarmCauses(facts: IndexedIncidentFacts, cause: CauseName): 
         evidence: episode.parts.map((span) =>
           journalEvidence(span, node, asSentence(`${node.name} reported: ${span.text}`)),
         ),
-        details: { isAlarm: true, error: { systemError } },
+        details: { isAlarm: true, error: { alarm: kind, systemError } },
+        ...(kind === 'peerLogDiffers' && { adviceFor: facts.nodes.filter((one) => one.memberSlot === memberSlot) }),
       };
     }),
   );

@@ -15,7 +15,7 @@ import type { Remedy } from '../../../contract/model/remedies.ts';
 import { remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import { clientsViewOf, remediesForClients } from './clients-view.ts';
 import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
-import { adviceForFinding } from './diagnoses.ts';
+import { adviceForFinding } from './next-steps.ts';
 import { describeAlarms, describeQuorum } from './node-words.ts';
 import { healthVerdictOf } from './verdict.ts';
 

@@ -5,7 +5,6 @@ import { isDueToFaults } from '../../../../cluster-node/shared/judgement/causes/
 import { documentedKindsOf } from '../../../../cluster-node/shared/judgement/documented-kinds.ts';
 import { describeFindingCause, conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
 import {
-  adviceOnFinding,
   type HealthConditionName,
   healthConditions,
   type HealthFinding,
@@ -25,13 +24,12 @@ import { hasClientFault, isInjectedFailure } from './clients-view.ts';
 import { type ClusterStatus, hostNameOf, memberById } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 import {
-  adviceOnLostWrites,
+  adviceForFinding,
   adviceWhileCutOff,
   adviceWhileDown,
   adviceWhileMissing,
   adviceWhileStarved,
   adviceWhileUnreported,
-  remediesInCluster,
 } from './next-steps.ts';
 import { isCutByFault, type ReasonPhrase, memberFailureReason, toSentence } from './node-words.ts';
 import { possiblyActiveFaults } from './observed-cluster.ts';
@@ -71,22 +69,6 @@ export function diagnosesOf(status: ClusterStatus): Diagnosis[] {
   ].sort((a, b) => diagnosisKinds.indexOf(a.kind) - diagnosisKinds.indexOf(b.kind));
 }
 
-/** The judge's advice for these members, with the remedies that need the console's state. */
-export function adviceForFinding(
-  finding: Pick<HealthFinding, 'condition' | 'diagnosis'>,
-  members: readonly MemberStatus[],
-  status: ClusterStatus,
-): Advice {
-  const cluster = status.cluster.name;
-  const nodes = status.evidence.filter(({ nodeId }) => members.some((member) => member.nodeId === nodeId));
-  const { text, remedies } = adviceOnFinding(finding, nodes, status.evidence);
-  const renewal =
-    documentedKindsOf(finding.condition).incident?.[0] === 'certificates'
-      ? [{ kind: 'rotateCertificates', cluster } as const]
-      : [];
-  return advice(text, ...renewal, ...remediesInCluster(cluster, remedies));
-}
-
 /** null: the finding is not about a member, or a running change has caused it. */
 function atNode(finding: HealthFinding, status: ClusterStatus): AtNode | null {
   const { condition, node, alarm } = finding;
@@ -100,8 +82,7 @@ function atNode(finding: HealthFinding, status: ClusterStatus): AtNode | null {
   // A node cannot distinguish an injected fault from a real failure, so its own message would mislead.
   const injected = injectedReason(finding, member, status);
   if (injected !== null) return { condition: 'faultInjected', member, reason: injected, advice: null };
-  if (alarm)
-    return { condition, finding, member, reason: reasonIn(finding), advice: adviceOnLostWrites(status, alarm) };
+  if (alarm) return { condition, finding, member, reason: reasonIn(finding), advice: null };
   const works = status.working.includes(member.memberSlot) || finding.ofClients !== undefined;
   const reason =
     works ||

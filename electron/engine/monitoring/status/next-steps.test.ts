@@ -74,6 +74,25 @@ it('replaces the member that an alarm is about, not the one that raises it', () 
   expect(stepsWith(under({ kind: 'peerDisk', memberSlot: 3 }))).toEqual(['replaceNode node-3']);
 });
 
+it('does not replace the node that raises an alarm about a former member', () => {
+  expect(stepsWith(under({ kind: 'peerDisk', memberSlot: 9 }))).toEqual([]);
+});
+
+it('does not start a node that runs with a damaged log', () => {
+  expect(stepsWith(under({ kind: 'logDamaged' }))).toEqual(['showLog node-2', 'readRunbook disk-or-host-dead']);
+});
+
+it.for([
+  [{}, 'replace the node.', true],
+  [under({ kind: 'logDiffers' }), 'replace this node last.', false],
+] as const)('replaces a node that lost writes only if the quorum can spare it: %#', ([first, end, isOffered]) => {
+  const change = { 1: first, 2: under({ kind: 'peerLog', memberSlot: 3 }) };
+  const { diagnoses } = clusterView(observedExample({ voters: 3, change }));
+  const found = diagnoses?.find(({ nextStep }) => nextStep.startsWith('The disk of node-3 on host-3 has lost writes'));
+  expect(found?.nextStep).toContain(end);
+  expect(found?.remedies?.some(({ kind, node }) => kind === 'replaceNode' && node === 'node-3')).toBe(isOffered);
+});
+
 it('has a node whose log differs saved before anything is replaced', () => {
   const steps = (alarm: Parameters<typeof under>[0]) => stepsWith(under(alarm)).join();
   expect(steps({ kind: 'peerLog', memberSlot: 3 })).toMatch(/replaceNode node-3.*readRunbook/);
@@ -95,7 +114,7 @@ it('raises the quota only if there is one', () => {
 
 it('replaces certificates once they have expired', () => {
   expect(stepsWith({}, { certificatesExpireAtUnixMs: NOW + 1 })).toEqual([]);
-  expect(stepsWith({}, { certificatesExpireAtUnixMs: NOW })).toEqual(['rotateCertificates']);
+  expect(stepsWith({}, { certificatesExpireAtUnixMs: NOW })).toEqual(['rotateCertificates', 'readRunbook certificates-expired']);
 });
 
 it.for([

@@ -2,20 +2,18 @@
 import { type Alarm, stoppedByAlarm } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import { nodeErrorKindOf } from '../../../../cluster-node/shared/contract/common/error-kinds.ts';
 import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
-import type { Runbook } from '../../../../cluster-node/shared/contract/common/runbooks.ts';
-import { type CauseName, causeOfExit } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
-import type { CauseDetails } from '../../../../cluster-node/shared/judgement/causes/description.ts';
-import { adviceOnDiagnosis } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
+import { causeOfExit } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
+import { adviceOnDiagnosis, type Diagnosis } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import { causeOfShortage } from '../../../../cluster-node/shared/judgement/detectors/shortage.ts';
+import { adviceOnFinding, type HealthFinding } from '../../../../cluster-node/shared/judgement/judge.ts';
 import { causeSignOfAlarm } from '../../../../cluster-node/shared/judgement/node-conditions.ts';
 import type { FailureKind } from '../../../contract/model/failure-kinds.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';
 import { type Advice, advice, adviceText } from '../../state/failures/pure/advice.ts';
-import { type ClusterStatus, hostNameOf, memberBySlot, memberById } from './cluster-status.ts';
+import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
 import { hasLostMajority, isMissingVoter } from './lost-quorum.ts';
 import type { MemberStatus } from './member-status.ts';
 import { isBlockingFailure } from './observed-cluster.ts';
-import { type RefusedDataNames, refusedDataAdvice } from './refused-data.ts';
 import { assessUnfinishedReseed, unfinishedGenerationAdvice } from './unfinished-order.ts';
 import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
 import { undoRemedies } from './undo-remedies.ts';
@@ -32,19 +30,39 @@ const LOGIN_FAILURES: ReadonlySet<string> = new Set<FailureKind>([
   'noSshClient',
 ]);
 
-const runbook = (name: Runbook): Remedy => ({ kind: 'readRunbook', runbook: name });
-const replace = ({ cluster, node, host }: RefusedDataNames): Remedy => ({ kind: 'replaceNode', cluster, node, host });
+const evidenceAbout = ({ evidence }: ClusterStatus, members: readonly { readonly nodeId: string }[]) =>
+  evidence.filter(({ nodeId }) => members.some((member) => member.nodeId === nodeId));
 
-export const remediesInCluster = (cluster: string, remedies: readonly Remedy[]) =>
-  remedies.map((remedy) => (remedy.kind === 'readRunbook' ? remedy : { ...remedy, cluster }));
-
-function fromCatalog(name: CauseName, { cluster, node, host }: RefusedDataNames, details: CauseDetails = {}): Advice {
-  const nodes = [{ name: node, hostId: host }];
-  const { text, remedies } = adviceOnDiagnosis({ name, nodes, details: { isDown: true, ...details } });
-  return advice(text, ...remediesInCluster(cluster, remedies));
+function inCluster({ cluster: { name: cluster } }: ClusterStatus, found: ReturnType<typeof adviceOnDiagnosis>): Advice {
+  return advice(found.text, ...found.remedies.map((one) => (one.kind === 'readRunbook' ? one : { ...one, cluster })));
 }
 
-/** The node cannot run again until the cause is removed. */
+/** The judge's advice for these members. */
+export function adviceForFinding(
+  finding: Pick<HealthFinding, 'condition' | 'diagnosis'>,
+  members: readonly MemberStatus[],
+  status: ClusterStatus,
+): Advice {
+  return inCluster(status, adviceOnFinding(finding, evidenceAbout(status, members), status.evidence));
+}
+
+/** The catalog's advice for these members. */
+export function adviceForCause(
+  cause: Pick<Diagnosis, 'name' | 'details'>,
+  members: readonly { readonly nodeId: string }[],
+  status: ClusterStatus,
+): Advice {
+  return inCluster(status, adviceOnDiagnosis({ ...cause, nodes: evidenceAbout(status, members) }, status.evidence));
+}
+
+/** The causes whose advice is to heal the faults, to start nodes and to restart them. */
+export const causeOfCure = {
+  healFaults: { name: 'faultInjected' },
+  startNode: { name: 'stopped', details: { isDown: true } },
+  restartNode: { name: 'paused', details: { isDown: true } },
+} as const;
+
+/** After these exits, starting the node is not enough. */
 const LASTING_EXITS: ReadonlySet<ExitReason> = new Set([
   'badConfig',
   'keyUnreadable',
@@ -54,27 +72,9 @@ const LASTING_EXITS: ReadonlySet<ExitReason> = new Set([
   'diskStoodDown',
   'superseded',
   'portUnavailable',
+  'dataRefused',
+  'invariantViolated',
 ]);
-
-/** For the alarm `peerLog`, which is about the member in `memberSlot`. null: it is another alarm. */
-export function adviceOnLostWrites(status: ClusterStatus, { kind, memberSlot }: Alarm): Advice | null {
-  const member = kind === 'peerLog' && memberSlot !== undefined && memberBySlot(status, memberSlot);
-  if (!member) return null;
-  const names = namesOf(status, member);
-  const cause = `The disk of ${names.node} on ${names.host} has lost writes that it had confirmed, or holds an older copy of its data: check the drive's write cache`;
-  // The quorum needs this node for as long as another node is unavailable.
-  const isNeeded = status.members.some(({ sample }) => sample?.activeAlarms.some(({ kind }) => kind === 'logDiffers'));
-  return isNeeded
-    ? advice(`${cause}, and replace this node last.`, runbook('replicas-differ'))
-    : advice(`${cause}, and replace the node.`, replace(names), runbook('replicas-differ'));
-}
-
-const recover = ({ cluster, node }: RefusedDataNames) =>
-  advice(
-    `Check the end of the log of ${node} to see what is wrong with its data. Replacing a node requires a quorum: if too few nodes can be brought back, recover the cluster.`,
-    { kind: 'showLog', cluster, node },
-    { kind: 'recoverCluster', cluster },
-  );
 
 export function adviceWhileMissing(status: ClusterStatus, member: MemberStatus): Advice {
   const names = namesOf(status, member);
@@ -83,25 +83,8 @@ export function adviceWhileMissing(status: ClusterStatus, member: MemberStatus):
   const apply: Remedy = { kind: 'applyPlan', cluster };
   return hasLostMajority(status)
     ? advice(`${kept} Otherwise recover the cluster.`, apply, { kind: 'recoverCluster', cluster })
-    : advice(`${kept} Otherwise replace ${names.node}.`, apply, replace(names));
+    : advice(`${kept} Otherwise replace ${names.node}.`, apply, { kind: 'replaceNode', ...names });
 }
-
-function afterViolation(names: RefusedDataNames, status: ClusterStatus): Advice {
-  const { cluster, node, host } = names;
-  // Only a quorum can replace a node.
-  const isLost = hasLostMajority(status);
-  return advice(
-    `Save the log of ${node} for a bug report, then start the node. If it stops again, test the memory of ${host} and ${isLost ? 'recover the cluster' : 'replace the node'}.`,
-    { kind: 'showLog', cluster, node },
-    { kind: 'startNode', cluster, node },
-    isLost ? runbook('majority-lost') : replace(names),
-  );
-}
-
-const afterExit: Readonly<Partial<Record<ExitReason, (names: RefusedDataNames, status: ClusterStatus) => Advice>>> = {
-  dataRefused: (names, status) => (hasLostMajority(status) ? recover(names) : refusedDataAdvice(names)),
-  invariantViolated: afterViolation,
-};
 
 /** For a node that does not run. null: nothing is known to help. */
 export function adviceWhileDown(
@@ -119,9 +102,8 @@ export function adviceWhileDown(
   const systemError = member.service?.exitReason === exit ? member.service?.systemError : undefined;
   const error = { exitReason: exit, systemError };
   const isLasting = (exit && LASTING_EXITS.has(exit)) || nodeErrorKindOf(error) !== null;
-  const ofExit = isLasting
-    ? fromCatalog(causeOfExit(error), names, { error })
-    : ((exit && afterExit[exit]?.(names, status)) ?? null);
+  const details = { isDown: true, error, isMajorityLost: hasLostMajority(status) };
+  const ofExit = isLasting ? adviceForCause({ name: causeOfExit(error), details }, [member], status) : null;
   if (exit !== 'dataRefused' && exit !== 'superseded' && ofExit !== null) return ofExit;
   // An unfinished restore or recovery takes precedence: resuming it gives the node its data, and abandoning it removes the
   // fence.
@@ -130,7 +112,7 @@ export function adviceWhileDown(
   return (isFenced ? assessUnfinishedReseed(status)?.said : null) ?? ofExit;
 }
 
-function namesOf(status: ClusterStatus, { name, hostId }: MemberStatus): RefusedDataNames {
+function namesOf(status: ClusterStatus, { name, hostId }: MemberStatus) {
   return { cluster: status.cluster.name, node: name, host: hostNameOf(status, { hostId }) };
 }
 
@@ -139,13 +121,12 @@ export function nextStepsOf(status: ClusterStatus): Advice[] {
   const { cluster, certificatesExpireAtUnixMs, nowUnixMs } = status;
   // The nodes of a cluster that is being destroyed are stopped and wiped deliberately, so no repair applies.
   if (cluster.lifecycle === 'destroying') return [];
-  const undone = undoRemedies(status).map((remedy) =>
-    advice(remedy.kind === 'startNode' ? `Start ${remedy.node}.` : 'Heal the injected faults.', remedy),
-  );
-  const expired =
-    (certificatesExpireAtUnixMs ?? Number.POSITIVE_INFINITY) <= nowUnixMs
-      ? [advice('Replace the expired certificates.', { kind: 'rotateCertificates', cluster: cluster.name })]
-      : [];
+  const undone = undoRemedies(status).map(({ kind, node }) => {
+    const members = status.members.filter(({ name }) => name === node);
+    return adviceForCause(kind === 'startNode' ? causeOfCure.startNode : causeOfCure.healFaults, members, status);
+  });
+  const hasExpired = (certificatesExpireAtUnixMs ?? Number.POSITIVE_INFINITY) <= nowUnixMs;
+  const expired = hasExpired ? [adviceForCause({ name: 'certificatesExpired' }, [], status)] : [];
   // A node cannot tell an injected fault from a real one.
   const troubled = status.members.filter(({ disabledBy }) => disabledBy.length === 0);
   const all = [...undone, ...expired, ...troubled.flatMap((member) => stepsFor(member, status))];
@@ -158,7 +139,7 @@ function stepsFor(member: MemberStatus, status: ClusterStatus): Advice[] {
   const exit =
     service === null || service.state === 'running' ? null : adviceWhileDown(status, member, service.exitReason);
   if (exit !== null) return [exit];
-  if (service?.state === 'failed') return [fromCatalog('stopped', namesOf(status, member))];
+  if (service?.state === 'failed') return [adviceForCause(causeOfCure.startNode, [member], status)];
   return (sample?.activeAlarms ?? []).flatMap((alarm) => adviceForAlarm(status, member, alarm) ?? []);
 }
 
@@ -167,8 +148,7 @@ function adviceForAlarm(status: ClusterStatus, member: MemberStatus, alarm: Alar
   const { settings = {} } = status.cluster.lastApplied ?? status.cluster;
   const { name, details, nodes } = causeSignOfAlarm(alarm, { nodes: status.evidence, settings });
   if (name === 'alarmRaised' && stoppedByAlarm[alarm.kind] === null && !nodes) return null;
-  const about = memberById(status, nodes?.[0]?.nodeId) ?? member;
-  return adviceOnLostWrites(status, alarm) ?? fromCatalog(name, namesOf(status, about), details);
+  return adviceForCause({ name, details }, nodes ?? [member], status);
 }
 
 /** For a node that stalls. null: its host has not reported that it waits for CPU or memory. */
@@ -177,7 +157,7 @@ export function adviceWhileStarved(status: ClusterStatus, member: MemberStatus):
   if (shortage === undefined) return null;
   const names = namesOf(status, member);
   const resource = shortage === 'cpu' ? 'CPU' : 'memory';
-  const raise = adviceText(fromCatalog(causeOfShortage[shortage], names));
+  const raise = adviceText(adviceForCause({ name: causeOfShortage[shortage] }, [member], status));
   return advice(
     member.fresh
       ? `${names.node} is short of ${resource}. ${raise}`

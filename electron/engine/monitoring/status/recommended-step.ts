@@ -1,5 +1,4 @@
 /** The first step to take. Without a quorum, it is the least disruptive action that restores the quorum. Pure. */
-import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { documentedKindsOf } from '../../../../cluster-node/shared/judgement/documented-kinds.ts';
 import { mainCauseOf } from '../../../../cluster-node/shared/judgement/headline.ts';
 import { healthConditions } from '../../../../cluster-node/shared/judgement/judge.ts';
@@ -7,22 +6,21 @@ import type { Diagnosis } from '../../../contract/model/diagnoses.ts';
 import type { ClusterView } from '../../../contract/model/model.ts';
 import {
   type Advice,
-  advice,
   joinAdvice,
   nextStepOf,
   remediesOf,
   adviceText,
 } from '../../state/failures/pure/advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
-import { adviceForFinding } from './diagnoses.ts';
 import { CutLinks, membersReachingQuorum } from './links.ts';
 import { type MemberStatus, isVotingMember } from './member-status.ts';
+import { adviceForCause, adviceForFinding, causeOfCure } from './next-steps.ts';
 import { possiblyActiveFaults } from './observed-cluster.ts';
 import { managedChangeOf } from './own-change.ts';
 import { healthVerdictOf } from './verdict.ts';
 import { adviceIfSiteLost } from './site-lost.ts';
 
-type Cure = 'healFaults' | 'startNode' | 'restartNode';
+type Cure = keyof typeof causeOfCure;
 
 /** The least disruptive first. */
 const COMBINATIONS: readonly (readonly Cure[])[] = [
@@ -98,7 +96,6 @@ function diagnosisForClients(status: ClusterStatus, diagnoses: readonly Diagnosi
 
 /** null: enough nodes run already, or nothing that the console can do is enough. */
 function remedyToQuorum(status: ClusterStatus, diagnoses: readonly Diagnosis[]): Advice | null {
-  const cluster = status.cluster.name;
   const voters = status.members.filter(({ standing }) => standing === 'voter');
   // A start does not help a node whose data are refused or half restored. Its diagnosis then advises something else.
   const advised = diagnoses.flatMap(({ remedies = [] }) => remedies);
@@ -119,14 +116,6 @@ function remedyToQuorum(status: ClusterStatus, diagnoses: readonly Diagnosis[]):
     );
   });
   if (!enough?.length) return null;
-  return joinAdvice(
-    enough.map((kind) => {
-      if (kind === 'healFaults') return advice('Heal the injected faults.', { kind, cluster });
-      const names = voters.filter((member) => isCuredBy(kind, member)).map(({ name }) => name);
-      return advice(
-        `${kind === 'startNode' ? 'Start' : 'Restart'} ${formatList(names)}.`,
-        ...names.map((node) => ({ kind, cluster, node })),
-      );
-    }),
-  );
+  const curedBy = (cure: Cure) => voters.filter((member) => isCuredBy(cure, member));
+  return joinAdvice(enough.map((cure) => adviceForCause(causeOfCure[cure], curedBy(cure), status)));
 }

@@ -1,9 +1,7 @@
 /** Certificates of the cluster or of a client had expired. Connections that are already open go on. */
 import { isLinkRefusalByPeer } from '../../../../../cluster-node/shared/contract/cluster/link-problems.ts';
-import { adviceOnDiagnosis } from '../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import type { Period } from '../../../../contract/basics/period.ts';
 import { episodesOf, toPeriod } from '../../../../shared/periods.ts';
-import { advice } from '../../../state/failures/pure/advice.ts';
 import { type CauseRule, type DetectedCause, journalEvidence } from '../cause.ts';
 import { type IndexedIncidentFacts, textIfCallsCounted, type NodeIncidentFacts } from '../facts.ts';
 import { linkProblemsOf, signOfLinkProblem } from '../links.ts';
@@ -48,7 +46,6 @@ function ofCluster(facts: IndexedIncidentFacts): DetectedCause[] {
       ),
     ];
   });
-  const step = adviceOnDiagnosis({ name: 'certificatesExpired', nodes: [] });
   return episodesOf(proofs).map((episode) => {
     const isAll = membersDuring(facts, episode).every(
       (node) => node.problem !== null || episode.parts.some((part) => part.node === node),
@@ -62,7 +59,6 @@ function ofCluster(facts: IndexedIncidentFacts): DetectedCause[] {
       // A host whose clock is wrong finds valid certificates out of date.
       symptomOf: hadWrongClock(facts) ? ['peerRefused'] : [],
       evidence: episode.parts.map((part) => journalEvidence(part, part.node, part.text)),
-      advice: advice(step.text, { kind: 'rotateCertificates', cluster: facts.clusterName }, ...step.remedies),
     };
   });
 }
