@@ -6,6 +6,7 @@ import { NOTICEABLE_COMMIT_MS, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/
 import { describeGrowthForecast, describeGrowthRate } from '../contract/common/growth.ts';
 import { formatList } from '../contract/common/wording.ts';
 import type { BackupProblem } from '../contract/services/backups.ts';
+import { adviceTextOf } from './causes/diagnosis.ts';
 import { clientDemandConditions, causeSignOfRefusal } from './client-conditions.ts';
 import { REQUESTS_STALLED_AFTER_MS } from './client-service.ts';
 import { clientServiceHeadline, describeClientFinding } from './client-words.ts';
@@ -50,7 +51,7 @@ export const outageConditions = {
     }),
     says: ['has no quorum', 'had no quorum'],
     headline: 'Writes have stopped',
-    advice: () => 'Bring the missing nodes back online, or repair the network between them.',
+    advice: (places) => adviceTextOf('majorityGone', places),
     runbook: 'no-quorum',
   },
   noLeader: {
@@ -89,7 +90,7 @@ export const outageConditions = {
     ...outage,
     rule: clusterHealthRule((now) => stoppedBy(now) === 'putsRefused' && clientsFailing(now)),
     says: ['refuses puts', 'refused puts'],
-    advice: () => 'Delete keys and compact the history, raise the quota, or disarm the alarm.',
+    advice: () => 'Check the alarms of the nodes, which say why puts are refused.',
     runbook: 'quota-reached',
   },
   clientsNotServed: {
@@ -316,8 +317,8 @@ export const warningConditions = {
     }),
     health: 'note',
     says: ['is growing towards its quota', 'was growing towards its quota'],
-    advice: () =>
-      'Check the charts to see whether keys, leases or the history are growing. Delete or compact them, or raise the quota.',
+    advice: (places) =>
+      `Check the charts to see whether keys, leases or the history are growing. ${adviceTextOf('quotaReached', places)}`,
     runbook: 'quota-reached',
   },
   clientRevoked: {

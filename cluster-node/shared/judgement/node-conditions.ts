@@ -10,8 +10,9 @@ import { describeGrowthForecast, describeGrowthRate } from '../contract/common/g
 import { formatBytes, formatDuration, roundDuration } from '../contract/common/wording.ts';
 import { causeOfAlarm, causeOfExit, type CauseName } from './causes/catalog.ts';
 import type { AdviceTargets } from './causes/description.ts';
-import type { CauseSign } from './causes/diagnosis.ts';
+import { adviceTextOf, type CauseSign } from './causes/diagnosis.ts';
 import { networkPathCauses } from './causes/network-causes.ts';
+import { checkSilentHosts } from './causes/node-causes.ts';
 import { causeSignOfQuota } from './client-conditions.ts';
 import {
   type HealthCondition,
@@ -77,7 +78,7 @@ export const nodeConditions = {
   },
   nodeDown: {
     ...down,
-    advice: ({ nodes }) => `Start ${nodes}.`,
+    advice: (places) => adviceTextOf('stopped', { ...places, isDown: true }),
     remedies: ['startNode'],
     rule: whileAbsent('exited', conditionOccurrence('Its process has exited.', 'Its process exited.')),
     says: ['is down', 'was down'],
@@ -127,9 +128,6 @@ export const nodeConditions = {
       ),
     ),
     says: ['is not found', 'was not found'],
-    advice: ({ hosts }) => `If a disk of ${hosts} is not mounted, mount it.`,
-    remedies: ['showHost'],
-    runbook: 'disk-or-host-dead',
   },
   ...peerRefusalConditions,
   ...networkPathConditions,
@@ -141,7 +139,7 @@ export const nodeConditions = {
     ),
     says: ['does not respond', 'did not respond'],
     symptomOf: networkPathCauses,
-    advice: ({ hosts }) => `Check the power, network and SSH access of ${hosts}, then memory and CPU.`,
+    advice: checkSilentHosts,
     remedies: ['showHost'],
     runbook: 'disk-or-host-dead',
   },
@@ -204,7 +202,7 @@ export const nodeConditions = {
       ({ hasStoodStill }) => hasStoodStill && tenselessOccurrence('Its process stalled for several seconds.'),
     ),
     says: ['has stalled', 'stalled'],
-    advice: ({ hosts }) => `Check the load, the swap and the hypervisor of ${hosts}.`,
+    advice: (places) => adviceTextOf('paused', places),
   },
   nodeCrashing: {
     ...seeLog,
@@ -276,7 +274,8 @@ export const nodeConditions = {
     health: 'warn',
     says: ['does not respond to this console', 'did not respond to this console'],
     symptomOf: ['linkLossy', 'linkSlow'],
-    advice: ({ hosts }) => `Check SSH, the load, and any CPU or memory limits on ${hosts}.`,
+    advice: ({ hosts }) =>
+      `Check the SSH server of ${hosts} and the network path from this console, then the load and any CPU or memory limits.`,
     remedies: ['showHost'],
     ifPlanned: 'expected',
   },
@@ -306,7 +305,7 @@ export const nodeConditions = {
     }),
     health: 'note',
     says: ['is near the quota', 'was near the quota'],
-    advice: () => 'Delete keys and compact the history, or raise the quota.',
+    advice: (places) => adviceTextOf('quotaReached', places),
     runbook: 'quota-reached',
   },
   diskFilling: {
@@ -319,7 +318,7 @@ export const nodeConditions = {
     }),
     health: 'note',
     says: ['is running out of disk space', 'was running out of disk space'],
-    advice: ({ hosts }) => `Find what is growing on ${hosts} and free some space, or move the data to a larger disk.`,
+    advice: (places) => `Find what is growing. ${adviceTextOf('diskFull', places)}`,
     remedies: ['showHost', 'moveNode'],
     runbook: 'disk-full',
   },

@@ -5,6 +5,7 @@
 import { formatList } from '../../contract/common/wording.ts';
 import { causeCatalog, type CauseName } from './catalog.ts';
 import {
+  type AdviceTargets,
   type CauseDescription,
   type ClientRemedy,
   type CauseDetails,
@@ -92,6 +93,10 @@ export function adviceOnDiagnosis(
     members,
   );
 }
+
+/** For a symptom or a warning that calls for the same step as a cause. */
+export const adviceTextOf = (name: CauseName, known: AdviceTargets & CauseDetails) =>
+  causeCatalog[name].advice(known)[0];
 
 type PlacedRemedy = { kind: RemedyKind; node?: string; host?: string; hosts?: string[] };
 

@@ -10,6 +10,9 @@ const readLog = ({ nodes }: AdviceTargets): AdviceStep => [
   ['showLog'],
 ];
 
+export const checkSilentHosts = ({ hosts }: Pick<AdviceTargets, 'hosts'>) =>
+  `Check the power, network and SSH access of ${hosts}, then memory and CPU.`;
+
 /** Begins the advice with starting the node if it is down. For causes that need not be fixed before the node can run. */
 function afterStart(advise: (known: AdviceTargets & CauseDetails) => AdviceStep): typeof advise {
   return (known) => {
@@ -229,7 +232,7 @@ export const nodeCauses = {
   majorityGone: {
     title: 'Majority gone',
     brief: () => 'majority of nodes gone',
-    advice: () => ['Bring back enough nodes to form a majority.', [], 'no-quorum'],
+    advice: () => ['Bring the missing nodes back online, or repair the network between them.', [], 'no-quorum'],
   },
   unheard: {
     title: 'Silent for an unknown reason',
@@ -237,11 +240,7 @@ export const nodeCauses = {
     advice: ({ nodes, hosts, isHostUnknown, isRemoved }) => {
       if (isRemoved) return [`${nodes} has since been removed. Check ${hosts} before you use it again.`, []];
       return isHostUnknown
-        ? [
-            `Check that ${hosts} has power and a network connection, and is not out of memory. If it is permanently lost, replace ${nodes}.`,
-            [],
-            'disk-or-host-dead',
-          ]
+        ? [`${checkSilentHosts({ hosts })} If the host is permanently lost, replace ${nodes}.`, [], 'disk-or-host-dead']
         : [`${hosts} responds. Read the log of ${nodes}, and check its data disk.`, ['showLog']];
     },
   },

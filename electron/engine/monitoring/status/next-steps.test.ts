@@ -114,7 +114,10 @@ it('raises the quota only if there is one', () => {
 
 it('replaces certificates once they have expired', () => {
   expect(stepsWith({}, { certificatesExpireAtUnixMs: NOW + 1 })).toEqual([]);
-  expect(stepsWith({}, { certificatesExpireAtUnixMs: NOW })).toEqual(['rotateCertificates', 'readRunbook certificates-expired']);
+  expect(stepsWith({}, { certificatesExpireAtUnixMs: NOW })).toEqual([
+    'rotateCertificates',
+    'readRunbook certificates-expired',
+  ]);
 });
 
 it.for([

@@ -9,7 +9,7 @@ import { adviceOnFinding, type HealthFinding } from '../../../../cluster-node/sh
 import { causeSignOfAlarm } from '../../../../cluster-node/shared/judgement/node-conditions.ts';
 import type { FailureKind } from '../../../contract/model/failure-kinds.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';
-import { type Advice, advice, adviceText } from '../../state/failures/pure/advice.ts';
+import { type Advice, advice, adviceText, joinAdvice } from '../../state/failures/pure/advice.ts';
 import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
 import { hasLostMajority, isMissingVoter } from './lost-quorum.ts';
 import type { MemberStatus } from './member-status.ts';
@@ -181,19 +181,15 @@ export function adviceWhileCutOff(status: ClusterStatus, member: MemberStatus): 
 /** For a node that does not report. null: its host gives no sign of life, so power and network are to be checked. */
 export function adviceWhileUnreported(status: ClusterStatus, member: MemberStatus): Advice | null {
   const names = namesOf(status, member);
-  const showHost: Remedy = { kind: 'showHost', ...names };
   const failure = status.hosts.get(member.hostId)?.failure;
   // Adds the cluster to the remedies, because a host's failure does not name a cluster.
   const named = (remedy: Remedy) => (remedy.kind === 'applyPlan' ? { ...remedy, cluster: names.cluster } : remedy);
   if (failure && (isBlockingFailure(failure) || LOGIN_FAILURES.has(failure.kind)))
-    return advice(failure.nextStep, ...(failure.remedies ?? []).map(named), showHost);
+    return advice(failure.nextStep, ...(failure.remedies ?? []).map(named), { kind: 'showHost', ...names });
   const starved = adviceWhileStarved(status, member);
   if (starved) return starved;
   if (!status.vouchedFor.includes(member.memberSlot) && failure?.kind !== 'refused') return null;
-  return advice(
-    `${names.host} is up. Check its SSH server and the network path from this console. A lack of CPU or memory can also keep it from responding.`,
-    showHost,
-  );
+  return joinAdvice([`${names.host} is up.`, adviceForFinding({ condition: 'nodeUnwatched' }, [member], status)]);
 }
 
 /** The steps for the known causes, or else `otherwise`. */

@@ -22,9 +22,19 @@ it.each<[string, string, Change[], number[][]?]>([
   ['Start node-2 and node-3.', 'startNode', [alone, stopped, stopped]],
   ['Start node-3.', 'startNode', [alone, refusing, stopped]],
   ['Start node-3.', 'startNode', [{}, full, stopped]],
-  ['Heal the injected fault, or wait until it expires.', 'healFaults', [alone, stopped, stopped, alone, alone], [[1, 2, 3, 4], [5]]],
+  [
+    'Heal the injected fault, or wait until it expires.',
+    'healFaults',
+    [alone, stopped, stopped, alone, alone],
+    [[1, 2, 3, 4], [5]],
+  ],
   ['Start node-2, node-3 and node-4.', 'startNode', [alone, stopped, stopped, stopped, alone], [[1, 2, 3, 4], [5]]],
-  ['Start node-2 and node-3. Heal the injected fault, or wait until it expires.', 'startNode', [alone, stopped, stopped], [[1], [2], [3]]],
+  [
+    'Start node-2 and node-3. Heal the injected fault, or wait until it expires.',
+    'startNode',
+    [alone, stopped, stopped],
+    [[1], [2], [3]],
+  ],
   ['Restart node-2, unless a CPU or memory limit is the cause.', 'restartNode', [alone, frozen, lost]],
   ['Start node-2.', 'startNode', [alone, stopped, lost, lost, lost]],
   [

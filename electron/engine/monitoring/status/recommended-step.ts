@@ -4,13 +4,7 @@ import { mainCauseOf } from '../../../../cluster-node/shared/judgement/headline.
 import { healthConditions } from '../../../../cluster-node/shared/judgement/judge.ts';
 import type { Diagnosis } from '../../../contract/model/diagnoses.ts';
 import type { ClusterView } from '../../../contract/model/model.ts';
-import {
-  type Advice,
-  joinAdvice,
-  nextStepOf,
-  remediesOf,
-  adviceText,
-} from '../../state/failures/pure/advice.ts';
+import { type Advice, joinAdvice, nextStepOf, remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import { CutLinks, membersReachingQuorum } from './links.ts';
 import { type MemberStatus, isVotingMember } from './member-status.ts';
