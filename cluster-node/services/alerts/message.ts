@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { escapeUnprintable } from '../../shared/basics/printable.ts';
 import { isOutage } from '../../shared/contract/common/conditions.ts';
-import { formatDuration, roundDuration } from '../../shared/contract/common/wording.ts';
+import { formatDuration, formatUtcText, roundDuration } from '../../shared/contract/common/wording.ts';
 import { alertNameOf } from '../../shared/judgement/documented-kinds.ts';
 import { adviceOnFinding, type HealthConditionName, healthConditions } from '../../shared/judgement/judge.ts';
 import { alertConditionOf } from './alert.ts';
@@ -55,14 +55,14 @@ export function alertItemOf({ alert, of, isUpdate }: AlertNotice, { cluster, clu
   const { kind, level } = alertConditionOf(alert);
   const { todo, runbook } = adviceOf(alert);
   const missed =
-    missedSinceUnixMs === null ? '' : `The problem has been intermittent since ${timeOf(missedSinceUnixMs)}.`;
+    missedSinceUnixMs === null ? '' : `The problem has been intermittent since ${formatUtcText(missedSinceUnixMs)}.`;
   const lines =
     endedAtUnixMs === null
       ? [
           isUpdate ? 'Update: a cause or another affected client is now known.' : '',
           text,
           where && `Where: ${where}`,
-          `Since: ${timeOf(sinceUnixMs)}`,
+          `Since: ${formatUtcText(sinceUnixMs)}`,
           missed,
           todo ? `What to do: ${todo}${runbook ? ` See: synod runbook ${runbook}` : ''}` : '',
         ]
@@ -70,7 +70,7 @@ export function alertItemOf({ alert, of, isUpdate }: AlertNotice, { cluster, clu
           wasCutOff ? 'This was not an outage: one node was cut off, and the others kept their quorum.' : '',
           of === 'missed' ? `This could not be reported in time. The report was: “${text}”` : '',
           where && `Where: ${where}`,
-          `From ${timeOf(sinceUnixMs)} to ${timeOf(endedAtUnixMs)} (${formatDuration(roundDuration(endedAtUnixMs - sinceUnixMs))})`,
+          `From ${formatUtcText(sinceUnixMs)} to ${formatUtcText(endedAtUnixMs)} (${formatDuration(roundDuration(endedAtUnixMs - sinceUnixMs))})`,
           missed,
         ];
   return {
@@ -194,8 +194,4 @@ function headlineOf({ isFiring, summary }: AlertItem): string {
 
 function linkOf({ consoleUrl = DESKTOP, clusterId }: AlertSender): string {
   return `${consoleUrl.replace(/\/+$/, '')}/#/cluster/${clusterId}/overview`;
-}
-
-function timeOf(unixMs: number): string {
-  return `${new Date(unixMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }

@@ -4,7 +4,7 @@ import { PROBE_PATH_BROKEN_AFTER_MS } from '../contract/clients/probes.ts';
 import { type ExpiringCertificate, mostUrgentCertificates } from '../contract/clients/serving.ts';
 import { NOTICEABLE_COMMIT_MS, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
 import { describeGrowthForecast, describeGrowthRate } from '../contract/common/growth.ts';
-import { formatList } from '../contract/common/wording.ts';
+import { formatList, formatUtcText } from '../contract/common/wording.ts';
 import type { BackupProblem } from '../contract/services/backups.ts';
 import { adviceTextOf } from './causes/diagnosis.ts';
 import { clientDemandConditions, causeSignOfRefusal } from './client-conditions.ts';
@@ -109,7 +109,7 @@ export const overridingConditions = {
   certificatesExpired: {
     rule: clusterHealthRule(({ certificatesExpireAtUnixMs: endUnixMs, atUnixMs }) => {
       if (!endUnixMs || endUnixMs > atUnixMs) return null;
-      const expired = `Certificates expired on ${timeOf(endUnixMs)}`;
+      const expired = `Certificates expired on ${formatUtcText(endUnixMs)}`;
       return conditionOccurrence(`${expired}: new connections fail until they are replaced.`, `${expired}.`);
     }),
     health: 'warn',
@@ -268,7 +268,7 @@ export const warningConditions = {
   certificatesExpiring: {
     rule: clusterHealthRule(({ certificatesExpireAtUnixMs: endUnixMs, atUnixMs }) => {
       if (!endUnixMs || endUnixMs <= atUnixMs || endUnixMs - atUnixMs > RENEW_CERTIFICATES_BEFORE_MS) return null;
-      const end = timeOf(endUnixMs);
+      const end = formatUtcText(endUnixMs);
       return conditionOccurrence(
         `Certificates expire on ${end}: replace them before then.`,
         `The first certificate would have expired on ${end}.`,
@@ -353,7 +353,7 @@ function expiryOf(
 ): string {
   const certificate = `certificate of ${name} at ${address} (serial number ${serial})`;
   const verb = expiresAtUnixMs > now.atUnixMs ? 'expires' : 'expired';
-  return `${isOfCa ? 'A CA in the chain of the' : 'The'} ${certificate} ${verb} on ${timeOf(expiresAtUnixMs)}.`;
+  return `${isOfCa ? 'A CA in the chain of the' : 'The'} ${certificate} ${verb} on ${formatUtcText(expiresAtUnixMs)}.`;
 }
 
 function workingIn({ quorum }: ClusterSituation): number {
@@ -392,8 +392,4 @@ function isExplained({ kind, client, memberSlots }: ClientFinding, now: ClusterS
   const isAtWorkingNode = memberSlots.some((slot) => now.quorum.working.includes(slot));
   if (kind === 'timedOut') return waitsForDisk || now.quorum.hasQuorum === false || !isAtWorkingNode;
   return kind === 'dropped' || kind === 'rejected' || kind === 'putsRefused' || kind === 'stalled';
-}
-
-function timeOf(unixMs: number): string {
-  return `${new Date(unixMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }

@@ -68,3 +68,8 @@ export function asSentence(text: string): string {
 export function formatUtcTime(unixMs: number): string {
   return `${new Date(unixMs).toISOString().slice(0, 19)}Z`;
 }
+
+/** "2026-01-31 12:00:00 UTC". */
+export function formatUtcText(unixMs: number): string {
+  return `${new Date(unixMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
+}

@@ -1,5 +1,5 @@
 /** A drill's report as one HTML page that needs nothing else: no script, no network. */
-import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, formatList, formatUtcText } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type RenderedDrillReport,
   type DrillReportSvg,
@@ -106,7 +106,7 @@ export function drillReportSection(
   ]);
   return `<h1><span class="${report.verdict}">${verdict}</span> · ${title}</h1>
 <p>${escapeXml(report.about)}</p><p><b>${escapeXml(report.summary)}</b></p>
-<p class="soft">Run by ${escapeXml(report.who)} from ${formatReportTime(report.startedAtUnixMs)} to ${formatReportTime(report.endedAtUnixMs)}. Reason: ${escapeXml(report.why ?? 'none given')}</p>
+<p class="soft">Run by ${escapeXml(report.who)} from ${formatUtcText(report.startedAtUnixMs)} to ${formatUtcText(report.endedAtUnixMs)}. Reason: ${escapeXml(report.why ?? 'none given')}</p>
 ${incidents ? `<h2>Real incidents during the drill</h2>${htmlTable(incidents.head, incidents.rows)}` : ''}
 ${report.incidents?.length === 0 ? '<p class="soft">No real incident was found during the drill.</p>' : ''}
 <h2>Expectations</h2>
@@ -166,7 +166,7 @@ function comparisonOf(report: DrillReport): RenderedDrillReport['comparison'] {
       ...describeRoutes(report),
       previous === null
         ? 'There is no earlier report of this drill on this cluster.'
-        : `The last run was ${previous.operationId} at ${formatReportTime(previous.startedAtUnixMs)}, with seed ${previous.seed}${previous.isSameFile ? '' : ' and another version of the file'}.`,
+        : `The last run was ${previous.operationId} at ${formatUtcText(previous.startedAtUnixMs)}, with seed ${previous.seed}${previous.isSameFile ? '' : ' and another version of the file'}.`,
       ...(typeof prediction === 'string' ? [`There is no prediction. ${prediction}`] : prediction.limits),
     ],
   };
@@ -180,10 +180,6 @@ function describeRoutes({ clientWays }: DrillReport): string[] {
   return [
     `The clients connected through SSH to ${formatList(relayed)}${others}. Their latencies include SSH, and their requests did not cross the network that your own clients use.`,
   ];
-}
-
-function formatReportTime(unixMs: number): string {
-  return `${new Date(unixMs).toISOString().replace('T', ' ').slice(0, 19)} UTC`;
 }
 
 /**
