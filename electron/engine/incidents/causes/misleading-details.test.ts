@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { describeDeletion } from './deletions.ts';
 import { explainIncident } from './explain.ts';
-import { at, calmDown, facts, named, node } from './records-under-test.ts';
+import { at, calmDown, end, facts, named, node } from './records-under-test.ts';
 
 beforeEach(calmDown);
 
@@ -47,4 +47,20 @@ test.each([
   expect(describeDeletion({ keys: 900, isAtLeast: false, prefix: '', fromRevision: 7, toRevision, stamp })).toContain(
     words,
   );
+});
+
+test.each([
+  ['logDiffers', undefined, 'node-2'],
+  ['peerLogDiffers', 3, 'node-3'],
+] as const)('the advice on the alarm %s is about the node whose log differs', (kind, memberSlot, name) => {
+  node(2).events.push({ atUnixMs: at(20), kind: 'alarm', text: '', memberSlot, alarm: { kind, isOver: false } });
+  const found = explainIncident(facts).causes.find(({ cause }) => cause === 'alarmRaised');
+  expect(found?.nextStep).toContain(`Back up the data on ${name},`);
+});
+
+test('a violated invariant asks for a bug report, but not for the start of a node that is back', () => {
+  end(2, 'failed', { exitReason: 'invariantViolated' });
+  const found = explainIncident(facts).causes.find(({ cause }) => cause === 'failed');
+  expect(found?.nextStep).toMatch(/^Save the log of node-2 for a bug report\. If it stops again/);
+  expect(found?.remedies?.map(({ kind }) => kind)).toEqual(['showLog']);
 });
