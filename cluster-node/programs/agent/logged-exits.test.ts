@@ -41,6 +41,17 @@ test('a restart that fails is a failure, and a start that fails long after a sto
   });
 });
 
+test('a start that hangs until it times out is dated at its beginning, and a stop that does at its end', () => {
+  const [starting, timeout] = ['Starting synod-n.service...', "synod-n.service: Failed with result 'timeout'."];
+  expect(ended('stopped', { 101: starting, 159: timeout })).toMatchObject({ way: 'failed', exitReason: 'timeout' });
+  expect(ended('stopped', { 120: starting, 159: timeout }).failedStart?.agoMs).toBe(40_000);
+  expect(ended('stopped', { 159: starting, 161: 'Started synod-n.service.', 200: timeout })).toEqual({
+    way: 'stopped',
+    text: '',
+    agoMs: 60_000,
+  });
+});
+
 test('a start that fails after a kill is not why the run ended', () => {
   const result = (word: string) => `synod-n.service: Failed with result '${word}'.`;
   expect(ended('killed', { 101: result('signal'), 159: result('timeout') })).toMatchObject({

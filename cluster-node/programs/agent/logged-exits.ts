@@ -6,7 +6,7 @@ import { type ExitReason, exitReasonOf } from '../../shared/contract/common/exit
 import type { ProcessLogEntry } from '../../shared/contract/calls/log-page.ts';
 import type { NodeRunEnd } from '../../shared/contract/calls/recording.ts';
 import { describeExitReason } from '../../monitoring/recorder/last-run.ts';
-import { exitReasonInJournalLine } from './unit-status.ts';
+import { exitReasonInJournalLine, startStageInJournalLine } from './unit-status.ts';
 import type { SystemError } from '../../shared/contract/common/system-error.ts';
 import { parseFatalLogLine } from '../supervisor/fatal-line.ts';
 
@@ -21,13 +21,17 @@ export interface ExitLogEntry {
   readonly atUnixMs: number;
 }
 
-/** The exits with an error, oldest first. */
+/** The exits with an error, oldest first. A start that timed out is dated at its beginning, because it hung since then. */
 export function errorExitsInLog(entries: readonly ProcessLogEntry[]): ExitLogEntry[] {
-  return entries.flatMap(({ line, atUnixMs }) => {
+  let startingSinceUnixMs: number | null = null;
+  return entries.flatMap(({ line, atUnixMs: loggedAtUnixMs }) => {
+    const stage = startStageInJournalLine(line);
+    if (stage !== null) startingSinceUnixMs = stage === 'starting' ? loggedAtUnixMs : null;
     const own = parseFatalLogLine(line);
     const exitReason = line.startsWith('{')
       ? own && exitReasonOf({ code: own.exitCode, signal: null })
       : exitReasonInJournalLine(line);
+    const atUnixMs = (exitReason === 'timeout' ? startingSinceUnixMs : null) ?? loggedAtUnixMs;
     return exitReason === null || atUnixMs === null ? [] : { exitReason, systemError: own?.systemError, atUnixMs };
   });
 }

@@ -75,8 +75,10 @@ export function readFlightRecordPage(folder: NodeFolder, request: FlightRecordRe
 
 async function readPage(folder: NodeFolder, request: FlightRecordRequest): Promise<FlightRecordPage> {
   const page = await readFlightRecord(folder.dataDir, request, { pageLength: PAGE_LENGTH, cache: cacheOf(folder) });
-  if (page.nextUnixMs !== null) return { ...page, lastRun: null };
   const searched = new Set(page.events.filter((event) => event.lastRun).slice(-SEARCHED_ENDS));
+  // An old period that later samples follow does not need to know how the newest run ended.
+  const isOld =
+    page.samples.some(([atUnixMs]) => atUnixMs > request.toUnixMs) && Date.now() - request.toUnixMs > RECENT_MS;
   const [events, ended] = await Promise.all([
     Promise.all(
       page.events.map(async (event) =>
@@ -85,10 +87,7 @@ async function readPage(folder: NodeFolder, request: FlightRecordRequest): Promi
           : event,
       ),
     ),
-    // Omit how the newest run ended if the requested period is old and later samples follow it.
-    page.samples.some(([atUnixMs]) => atUnixMs > request.toUnixMs) && Date.now() - request.toUnixMs > RECENT_MS
-      ? null
-      : endOfNewestRun(folder),
+    page.nextUnixMs !== null || isOld ? null : endOfNewestRun(folder),
   ]);
   return { ...page, events, lastRun: ended };
 }

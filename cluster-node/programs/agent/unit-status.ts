@@ -112,6 +112,12 @@ export function exitReasonInJournalLine(line: string): ExitReason | null {
   return byResult[/: Failed with result '([\w-]+)'/.exec(line)?.[1] ?? '']?.[0] ?? null;
 }
 
+/** null: the line is not one with which systemd begins or completes a start. */
+export function startStageInJournalLine(line: string): 'starting' | 'started' | null {
+  if (line.startsWith('Starting ')) return 'starting';
+  return line.startsWith('Started ') ? 'started' : null;
+}
+
 function signalName(number: number): string {
   return Object.entries(constants.signals).find(([, value]) => value === number)?.[0] ?? `signal ${number}`;
 }

@@ -3,9 +3,11 @@ import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { readFlightRecord } from '../../../cluster-node/monitoring/recorder/read.ts';
+import { FlightRecorder } from '../../../cluster-node/monitoring/recorder/recorder.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { until } from '../../fixtures/until.ts';
 import { accepting, INTERRUPTION } from '../../fixtures/engine/changes.ts';
@@ -157,6 +159,19 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
     );
     expect(found.nodeIds).toEqual([witness.nodeId]);
     expect(found.remedies?.map(({ kind }) => kind)).toEqual(['applyPlan']);
+  });
+
+  it('still explains that start when the period needs several pages', async () => {
+    const fromUnixMs = Date.now();
+    const recorder = new FlightRecorder({ dataDir: witness.dataDir, logger: pino({ enabled: false }) });
+    await recorder.begin();
+    for (let at = 0; at < 500; at++) {
+      recorder.event({ kind: 'snapshotTaken', text: 'x'.repeat(300) });
+      await recorder.written();
+    }
+    const { causes } = await explained({ fromUnixMs: fromUnixMs - 1000, toUnixMs: Date.now() });
+    const earlier = causes.filter((one) => one.cause === 'filesUnusable' && one.fromUnixMs < fromUnixMs);
+    expect(earlier.map(({ nodeIds }) => nodeIds)).toEqual([[witness.nodeId]]);
   });
 
   it('is printed by inspect', () => {

@@ -127,6 +127,7 @@ export const nodeCauses = {
     brief: (nodes) => `${nodes} exited with an error`,
     exits: {
       portUnavailable: 'could not listen on its port',
+      timeout: 'took too long to start or to stop',
       dataLocked: 'found its data directory in use by another process',
       stateDiverged: 'exited because its state differed from the other nodes',
       snapshotStored: "restarted to load a peer's snapshot, which did not fit into memory beside its old state",
