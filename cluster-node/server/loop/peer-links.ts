@@ -133,6 +133,7 @@ export class PeerLinks {
   sampleSources() {
     return {
       isConnected: (member: number) => this.transport.isConnected(member),
+      isPortClosed: (member: number) => this.transport.isPortClosed(member),
       refusalOf: (member: number) => this.transport.refusalOf(member),
       pathFlaws: this.#pathFlaws.at(performance.now()),
     };

@@ -78,6 +78,36 @@ it("stays through a renewal and a new authority, and ends when the peer's is wit
   expect(await down.promise).toBe('its CA is no longer trusted');
 });
 
+it('finds the port closed after the peer has ended the connection and stopped listening', async () => {
+  const authority = await createCertificateAuthority(hello.clusterId, Date.now());
+  const texts = await textsOf(authority, authority);
+  const server = tls.createServer(texts, (socket) => {
+    socket.on('error', () => undefined).end(encodePeerFrame(hello));
+    server.close();
+  });
+  await once(server.listen(0, peer.address), 'listening');
+  const { port: peerPort } = server.address() as AddressInfo;
+  const afterFailure = () => {
+    const failure = Promise.withResolvers<string>();
+    const link = new OutboundLink({
+      length: new ReportedLogLength({ foundUpTo: 0, votedUpTo: 0 }),
+      peer: { ...peer, name: 'node-2', clientPort: 1, peerPort },
+      hello: { ...hello, nodeId: 'n-self0001', memberSlot: 1 },
+      flawOf: () => null,
+      tls: new ReloadableTlsPems(texts),
+      onUp: () => undefined,
+      onDown: () => undefined,
+      onFailure: failure.resolve,
+    });
+    onTestFinished(() => link.close());
+    link.open();
+    return failure.promise.then(() => link);
+  };
+  expect((await afterFailure()).isPortClosed).toBe(true);
+  // A link that has never been up cannot tell a closed port from a firewall that rejects it.
+  expect((await afterFailure()).isPortClosed).toBe(false);
+});
+
 it('tells of a name that does not resolve, until the link is closed', async () => {
   const authority = await createCertificateAuthority(hello.clusterId, Date.now());
   const failure = Object.assign(new Error('no such name'), { code: 'ENOTFOUND', hostname: 'localhost' });

@@ -77,6 +77,9 @@ export class OutboundLink {
   refusal: LinkProblem | null = null;
   /** See `PeerRefusal`. From the last completed handshake. */
   foreignCa: string | undefined;
+  /** The peer ended the last connection, and nothing has listened on its port since. A firewall makes a link fall silent instead. */
+  isPortClosed = false;
+  #wasEndedByPeer = false;
   #attemptRefusal: LinkProblem | null = null;
   readonly #options: OutboundLinkOptions;
   readonly #queue = new OutboundPeerQueue();
@@ -177,6 +180,7 @@ export class OutboundLink {
     });
     this.#socket = socket;
     let reason = 'the connection was closed';
+    let isRefusedByHost = false;
     this.#silentMs = 0;
     let unresolved: SystemError | null = isIP(address) === 0 ? { code: DNS_TIMEOUT_CODE, address } : null;
     socket.once('lookup', (error) => {
@@ -227,6 +231,7 @@ export class OutboundLink {
     socket.on('error', (error) => {
       const { code } = error as NodeJS.ErrnoException;
       reason = error.message || String(code);
+      isRefusedByHost = code === 'ECONNREFUSED';
       if (socket.authorizationError) this.#tellFlaw(linkProblemOfCertificate(error), reason);
       // Found by this end, or reported by the other.
       else if (code?.endsWith('BAD_RECORD_MAC')) this.#tellFlaw('corrupted', 'bytes were changed on the way');
@@ -236,6 +241,8 @@ export class OutboundLink {
       clearTimeout(guard);
       clearInterval(this.#pings);
       if (!this.#isAtBefore) this.#noteLookup(unresolved);
+      if (this.#isUp) this.#wasEndedByPeer = this.#silentMs <= SILENCE_MS;
+      this.isPortClosed = isRefusedByHost && this.#wasEndedByPeer;
       this.#onClosed(reason);
     });
   }
@@ -254,6 +261,7 @@ export class OutboundLink {
     this.#flawDueAtMs = 0;
     this.#isUp = true;
     this.refusal = null;
+    this.isPortClosed = false;
     this.#options.length.onWelcome();
     this.#failures = 0;
     this.#lastFailure = '';

@@ -203,6 +203,10 @@ export class PeerTransport {
     return this.#links.get(member)?.link.isUp ?? false;
   }
 
+  isPortClosed(member: MemberSlot): boolean {
+    return this.#links.get(member)?.link.isPortClosed ?? false;
+  }
+
   refusalOf(memberSlot: MemberSlot): PeerRefusal | null {
     const { refusal: flaw, foreignCa } = this.#links.get(memberSlot)?.link ?? {};
     if (!flaw) return null;

@@ -98,6 +98,7 @@ export interface NodeSampleSources {
   readonly pendingCalls: number;
   readonly watchers: number;
   readonly isConnected: (member: number) => boolean;
+  readonly isPortClosed?: (member: number) => boolean;
   readonly refusalOf?: (member: number) => PeerRefusal | null;
   readonly pathFlaws?: BriefNodeSample['pathFlaws'];
   readonly crashes?: { repeated(): BriefNodeSample['crashes'] };
@@ -183,6 +184,7 @@ export function briefNodeSample(sources: NodeSampleSources): BriefNodeSample {
       heardMsAgo: peer.heardMsAgo,
       decidedUpTo: peer.decidedUpTo,
       isDiskFull: peer.isDiskFull,
+      ...(sources.isPortClosed?.(peer.member) && { isPortClosed: true }),
     })),
     refusals: core.peers.flatMap(({ member }) => sources.refusalOf?.(member) ?? []),
     pathFlaws: sources.pathFlaws,

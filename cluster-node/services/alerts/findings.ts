@@ -119,9 +119,7 @@ export function healthEvidenceFromVitals({
     const vitals = reports.get(memberSlot);
     // A node knows hosts only by their nodes.
     const place = { memberSlot, nodeId, name, hostId: nodeId, hostName: address };
-    const isFrozen = all.some((one) => one.longSilent?.includes(memberSlot) && one.unread?.includes(memberSlot));
-    const absence = isFrozen ? 'frozen' : 'unreachable';
-    if (!vitals) return { ...place, report: null, absence, isDiskHanging: false };
+    if (!vitals) return { ...place, report: null, ...absenceOf(memberSlot, all), isDiskHanging: false };
     // Reports are up to a second old and have no ballot, so a report that names another leader counts as outdated.
     const believedLeader = vitals.believedLeader && (reports.get(self)?.believedLeader || vitals.believedLeader);
     const { hears, alarms } = vitals;
@@ -150,6 +148,19 @@ export function healthEvidenceFromVitals({
     ),
     backupTrouble: backupAlertIn(all.flatMap(({ backups }) => backups ?? [])),
   };
+}
+
+/** Why a member sends no report, as far as the others can tell. */
+function absenceOf(slot: number, reports: readonly NodeVitals[]): Pick<NodeEvidence, 'absence' | 'absenceText'> {
+  if (reports.some((one) => one.longSilent?.includes(slot) && one.unread?.includes(slot))) return { absence: 'frozen' };
+  const isClosed =
+    reports.some((one) => one.closed?.includes(slot)) && !reports.some((one) => one.hears.includes(slot));
+  return isClosed
+    ? {
+        absence: 'exited',
+        absenceText: 'Its host refused connections to the peer port, so its process was not running.',
+      }
+    : { absence: 'unreachable' };
 }
 
 /**

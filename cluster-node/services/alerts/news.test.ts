@@ -36,6 +36,14 @@ test.each([20, 200])('a cause that becomes known %i s into an outage is sent onc
   ]);
 });
 
+test('a node whose host refuses connections is down, and nobody is sent to check the power', async () => {
+  const site = await calm(3);
+  site.down.add(3);
+  site.extras.set(1, { closed: [3] });
+  await site.run(120);
+  expect(notices(site).map(({ alert }) => alert.condition)).toEqual(['nodeDown', 'noMargin']);
+});
+
 test('a cut between one node and the others is one alert', async () => {
   const site = await calm(3);
   site.areClientPortsOpen = true;

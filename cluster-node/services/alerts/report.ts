@@ -31,6 +31,8 @@ const vitalsSchema = z.object({
   pathFlaws: networkPathProblemsSchema,
   /** The members whose hosts accept connections that no process reads. */
   unread: z.array(z.number().int()).optional(),
+  /** The members whose hosts respond, but have nothing listening on the peer port. */
+  closed: z.array(z.number().int()).optional(),
   /** The members to which the node's host has no route. */
   unroutable: z.array(z.number().int()).optional(),
   crashes: repeatedCrashesSchema.optional(),
@@ -84,6 +86,7 @@ export function nodeVitalsOf(glance: BriefNodeSample, electionTimeoutMs: number)
     refusals: glance.refusals,
     pathFlaws: glance.pathFlaws?.filter(({ flaw }) => isPathProblem(flaw)),
     unread: membersWith('unread'),
+    closed: glance.peers.filter(({ isPortClosed }) => isPortClosed).map((peer) => peer.memberSlot),
     unroutable: membersWith('noRoute'),
     longSilent: glance.longSilent,
     lossyLinks: glance.lossyLinks,

@@ -44,6 +44,8 @@ export const peerSampleSchema = z.object({
   decidedUpTo: z.number().int().min(0),
   /** Whether the peer last reported a full disk. */
   isDiskFull: z.boolean(),
+  /** The peer's host responds, but nothing listens on its peer port. */
+  isPortClosed: z.boolean().optional(),
 });
 
 /** The certificates that a node uses, which it loads from its files while it runs. */
