@@ -51,7 +51,8 @@ export const keyEntryFormats = {
   keys: (entry, refuse) => {
     const { key, value, base64, lease = null } = parsed(ownSchema, entry, refuse);
     const bytes = isPlainKey(key) ? key : keyBytes(key);
-    if (bytes === null) return refuse(String.raw`in a key, write a backslash as \\ and a byte as \x with two hex digits`);
+    if (bytes === null)
+      return refuse(String.raw`in a key, write a backslash as \\ and a byte as \x with two hex digits`);
     if ((value === undefined) === (base64 === undefined)) refuse('it needs either "value" or "base64"');
     for (const text of [key, value ?? '']) checkUnicode(text, refuse);
     return { key: bytes, value: base64 ?? base64OfText(value ?? ''), lease };

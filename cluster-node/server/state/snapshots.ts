@@ -12,6 +12,7 @@ import {
   encodeConfiguration,
 } from '../../shared/contract/cluster/configuration.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
+import { systemErrorOf } from '../../shared/contract/common/system-error.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import type { SnapshotRule } from '../../kv/snapshot-schedule.ts';
 import type { MachineSnapshot } from '../../kv/snapshot-view.ts';
@@ -266,7 +267,7 @@ export class SnapshotManager {
     this.#retryAtMs = performance.now() + RETRY_MS;
     const next = isNoSpaceError(cause) ? 'free some space; ' : '';
     const text = `${message}; ${next}the node retries every few seconds, and keeps the whole log until it succeeds`;
-    this.#deps.alarms.raise({ kind: 'snapshotFailed', text });
+    this.#deps.alarms.raise({ kind: 'snapshotFailed', text, systemError: systemErrorOf(cause) });
   }
 
   #pacedChunks(state: FixedState): AsyncIterable<Uint8Array> {

@@ -101,7 +101,8 @@ export class MemoryMonitor {
     const remedy = hasManyLeases
       ? 'Revoke the leases that are not needed'
       : 'Delete unneeded keys, then compact the history (etcdctl compaction REVISION)';
-    onChange(true, `memory is short: this node holds ${content}, and puts are refused. ${cause}. ${remedy}`);
+    const problem = quota === chosen ? 'the quota is reached' : 'memory is short';
+    onChange(true, `${problem}: this node holds ${content}, and puts are refused. ${cause}. ${remedy}`);
   }
 
   /** The share of the quota that the store uses. Unlike `poll`, it raises no alarm. */

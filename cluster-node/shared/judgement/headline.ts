@@ -81,7 +81,9 @@ export function mainCauseOf(verdict: HealthVerdict): HealthFinding | undefined {
   const isCommon = ({ condition, diagnosis }: HealthFinding) =>
     condition === 'diskHangs' && level === 'bad' && (diagnosis?.nodes.length ?? 0) >= quorum.size;
   const real = quorum.hasQuorum === false ? realFailureBesideFaults(verdict, causes) : undefined;
-  const main = causes.filter(isCommon).find(isMain) ?? real ?? causes.find(isMain);
+  const first = causes.filter(isCommon).find(isMain) ?? real ?? causes.find(isMain);
+  // A node that reports its crashes runs again, so a cause that holds now matters more.
+  const main = (first?.condition === 'nodeCrashing' && causes.find((one) => one.diagnosis && isMain(one))) || first;
   // Name the injected fault as the cause, because a node cannot tell an injected fault from a real one.
   return main?.node?.isDisabled ? causes.find(({ condition }) => condition === 'faultInjected') : main;
 }

@@ -338,6 +338,17 @@ it("names Synod's own work instead of what it causes, but not instead of a lost 
   );
 });
 
+it('names a cause that holds now before the crashes of a node that runs again', () => {
+  const crashed = { crashes: { count: 3, withinMs: 60_000, last: 'was killed' } };
+  expect(say([crashed, {}, {}])).toBe('warn Fine, but node-1 keeps crashing.');
+  expect(say([crashed, { slowSyncMs: 2000 }, {}])).toBe('warn Fine, but node-2 has a slow disk.');
+});
+
+it('takes a full disk for the cause of a snapshot that finds no space', () => {
+  const alarm = { kind: 'snapshotFailed', text: 'no snapshot', systemError: { code: 'ENOSPC' } } as const;
+  expect(verdictOn(third({ alarms: [alarm] })).findings.map(({ diagnosis }) => diagnosis?.name)).toEqual(['diskFull']);
+});
+
 it('makes one trouble of the alarms of a node, under the released key', () => {
   const alarms = [
     { kind: 'unknown', text: 'node-2 differs. Why?' },

@@ -32,6 +32,8 @@ export function systemErrorOf(error: unknown): SystemError | undefined {
 export const isPermissionDenied = (error: SystemError | undefined) =>
   (error?.code === 'EACCES' || error?.code === 'EPERM') && error.address === undefined;
 
+export const isNoSpace = (error: SystemError | undefined) => error?.code === 'ENOSPC' || error?.code === 'EDQUOT';
+
 /** The resolver's error code for a query that timed out. */
 export const DNS_TIMEOUT_CODE = 'ETIMEOUT';
 

@@ -1,6 +1,7 @@
 /** Every cause that a status, an alert or a post-mortem can name. */
 import type { Alarm } from '../../contract/common/alarms.ts';
 import { type NodeErrorDetails, nodeErrorKindOf } from '../../contract/common/error-kinds.ts';
+import { isNoSpace } from '../../contract/common/system-error.ts';
 import { clientCauses } from './client-causes.ts';
 import type { CauseDescription } from './description.ts';
 import { networkCauses } from './network-causes.ts';
@@ -17,6 +18,7 @@ export const isCauseName = (name: string | undefined): name is CauseName => name
 /** Derives the cause from the system error, which is more specific than the exit or alarm that it led to. */
 function causeOfError(erred: NodeErrorDetails): CauseName | null {
   const kind = nodeErrorKindOf(erred);
+  if (isNoSpace(erred.systemError)) return 'diskFull';
   if (kind === 'fileTooLarge') return 'failed';
   if (kind === 'addressMissing') return 'addressChanged';
   return kind === 'accessDenied' || kind === 'nameUnresolved' ? kind : null;

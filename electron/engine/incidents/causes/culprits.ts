@@ -27,23 +27,22 @@ export function trafficInPeriod(nodes: readonly NodeIncidentFacts[], period: Per
 
 type Row = ClientTraffic['clients' | 'methods' | 'prefixes'][number];
 
-/** The row that has more than half of the total. */
-function mostOf<One extends Row>(rows: readonly One[], by: (row: Row) => number, whole = 0): One | undefined {
-  return rankRows(rows, by).find((row) => by(row) > Math.max(whole, total(rows, by)) / 2);
-}
-
 /**
  * Returns `who`, such as "api at 10.0.0.7", and `what`, such as ' with KV/Range under "/registry/pods/"'. Omits the
- * client, method or prefix if none has more than half of the traffic.
+ * client if none has more than half of the traffic, and the method or prefix if none has more than `ratio`.
  */
 export function dominantTrafficSource(
   traffic: ClientTraffic,
   by: (row: Row) => number,
+  ratio = 0.5,
 ): { who: string | null; what: string } {
-  const client = mostOf(traffic.clients, by);
-  const method = mostOf(traffic.methods, by)?.method;
+  const above = <One extends Row>(rows: readonly One[], amount: number) =>
+    rankRows(rows, by).find((row) => by(row) > amount);
+  const client = above(traffic.clients, total(traffic.clients, by) / 2);
+  const ofMethods = total(traffic.methods, by);
+  const method = above(traffic.methods, ratio * ofMethods)?.method;
   // Requests without a key, such as lease renewals, are missing from the list of prefixes.
-  const prefix = mostOf(traffic.prefixes, by, total(traffic.methods, by))?.prefix;
+  const prefix = above(traffic.prefixes, ratio * Math.max(ofMethods, total(traffic.prefixes, by)))?.prefix;
   return {
     who: client === undefined || client.address === '' ? null : clientName(client),
     what: `${method ? ` with ${method}` : ''}${prefix ? ` under "${prefix}"` : ''}`,

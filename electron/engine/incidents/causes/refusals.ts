@@ -57,6 +57,8 @@ import { occurrenceCountText } from './words.ts';
 const FLOOD_RATE = 50;
 /** If a node served clients in at most this share of its samples, it counts as having refused all clients. */
 const SERVED_RATIO = 0.25;
+/** A count of refusals is given with a method or a prefix only if that has this share of them. */
+const NEARLY_ALL_RATIO = 0.9;
 
 const isHandshake = (kind: CountedRefusal): kind is HandshakeRefusal => kind in handshakeRefusals;
 
@@ -123,7 +125,7 @@ function findRefusals(
     const reason =
       kind === 'rejected' ? rejectionReasonIn(episode.parts, (traffic.compactedCalls ?? 0) / count) : undefined;
     const { why, step } = (reason && requestRefusalDescriptions[reason]) ?? refusal;
-    const { who: mostRefused, what } = dominantTrafficSource(traffic, countOf);
+    const { who: mostRefused, what } = dominantTrafficSource(traffic, countOf, NEARLY_ALL_RATIO);
     const isVictim = kind === 'overloaded' && isTrafficFromBacklog(facts, episode);
     const flooder = isCall && !isVictim ? refusedFlooder(facts, episode, outcome) : null;
     const who = flooder?.name ?? mostRefused;

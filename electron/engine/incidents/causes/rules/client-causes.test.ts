@@ -99,6 +99,20 @@ test('a request that is refused again and again among served ones, but not one t
   expect(sentence()).toMatch(/^Some requests failed .*refused 70 times with KV\/Range under "\/registry\/pods\/"/);
 });
 
+test('refusals are not all put down to a method that had only some of them', () => {
+  suffer([2], { overloadedCalls: 7 });
+  called({ overloaded: 70 });
+  for (const traffic of node(2).traffic ?? [])
+    traffic.methods.push(...traffic.methods.map((row) => ({ ...row, method: 'KV/Put', calls: { overloaded: 60 } })));
+  expect(sentence()).toMatch(/refused 70 times \(/);
+});
+
+test('a snapshot that finds no space has a full disk for its cause', () => {
+  const alarm = { kind: 'snapshotFailed', isOver: false } as const;
+  node(2).events = [{ atUnixMs: at(20), kind: 'alarm', text: '', alarm, systemError: { code: 'ENOSPC' } }];
+  expect(named()).toEqual(['diskFull 2']);
+});
+
 test('rejected calls count only if one client repeats them for some time', () => {
   suffer([2], { rejectedCalls: 1 });
   expect(named()).toEqual([]);

@@ -3,8 +3,8 @@ import { FULL_DISK_RATIO } from '../../../../../cluster-node/shared/contract/com
 import { itemsDuring, periodEndingAt, episodesOf, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { type CauseRule, type DetectedCause, hostSeriesKeys, chartEvidence, journalEvidence } from '../cause.ts';
 import { describeBusyNeighbour, joinRemarks } from '../culprits.ts';
-import { findExitCauses } from '../endings.ts';
-import { describeWorstValue, type NodeIncidentFacts, type TimedSample } from '../facts.ts';
+import { findAlarmCauses, findExitCauses } from '../endings.ts';
+import { describeWorstValue, type IndexedIncidentFacts, type NodeIncidentFacts, type TimedSample } from '../facts.ts';
 import { signAboveThreshold, signOfHostProblem } from '../signs.ts';
 import { percentText } from '../words.ts';
 
@@ -15,25 +15,26 @@ const FILLING = { ratio: 0.01, ms: 60_000 };
 const PAUSE_MS = 15_000;
 
 export const diskFullRule: CauseRule = {
-  find: (facts) => [
-    ...findExitCauses(facts, 'diskFull'),
-    ...facts.nodes.flatMap((node) =>
-      episodesOf([...node.samples, ...node.reports].filter(({ isDiskFull }) => isDiskFull)).map((episode) => ({
-        ...toPeriod(episode),
-        nodes: [node],
-        text: `${node.name}'s disk on ${node.hostName} was full`,
-        evidence: [
-          journalEvidence(episode, node, `${node.name} had no space for its log and stopped voting.`),
-          chartEvidence(
-            episode,
-            hostSeriesKeys(node, 'diskUsedRatio'),
-            `Used space on the data disk on ${node.hostName}.`,
-          ),
-        ],
-      })),
-    ),
-    ...facts.nodes.flatMap(filledUp),
-  ],
+  find: (facts) =>
+    withOtherAlarms(facts, [
+      ...findExitCauses(facts, 'diskFull'),
+      ...facts.nodes.flatMap((node) =>
+        episodesOf([...node.samples, ...node.reports].filter(({ isDiskFull }) => isDiskFull)).map((episode) => ({
+          ...toPeriod(episode),
+          nodes: [node],
+          text: `${node.name}'s disk on ${node.hostName} was full`,
+          evidence: [
+            journalEvidence(episode, node, `${node.name} had no space for its log and stopped voting.`),
+            chartEvidence(
+              episode,
+              hostSeriesKeys(node, 'diskUsedRatio'),
+              `Used space on the data disk on ${node.hostName}.`,
+            ),
+          ],
+        })),
+      ),
+      ...facts.nodes.flatMap(filledUp),
+    ]),
   sign: (facts) =>
     signAboveThreshold(facts, ({ diskUsedRatio }) => diskUsedRatio, {
       limit: FULL_DISK_RATIO,
@@ -46,6 +47,13 @@ export const diskFullRule: CauseRule = {
       (ratio) => `Every log had enough space; the fullest disk was ${percentText(ratio)} used.`,
     ),
 };
+
+/** Adds the files that found no space although the log still had some, such as a snapshot. */
+function withOtherAlarms(facts: IndexedIncidentFacts, found: readonly DetectedCause[]): DetectedCause[] {
+  const isKnown = (alarm: DetectedCause) =>
+    found.some((one) => one.nodes[0] === alarm.nodes[0] && periodsOverlap(one, alarm));
+  return [...found, ...findAlarmCauses(facts, 'diskFull').filter((alarm) => !isKnown(alarm))];
+}
 
 const usedRatio = ({ diskUsedRatio }: TimedSample) => diskUsedRatio ?? 0;
 
