@@ -1,11 +1,11 @@
-import { lazy, Suspense } from 'react';
 import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import type { ClusterChartSet } from '../../charts/cluster/cluster-charts.tsx';
 import { useHistoryCoverage } from '../../live/coverage.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
+import { lazyContent } from '../../ui/lazy-content.tsx';
 
-const ClusterCharts = lazy(() => import('../../charts/cluster/cluster-charts.tsx'));
+const ClusterCharts = lazyContent(() => import('../../charts/cluster/cluster-charts.tsx'));
 
 /** A cluster's charts. They are loaded lazily, because the first screen does not need recharts. */
 export function LazyClusterCharts({
@@ -19,7 +19,5 @@ export function LazyClusterCharts({
   if (data === undefined && error !== null) return <FailureNote failure={error} />;
   const members = data?.find((one) => one.clusterId === clusterId)?.members;
   const busy = <BusyIndicator className="surface min-h-140 justify-center">Loading the charts…</BusyIndicator>;
-  return (
-    <Suspense fallback={busy}>{members ? <ClusterCharts {...{ clusterId, name, members, only }} /> : busy}</Suspense>
-  );
+  return <ClusterCharts props={members && { clusterId, name, members, only }} placeholder={busy} />;
 }

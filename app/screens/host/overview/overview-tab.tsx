@@ -20,6 +20,7 @@ import { Card } from '../../../ui/card.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
 import { Finding } from '../../../ui/condition.tsx';
 import { HeadlineMetric, HeadlineMetricRow } from '../../../ui/key-figure.tsx';
+import { lazyContent } from '../../../ui/lazy-content.tsx';
 import { TextWithInlineCode } from '../../../ui/prose.tsx';
 import { formatSignedDuration } from '../../../words/format.ts';
 import { HostCheckCard } from '../setup/check-card.tsx';
@@ -29,7 +30,7 @@ import { DiskTable } from './disk-table.tsx';
 import { diskForecastText } from './forecast.ts';
 
 /** Loaded lazily, because the first screen does not need recharts. */
-const HostCharts = lazy(() => import('../../../charts/host-charts.tsx'));
+const HostCharts = lazyContent(() => import('../../../charts/host-charts.tsx'));
 
 /** `details` null: not loaded. */
 export function HostOverviewTab(props: {
@@ -45,20 +46,17 @@ export function HostOverviewTab(props: {
           <HostCheckCard host={host} />
           <HostFactsCard host={host} />
         </div>
-        <Suspense>
-          <HostCharts host={host} />
-        </Suspense>
+        <HostCharts props={{ host }} />
       </>
     );
   return (
     <>
       <Findings health={health} />
       <HostFigures host={host} health={health} details={details} />
-      <Suspense
-        fallback={<BusyIndicator className="surface min-h-140 justify-center">Loading the charts…</BusyIndicator>}
-      >
-        <HostCharts host={host} />
-      </Suspense>
+      <HostCharts
+        props={{ host }}
+        placeholder={<BusyIndicator className="surface min-h-140 justify-center">Loading the charts…</BusyIndicator>}
+      />
       <DiskTable host={host} details={details} />
       <FillingDisks details={details} />
       <BusiestPrograms hostId={host.hostId} />
