@@ -8,7 +8,7 @@ const SPACE = /[ \t\n\r]*/y;
 /** Most scalars are plain strings or whole numbers, which need no further check. */
 const PLAIN_SCALAR = /"[ !#-[\]-\uffff]*"|(?:0|[1-9]\d*)(?=[,\s\]}])/y;
 const BARE_WORD = /[\w.+-]*/y;
-/** Up to the last object that another object follows. Inside a string, the next object's quote would be escaped. */
+/** Up to the last object that another object follows. A rare string ends like that, and then does not parse. */
 const OBJECTS = /.*\}(?=\s*,\s*\{\s*")/sy;
 
 export class JsonError extends Error {

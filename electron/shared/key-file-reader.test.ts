@@ -103,9 +103,13 @@ it.each([
   await expect(validateKeyFile(sourceOf(file))).rejects.toThrow(reason);
 });
 
-async function pairsOf(content: string) {
-  return (await Array.fromAsync(readKeyFilePairs(sourceOf(content)))).flat();
+async function blocksOf(content: string) {
+  const blocks = [];
+  for await (const pairs of readKeyFilePairs(sourceOf(content))) blocks.push(pairs);
+  return blocks;
 }
+
+const pairsOf = async (content: string) => (await blocksOf(content)).flat();
 
 it('decodes many entries at once, also if their values look like the end of an entry', async () => {
   const values = ['[{"a":1},{"b":"é"}]', '},{', ''];
@@ -115,7 +119,7 @@ it('decodes many entries at once, also if their values look like the end of an e
     entries.map(({ key, value }) => ({ key, value: Buffer.from(value).toString('base64'), lease: null })),
   );
   const ordinary = entries.filter(({ value }) => value !== '},{');
-  expect((await Array.fromAsync(readKeyFilePairs(sourceOf(fileOf(ordinary))))).length).toBeLessThan(10);
+  expect((await blocksOf(fileOf(ordinary))).length).toBeLessThan(10);
 });
 
 it('reads the output of etcdctl, with binary keys, empty values and leases', async () => {

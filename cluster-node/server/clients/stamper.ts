@@ -66,7 +66,7 @@ export class RevisionStamper {
     const lacksTime = revision > Math.max(1, stamps.lastRevision);
     if (!(isWrong || lacksTime) || this.#isProposing || !this.#deps.leads()) return;
     this.#isProposing = true;
-    // A failed proposal is repeated at the next tick.
+    // A failed proposal is repeated at the next call.
     void this.#port
       .propose({ kind: 'clock', request: { wrongUnixMs: isWrong ? stamps.lastUnixMs : 0 } }, PROPOSAL_MS)
       .catch(() => {})

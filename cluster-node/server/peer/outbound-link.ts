@@ -77,7 +77,7 @@ export class OutboundLink {
   refusal: LinkProblem | null = null;
   /** See `PeerRefusal`. From the last completed handshake. */
   foreignCa: string | undefined;
-  /** The peer ended the last connection, and nothing has listened on its port since. A firewall makes a link fall silent instead. */
+  /** The peer ended the last connection, and its host refuses new ones. Most firewalls make a link fall silent instead. */
   isPortClosed = false;
   #wasEndedByPeer = false;
   #attemptRefusal: LinkProblem | null = null;

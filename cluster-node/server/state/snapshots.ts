@@ -265,9 +265,10 @@ export class SnapshotManager {
   #onFailed({ message, cause }: Error): void {
     if (this.#stop.signal.aborted) return;
     this.#retryAtMs = performance.now() + RETRY_MS;
-    const next = isNoSpaceError(cause) ? 'free some space; ' : '';
+    const systemError = isNoSpaceError(cause) ? systemErrorOf(cause) : undefined;
+    const next = systemError ? 'free some space; ' : '';
     const text = `${message}; ${next}the node retries every few seconds, and keeps the whole log until it succeeds`;
-    this.#deps.alarms.raise({ kind: 'snapshotFailed', text, systemError: systemErrorOf(cause) });
+    this.#deps.alarms.raise({ kind: 'snapshotFailed', text, systemError });
   }
 
   #pacedChunks(state: FixedState): AsyncIterable<Uint8Array> {

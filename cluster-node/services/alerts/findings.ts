@@ -153,14 +153,14 @@ export function healthEvidenceFromVitals({
 /** Why a member sends no report, as far as the others can tell. */
 function absenceOf(slot: number, reports: readonly NodeVitals[]): Pick<NodeEvidence, 'absence' | 'absenceText'> {
   if (reports.some((one) => one.longSilent?.includes(slot) && one.unread?.includes(slot))) return { absence: 'frozen' };
+  // If all other hosts refuse a node, its own firewall may be the reason.
   const isClosed =
-    reports.some((one) => one.closed?.includes(slot)) && !reports.some((one) => one.hears.includes(slot));
-  return isClosed
-    ? {
-        absence: 'exited',
-        absenceText: 'Its host refused connections to the peer port, so its process was not running.',
-      }
-    : { absence: 'unreachable' };
+    reports.length > 1 &&
+    reports.some((one) => one.closed?.includes(slot)) &&
+    !reports.some((one) => one.hears.includes(slot));
+  const absenceText =
+    'Its host refused connections to the peer port: its process had ended, or a firewall rejected them.';
+  return isClosed ? { absence: 'exited', absenceText } : { absence: 'unreachable' };
 }
 
 /**

@@ -44,6 +44,14 @@ test('a node whose host refuses connections is down, and nobody is sent to check
   expect(notices(site).map(({ alert }) => alert.condition)).toEqual(['nodeDown', 'noMargin']);
 });
 
+test('a node that all other hosts refuse does not claim that their nodes are down', async () => {
+  const site = await calm(3);
+  site.down.add(1).add(2);
+  site.extras.set(3, { closed: [1, 2] });
+  await site.run(60);
+  expect(notices(site).map(({ alert }) => alert.title)).toEqual([expect.stringMatching(/or a node is cut off$/)]);
+});
+
 test('a cut between one node and the others is one alert', async () => {
   const site = await calm(3);
   site.areClientPortsOpen = true;

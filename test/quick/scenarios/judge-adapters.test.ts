@@ -66,6 +66,8 @@ const refusing = (flaw: LinkProblem): Example => ({
 const flawed = (flaw: LinkProblem): Example => ({
   nodes: third(says({ ...alone.sample, pathFlaws: [1, 2].map((memberSlot) => ({ memberSlot, flaw, agoMs: 0 })) })),
 });
+const heardPeer = { memberSlot: 1, connected: true, roundTripMs: 1, heardMsAgo: 0, decidedUpTo: 0, isDiskFull: false };
+const closedPeer = { ...heardPeer, memberSlot: 3, connected: false, heardMsAgo: 9000, isPortClosed: true };
 const stopped: Change = { sample: false, service: { state: 'stopped', pid: null } };
 const unheard: Change = { ageMs: 60_000 };
 const lockedOut = (failure: 'expired' | 'revoked') => ({
@@ -78,7 +80,7 @@ const thirdHost =
   });
 
 const LASTS = 'It lasts until somebody mends it, so the next console sees it live.';
-const SILENT = 'To its peers it is `nodeSilent`.';
+const SILENT = 'To its peers it is `nodeDown` or `nodeSilent`.';
 const UNRECORDED = 'A node that does not run or cannot be asked has no record.';
 const ofConsole = { record: "It is about a console's own sight or work.", nodes: 'Likewise.' };
 const expiring = (expireAtUnixMs: number): Example => ({
@@ -142,7 +144,9 @@ const examples: Record<HealthConditionName, Example> = {
   alarmStopsPuts: under('memoryShort'),
   alarmActivated: under('activated'),
   recoveryHeldBack: under('formerQuorum'),
-  nodeDown: { nodes: third({ sample: false, service: { state: 'failed', pid: null } }), gaps: { nodes: SILENT } },
+  nodeDown: {
+    nodes: [{}, says({ peers: [heardPeer, closedPeer] }), { sample: false, service: { state: 'failed', pid: null } }],
+  },
   nodeFrozen: {
     nodes: [
       says({ longSilent: [3], pathFlaws: [{ memberSlot: 3, flaw: 'unread', agoMs: 0 }] }),
@@ -200,7 +204,7 @@ const examples: Record<HealthConditionName, Example> = {
   },
   nodeUnsupervised: {
     nodes: third({ service: { isUnsupervised: true } }),
-    gaps: { record: LASTS, nodes: 'Only the agent sees the supervisor. After a crash, the peers raise `nodeSilent`.' },
+    gaps: { record: LASTS, nodes: 'Only the agent sees the supervisor. After a crash, the peers raise `nodeDown`.' },
   },
   nodeUnwatched: { nodes: third({ ...unheard, isHeard: true }) },
   hostBad: {

@@ -40,8 +40,10 @@ export function adviceOnError(known: AdviceTargets & CauseDetails): AdviceStep |
       `Free the port on ${hosts} that is named in the log of ${nodes}; the node recovers automatically.`,
       ['showLog'],
     ];
-  if (error.exitReason === 'timeout')
-    return [`Check whether ${hosts} is short of memory or CPU, or its data disk hangs.`, ['showHost', 'showLog']];
+  if (error.exitReason === 'timeout') {
+    const check = `Check whether ${hosts} is short of memory or CPU, or its data disk hangs.`;
+    return known.isDown ? [`${check} Then start ${nodes}.`, ['showHost', 'startNode']] : [check, ['showHost']];
+  }
   if (error.exitReason === 'invariantViolated') return afterViolation(known);
   return error.alarm && onAlarm[error.alarm]?.(known);
 }

@@ -104,7 +104,9 @@ export function findAlarmCauses(facts: IndexedIncidentFacts, cause: CauseName): 
     episodesOf(alarmsFor(node, cause)).map((episode) => {
       const { kind = 'unknown', systemError, memberSlot } = episode.parts[0] ?? {};
       const text =
-        describeNodeError('could not', { systemError }) ?? causeCatalog[cause].alarms?.[kind] ?? 'had an alarm';
+        describeNodeError('could not', { systemError }) ??
+        causeCatalog[cause].alarms?.[kind] ??
+        withSystemError('had an alarm', { systemError });
       return {
         ...toPeriod(episode),
         nodes: [node],

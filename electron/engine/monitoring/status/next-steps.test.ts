@@ -97,7 +97,7 @@ it('has a node whose log differs saved before anything is replaced', () => {
   const steps = (alarm: Parameters<typeof under>[0]) => stepsWith(under(alarm)).join();
   expect(steps({ kind: 'peerLog', memberSlot: 3 })).toMatch(/replaceNode node-3.*readRunbook/);
   for (const kind of ['logDiffers', 'logsSplit', 'peerLogDiffers'] as const)
-    expect(steps({ kind })).toBe('readRunbook replicas-differ');
+    expect(steps({ kind, ...(kind === 'peerLogDiffers' && { memberSlot: 3 }) })).toBe('readRunbook replicas-differ');
 });
 
 it('raises the quota only if there is one', () => {

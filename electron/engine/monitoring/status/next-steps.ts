@@ -148,6 +148,8 @@ function adviceForAlarm(status: ClusterStatus, member: MemberStatus, alarm: Alar
   const { settings = {} } = status.cluster.lastApplied ?? status.cluster;
   const { name, details, nodes } = causeSignOfAlarm(alarm, { nodes: status.evidence, settings });
   if (name === 'alarmRaised' && stoppedByAlarm[alarm.kind] === null && !nodes) return null;
+  // The alarm is about a former member.
+  if (nodes?.length === 0) return null;
   return adviceForCause({ name, details }, nodes ?? [member], status);
 }
 

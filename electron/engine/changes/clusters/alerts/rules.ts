@@ -8,11 +8,10 @@ import {
 import { nodeConditions } from '../../../../../cluster-node/shared/judgement/node-conditions.ts';
 import type { AlertRule } from '../../../../contract/changes/alerts.ts';
 
-/** Only a console reports these conditions. Peers see a node that is down as silent, unless it is frozen. */
+/** Only a console reports these conditions. */
 const OF_CONSOLE: ReadonlySet<HealthConditionName> = new Set([
   'silence',
   'slowCommits',
-  'nodeDown',
   'nodeStopped',
   'nodeMissing',
   'nodeStarting',

@@ -111,6 +111,7 @@ test('a snapshot that finds no space has a full disk for its cause', () => {
   const alarm = { kind: 'snapshotFailed', isOver: false } as const;
   node(2).events = [{ atUnixMs: at(20), kind: 'alarm', text: '', alarm, systemError: { code: 'ENOSPC' } }];
   expect(named()).toEqual(['diskFull 2']);
+  expect(sentence()).toContain('node-2 on db2 had an alarm (ENOSPC)');
 });
 
 test('rejected calls count only if one client repeats them for some time', () => {
