@@ -161,6 +161,14 @@ it('gives each run of a drill its own name in JUnit', () => {
     expect(xml.match(names)).toEqual(['a', 'b', 'a (run 2)', 'a (run 3)']);
 });
 
+it('does not show a spoiled drill as a failure of the series', () => {
+  const html = drillSeriesPage([
+    { ...report, verdict: 'pass' },
+    { ...report, verdict: 'unknown' },
+  ]);
+  expect(html).toContain('<h1 class="unknown">1 of 2 drill runs passed on orders; 1 gave no result</h1>');
+});
+
 it('sums up several drills by drill and by application, and shows real incidents', () => {
   const times = { longestBadMs: 4000, longestNotGoodMs: 4000, totalBadMs: 7000, slowestMs: [] };
   const probes = [{ name: 'shop', ...times, attempts: 9, afterHealing: 'good' as const, outages: [] }];

@@ -11,7 +11,10 @@ export function drillSeriesPage(runs: readonly (DrillReport | SkippedDrill)[]): 
   const [first] = reports;
   if (first !== undefined && runs.length === 1) return drillReportPage(first).html;
   const passed = reports.filter(({ verdict }) => verdict === 'pass').length;
-  const title = `${passed} of ${runs.length} drill runs passed${first ? ` on ${first.cluster}` : ''}`;
+  const failed = reports.filter(({ verdict }) => verdict === 'fail').length;
+  const open = runs.length - passed - failed;
+  const title = `${passed} of ${runs.length} drill runs passed${first ? ` on ${first.cluster}` : ''}${open > 0 ? `; ${open} gave no result` : ''}`;
+  const colour = failed > 0 ? 'fail' : open > 0 ? 'unknown' : 'pass';
   const byDrill = runs.map((run) =>
     'reason' in run
       ? [run.drill, 'No result', '', '', run.reason]
@@ -37,7 +40,7 @@ export function drillSeriesPage(runs: readonly (DrillReport | SkippedDrill)[]): 
     reports[at + 1]?.text === text && reports[at]?.verdict === 'pass';
   return htmlPage(
     title,
-    `<h1 class="${passed === runs.length ? 'pass' : 'fail'}">${escapeXml(title)}</h1>
+    `<h1 class="${colour}">${escapeXml(title)}</h1>
 <h2>By drill</h2>
 ${htmlTable(['drill', 'verdict', 'write downtime', 'lost writes', 'result'], byDrill)}
 <h2>By application</h2>
