@@ -1,5 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { NodeRunEnd } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import { healthProblemOf } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
 import { at, calmDown, facts, node, suffer } from '../../causes/records-under-test.ts';
 import { crashesIn } from './crashes.ts';
 import { IncidentLog } from './incident-log.ts';
@@ -33,6 +34,22 @@ test('a series is one incident, in whichever order and however often it is read'
   expect(read([20, 60, 500])).toEqual(['node-2 of orders crashed 4 times']);
   expect(read([500, 5000])).toEqual(['node-2 of orders crashed', 'node-2 of orders crashed 4 times']);
   expect(log.incidents[1]).toMatchObject({ incidentId: 1, endedAtUnixMs: at(1000), crashes: { length: 4 } });
+});
+
+test('a series does not take in an incident that lies between its crashes', () => {
+  const orders = { id: facts.clusterId, clusterId: facts.clusterId, name: 'orders', hostId: null };
+  const first = { ...orders, id: node(1).nodeId, name: 'node-1 of orders', hostId: node(1).hostId };
+  const text = ['is', 'was'] as const;
+  const troubles = [healthProblemOf('nodeCutOff', first, { text }), healthProblemOf('noMargin', orders, { text })];
+  for (let second = 200; second <= 280; second++) {
+    const seen = { atUnixMs: at(second), troubles: second <= 260 ? troubles : [] };
+    log.change((symptoms) => symptoms.take({ ...seen, isUnknown: () => false, isPlanned: () => false }, 5000));
+  }
+  expect(read([20, 500])).toEqual([
+    'node-1 of orders lost contact with the leader',
+    'node-2 of orders crashed 2 times',
+  ]);
+  expect(log.incidents.map(({ symptoms = [] }) => symptoms.length)).toEqual([1, 0]);
 });
 
 test('maintenance covers a reboot of its host, but not a kill without one', () => {

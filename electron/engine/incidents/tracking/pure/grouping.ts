@@ -27,8 +27,16 @@ const rankOf = ({ condition }: TrackedSymptom) =>
 const worstFirst = (a: TrackedSymptom, b: TrackedSymptom) => rankOf(a) - rankOf(b) || a.beganAtUnixMs - b.beganAtUnixMs;
 const endOf = ({ endedAtUnixMs }: TrackedSymptom) => endedAtUnixMs ?? Number.POSITIVE_INFINITY;
 const lastOf = (some: Symptoms) => some.reduce((latest, one) => (endOf(one) > endOf(latest) ? one : latest));
+/** What happens between the crashes of a series is not part of it. */
+const periodsOf = (one: TrackedSymptom) => one.crashes ?? [{ fromUnixMs: one.beganAtUnixMs, toUnixMs: endOf(one) }];
 const touch = (a: TrackedSymptom, b: TrackedSymptom) =>
-  a.beganAtUnixMs <= endOf(b) + APART_MS && b.beganAtUnixMs <= endOf(a) + APART_MS;
+  a.beganAtUnixMs <= endOf(b) + APART_MS &&
+  b.beganAtUnixMs <= endOf(a) + APART_MS &&
+  periodsOf(a).some((one) =>
+    periodsOf(b).some(
+      (other) => one.fromUnixMs <= other.toUnixMs + APART_MS && other.fromUnixMs <= one.toUnixMs + APART_MS,
+    ),
+  );
 /** These may last for weeks without affecting the service. A symptom of an unknown condition cannot be grouped. */
 const isStanding = ({ condition, kind }: TrackedSymptom) =>
   condition === undefined || kind === 'certificates' || kind === 'backup' || kind === 'growth' || kind === 'host';
