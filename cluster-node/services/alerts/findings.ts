@@ -159,7 +159,7 @@ function absenceOf(slot: number, reports: readonly NodeVitals[]): Pick<NodeEvide
     reports.some((one) => one.closed?.includes(slot)) &&
     !reports.some((one) => one.hears.includes(slot));
   const absenceText =
-    'Its host refused connections to the peer port: its process had ended, or a firewall rejected them.';
+    'Its host refuses connections to the peer port. If the node is running, check the firewall there.';
   return isClosed ? { absence: 'exited', absenceText } : { absence: 'unreachable' };
 }
 

@@ -87,7 +87,7 @@ function titlesOf(effect: ClientEffect | null, causes: readonly string[], isPart
         ...causes,
         effect.text,
       ]
-    : causes.flatMap((cause) => (isPartial ? [cause] : [`${cause}; no write was slow or failed`, cause]));
+    : causes.flatMap((cause) => (isPartial ? [cause] : [`${cause}; nodes saw no slow or failed write`, cause]));
 }
 
 /** The first of `titles` that leaves room to mention the other problems. */
