@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runChange } from '../../../electron/contract/change-kinds.ts';
+import { readLastNodeRunEnd } from '../../../cluster-node/monitoring/recorder/last-run.ts';
 import { readFlightRecord } from '../../../cluster-node/monitoring/recorder/read.ts';
 import { FlightRecorder } from '../../../cluster-node/monitoring/recorder/recorder.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
@@ -162,6 +163,8 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
   });
 
   it('still explains that start when the period needs several pages', async () => {
+    const downMs = async () => (await readLastNodeRunEnd(witness.dataDir))?.agoMs ?? 0;
+    await eventually('the stop is too long ago for a plain restart', async () => (await downMs()) > 2000);
     const fromUnixMs = Date.now();
     const recorder = new FlightRecorder({ dataDir: witness.dataDir, logger: pino({ enabled: false }) });
     await recorder.begin();
@@ -171,7 +174,10 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
     }
     const { causes } = await explained({ fromUnixMs: fromUnixMs - 1000, toUnixMs: Date.now() });
     const earlier = causes.filter((one) => one.cause === 'filesUnusable' && one.fromUnixMs < fromUnixMs);
-    expect(earlier.map(({ nodeIds }) => nodeIds)).toEqual([[witness.nodeId]]);
+    expect(
+      earlier.map(({ nodeIds }) => nodeIds),
+      JSON.stringify(causes.map(({ text }) => text)),
+    ).toEqual([[witness.nodeId]]);
   });
 
   it('is printed by inspect', () => {
