@@ -1,4 +1,5 @@
 /** Why a node's data folder cannot be used. Each says what to do next, because an operator reads it in the node's log. */
+import { NO_SPACE_CODES } from '../shared/contract/common/system-error.ts';
 
 /** Follows the advice "replace the node" in error messages. */
 export const REPLACE_NODE_NOTE = 'the other nodes have its data, and the new node can use the same host';
@@ -26,7 +27,7 @@ const hasCode =
   (error: unknown): boolean =>
     codes.includes((error as NodeJS.ErrnoException | null)?.code ?? '');
 
-export const isNoSpaceError = hasCode('ENOSPC', 'EDQUOT');
+export const isNoSpaceError = hasCode(...NO_SPACE_CODES);
 /** The process or the host has no file descriptors left. This affects only opening, so the data on disk is intact. */
 export const isOutOfDescriptorsError = hasCode('EMFILE', 'ENFILE');
 export const isReadOnlyError = hasCode('EROFS');

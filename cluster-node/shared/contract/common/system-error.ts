@@ -32,7 +32,8 @@ export function systemErrorOf(error: unknown): SystemError | undefined {
 export const isPermissionDenied = (error: SystemError | undefined) =>
   (error?.code === 'EACCES' || error?.code === 'EPERM') && error.address === undefined;
 
-export const isNoSpace = (error: SystemError | undefined) => error?.code === 'ENOSPC' || error?.code === 'EDQUOT';
+export const NO_SPACE_CODES: readonly string[] = ['ENOSPC', 'EDQUOT'];
+export const isNoSpace = (error: SystemError | undefined) => NO_SPACE_CODES.includes(error?.code ?? '');
 
 /** The resolver's error code for a query that timed out. */
 export const DNS_TIMEOUT_CODE = 'ETIMEOUT';
