@@ -137,12 +137,15 @@ function onlySilence({ cluster, unchanged = UNCHANGED }: NodesToAsk, reasons: re
   });
 }
 
-function noAnswer({ cluster, unchanged = UNCHANGED }: NodesToAsk, reasons: readonly string[]): FailureError {
+function noAnswer(nodes: NodesToAsk, reasons: readonly string[]): FailureError {
+  const { cluster, unchanged = UNCHANGED } = nodes;
   return new FailureError({
     kind: 'noAnswer',
     ...withReasons(`No node of ${cluster} can respond on behalf of the cluster.`, reasons, unchanged),
-    nextStep:
+    nextStep: withKnownCause(
+      nodes,
       'A majority of the nodes must be working, and this computer must be able to reach their client ports or their hosts. You can still read the local data of a single node.',
+    ),
   });
 }
 
@@ -155,12 +158,18 @@ function silentNode(reasons: readonly string[]): FailureError {
   });
 }
 
-function unknownChange({ cluster, health, check = CHECK_KEY }: NodesToAsk, reasons: readonly string[]): FailureError {
+/** Puts what the status knows before the next step for a request that got no response. */
+export function withKnownCause({ health }: NodesToAsk, nextStep: string): string {
   const { level = 'ok', headline, overload } = health?.() ?? {};
+  return [level !== 'ok' && `Status: ${headline}`, overload?.text, nextStep].filter(Boolean).join(' ');
+}
+
+function unknownChange(nodes: NodesToAsk, reasons: readonly string[]): FailureError {
+  const { cluster, check = CHECK_KEY } = nodes;
   return new FailureError({
     kind: 'changeUnknown',
     ...withReasons(`No node of ${cluster} confirmed the change: it may have been made, or may still be made.`, reasons),
-    nextStep: [level !== 'ok' && `Status: ${headline}`, overload?.text, check].filter(Boolean).join(' '),
+    nextStep: withKnownCause(nodes, check),
   });
 }
 

@@ -20,7 +20,7 @@ import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { reduceFullGcs } from '../../state/computer/garbage.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
-import { askNodes } from './ask-nodes.ts';
+import { askNodes, type NodesToAsk, withKnownCause } from './ask-nodes.ts';
 import { modRevisionCompare, putKeepingLease } from './guarded-change.ts';
 import { keyTextToBytes } from './key-forms.ts';
 import type { KvDeps, NodeSelector } from './nodes-to-ask.ts';
@@ -86,7 +86,7 @@ export async function importKeyBatch({ nodesFor, audit }: KvDeps, batch: KeyImpo
       }
     });
   } catch (error) {
-    const failure = stopped(error, { said: standing(batch, tallies), unsure: left[0]?.pairs ?? [] });
+    const failure = stopped(error, nodes, { said: standing(batch, tallies), unsure: left[0]?.pairs ?? [] });
     const result = failure.failure.kind === 'changeUnknown' ? 'unknown' : 'failed';
     audit.progress(about, { result, outcome: failure.message, failure: failure.failure });
     throw failure;
@@ -107,16 +107,20 @@ function standing({ total, overwriteUpTo }: KeyImportBatch, tallies: KeyImportCo
 }
 
 /** The underlying errors say "Nothing was changed", which is true only of the last transaction. */
-function stopped(error: unknown, { said, unsure }: { said: string; unsure: readonly KeyValuePair[] }): FailureError {
+function stopped(
+  error: unknown,
+  nodes: NodesToAsk,
+  { said, unsure }: { said: string; unsure: readonly KeyValuePair[] },
+): FailureError {
   const { kind, message, remedies } = failureOf(error);
   const isUnanswered = kind === 'noAnswer' || kind === 'changeUnknown';
-  const why = isUnanswered ? 'Then no majority of the nodes responded.' : `Then it was refused: ${message}`;
+  const why = isUnanswered ? 'Then the cluster did not respond in time.' : `Then it was refused: ${message}`;
   const open =
     kind === 'changeUnknown'
       ? ` The next ${pluralize(unsure.length, 'key')}, from ${unsure[0]?.key} on, may have been written too.`
       : '';
   const first = isUnanswered
-    ? 'Wait until the cluster has a quorum.'
+    ? withKnownCause(nodes, 'Wait until the cluster responds again.')
     : kind === 'changedSince'
       ? 'Check that key.'
       : 'Fix the problem that the node reports.';

@@ -22,7 +22,7 @@ import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError, type FailureFacts, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
-import { askLeader } from './ask-nodes.ts';
+import { askLeader, type NodesToAsk, withKnownCause } from './ask-nodes.ts';
 import { encodeKeyCursor, decodeKeyCursor } from './key-forms.ts';
 import type { KvDeps } from './nodes-to-ask.ts';
 import { toRawKeySelection } from './selection.ts';
@@ -58,7 +58,7 @@ export async function runKeyUndoStep({ nodesFor, audit }: KvDeps, step: KeyUndoS
     audit.progress(about, { result: after.next === null ? 'succeeded' : 'unknown', outcome: noted(after) });
     return { ...after, outcome: standing(plan, after) };
   } catch (error) {
-    const { message, ...facts } = causeOf(error, nodes.cluster);
+    const { message, ...facts } = causeOf(error, nodes);
     const failure = new FailureError({ ...facts, message: `${standing(plan, before)} ${message}` }, { cause: error });
     const result = facts.kind === 'changeUnknown' ? 'unknown' : 'failed';
     audit.progress(about, { result, outcome: `${noted(before)} ${message}`, failure: failure.failure });
@@ -131,12 +131,18 @@ function standing({ total }: KeyUndoPlan, { next, written, tallies }: KeyUndoPro
 }
 
 /** The underlying errors say "Nothing was changed", which is true only of the last transaction. */
-function causeOf(error: unknown, cluster: string): FailureFacts {
+function causeOf(error: unknown, nodes: NodesToAsk): FailureFacts {
+  const { cluster } = nodes;
   const { kind, message, nextStep, remedies } = failureOf(error);
   if (kind === 'noAnswer' || kind === 'changeUnknown') {
     const open = kind === 'changeUnknown' ? ' One more transaction may have been committed.' : '';
     const said = `Then the cluster did not respond in time.${open}`;
-    return { kind, message: said, nextStep: `Once the cluster responds again, ${AGAIN}`, remedies };
+    return {
+      kind,
+      message: said,
+      nextStep: withKnownCause(nodes, `Once the cluster responds again, ${AGAIN}`),
+      remedies,
+    };
   }
   const refusal = error instanceof Error && error.cause instanceof EtcdCallError ? error.cause.refusal : null;
   if (refusal === 'compacted')

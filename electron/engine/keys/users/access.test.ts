@@ -221,6 +221,21 @@ it('a step without a response is read back, and a lost step fails with the steps
   expect((await make(enable)).outcome).toBe('Done: Grant the user root the role root. Turn authentication on.');
 });
 
+it('names the cause that the status knows, if a user is added but its role is not granted', async () => {
+  const overload = { text: '3 hosts are short of CPU.', nextStep: '', hostIds: [] };
+  const health = () => ({ level: 'ok' as const, headline: 'Ready for writes.', overload });
+  const { nodesFor } = access;
+  access = { ...access, nodesFor: async (asked) => ({ ...(await nodesFor(asked)), health }) };
+  const propose = node.propose.bind(node);
+  vi.spyOn(node, 'propose')
+    .mockImplementationOnce(propose)
+    .mockRejectedValueOnce(new NodeUnavailableError('timeout', true));
+  await expect(make({ kind: 'userAdd', user: 'ann', hasPassword: false, roles: ['root'] })).rejects.toMatchObject({
+    message: expect.stringMatching(/^Done: Add the user ann/) as string,
+    failure: { nextStep: expect.stringMatching(/^3 hosts are short of CPU/) as string },
+  });
+});
+
 it.each<[AccessChange, RegExp]>([
   [
     { kind: 'userAdd', user: 'ann ', hasPassword: true, roles: ['root'] },

@@ -10,7 +10,7 @@ import {
 import type { ClientTrafficQuery, ClientTrafficReport } from '../../../contract/monitoring/clients.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
-import { askNodes, type NodesToAsk } from '../kv/ask-nodes.ts';
+import { askNodes, type NodesToAsk, withKnownCause } from '../kv/ask-nodes.ts';
 import type { KvDeps } from '../kv/nodes-to-ask.ts';
 import { findAffectedCallers } from './callers.ts';
 import { planAccessChange } from './plan.ts';
@@ -83,7 +83,7 @@ async function applyAccessChange(
   const outcome = await deps.audit.of({ ...about, cluster: nodes.cluster }, async () => {
     for (const [at, step] of steps.entries())
       await make(nodes, step, order.password ?? '').catch((error: unknown) => {
-        throw at === 0 ? error : stoppedAt(at, steps, error);
+        throw at === 0 ? error : stoppedAt(error, nodes, { at, steps });
       });
     const { isEnabled } = steps.reduce((rules: AccessRules, step) => step.after(rules), planned.before);
     updateLastSeen(deps.store, order.clusterId, { isAuthEnabled: isEnabled });
@@ -143,11 +143,16 @@ async function make(nodes: NodesToAsk, step: AccessStep, password: string): Prom
   }
 }
 
-function stoppedAt(at: number, steps: readonly AccessStep[], error: unknown): FailureError {
+function stoppedAt(
+  error: unknown,
+  nodes: NodesToAsk,
+  { at, steps }: { at: number; steps: readonly AccessStep[] },
+): FailureError {
   const { kind, message } = failureOf(error);
   const cause = kind === 'noAnswer' ? 'The cluster did not respond in time.' : message;
   const said = `Done: ${textOf(steps.slice(0, at))} Not confirmed: ${textOf(steps.slice(at))} ${cause}`;
-  return new FailureError({ kind, message: said, nextStep: CHECK }, { cause: error });
+  const nextStep = kind === 'noAnswer' || kind === 'changeUnknown' ? withKnownCause(nodes, CHECK) : CHECK;
+  return new FailureError({ kind, message: said, nextStep }, { cause: error });
 }
 
 function textOf(steps: readonly AccessStep[]): string {
