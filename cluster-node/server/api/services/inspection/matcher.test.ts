@@ -6,6 +6,7 @@ const asBytes = (text: string) => Buffer.from(text).toString('latin1');
 it.for([
   ['КЛЮЧ', 'a/ключ/b', true],
   ['école', 'ÉCOLE', true],
+  ['ΟΔΟΣ', 'οδος', true],
   ['Key.', 'a/kEY.', true],
   ['Key.', 'keys', false],
   ['КЛЮЧ', 'клюв', false],

@@ -8,7 +8,10 @@ export function substringMatcher(text: string): (within: string) => boolean {
   const parts = (text.match(CHARACTER) ?? []).map((one) => {
     const bytes = Buffer.from(one, 'latin1');
     const letter = bytes.toString();
-    const others = [letter.toLowerCase(), letter.toUpperCase()].filter((other) => other !== letter);
+    const upper = letter.toUpperCase();
+    // Greek has a second small sigma for the end of a word.
+    const cases = upper === 'Σ' ? [upper, 'σ', 'ς'] : [upper, letter.toLowerCase()];
+    const others = cases.filter((other) => other !== letter);
     return `(?:${[bytes, ...others.map((other) => Buffer.from(other))].map(literal).join('|')})`;
   });
   const pattern = new RegExp(parts.join(''));
