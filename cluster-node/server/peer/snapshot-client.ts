@@ -1,4 +1,5 @@
 /** Gets a snapshot file from a peer, over a connection of its own, resuming where an earlier attempt was cut off. */
+import { startConnectTimeout } from '../../shared/basics/name-lookup.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
@@ -120,7 +121,12 @@ function connect({ peer, hello, tls, signal }: ConnectionOptions) {
   });
   const giveUp = () => socket.destroy(new Error('given up'));
   signal.addEventListener('abort', giveUp, { once: true });
-  socket.setTimeout(SILENCE_MS, () => socket.destroy(new Error(`silent for ${formatDuration(SILENCE_MS)}`)));
+  const onSilence = () => socket.destroy(new Error(`silent for ${formatDuration(SILENCE_MS)}`));
+  const connecting = startConnectTimeout(socket, SILENCE_MS, onSilence);
+  socket.once('close', connecting.stop).once('connect', () => {
+    connecting.stop();
+    socket.setTimeout(SILENCE_MS, onSilence);
+  });
   socket.once('secureConnect', () => socket.write(encodePeerFrame({ ...hello, purpose: 'snapshot' })));
   const bodies = new AsyncFrameReader(socket);
   const close = () => {

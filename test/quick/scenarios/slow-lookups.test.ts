@@ -1,0 +1,63 @@
+/** Each kind of connection that a node opens outlasts a name lookup that takes longer than its timeout. */
+import dns from 'node:dns/promises';
+import { once } from 'node:events';
+import { createServer as createHttpServer } from 'node:http';
+import { createServer as createHttp2Server } from 'node:http2';
+import { type AddressInfo, createServer, type Server } from 'node:net';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { sendOutboundRequest } from '../../../cluster-node/server/net/outbound-http.ts';
+import { sendMail } from '../../../cluster-node/services/alerts/mail.ts';
+import { SourceConnection } from '../../../cluster-node/services/standby/source-connection.ts';
+import { mailReceiverSchema } from '../../../cluster-node/shared/contract/services/alert-settings.ts';
+
+/** Three name servers, of which two are down, and a search domain. */
+const LOOKUP_MS = 20_000;
+
+afterEach(() => void vi.useRealTimers());
+
+async function listen(server: Server): Promise<number> {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  return (server.address() as AddressInfo).port;
+}
+
+async function withSlowLookup<T>(open: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const [asked, answer] = [Promise.withResolvers<void>(), Promise.withResolvers<never>()];
+  using _ = vi.spyOn(dns, 'lookup').mockImplementation(() => {
+    asked.resolve();
+    return answer.promise;
+  });
+  const ended = new AbortController();
+  onTestFinished(() => ended.abort());
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+  const [result] = await Promise.all([
+    open(ended.signal),
+    asked.promise.then(async () => {
+      await vi.advanceTimersByTimeAsync(LOOKUP_MS);
+      answer.resolve([{ address: '127.0.0.1', family: 4 }] as never);
+    }),
+  ]);
+  return result;
+}
+
+test('a webhook or a bucket is reached', async () => {
+  const port = await listen(createHttpServer((_, response) => response.writeHead(204).end()));
+  const url = new URL(`http://hooks.invalid:${port}/`);
+  const response = await withSlowLookup(() => sendOutboundRequest(url, { method: 'POST' }));
+  expect(response.resume().statusCode).toBe(204);
+});
+
+test('a mail server is reached', async () => {
+  const port = await listen(createServer((socket) => socket.on('error', () => undefined).end('554 closed\r\n')));
+  const receiver = { host: 'mail.invalid', port, tls: 'none', from: 'a@example.com', to: ['b@example.com'] };
+  const mail = { id: '1', password: undefined, subject: '', text: '', onConnected: vi.fn() };
+  const parsed = mailReceiverSchema.parse({ ...receiver, kind: 'mail', name: 'ops' });
+  const failure = await withSlowLookup((signal) => sendMail(parsed, mail, signal));
+  expect(failure?.reason).toContain('SMTP 554');
+});
+
+test("a standby's source is reached", async () => {
+  const port = await listen(createHttp2Server());
+  const connection = await withSlowLookup((signal) => SourceConnection.open(`http://etcd.invalid:${port}`, {}, signal));
+  expect(connection.isOpen).toBe(true);
+});
