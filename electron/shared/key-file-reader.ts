@@ -172,7 +172,7 @@ function checkMembers(members: ReadonlyMap<unknown, unknown>): string[] {
   if (members.get('more') === true || (listed === 0 && count > 0))
     throw new KeyFileError(
       `The file has only ${listed} of ${count} keys.`,
-      'Nothing was changed. Run "etcdctl get" again without --limit and --count-only.',
+      `Nothing was changed. Run "etcdctl get" again without --limit and --count-only.${listed === 0 ? ' If you filtered by revision, no key matched.' : ''}`,
     );
   // etcd counts the keys before it filters them.
   return count > listed ? [`The file has ${listed} of ${count} keys, as after a filter by revision.`] : [];

@@ -65,6 +65,7 @@ const incidentBundleSchema = periodActivitySchema
 export type IncidentBundle = z.infer<typeof incidentBundleSchema>;
 
 const headSchema = z.object({ format: z.literal(BUNDLE_FORMAT.format), version: z.number() });
+const FORMAT_MEMBER = new RegExp(String.raw`"format"\s*:\s*"${BUNDLE_FORMAT.format}"`);
 const GZIP_FIRST_BYTE = '\x1f';
 const NO_BUNDLE = 'The file is not an incident bundle, or it is damaged or incomplete.';
 
@@ -94,7 +95,7 @@ function isDeeperThan(levels: number, value: unknown): boolean {
 
 async function unpacked(file: Blob): Promise<unknown> {
   let [bytes, text] = [0, ''];
-  const isMarked = () => text.includes(BUNDLE_FORMAT.format);
+  const isMarked = () => FORMAT_MEMBER.test(text);
   const limited = new TransformStream<Uint8Array, Uint8Array>({
     transform(chunk, out) {
       bytes += chunk.length;

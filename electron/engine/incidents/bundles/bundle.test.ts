@@ -158,9 +158,10 @@ describe('what leaves the computer', () => {
 describe('a file from a stranger', () => {
   const packed = (changes: object) => gzipSync(JSON.stringify({ ...bundle, ...changes }));
 
-  it("refuses another program's JSON without parsing it", async () => {
+  it("refuses another program's JSON without parsing it, even if it quotes a bundle", async () => {
+    const log = JSON.stringify({ format: 'other', line: JSON.stringify({ format: bundle.format }) });
     using parse = vi.spyOn(JSON, 'parse');
-    await expect(readBundle(new Blob([gzipSync('{"format":"other"}')]))).rejects.toThrow('not an incident bundle');
+    await expect(readBundle(new Blob([gzipSync(log)]))).rejects.toThrow('not an incident bundle');
     expect(parse.mock.calls.filter(([text]) => text.includes('"format":"other"'))).toEqual([]);
   });
 

@@ -32,6 +32,12 @@ it('refuses a value in an unknown encoding, but not a comment', async () => {
   await expect(resolveSshSettings('b', {}, world)).rejects.toThrow('config line 3: the text is not in UTF-8');
 });
 
+it('refuses a file with too many lines', async () => {
+  const hostOnLine = (number: number) => worldWith(`${'\n'.repeat(number - 1)}Host db1\n`);
+  expect((await sshConfigSnapshotOf(hostOnLine(200_000))).aliases).toEqual(['db1']);
+  await expect(sshConfigSnapshotOf(hostOnLine(200_001))).rejects.toThrow(`${path} has more than 200,000 lines`);
+});
+
 it('warns of a word that is no keyword, unless IgnoreUnknown names it', async () => {
   const world = worldWith('IgnoreUnknown My*\nHost db1\n Username ops\n ForwardAgent yes\n MyOwn 1\nHost db2\n');
   expect((await resolveSshSettings('db1', {}, world)).unknownKeywords).toEqual([

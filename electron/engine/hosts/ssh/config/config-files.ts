@@ -11,6 +11,8 @@ import type { SshConfigEnvironment } from './world.ts';
 
 /** The same limit as in ssh. It also stops files that include themselves. */
 const MAX_INCLUDE_DEPTH = 16;
+/** A line takes up to a kilobyte of memory. */
+const MAX_FILE_LINES = 200_000;
 
 /** An Include with such a token names other files for each host. */
 const TOKEN_OF_HOST = /%[Chjknpr]/;
@@ -87,8 +89,11 @@ function indexOf(lines: readonly SshConfigFileLine[]): SshConfigSnapshot['linesF
 }
 
 async function readLines(source: Source, world: SshConfigEnvironment, into: SshConfigFileLine[]): Promise<void> {
+  const text = (await world.read(source.path)) ?? '';
+  if (text.trimEnd().split('\n', MAX_FILE_LINES + 1).length > MAX_FILE_LINES)
+    throw new ConfigError(`${source.path} has more than ${MAX_FILE_LINES.toLocaleString('en-US')} lines`);
   let block = source.under;
-  for (const written of parseSshConfigLines((await world.read(source.path)) ?? '')) {
+  for (const written of parseSshConfigLines(text)) {
     const beginsBlock = written.keyword === 'host' || written.keyword === 'match';
     const under: SshConfigFileLine | null = beginsBlock ? source.under : block;
     const line: SshConfigFileLine = { ...written, ...source, under, prefixes: under?.prefixes ?? [''] };
