@@ -16,6 +16,7 @@ import {
 import type { ReactNode } from 'react';
 import type { HostHealthSummary } from '../../electron/contract/monitoring/host-health.ts';
 import type { ClusterView, HostView, NodeView } from '../../electron/contract/model/model.ts';
+import { reachabilityWords } from '../../electron/shared/reachability-words.ts';
 import { useEngineConnected } from '../state/connection.ts';
 import { loginProblemOf } from '../words/login-problem.ts';
 import { cn } from './class-names.ts';
@@ -34,14 +35,14 @@ const nodeStyles: Record<NodeView['condition'], Appearance> = {
   unknown: { icon: CircleHelp, word: 'unknown', tone: 'text-unknown' },
 };
 
-const hostStyles: Record<HostView['reachability']['state'], Appearance> = {
-  unknown: { icon: CircleHelp, word: 'unknown', tone: 'text-unknown' },
-  connecting: { icon: Loader, word: 'connecting', tone: 'text-warn' },
-  reachable: { icon: CircleCheck, word: 'reachable', tone: 'text-ok' },
-  unreachable: { icon: CircleX, word: 'unreachable', tone: 'text-bad' },
-  hostKeyUnknown: { icon: CircleDashed, word: 'host key to confirm', tone: 'text-warn' },
-  hostKeyChanged: { icon: OctagonAlert, word: 'host key changed', tone: 'text-bad' },
-  authFailed: { icon: TriangleAlert, word: 'login refused', tone: 'text-warn' },
+const hostStyles: Record<HostView['reachability']['state'], Omit<Appearance, 'word'>> = {
+  unknown: { icon: CircleHelp, tone: 'text-unknown' },
+  connecting: { icon: Loader, tone: 'text-warn' },
+  reachable: { icon: CircleCheck, tone: 'text-ok' },
+  unreachable: { icon: CircleX, tone: 'text-bad' },
+  hostKeyUnknown: { icon: CircleDashed, tone: 'text-warn' },
+  hostKeyChanged: { icon: OctagonAlert, tone: 'text-bad' },
+  authFailed: { icon: TriangleAlert, tone: 'text-warn' },
 };
 
 const healthStyles: Record<ClusterView['health']['level'], Appearance> = {
@@ -74,7 +75,7 @@ export function NodeCondition(props: { condition: NodeView['condition']; classNa
 }
 
 export function reachabilityWord({ state, failure }: Pick<HostView['reachability'], 'state' | 'failure'>): string {
-  return state === 'authFailed' ? loginProblemOf(failure).word : hostStyles[state].word;
+  return state === 'authFailed' ? loginProblemOf(failure).word : reachabilityWords[state];
 }
 
 /** Shows "unknown" while the engine does not answer. */

@@ -14,6 +14,7 @@ import type { SshConfigHost, HostAuth } from '../../contract/model/login.ts';
 import type { HostView, NewHost, Operation } from '../../contract/model/model.ts';
 import type { Remedy } from '../../contract/model/remedies.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
+import { reachabilityWords } from '../../shared/reachability-words.ts';
 import { formatRerunCommand, type OptionOverrides } from '../printing/rerun-command.ts';
 import { defineCommand, type OptionValues } from '../parsing/command.ts';
 import { previewChange } from '../../contract/change-kinds.ts';
@@ -164,7 +165,7 @@ Exit code 2 means that you did not confirm the change, or that some nodes are no
       }
       if (waiting.length > 0) process.exitCode = planExitCodes.pending;
       printResult(given, { host, operations, waiting, remedies }, () => [
-        `${host.name}: ${host.user}@${host.address}, port ${host.port}, is ${host.reachability.state}.`,
+        `${host.name}: ${host.user}@${host.address}, port ${host.port} (${reachabilityWords[host.reachability.state]}).`,
         hostNetworkFields
           .filter((field) => change[field] !== undefined)
           .map(
@@ -377,7 +378,7 @@ async function settleHostKey(client: EngineClient, host: HostView, choice: HostK
 function notReached(host: HostView) {
   return {
     kind: 'unreachable',
-    message: `${host.name} cannot be used: it is ${host.reachability.state}.`,
+    message: `${host.name} cannot be used (${reachabilityWords[host.reachability.state]}).`,
     host: host.name,
     step: 'connect',
     nextStep: 'Correct the address, port or login.',
