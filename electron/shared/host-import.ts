@@ -26,11 +26,11 @@ export function hostLoginIdentity({ address, port, user, alias, via }: HostAddre
 }
 
 /** A key that is equal for the names of one machine, as in "Host db-5 five". */
-export const machineOf = ({ address, port, user, via }: ImportableHost) => JSON.stringify([address, port, user, via]);
+export const sshTargetOf = ({ address, port, user, via }: ImportableHost) => JSON.stringify([address, port, user, via]);
 
 /** Keeps the first name of each machine. */
 export function oneForEachMachine<Host extends ImportableHost>(hosts: readonly Host[]): Host[] {
-  return [...Map.groupBy(hosts, machineOf).values()].flatMap((same) => same.slice(0, 1));
+  return [...Map.groupBy(hosts, sshTargetOf).values()].flatMap((same) => same.slice(0, 1));
 }
 
 /** Whether the inventory has a label that the fleet's host lacks. */

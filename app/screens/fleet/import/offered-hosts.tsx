@@ -9,7 +9,7 @@ import {
   type ImportableHost,
   type SkippedHost,
   formatPeerAddress,
-  machineOf,
+  sshTargetOf,
   oneForEachMachine,
 } from '../../../../electron/shared/host-import.ts';
 import { Button } from '../../../ui/button.tsx';
@@ -42,7 +42,7 @@ export function ImportableHosts(props: HostSelectionProps & { label: string; whe
     .filter(inGroup)
     .filter(({ alias, address }) => `${alias} ${address}`.toLowerCase().includes(wanted));
   const free = matching.filter(({ inFleetAs }) => inFleetAs === null);
-  const chosenOn = new Map(chosen.map((host) => [machineOf(host), host]));
+  const chosenOn = new Map(chosen.map((host) => [sshTargetOf(host), host]));
   const reasons = describeSkippedHosts(offer.skipped.filter(inGroup)).map(
     ({ sentence, failure }) => `${sentence} ${failure.nextStep}`,
   );
@@ -85,7 +85,7 @@ export function ImportableHosts(props: HostSelectionProps & { label: string; whe
               <Row
                 key={host.alias}
                 host={host}
-                chosen={chosenOn.get(machineOf(host))}
+                chosen={chosenOn.get(sshTargetOf(host))}
                 onChange={(isOn) => onChange(isOn ? [...chosen, host] : chosen.filter((one) => one !== host))}
               />
             ))}
