@@ -15,6 +15,7 @@ import { FailureNote } from '../ui/failure-note.tsx';
 import { TextField } from '../ui/field.tsx';
 import { Form } from '../ui/form.tsx';
 import { type FormFields, useForm } from '../ui/use-form.ts';
+import { INCOMPLETE_FORM, REFUSED_CHANGE } from '../words/obstacles.ts';
 import { type ChangeLabel, useChangeMutation } from './background-failures.ts';
 import { setReported, StartedOperationView } from './operation-progress.tsx';
 import { type Answers, areAnswered, type Questions, useAnswers } from './questions.tsx';
@@ -139,7 +140,7 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
   const { answers, fields } = useAnswers(terms, subject);
   const isPossible = preview === undefined || (shown !== undefined && !isRefused(shown));
   const obstacle =
-    (isRefused(shown) && 'This change is refused.') ||
+    (isRefused(shown) && REFUSED_CHANGE) ||
     terms.obstacle ||
     (order === null && INCOMPLETE_FORM) ||
     (isPossible && !areAnswered(terms, answers) && 'Confirm the change above.');
@@ -261,8 +262,6 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
   );
 }
 
-export const NOTHING_TO_CHANGE = 'There is nothing to change.';
-export const INCOMPLETE_FORM = 'Fill in or correct the form.';
 const CONTINUES = 'The operation continues if you close the dialog.';
 const column = 'grid grid-cols-[minmax(0,1fr)] gap-3';
 

@@ -15,7 +15,8 @@ import { Table } from '../../ui/table.tsx';
 import { TermList } from '../../ui/term-list.tsx';
 import { type FormFields, useForm } from '../../ui/use-form.ts';
 import { formatDateTime } from '../../words/format.ts';
-import { ChangeDialog, NOTHING_TO_CHANGE } from '../change-dialog.tsx';
+import { NOTHING_TO_CHANGE } from '../../words/obstacles.ts';
+import { ChangeDialog } from '../change-dialog.tsx';
 import { openClusterButton } from '../requests.ts';
 
 /** `about`: the cluster to take over. null: the operator selects the hosts to ask. */

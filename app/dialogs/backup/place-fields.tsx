@@ -7,7 +7,7 @@ import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { Paragraphs } from '../../ui/prose.tsx';
 import { useForm } from '../../ui/use-form.ts';
-import { INCOMPLETE_FORM } from '../change-dialog.tsx';
+import { INCOMPLETE_FORM } from '../../words/obstacles.ts';
 import { isS3Location, s3LoginFromForm, EMPTY_S3_LOGIN, S3Fields } from './s3-fields.tsx';
 
 export function useBackupLocation() {

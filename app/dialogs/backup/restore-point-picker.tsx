@@ -13,7 +13,7 @@ import { SelectField, TextField } from '../../ui/field.tsx';
 import { Form } from '../../ui/form.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
 import { formatClock, formatCount, formatDate, formatTimestamp } from '../../words/format.ts';
-import { INCOMPLETE_FORM } from '../change-dialog.tsx';
+import { INCOMPLETE_FORM } from '../../words/obstacles.ts';
 import { FolderBrowserRow } from './folder-view.tsx';
 import { AgeIdentityField, BackupLocationFields, UncheckedPlaces } from './place-fields.tsx';
 import { type RestorePointSource, OTHER_BACKUP_LOCATION_ID, parseRestoreTarget } from './use-restore-point.ts';

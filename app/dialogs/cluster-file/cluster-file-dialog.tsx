@@ -20,7 +20,7 @@ import { Collapsible } from '../../ui/collapsible.tsx';
 import { RefusalsAndWarnings } from '../../ui/objections.tsx';
 import { Paragraphs } from '../../ui/prose.tsx';
 import { saveFile } from '../../ui/save-file.ts';
-import { NOTHING_TO_CHANGE } from '../change-dialog.tsx';
+import { NOTHING_TO_CHANGE } from '../../words/obstacles.ts';
 import { AddedHostStatus } from '../hosts/host-answer.tsx';
 import { ChangeStepList } from '../ordered-steps.tsx';
 import { QuorumTable } from '../members/quorum-table.tsx';

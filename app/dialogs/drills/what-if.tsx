@@ -136,7 +136,12 @@ function VariantForm({ isFull, onAdd }: { isFull: boolean; onAdd: (variant: What
           onChange={({ target }) => setTyped({ ...typed, [key]: target.value })}
         />
       ))}
-      <Button needsEngine type="submit" className="mt-5" disabled={filled.length === 0}>
+      <Button
+        needsEngine
+        type="submit"
+        className="mt-5"
+        obstacle={filled.length === 0 && 'Enter a value in at least one field.'}
+      >
         Add variant
       </Button>
     </Form>

@@ -71,7 +71,13 @@ export function HostLoginPrompt({ host }: { host: HostView }) {
               onChange={(event) => setSecret(event.target.value)}
               className="flex-1"
             />
-            <Button needsEngine variant="primary" type="submit" disabled={logIn.isPending || secret === ''}>
+            <Button
+              needsEngine
+              variant="primary"
+              type="submit"
+              disabled={logIn.isPending}
+              obstacle={secret === '' && 'Enter the password or passphrase.'}
+            >
               Log in
             </Button>
           </div>

@@ -11,7 +11,7 @@ import {
 } from '../../../../electron/contract/keys/users.ts';
 import { callerVerdictLabels } from '../../../../electron/contract/keys/user-words.ts';
 import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
-import { type TargetCluster, NOTHING_TO_CHANGE } from '../../../dialogs/change-dialog.tsx';
+import { type TargetCluster } from '../../../dialogs/change-dialog.tsx';
 import { PreviewView } from '../../../dialogs/preview-view.tsx';
 import { RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import { engineCalls, refreshQueries } from '../../../state/calls.ts';
@@ -21,6 +21,7 @@ import { TextField } from '../../../ui/field.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 import { formatCount } from '../../../words/format.ts';
+import { NOTHING_TO_CHANGE } from '../../../words/obstacles.ts';
 import { RoleChoice, usePasswordFields, usePermissionFields } from './access-fields.tsx';
 
 /** A change before its form is filled in. */

@@ -22,7 +22,6 @@ import {
   type S3LoginForm,
   s3LoginFromForm,
 } from '../../../dialogs/backup/s3-fields.tsx';
-import { NOTHING_TO_CHANGE } from '../../../dialogs/change-dialog.tsx';
 import { ClusterDialogButton } from '../../../dialogs/cluster-dialog-button.tsx';
 import { formPreview, RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import { type ClusterDialogProps, openClusterDialog } from '../../../dialogs/requests.ts';
@@ -31,6 +30,7 @@ import { engineCalls } from '../../../state/calls.ts';
 import { Card } from '../../../ui/card.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { useForm } from '../../../ui/use-form.ts';
+import { NOTHING_TO_CHANGE } from '../../../words/obstacles.ts';
 
 export function BackupScheduleCard({ cluster }: { cluster: ClusterView }) {
   const { clusterId, backups } = cluster;

@@ -19,6 +19,7 @@ import { MessageList } from '../../../ui/message-list.tsx';
 import { Paragraphs } from '../../../ui/prose.tsx';
 import { TermList } from '../../../ui/term-list.tsx';
 import type { FormFields } from '../../../ui/use-form.ts';
+import { INCOMPLETE_FORM, UNCHECKED_DRILL } from '../../../words/obstacles.ts';
 import type { DrillValidation } from './use-check.ts';
 
 /** As typed. "": a random seed; one run. */
@@ -74,7 +75,7 @@ export function DrillForm(props: {
           variant="fault"
           className="mt-5 max-w-full justify-self-end"
           data-testid="drill-run"
-          disabled={!mayRun}
+          obstacle={!mayRun && (seed === null || runs === null ? INCOMPLETE_FORM : UNCHECKED_DRILL)}
           onClick={() => setAsking(true)}
         >
           <span className="truncate">Run on {cluster.name}…</span>

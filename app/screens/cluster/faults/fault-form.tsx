@@ -36,9 +36,12 @@ import { CheckboxField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
 import { IconActionButton } from '../../../ui/icon-action.tsx';
 import { useForm } from '../../../ui/use-form.ts';
+import { INCOMPLETE_FORM } from '../../../words/obstacles.ts';
 import { linkKey } from '../topology/links.ts';
 import { partitionDraftOf, emptyPartitionDraft, cutLinksOf } from './draft.ts';
 import { PartitionLinkMatrix } from './link-matrix.tsx';
+
+const SELECT_LINKS = 'Select a node or links.';
 
 const shapes = [
   ['Leader in minority', 'leader-in-minority'],
@@ -166,13 +169,13 @@ function LinkTargets({ cluster, form }: FormProps) {
             Clear
           </Button>
         ) : (
-          <span className="text-dim">Select a node or links.</span>
+          <span className="text-dim">{SELECT_LINKS}</span>
         )}
         <Button
           needsEngine
           variant="primary"
           data-testid="inject"
-          disabled={linkAction === null}
+          obstacle={linkAction === null && (form.links.length > 0 ? INCOMPLETE_FORM : SELECT_LINKS)}
           onClick={() => linkAction && openChangeDialog(linkAction)}
         >
           Inject…
@@ -248,7 +251,7 @@ function TargetButtons(props: {
             key={target}
             needsEngine
             aria-label={`${faultTitle(kind)} ${target}…`}
-            disabled={action === null}
+            obstacle={action === null && (nodeIds === null ? `No node matches "${target}" now.` : INCOMPLETE_FORM)}
             onClick={() => action && openChangeDialog(action)}
           >
             {target}…

@@ -43,7 +43,7 @@ export function RestoreNewClusterDialog({ onClose }: { onClose: () => void }) {
           {
             label: 'Select hosts',
             variant: 'primary',
-            disabled: !verified.isSuccess,
+            obstacle: !verified.isSuccess && 'A verified backup or point in time is needed first.',
             testId: 'restore-next',
             onClick: () => {
               if (manifest?.definition?.place === 'system') form.set({ place: 'system' });

@@ -67,7 +67,7 @@ export function ImportHostsDialog(props: {
         {
           label: `Check ${pluralizeWithCommas(ready.length, 'host')}`,
           variant: isDone ? 'primary' : 'plain',
-          disabled: ready.length === 0,
+          obstacle: ready.length === 0 && 'No usable host is free yet.',
           onClick: () => props.onCheck(ready),
         },
       ]}

@@ -12,6 +12,7 @@ import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Form } from '../../../ui/form.tsx';
 import { TermList, type TermRow } from '../../../ui/term-list.tsx';
+import { INCOMPLETE_FORM, NOTHING_TO_CHANGE } from '../../../words/obstacles.ts';
 import { EditHostDialog } from './change-dialog.tsx';
 import { HostCheckCard } from './check-card.tsx';
 import { HostFactsCard } from './facts.tsx';
@@ -52,7 +53,13 @@ function LabelsCard({ host }: { host: HostView }) {
       >
         <HostLabelsField text={typed ?? present} onChange={setTyped} />
         <FailureNote failure={save.error} />
-        <Button needsEngine type="submit" className="justify-self-start" disabled={!isChanged || save.isPending}>
+        <Button
+          needsEngine
+          type="submit"
+          className="justify-self-start"
+          disabled={save.isPending}
+          obstacle={!isChanged && (typeof labels === 'string' ? INCOMPLETE_FORM : NOTHING_TO_CHANGE)}
+        >
           Save labels
         </Button>
       </Form>

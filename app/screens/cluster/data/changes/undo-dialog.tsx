@@ -14,12 +14,13 @@ import {
   type KeyUndoProgress,
 } from '../../../../../electron/contract/keys/key-undo.ts';
 import type { Failure } from '../../../../../electron/contract/model/model.ts';
-import { ChangeDialog, type TargetCluster, NOTHING_TO_CHANGE } from '../../../../dialogs/change-dialog.tsx';
+import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
 import { engineCalls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { MessageList } from '../../../../ui/message-list.tsx';
 import { Paragraphs } from '../../../../ui/prose.tsx';
+import { NOTHING_TO_CHANGE } from '../../../../words/obstacles.ts';
 import { ArchiveQueryStatus, useArchiveAccess } from '../archive.tsx';
 import { PreviewKeyGroups } from '../key-groups.tsx';
 import { useBatchedWrites } from '../use-batches.ts';

@@ -12,7 +12,7 @@ import {
   previewKeyImport,
   runKeyImport,
 } from '../../../../../electron/shared/key-transfer.ts';
-import { ChangeDialog, type TargetCluster, NOTHING_TO_CHANGE } from '../../../../dialogs/change-dialog.tsx';
+import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
 import { engineCalls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
 import { CheckboxField } from '../../../../ui/check-field.tsx';
@@ -20,6 +20,7 @@ import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { TextField } from '../../../../ui/field.tsx';
 import { MessageList } from '../../../../ui/message-list.tsx';
 import { useForm } from '../../../../ui/use-form.ts';
+import { NOTHING_TO_CHANGE, REFUSED_CHANGE } from '../../../../words/obstacles.ts';
 import { PreviewKeyGroups } from '../key-groups.tsx';
 import { useBatchedWrites } from '../use-batches.ts';
 
@@ -72,8 +73,7 @@ export function ImportKeyValuesDialog({ clusterId, clusterName, onClose }: Targe
         terms: (plan) => {
           const { tallies } = plan;
           const writes = tallies.missing + (overwrite ? tallies.different : 0);
-          const obstacle =
-            overwrite && overwriteRefusalOf(plan) ? 'This change is refused.' : writes === 0 && NOTHING_TO_CHANGE;
+          const obstacle = overwrite && overwriteRefusalOf(plan) ? REFUSED_CHANGE : writes === 0 && NOTHING_TO_CHANGE;
           return { verb: `Write ${pluralizeWithCommas(writes, 'key')}`, obstacle };
         },
         render: (plan) => (

@@ -3,10 +3,11 @@ import {
   type LeaseRevocationProgress,
   runLeaseRevocation,
 } from '../../../../../electron/contract/keys/client-leases.ts';
-import { ChangeDialog, type TargetCluster, NOTHING_TO_CHANGE } from '../../../../dialogs/change-dialog.tsx';
+import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
 import { ChangeStepList } from '../../../../dialogs/ordered-steps.tsx';
 import { engineCalls } from '../../../../state/calls.ts';
 import { MessageList } from '../../../../ui/message-list.tsx';
+import { NOTHING_TO_CHANGE } from '../../../../words/obstacles.ts';
 import { useBatchedWrites } from '../use-batches.ts';
 import { DeletedKeys } from './revoke-dialog.tsx';
 

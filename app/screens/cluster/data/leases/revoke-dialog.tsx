@@ -1,8 +1,9 @@
-import { type TargetCluster, ChangeDialog, NOTHING_TO_CHANGE } from '../../../../dialogs/change-dialog.tsx';
+import { type TargetCluster, ChangeDialog } from '../../../../dialogs/change-dialog.tsx';
 import { ChangeStepList } from '../../../../dialogs/ordered-steps.tsx';
 import { engineCalls } from '../../../../state/calls.ts';
 import { MessageList } from '../../../../ui/message-list.tsx';
 import { formatCount } from '../../../../words/format.ts';
+import { NOTHING_TO_CHANGE } from '../../../../words/obstacles.ts';
 import { KeyRowName } from '../panes.tsx';
 import { refetchKeyData } from '../read-again.ts';
 
