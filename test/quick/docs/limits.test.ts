@@ -20,7 +20,7 @@ import { folderSchema } from '../../../electron/contract/model/model.ts';
 import { MAX_APP_PROBES } from '../../../electron/engine/drills/file/app-probes.ts';
 import { MAX_LOAD_RATE } from '../../../electron/engine/drills/file/load.ts';
 import { MAX_INVENTORY_BYTES, JSON_INVENTORY_FACTOR } from '../../../electron/engine/hosts/inventory/files.ts';
-import { MAX_INVENTORY_HOSTS } from '../../../electron/engine/hosts/inventory/inventory.ts';
+import { MAX_INVENTORY_GROUPS, MAX_INVENTORY_HOSTS } from '../../../electron/engine/hosts/inventory/inventory.ts';
 import { MAX_AUDIT_LOG_BYTES } from '../../../electron/engine/state/audit/pure/cluster-log.ts';
 
 const page = readFileSync(new URL('../../../docs/reference/limits.md', import.meta.url), 'utf8');
@@ -50,7 +50,7 @@ it.for([
   ['names', 'the path of a data directory', folderSchema.maxLength],
   ['audit log', "a cluster's log", MAX_AUDIT_LOG_BYTES],
   ['hosts', 'labels', MAX_HOST_LABELS],
-  ['inventories', 'hosts', MAX_INVENTORY_HOSTS],
+  ['inventories', 'hosts', MAX_INVENTORY_HOSTS, MAX_INVENTORY_GROUPS],
   ['inventories', 'all files', MAX_INVENTORY_BYTES, JSON_INVENTORY_FACTOR * MAX_INVENTORY_BYTES],
   ['nodes', 'nodes added', MAX_MEMBER_SLOT],
   ['nodes', 'nodes in the simulator', MAX_SIMULATED_NODES],

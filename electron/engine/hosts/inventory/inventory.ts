@@ -3,6 +3,8 @@ import { encodingProblem } from '../../../contract/basics/text-file.ts';
 import { withSourceLocation, type SourceLocation, refuseInventory } from './problems.ts';
 
 export const MAX_INVENTORY_HOSTS = 10_000;
+/** Each member of another program's JSON looks like a group, and a group takes a kilobyte of memory. */
+export const MAX_INVENTORY_GROUPS = 50_000;
 /** Limits the total number of variables and group memberships, after ranges, aliases and child groups are expanded. */
 export const MAX_INVENTORY_ENTRIES = 1_000_000;
 const MAX_NAME_CHARACTERS = 253;
@@ -93,6 +95,8 @@ export class Inventory {
     checkInventoryName(name, origin);
     this.count(origin);
     this.#group(name);
+    if (this.#groups.size > MAX_INVENTORY_GROUPS)
+      refuseInventory(origin, `an inventory can have at most ${MAX_INVENTORY_GROUPS} groups.`);
   }
 
   addChild(parent: string, child: string, origin: SourceLocation): void {

@@ -170,6 +170,7 @@ describe('limits', () => {
   it.for<[what: string, text: () => string, says: string]>([
     ['hosts in one range', () => 'db[1:999999999][1:999999999]\n', '10000 hosts'],
     ['hosts in all', () => 'db[1:10000]\nweb\n', 'line 2: an inventory can have at most 10000 hosts'],
+    ['groups', () => times(50_000, (at) => `[g${at}]\n`), '50000 groups'],
     ['variables of ranges', () => `db[1:100]${' a=1'.repeat(10_001)}\n`, '1000000 entries'],
     [
       'aliases',
