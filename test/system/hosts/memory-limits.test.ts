@@ -9,6 +9,7 @@ import {
   DeleteRangeResponse,
 } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { previewChange, runChange } from '../../../electron/contract/change-kinds.ts';
+import type { NodeView } from '../../../electron/contract/model/model.ts';
 import { clusterQuotaOf } from '../../../electron/shared/node-figures.ts';
 import { copyClientFiles } from '../../fixtures/engine/client-files.ts';
 import {
@@ -99,7 +100,10 @@ describe.skipIf(obstacle !== null)(`hosts with memory limits (skipped: ${obstacl
       const compaction = CompactionRequest.fromPartial({ revision: header?.revision ?? 0n, physical: true });
       const compact = { request: CompactionRequest, response: CompactionResponse };
       await large.call('/etcdserverpb.KV/Compact', compact, compaction, 30_000);
-      await until('room', async () => (await nodes()).slice(0, 2).every(({ sample }) => sample?.alarms.length === 0));
+      // A snapshot that is being written keeps compacted values in memory, also after the alarm has ended.
+      const isEmpty = ({ sample }: NodeView) =>
+        sample?.revision === Number(header?.revision) && sample.store.bytes < 50 * MIB && sample.alarms.length === 0;
+      await until('room', async () => (await nodes()).slice(0, 2).every(isEmpty), 120_000);
       expect(await fill(large, prefix)).toBeGreaterThan(100);
     }
 
