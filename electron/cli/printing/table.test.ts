@@ -62,6 +62,11 @@ it.for([120, 80, 40])('fits the names of Kubernetes into %i columns, and loses n
   }
 });
 
+it('counts two columns for a wide character', () => {
+  expect(table(['key', 'size'], [['東京都', 1]])).toBe('key     size\n東京都  1');
+  expect(table(['key', 'size'], [['東京都千代田区', 1]], 12)).toBe('key     size\n東京都  1\n千代田\n区');
+});
+
 it('keeps a value with control characters in its cell, and the next column aligned', () => {
   expect(table(['why', 'who'], [['a\x1b[2J\nb', 'ann']])).toBe('why          who\na\\x1b[2J\\nb  ann');
 });

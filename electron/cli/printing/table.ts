@@ -1,3 +1,4 @@
+import stringWidth from 'fast-string-width';
 import type { TableCell, TableColumns } from '../../contract/basics/table-columns.ts';
 import { escapeUnprintable } from '../../../cluster-node/shared/basics/printable.ts';
 import { type Colour, indented, type OutputLines, verbatim } from './lines.ts';
@@ -32,12 +33,12 @@ export function formatGrid(
   const all = [headers, ...cells];
   const longest = (lengthOf: (cell: string) => number) =>
     headers.map((_, at) => all.reduce((most, row) => Math.max(most, lengthOf(row[at] ?? '')), 0));
-  const narrowest = longest((cell) => Math.max(...wrapText(cell, 0).map((word) => word.length)));
+  const narrowest = longest((cell) => Math.max(...wrapText(cell, 0).map((word) => stringWidth(word))));
   const usual = { count: headers.length, gap: 2 };
   const roomIn = ({ count, gap }: typeof usual) => columns - gap * (count - 1);
   const layouts = [usual, { ...usual, gap: 1 }, { ...usual, count: Math.max(1, usual.count - 1) }];
   const layout = layouts.find((one) => sum(narrowest.slice(0, one.count)) <= roomIn(one)) ?? usual;
-  const whole = fit(longest((cell) => cell.length).slice(0, layout.count), narrowest, roomIn(layout));
+  const whole = fit(longest(stringWidth).slice(0, layout.count), narrowest, roomIn(layout));
   const widths = fit(whole, [], roomIn(layout));
   const isJudged = headers.map((header) => judged.has(header));
   const lines = (row: readonly string[]) => {
@@ -47,7 +48,8 @@ export function formatGrid(
     const aligned = Array.from({ length: height }, (_, line) => ({
       parts: wrapped.slice(0, last(line) + 1).flatMap((parts, at) => {
         const text = parts[line] ?? '';
-        const blank = at === last(line) ? '' : ' '.repeat((widths[at] ?? 0) - text.length + layout.gap);
+        const blank =
+          at === last(line) ? '' : ' '.repeat(Math.max(0, (widths[at] ?? 0) - stringWidth(text)) + layout.gap);
         const colour = isJudged[at] ? colours.find(([word]) => word.test(text))?.[1] : undefined;
         return [{ text, colour }, { text: blank }];
       }),
@@ -63,8 +65,10 @@ export function formatGrid(
 
 /** Splits after a slash where it can. */
 function split(line: string, width: number): string[] {
-  if (line.length <= width || width < 1) return [line];
-  return line.match(new RegExp(`.{1,${width}}$|.{${width >> 1},${width - 1}}/|.{${width}}`, 'gu')) ?? [];
+  if (stringWidth(line) <= width || width < 1) return [line];
+  // A Chinese character or an emoji takes two columns.
+  const count = [...line].some((character) => stringWidth(character) > 1) ? Math.max(1, width >> 1) : width;
+  return line.match(new RegExp(`.{1,${count}}$|.{${count >> 1},${count - 1}}/|.{${count}}`, 'gu')) ?? [];
 }
 
 const sum = (widths: readonly number[]): number => widths.reduce((total, width) => total + width, 0);
