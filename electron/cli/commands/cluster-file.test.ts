@@ -1,12 +1,13 @@
-/** A file adds its host while another command adds one of its own. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { rememberSudoPassword } from '../starting/with-engine.ts';
-import { addHostsFromClusterFile } from './cluster-file.ts';
+import { flagsAccepting } from '../running/risks.ts';
+import { addHostsFromClusterFile, clusterApplyOptions } from './cluster-file.ts';
 
 beforeAll(() => rememberSudoPassword('secret'));
 afterAll(() => rememberSudoPassword(null));
 
+/** A file adds its host while another command adds one of its own. */
 async function addBesideAnother(answer: () => Promise<unknown>) {
   const hosts: object[] = [];
   const [removed, givenPassword]: [string[], string[]] = [[], []];
@@ -38,3 +39,10 @@ it('gives the sudo password only to its own host', async () => {
   const succeed = () => Promise.resolve({ waiting: [] });
   expect(await addBesideAnother(succeed)).toEqual({ removed: [], givenPassword: ['ours'] });
 });
+
+it.for(['outage', 'lockout', 'loss', 'downgrade'] as const)(
+  'has the option that a plan advises for the risk %s',
+  (kind) => {
+    expect(Object.keys(clusterApplyOptions)).toContain(flagsAccepting([{ kind, text: '' }])[0]);
+  },
+);

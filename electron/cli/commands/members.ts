@@ -13,7 +13,14 @@ import { UsageError } from '../printing/errors.ts';
 import { findHost } from '../parsing/find.ts';
 import { printOperationOutcome } from '../running/follow.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
-import { portOption, auditReasonOption, outageOption, unsafeDiskOption, yesOption } from '../parsing/options.ts';
+import {
+  portOption,
+  auditReasonOption,
+  nodeLossOption,
+  outageOption,
+  unsafeDiskOption,
+  yesOption,
+} from '../parsing/options.ts';
 import { withdrawNotes } from '../printing/report.ts';
 import { describeQuorum } from './plan-text.ts';
 
@@ -28,10 +35,6 @@ const changeOptions = {
     'safety check: fail unless the node being removed, replaced or moved has this name (does not imply --yes)',
   ...outageOption,
   ...auditReasonOption,
-};
-const lossOption = {
-  '--accept-loss':
-    'delete the node even if it has the last copy of other data, or belongs to a second, recovered cluster',
 };
 const newNodeOptions = {
   '--data-dir <dir>':
@@ -52,7 +55,7 @@ export const memberCommands = [
   defineCommand('cluster remove-node <cluster> <node>', {
     about: 'remove a node, then delete its data',
     args: { node },
-    options: { ...changeOptions, ...lossOption },
+    options: { ...changeOptions, ...nodeLossOption },
     notes,
     run: (given, client) => changeMembers(given, client, (at) => ({ kind: 'remove', ...oldNode(at, given.node) })),
   }),
@@ -64,7 +67,7 @@ export const memberCommands = [
     },
     options: {
       ...newNodeOptions,
-      ...lossOption,
+      ...nodeLossOption,
       '--standard-data-dir': {
         about:
           "store the new node's data under ~/.synod or /var/lib/synod (see --data-dir), even if the old node used a custom directory",

@@ -17,6 +17,10 @@ export const previewedChangeOptions = { ...clusterOption, ...yesOption, ...audit
 export const lockoutOption = {
   '--refuse-clients': 'proceed even if clients lose their access; --yes alone is not enough',
 };
+export const nodeLossOption = {
+  '--accept-loss':
+    'delete a node even if it has the last copy of other data, or belongs to a second, recovered cluster',
+};
 export const outageOption = {
   '--accept-outage': 'proceed even if writes stop; --yes alone is not enough',
 };
