@@ -8,6 +8,7 @@ import {
   accessRights,
   type KeyScope,
 } from '../../contract/keys/users.ts';
+import { isUnicodeText } from '../../contract/basics/text-file.ts';
 import { loginMethodLabel, describePermission, callerVerdictLabels } from '../../contract/keys/user-words.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues } from '../parsing/command.ts';
@@ -20,7 +21,7 @@ import { awaitObservedCluster } from '../running/observed.ts';
 import { repeatedOption, previewedChangeOptions } from '../parsing/options.ts';
 import { formatGrid, formatTable } from '../printing/table.ts';
 import { isAtTerminal } from '../starting/terminal.ts';
-import { secretFromStdin } from '../parsing/text-input.ts';
+import { readSecretInput, secretFromStdin } from '../parsing/text-input.ts';
 import {
   callClusterWithAdvice,
   parseKvKey,
@@ -179,7 +180,10 @@ async function changeAccess(given: CommandArgs<typeof enableOptions>, client: En
 }
 
 async function newPassword(): Promise<string> {
-  const password = await secretFromStdin('the password', 'new password: ');
+  const { secret: password, bytes } = await readSecretInput('the password', 'new password: ');
+  // A client that sends these bytes could not log in with the converted password.
+  if (bytes !== undefined && !isUnicodeText(bytes))
+    throw new UsageError('the password is not in UTF-8. Nothing was changed. Save it as UTF-8, also for its clients');
   const problem = passwordProblem(password);
   if (problem !== null) throw new UsageError(problem);
   if (isAtTerminal() && (await secretFromStdin('the password', 'again: ')) !== password)

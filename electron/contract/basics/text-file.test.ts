@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { decodeText, encodingProblem } from './text-file.ts';
+import { decodeText, encodingProblem, isUnicodeText } from './text-file.ts';
 
 const TEXT = '# Prüfung – München, Größe\n\u00a0\u00a0\u00a0name: €\n';
 const utf16 = (text: string) => Buffer.from(text, 'utf16le');
@@ -36,3 +36,8 @@ it('does not take another script for Western letters', () => {
 });
 
 it.for(['', 'a', 'ab'])('decodes the short text %j', (text) => expect(decodeText(Buffer.from(text))).toBe(text));
+
+it('tells whether the encoding of a password must be guessed', () => {
+  const saved = (['utf8', 'utf16le', 'latin1'] as const).map((encoding) => Buffer.from('pässword\n', encoding));
+  expect(saved.map(isUnicodeText)).toEqual([true, true, false]);
+});

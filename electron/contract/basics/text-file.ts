@@ -19,6 +19,11 @@ export function decodeText(bytes: Uint8Array): string {
   return normalized(decoded(bytes, encodingOf(bytes)));
 }
 
+/** false: `decodeText` guesses or loses some of the characters. */
+export function isUnicodeText(bytes: Uint8Array): boolean {
+  return encodingOf(bytes).unitBytes > 1 || !new TextDecoder().decode(bytes).includes(UNREADABLE);
+}
+
 /** A file that can be read more than once. */
 export interface FileSource {
   readonly size: number;
