@@ -94,6 +94,17 @@ describe.runIf(hasRecentSshd)('with algorithm settings', () => {
       },
     );
 
+    it('names an algorithm that works, if only the RSA key is known and the setting has only SHA-1 for it', async () => {
+      const onlyRsa = join(folder, 'known_rsa');
+      writeFileSync(onlyRsa, `[127.0.0.1]:${host.target.port} ${readFileSync(join(folder, 'rsa.pub'), 'utf8')}`);
+      const using = (list: string) => logIn(`UserKnownHostsFile ${onlyRsa}\nHostKeyAlgorithms ${list}`, transport);
+      await expect(using('ssh-rsa,ssh-ed25519')).rejects.toMatchObject({
+        kind: 'badConfiguration',
+        nextStep: expect.stringMatching(/^Allow rsa-sha2-512 /),
+      });
+      expect(await using('ssh-rsa,ssh-ed25519,rsa-sha2-512')).toContain('kex: host key algorithm: rsa-sha2-512');
+    });
+
     it('names the setting if it allows no known key', async () => {
       await expect(logIn('HostKeyAlgorithms ecdsa-sha2-nistp256', transport)).rejects.toMatchObject({
         kind: 'badConfiguration',

@@ -36,13 +36,15 @@ export function hostKeyError(about: {
   const { path, keyType, publicKey } = judgement.line;
   const known = `${keyType} ${hostKeyFingerprint(Buffer.from(publicKey, 'base64'))}`;
   const remove = `ssh-keygen -R '${knownHostName(offered)}' -f '${path}'`;
-  const isExcluded = target.algorithms?.HostKeyAlgorithms && hostKeyAlgorithms(target, knownHosts).known.length === 0;
+  // As an algorithm, ssh-rsa means SHA-1, which current servers do not offer.
+  const allowed = hostKeyAlgorithms(target, knownHosts).known.filter((algorithm) => algorithm !== 'ssh-rsa');
+  const isExcluded = target.algorithms?.HostKeyAlgorithms && allowed.length === 0;
   if (isExcluded && keyType !== offered.keyType)
     return new SshError({
       host,
       kind: 'badConfiguration',
       problem: `HostKeyAlgorithms in the SSH configuration does not allow its known key (${known}, ${where}), so it presents ${shown}, which is not known`,
-      nextStep: `Allow ${keyType} in that setting. Or compare the new fingerprint with the one on the host, remove the old key (${remove}) and trust the new one.`,
+      nextStep: `Allow ${keyType === 'ssh-rsa' ? 'rsa-sha2-512' : keyType} in that setting. Or compare the new fingerprint with the one on the host, remove the old key (${remove}) and trust the new one.`,
     });
   return new SshError({
     ...place,
