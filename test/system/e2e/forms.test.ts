@@ -118,8 +118,20 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('forms
       await client.keys.put({ clusterId, key, value: btoa('its own value'), seenRevision: 0, why: null });
     await open(`cluster/${clusterId}/data/app%2F`);
     await here.shown(here.page.locator('main'), /its own value/);
+    await field('Delimiter').selectOption({ label: 'none' });
+    await here.shown(here.page.locator('main'), /app\/ключ.*its own value/s);
     await field('and contain').fill('КЛЮЧ');
     await here.shown(here.at('keys-count'), /^1 found/);
+  });
+
+  it('says why the buttons of a restore and of the labels are disabled', async () => {
+    await open('fleet');
+    await here.at('fleet-menu').click();
+    await here.at('fleet-restore').click();
+    await here.shown(here.dialog, /A verified backup or point in time is needed first/);
+    await here.closeDialog();
+    await open(`host/${(await client.fleet.get()).hosts[0]?.hostId}/setup`);
+    expect(await here.button('Save labels').getAttribute('title')).toBe('There is nothing to change.');
   });
 
   it('adds one note for two presses of Enter', async () => {

@@ -67,7 +67,8 @@ export function KeysView({ onShown, ...source }: KeyReadSource & { onShown: (sho
   }, [onShown, prefix, listed, isFiltered]);
   // A key that ends in the delimiter has the same address as its folder, and is the first in it.
   const [first] = keys.entries;
-  const isFolderKey = first?.kind === 'key' && first.key === prefix && prefix === keyFolderOf(prefix, delimiter);
+  const isFolder = [usual, delimiter].some((one) => prefix === keyFolderOf(prefix, one));
+  const isFolderKey = isFolder && first?.kind === 'key' && first.key === prefix;
   const selected = chosen ?? (isFolderKey ? { kind: 'key', name: prefix } : null);
   const shown = useDebounced(selected?.kind === 'key' ? selected.name : null, 80);
   const select = (selected: Selected | null) => setSelection({ prefix, selected });
