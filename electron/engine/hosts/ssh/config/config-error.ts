@@ -9,6 +9,8 @@ export const withSourceLocation = ({ path, number }: Origin, text: string): stri
 /** An error in the operator's SSH configuration. `message` contains file and line, if known. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError';
+  readonly kind = 'badConfiguration';
+  readonly nextStep = 'Correct the SSH configuration, and try again.';
   readonly #origin: Origin | undefined;
 
   constructor(problem: string, origin?: Origin) {

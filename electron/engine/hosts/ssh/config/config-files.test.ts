@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { failureOf } from '../../../state/failures/failure.ts';
 import { sshConfigSnapshotOf } from './config-files.ts';
 import { resolveSshSettings } from './settings.ts';
 import { type SshConfigEnvironment, localSshConfigEnvironment } from './world.ts';
@@ -35,7 +36,10 @@ it('refuses a value in an unknown encoding, but not a comment', async () => {
 it('refuses a file with too many lines', async () => {
   const hostOnLine = (number: number) => worldWith(`${'\n'.repeat(number - 1)}Host db1\n`);
   expect((await sshConfigSnapshotOf(hostOnLine(200_000))).aliases).toEqual(['db1']);
-  await expect(sshConfigSnapshotOf(hostOnLine(200_001))).rejects.toThrow(`${path} has more than 200,000 lines`);
+  expect(await sshConfigSnapshotOf(hostOnLine(200_001)).catch(failureOf)).toMatchObject({
+    kind: 'badConfiguration',
+    message: `${path} has more than 200,000 lines`,
+  });
 });
 
 it('warns of a word that is no keyword, unless IgnoreUnknown names it', async () => {
