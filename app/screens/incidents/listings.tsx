@@ -12,6 +12,7 @@ import { AuditTable } from '../../dialogs/audit/audit-table.tsx';
 import { hoveredTime } from '../../charts/chart-context.ts';
 import { goToQuery } from '../../route/router.ts';
 import { engineCalls, queryClient } from '../../state/calls.ts';
+import { useDerivedFromNow } from '../../state/clock.ts';
 import { failureOf } from '../../state/failure.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
@@ -42,8 +43,10 @@ export function IncidentListings(props: IncidentListingsProps) {
   const [text, setText] = useState('');
 
   const { outline } = activity;
-  // A note outside the period would not be listed.
-  const time = Math.min(Math.max(atUnixMs ?? Infinity, period.fromUnixMs), period.toUnixMs);
+  // A note outside the period would not be listed. The period may end in the future.
+  const time = useDerivedFromNow((nowUnixMs) =>
+    Math.min(Math.max(atUnixMs ?? nowUnixMs, period.fromUnixMs), period.toUnixMs),
+  );
   const changing = useMutation({
     mutationFn: (work: () => Promise<PeriodActivity['notes']>) => work(),
     onSuccess: (notes) => {

@@ -134,8 +134,9 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('forms
     expect(await here.button('Save labels').getAttribute('title')).toBe('There is nothing to change.');
   });
 
-  it('adds one note for two presses of Enter', async () => {
-    await open(`incidents/${clusterId}?last=5m`);
+  it('adds one note for two presses of Enter, and does not date it in the future', async () => {
+    const [from, to] = [-60_000, 60_000].map((ms) => new Date(Date.now() + ms).toISOString());
+    await open(`incidents/${clusterId}?from=${from}&to=${to}`);
     await field('Note').fill('paged');
     // Both arrive before the engine can answer.
     await here.page.evaluate(`(async () => {
