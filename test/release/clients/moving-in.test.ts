@@ -150,7 +150,7 @@ test.for(['3.4', '3.5'] as const)(
     expect([...new Set(watched)]).toEqual(stored);
     expect(announced).toEqual(expect.arrayContaining(created));
     expect({ rivalHasLock, holderExit: holder.exitCode }).toEqual({ rivalHasLock: false, holderExit: null });
+    expect(patroni.logs()).not.toMatch(/demot/i);
     expect(await postgres()).toEqual(primary);
-    expect(readFileSync(join(dir, `pg${primary.at + 1}.log`), 'utf8')).not.toMatch(/demot/i);
   },
 );

@@ -92,12 +92,12 @@ test('applications outlive the loss of all hosts', { timeout: 600_000 }, async (
       async () => (await fetch(`http://127.0.0.1:${await primary()}/config`, patch)).ok,
       90_000,
     ).catch((cause: unknown) => {
-      throw new Error(['pg1', 'pg2'].map((name) => read(join(dir, `${name}.log`)).slice(-3000)).join('\n'), { cause });
+      throw new Error(patroni.logs(), { cause });
     });
     expect(JSON.parse(await valueOf('/service/orders/config'))).toMatchObject({ mark });
   }
   await expectServed(1);
-  expect(await synod('clients --cluster orders')).toMatch(/app at 127\./);
+  expect(await synod('clients --cluster orders')).toMatch(/^127\.\S+ +– +app +\d+ /m);
   const printed = await synod('cluster access orders');
   expect(
     await site.succeeds(
@@ -107,10 +107,18 @@ test('applications outlive the loss of all hosts', { timeout: 600_000 }, async (
         .replace('--user app', '--user app:sesame')}`,
     ),
   ).toBe('app/order\n1\n');
-  await synod(`node kill ${/node-\d(?=.* leader)/.exec(await synod('status orders'))?.[0]} --yes`);
   // A new hash of the same password ends the tokens, with the error that their expiry gives.
-  await synod('auth user passwd app --yes', 'sesame');
+  const endTokens = () => synod('auth user passwd app --yes', 'sesame');
+  const leaderLease = async () =>
+    /"lease":(\d+)/.exec(await site.succeeds('etcdctl get /service/orders/leader -w json'))?.[1];
+  const firstLease = await leaderLease();
+  await endTokens();
+  // Patroni is idle, so the first call with its invalid token is a renewal.
+  await until('a new lease', async () => ![firstLease, undefined].includes(await leaderLease()), WAIT_MS);
+  await synod(`node kill ${/node-\d(?=.* leader)/.exec(await synod('status orders'))?.[0]} --yes`);
+  await endTokens();
   await expectServed(2);
+  expect(patroni.logs()).not.toMatch(/demot/i);
 
   await synod('backup test orders');
   for (const host of LOST) await site.cutPower(host);

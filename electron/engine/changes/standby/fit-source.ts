@@ -39,7 +39,7 @@ export function fitToSource(request: StandbyRequest, facts: SourceFacts, issuer:
     hasKubernetes &&
       'Kubernetes uses the source, so the proposed settings are no automatic compaction and watch progress every 5 s.',
     hasPatroni &&
-      'Patroni uses the source. It keeps its primary through the promotion if it reaches both clusters through a load balancer, with use_proxies: true. If it has a password and is older than 4.1.1, also pause it during the promotion.',
+      'Patroni uses the source. It keeps its primary through the promotion if it reaches both clusters through a load balancer, with use_proxies: true.',
     withoutCertificate === 'logIn' &&
       'The source admits clients that have only a password, so the proposal makes client certificates optional.',
     withoutCertificate === 'everything' &&

@@ -269,6 +269,30 @@ test("the gateway gives HTTP's status, quotes no password, and takes several req
   expect(renewals.match(/(?<="ID":")\d+/g)).toEqual(['1', '9007199254740993']);
 });
 
+test("a renewal that needs a login is refused, and only Patroni's gets status 200", async () => {
+  const { ID } = await client.must('lease/grant', { TTL: 60 });
+  const foreignLease = await client.must('lease/grant', { TTL: 60 });
+  await client.must('kv/put', { ...foreign, lease: foreignLease.ID });
+  await enableAuth(client);
+  const post = async (path: string, body: Json, headers: Record<string, string>) => {
+    const response = await fetch(`${endpoint}/v3/${path}`, { method: 'POST', body: JSON.stringify(body), headers });
+    return [response.status, await response.json()];
+  };
+  const patroni = { 'user-agent': 'Patroni/3.0.2 Python/3.11.2 Linux' };
+  const stale = { authorization: 'stale.1' };
+  const alice = { authorization: (await login('alice')).token };
+  const refusal = { ...invalid, error: invalid.message };
+  expect(await post('lease/keepalive', { ID }, { ...patroni, ...stale })).toEqual([200, refusal]);
+  expect(await post('lease/keepalive', { ID }, patroni)).toMatchObject([200, { code: 3 }]);
+  expect(await post('lease/keepalive', { ID }, stale)).toEqual([401, refusal]);
+  expect(await post('kv/put', own, { ...patroni, ...stale })).toEqual([401, refusal]);
+  expect(await post('lease/keepalive', { ID: foreignLease.ID }, { ...patroni, ...alice })).toMatchObject([403, denied]);
+  expect(await post('lease/keepalive', { ID }, { ...patroni, ...alice })).toMatchObject([
+    200,
+    { result: { TTL: '60' } },
+  ]);
+});
+
 test('Hash covers keys and roles and needs root; Status names an activated alarm; Downgrade is answered', async () => {
   const channel = new GrpcChannel({ endpoint, tls: null }, { callMs: 30_000, connectMs: 30_000 });
   onTestFinished(() => channel.close());

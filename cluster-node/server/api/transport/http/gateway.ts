@@ -37,6 +37,7 @@ import {
 } from './exchange.ts';
 import { type GatewayCall, gatewayCalls } from './gateway-calls.ts';
 import { parseGatewayJson, splitJsonObjects } from './gateway-json.ts';
+import { httpStatusOf } from './gateway-status.ts';
 
 /** A response is charged this many times its size, because it is held as protobuf, as an object and as text. */
 const COPIES = 4;
@@ -76,7 +77,7 @@ export function answerGatewayRequest<C extends CallContext>(
     else if (bidiMethod !== undefined) serveBidiCall({ ...asked, method: bidiMethod });
     else throw new GrpcError(grpcCode.unimplemented, `unknown method ${call.rpc}`);
   } catch (error) {
-    fail({ answer, counted }, error);
+    fail({ call, headers, answer, counted }, error);
   }
   return true;
 }
@@ -126,8 +127,8 @@ function serveUnary<C extends CallContext>(asked: Answering<C, UnaryMethodOf<C>>
   counted.deadlineMs = counted.startedAtMs + timeoutMs;
   const keepAnswer = (bytes: number) => room.take(COPIES * bytes);
   const send = (response: GrpcResponse) => {
-    if (!(response instanceof Uint8Array)) sendInChunks({ answer, counted }, response);
-    else if (answer.isOpen) succeed({ call, answer, counted }, response);
+    if (!(response instanceof Uint8Array)) sendInChunks(asked, response);
+    else if (answer.isOpen) succeed(asked, response);
   };
   // Over HTTP/1.1, each delayed request occupies a connection, so delays must not use up the node's connections.
   const mayWait = !stages.connection.areConnectionsScarce;
@@ -279,44 +280,27 @@ function messagesIn(call: GatewayCall, body: Buffer): Messages {
   }
 }
 
-type Answerable = Pick<Answering<CallContext, never>, 'answer' | 'counted'>;
+type Answerable = Pick<Answering<CallContext, never>, 'call' | 'headers' | 'answer' | 'counted'>;
 
-function succeed({ call, answer, counted }: Answerable & { readonly call: GatewayCall }, response: Uint8Array): void {
+function succeed({ call, answer, counted }: Answerable, response: Uint8Array): void {
   const text = Buffer.from(JSON.stringify(call.read(response)));
   counted.sent(response.length);
   counted.succeeded();
   answer.sendWhole(200, JSON_CONTENT_TYPE, text);
 }
 
-function fail({ answer, counted }: Answerable, error: unknown): void {
+function fail(asked: Answerable, error: unknown): void {
+  const { answer, counted } = asked;
   if (!answer.isOpen) return;
   counted.failed(grpcStatusOf(error));
   const body = bodyOf(error);
-  answer.sendWhole(httpStatusOf(body.code), JSON_CONTENT_TYPE, Buffer.from(JSON.stringify(body)));
+  answer.sendWhole(httpStatusOf(body.code, asked), JSON_CONTENT_TYPE, Buffer.from(JSON.stringify(body)));
 }
 
 /** `error` and `message` are the same: old clients read `error`, and new clients read `message`. */
 function bodyOf(error: unknown): { readonly error: string; readonly message: string; readonly code: number } {
   const { code, message } = grpcStatusOf(error);
   return { error: message, message, code };
-}
-
-/** As grpc-gateway maps gRPC's codes. */
-function httpStatusOf(code: number): number {
-  const statuses: Readonly<Record<number, number>> = {
-    [grpcCode.cancelled]: 408,
-    [grpcCode.invalidArgument]: 400,
-    [grpcCode.deadlineExceeded]: 504,
-    [grpcCode.unauthenticated]: 401,
-    [grpcCode.permissionDenied]: 403,
-    [grpcCode.notFound]: 404,
-    [grpcCode.resourceExhausted]: 429,
-    [grpcCode.failedPrecondition]: 400,
-    [grpcCode.outOfRange]: 400,
-    [grpcCode.unimplemented]: 501,
-    [grpcCode.unavailable]: 503,
-  };
-  return statuses[code] ?? 500;
 }
 
 /** Lets the gateway serve a call with a stream of answers, such as a snapshot, as fast as the client reads. */
