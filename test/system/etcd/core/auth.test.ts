@@ -269,7 +269,7 @@ test("the gateway gives HTTP's status, quotes no password, and takes several req
   expect(renewals.match(/(?<="ID":")\d+/g)).toEqual(['1', '9007199254740993']);
 });
 
-test("a renewal that needs a login is refused, and only Patroni's gets status 200", async () => {
+test("a renewal that needs a login is refused, and only an older Patroni's gets status 200", async () => {
   const { ID } = await client.must('lease/grant', { TTL: 60 });
   const foreignLease = await client.must('lease/grant', { TTL: 60 });
   await client.must('kv/put', { ...foreign, lease: foreignLease.ID });
@@ -285,6 +285,15 @@ test("a renewal that needs a login is refused, and only Patroni's gets status 20
   expect(await post('lease/keepalive', { ID }, { ...patroni, ...stale })).toEqual([200, refusal]);
   expect(await post('lease/keepalive', { ID }, patroni)).toMatchObject([200, { code: 3 }]);
   expect(await post('lease/keepalive', { ID }, stale)).toEqual([401, refusal]);
+  const statusesOf = (versions: string[]) =>
+    Promise.all(
+      versions.map(async (version) => {
+        const agent = { 'user-agent': `Patroni/${version} Python/3.13.5 Linux` };
+        return (await post('lease/keepalive', { ID }, { ...agent, ...stale }))[0];
+      }),
+    );
+  expect(new Set(await statusesOf(['2.1.7', '3.2.2', '3.3.8', '4.0.7', '4.1.0']))).toEqual(new Set([200]));
+  expect(new Set(await statusesOf(['3.3.9', '3.3.10', '4.0.8', '4.0.12', '4.1.1', '5.0.0']))).toEqual(new Set([401]));
   expect(await post('kv/put', own, { ...patroni, ...stale })).toEqual([401, refusal]);
   expect(await post('lease/keepalive', { ID: foreignLease.ID }, { ...patroni, ...alice })).toMatchObject([403, denied]);
   expect(await post('lease/keepalive', { ID }, { ...patroni, ...alice })).toMatchObject([

@@ -18,15 +18,17 @@ const STATUSES: Readonly<Record<number, number>> = {
   [grpcCode.unavailable]: 503,
 };
 
-/** The codes of an invalid token and of a missing one. */
-const NEEDS_LOGIN: ReadonlySet<number> = new Set([grpcCode.unauthenticated, grpcCode.invalidArgument]);
+/** The code of an invalid token, and that of a missing token or a malformed request. */
+const MAY_NEED_LOGIN: ReadonlySet<number> = new Set([grpcCode.unauthenticated, grpcCode.invalidArgument]);
+/** Patroni before 3.3.9, 4.0.8 and 4.1.1 never logs in after a renewal with an error status, and demotes its primary. */
+const IGNORES_REFUSED_TOKEN = /^Patroni\/(2\.|3\.[0-2]\.|3\.3\.[0-8] |4\.0\.[0-7] |4\.1\.0 )/;
 
 /**
- * Patroni before 4.1.1 never logs in again after a renewal with an error status: it demotes its primary, and stays
- * locked out. After a response without a TTL, every version logs in and moves its keys to a new lease. The body is
- * still the error, and the lease is not renewed. Other clients need the error status, or they would give up their lease.
+ * After a renewal with status 200 and no TTL, such a Patroni logs in and moves its keys to a new lease. The body is still
+ * the error, and nothing is renewed. Other clients get the error status, so that they log in and keep their lease.
  */
 export function httpStatusOf(code: number, { call, headers }: { call: GatewayCall; headers: RequestHeaders }): number {
-  const isPatronisRenewal = call.rpc.endsWith('/LeaseKeepAlive') && headers.get('user-agent')?.startsWith('Patroni/');
-  return isPatronisRenewal && NEEDS_LOGIN.has(code) ? 200 : (STATUSES[code] ?? 500);
+  const isRefusedRenewal = call.rpc.endsWith('/LeaseKeepAlive') && MAY_NEED_LOGIN.has(code);
+  if (isRefusedRenewal && IGNORES_REFUSED_TOKEN.test(headers.get('user-agent') ?? '')) return 200;
+  return STATUSES[code] ?? 500;
 }

@@ -258,7 +258,7 @@ function serveBidiCall<C extends CallContext>(asked: Answering<C, BidiMethodOf<C
   // An unread snapshot must time out: it keeps old versions in memory and blocks other backups.
   answer.isLasting = !call.hasOneAnswer && !stages.streams.has(call.rpc);
   // A failed renewal needs an error status: clients take a response without a TTL to mean that the lease is lost.
-  // So does a call that expires before its first answer.
+  // So does a call that expires before its first answer. `httpStatusOf` has one exception.
   const mayFail = openBidiCalls.isHeldBack(counted) || call.rpc.endsWith('/LeaseKeepAlive') || askedMs < Infinity;
   if (answer.isLasting && !mayFail) begin();
   try {
