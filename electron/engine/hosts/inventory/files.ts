@@ -55,7 +55,14 @@ export class InventoryFiles {
   async text(file: string): Promise<string> {
     const maxBytes = Math.floor((MAX_INVENTORY_BYTES - this.#bytes) * JSON_INVENTORY_FACTOR);
     const bytes = await readSmallFile(file, maxBytes).catch((error: FileNotRead) => unreadable(file, error));
-    const isJson = /^\s*\{\s*"/.test(decodeText(bytes.subarray(0, 256)));
+    const start = decodeText(bytes.subarray(0, 256));
+    if (/^\s*\[(DEPRECATION )?WARNING\]: /.test(start))
+      refuseInventory(
+        { file },
+        'the file begins with a warning from Ansible.',
+        'Delete the warnings, and import again.',
+      );
+    const isJson = /^\s*\{\s*"/.test(start);
     this.#bytes += bytes.length / (isJson ? JSON_INVENTORY_FACTOR : 1);
     if (this.#bytes > MAX_INVENTORY_BYTES) unreadable(file, new FileNotRead('EFBIG'));
     // Text that was copied from a web page or a chat has no-break spaces.

@@ -178,6 +178,8 @@ describe('limits', () => {
       '700000 values',
     ],
     ['values of JSON', () => `{"a":[${'0,'.repeat(2e6)}0]}`, '700000 values'],
+    ['lines of JSON', () => `{"a":1${'\n'.repeat(2e6)}}`, '2000000 lines'],
+    ['a string of escapes', () => `{"a":"${'\\n'.repeat(8e6)}",}`, 'too long for YAML'],
     ['tokens of YAML', () => `a: [${'0,'.repeat(2e6)}0]`, 'too long for YAML'],
     ['long JSON that is cut off', () => `{"a":[${'0,\n'.repeat(20_000)}`, 'line 20001: this is not valid'],
     ['nesting', () => `a: ${'['.repeat(5000)}`, '64 levels deep'],
@@ -210,6 +212,18 @@ describe('the output of ansible-inventory --list', () => {
     const text = JSON.stringify({ _meta: { hostvars } }, null, 4);
     expect(text.length).toBeGreaterThan(2 * MAX_INVENTORY_BYTES);
     expect((await read('listed.json', { 'listed.json': text })).hosts).toHaveLength(400);
+  });
+
+  it('keeps quotes and backslashes in strings', async () => {
+    const texts = ['', '"', '\\', '\\"', 'a\\\\', '"\\" ", "'];
+    const text = listing({}, Object.fromEntries(texts.map((note, at) => [`db${at}`, { note }])));
+    const { hosts } = await read('listed.json', { 'listed.json': text });
+    expect(hosts.map(({ variable }) => variable('note')?.value)).toEqual(texts);
+  });
+
+  it.for([0, MAX_INVENTORY_BYTES])('names a warning that was saved with it and %i spaces', async (spaces) => {
+    const text = `[WARNING]: Invalid characters were found in group names\n${listing({})}${' '.repeat(spaces)}`;
+    expect((await refusalOf('listed.json', text))?.message).toContain('begins with a warning from Ansible');
   });
 
   it('keeps the variables of a host from a group of the same name, and unwraps unsafe text', async () => {

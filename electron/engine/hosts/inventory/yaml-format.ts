@@ -10,6 +10,8 @@ import { parseYamlValue } from './scalars.ts';
 /** About 70,000 variables. */
 const MAX_TOKENS = 500_000;
 const MAX_VALUES = 700_000;
+/** Only blank lines can reach this limit before the others. */
+const MAX_LINES = 2_000_000;
 
 interface Entry {
   readonly name: string;
@@ -28,7 +30,9 @@ export class YamlInventoryFile {
     this.#inventory = inventory;
     this.#file = file;
     this.#lines.addNewLine(0);
-    for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) this.#lines.addNewLine(at + 1);
+    for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1))
+      if (this.#lines.addNewLine(at + 1) > MAX_LINES)
+        refuseInventory({ file }, `a file can have at most ${MAX_LINES} lines.`);
     const options: YamlOptions = {
       maxValues: MAX_VALUES,
       maxTokens: MAX_TOKENS,

@@ -2,7 +2,8 @@
 import { type Node, Pair, Scalar, YAMLMap, YAMLSeq } from 'yaml';
 import { MAX_YAML_DEPTH, type YamlOptions } from './yaml-tree.ts';
 
-const TOKEN = /\s*("[^"\\]*(?:\\.[^"\\]*)*"|[\w.+-]+|.|$)/y;
+/** A string ends at the first quote after an even number of backslashes. A loop over its escapes would overflow the stack. */
+const TOKEN = /\s*("[^]*?(?<!\\)(?:\\\\)*"|[\w.+-]+|.|$)/y;
 /** A text that begins with this many values of JSON is not YAML in flow style. */
 const CERTAIN_VALUES = 10_000;
 
