@@ -182,7 +182,7 @@ async function changeAccess(given: CommandArgs<typeof enableOptions>, client: En
 async function newPassword(): Promise<string> {
   const { secret: password, bytes } = await readSecretInput('the password', 'new password: ');
   // A client that sends these bytes could not log in with the converted password.
-  if (bytes !== undefined && !isUnicodeText(bytes))
+  if (password.includes('\ufffd') || (bytes !== undefined && !isUnicodeText(bytes)))
     throw new UsageError('the password is not in UTF-8. Nothing was changed. Save it as UTF-8, also for its clients');
   const problem = passwordProblem(password);
   if (problem !== null) throw new UsageError(problem);

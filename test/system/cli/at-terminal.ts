@@ -23,7 +23,7 @@ export interface Ended {
 
 export interface AtTerminal {
   /** Waits until `question` is shown, after the last one, then types. */
-  answer(question: string, typed: string): Promise<void>;
+  answer(question: string, typed: string | Buffer): Promise<void>;
   readonly ended: Promise<Ended>;
 }
 

@@ -12,6 +12,7 @@ import { AnyClient } from '../../fixtures/etcd/any-call.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { until } from '../../fixtures/until.ts';
 import { commandsIn } from '../../fixtures/cli/synod.ts';
+import { noTerminals, synodAtTerminal } from './at-terminal.ts';
 
 const place = mkdtempSync(join(tmpdir(), 'sy-set-'));
 const state = join(place, 'state');
@@ -102,6 +103,12 @@ test('a file of only keys creates keys, but does not erase values', { timeout: 6
   expect(await run(`kv import ${file}`, 2)).not.toContain('add --overwrite');
   expect(await run(`kv import ${file} --yes`)).toContain('{"missing":1,"same":0,"different":1}');
   expect(await run('kv get a')).toContain(btoa('precious'));
+});
+
+test.runIf(noTerminals === '')('a password that is not typed in UTF-8 is refused', { timeout: 60_000 }, async () => {
+  const adding = synodAtTerminal(['auth', 'user', 'add', 'ann', '--password-stdin', '--yes'], { SYNOD_STATE: state });
+  await adding.answer('new password: ', Buffer.from('pässword\n', 'latin1'));
+  expect(await adding.ended).toMatchObject({ code: 2, shown: expect.stringContaining('not in UTF-8') });
 });
 
 test('a changed cluster file needs consent, and names to delete nodes', { timeout: 120_000 }, async () => {
