@@ -25,11 +25,11 @@ export function hostLoginIdentity({ address, port, user, alias, via }: HostAddre
   return JSON.stringify([address, port, user, alias, via]);
 }
 
-/** A key that is equal for the names of one machine, as in "Host db-5 five". */
+/** A key that is equal for names with the same address and login, as in "Host db-5 five". */
 export const sshTargetOf = ({ address, port, user, via }: ImportableHost) => JSON.stringify([address, port, user, via]);
 
-/** Keeps the first name of each machine. */
-export function oneForEachMachine<Host extends ImportableHost>(hosts: readonly Host[]): Host[] {
+/** Keeps the first name of each SSH target. */
+export function oneForEachSshTarget<Host extends ImportableHost>(hosts: readonly Host[]): Host[] {
   return [...Map.groupBy(hosts, sshTargetOf).values()].flatMap((same) => same.slice(0, 1));
 }
 

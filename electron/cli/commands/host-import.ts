@@ -16,7 +16,7 @@ import {
   type ImportableHost,
   type SkippedHost,
   formatPeerAddress,
-  oneForEachMachine,
+  oneForEachSshTarget,
 } from '../../shared/host-import.ts';
 import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../printing/rerun-command.ts';
 import { defineCommand, type CommandArgs } from '../parsing/command.ts';
@@ -110,7 +110,7 @@ async function fromConfiguration(client: EngineClient, request: Request): Promis
   if (missing.length > 0) throw new UsageError(`~/.ssh/config has no host ${missing.join(', ')}`);
   const named = new Set(names);
   const wanted = configured.filter(({ alias, inFleetAs }) => (all ? inFleetAs === null : named.has(alias)));
-  return await importHosts(client, all ? oneForEachMachine(wanted) : wanted, { mayRepeat: !all });
+  return await importHosts(client, all ? oneForEachSshTarget(wanted) : wanted, { mayRepeat: !all });
 }
 
 /** null: the hosts were only listed. */

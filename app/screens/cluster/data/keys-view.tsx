@@ -26,6 +26,9 @@ import { isSearchActive, type KeyListState, emptyKeySearch, type KeySearchInput,
 import { useDebounced } from './use-debounced.ts';
 import { WriteKeyDialog, type KeyWriteTarget } from './write-dialog.tsx';
 
+/** Links use it, whichever delimiter is selected. */
+const [ROUTE_DELIMITER] = keyDelimiters;
+
 export interface ShownKeys {
   readonly prefix: string;
   /** null: the latest. */
@@ -67,7 +70,7 @@ export function KeysView({ onShown, ...source }: KeyReadSource & { onShown: (sho
   }, [onShown, prefix, listed, isFiltered]);
   // A key that ends in the delimiter has the same address as its folder, and is the first in it.
   const [first] = keys.entries;
-  const isFolder = [usual, delimiter].some((one) => prefix === keyFolderOf(prefix, one));
+  const isFolder = [ROUTE_DELIMITER, delimiter].some((one) => prefix === keyFolderOf(prefix, one));
   const isFolderKey = isFolder && first?.kind === 'key' && first.key === prefix;
   const selected = chosen ?? (isFolderKey ? { kind: 'key', name: prefix } : null);
   const shown = useDebounced(selected?.kind === 'key' ? selected.name : null, 80);
@@ -191,8 +194,6 @@ interface KeySelection {
   readonly selected: Selected | null;
 }
 
-const [usual] = keyDelimiters;
-
 /**
  * The selected prefix and key. They start with those in the address. The address then follows the selection, so that
  * links and reloads lead to the same place. Links to other keys change the selection.
@@ -200,7 +201,7 @@ const [usual] = keyDelimiters;
 function useKeySelection(clusterId: string): [KeySelection, (selection: KeySelection) => void] {
   const [selection, setSelection] = useState(() => placeOf(namedKey() ?? ''));
   const { prefix, selected } = useDebounced(selection, 300);
-  const key = selected?.kind === 'key' ? selected.name : keyFolderOf(prefix, usual);
+  const key = selected?.kind === 'key' ? selected.name : keyFolderOf(prefix, ROUTE_DELIMITER);
   /** The key in the address when address and selection last agreed. */
   const agreed = useRef(namedKey());
   // A layout effect runs before the first paint. Otherwise it could undo a link that was clicked right after the screen
@@ -233,7 +234,7 @@ function namedKey(): string | null {
 
 function placeOf(key: string): KeySelection {
   return {
-    prefix: keyFolderOf(key, usual),
-    selected: key === '' || key.endsWith(usual) ? null : { kind: 'key', name: key },
+    prefix: keyFolderOf(key, ROUTE_DELIMITER),
+    selected: key === '' || key.endsWith(ROUTE_DELIMITER) ? null : { kind: 'key', name: key },
   };
 }

@@ -67,7 +67,7 @@ export function ImportHostsDialog(props: {
         {
           label: `Check ${pluralizeWithCommas(ready.length, 'host')}`,
           variant: isDone ? 'primary' : 'plain',
-          obstacle: ready.length === 0 && 'No usable host is free yet.',
+          obstacle: ready.length === 0 && 'No host is reachable and unused yet.',
           onClick: () => props.onCheck(ready),
         },
       ]}

@@ -10,7 +10,7 @@ import {
   type SkippedHost,
   formatPeerAddress,
   sshTargetOf,
-  oneForEachMachine,
+  oneForEachSshTarget,
 } from '../../../../electron/shared/host-import.ts';
 import { Button } from '../../../ui/button.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
@@ -75,7 +75,7 @@ export function ImportableHosts(props: HostSelectionProps & { label: string; whe
               size="sm"
               className="ml-auto"
               disabled={free.length === 0}
-              onClick={() => onChange(oneForEachMachine([...chosen, ...free]))}
+              onClick={() => onChange(oneForEachSshTarget([...chosen, ...free]))}
             >
               Select all
             </Button>
