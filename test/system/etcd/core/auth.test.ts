@@ -269,6 +269,20 @@ test("the gateway gives HTTP's status, quotes no password, and takes several req
   expect(renewals.match(/(?<="ID":")\d+/g)).toEqual(['1', '9007199254740993']);
 });
 
+test("the gateway's watch ends with its last watcher", async () => {
+  const creation = (range: Json) => JSON.stringify({ create_request: range });
+  const watch = (body: string) => fetch(`${endpoint}/v3/watch`, { method: 'POST', body });
+  const linesOf = async (response: Response) => (await response.text()).trim().split('\n');
+  const early = await watch(creation(own) + creation(foreign));
+  await enableAuth(client);
+  const root = await login('root');
+  await client.must('kv/put', own, root);
+  await client.must('kv/put', foreign, root);
+  const [created, cancelled] = [expect.stringContaining('"created":true'), expect.stringContaining('"canceled":true')];
+  expect(await linesOf(early)).toEqual([created, created, cancelled, cancelled]);
+  expect(await linesOf(await watch(creation(own)))).toEqual([cancelled]);
+});
+
 test("a renewal that needs a login is refused, and only an older Patroni's gets status 200", async () => {
   const { ID } = await client.must('lease/grant', { TTL: 60 });
   const foreignLease = await client.must('lease/grant', { TTL: 60 });

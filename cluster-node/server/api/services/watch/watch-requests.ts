@@ -30,6 +30,10 @@ export class WatchRequestQueue {
     this.#deps = deps;
   }
 
+  get isEmpty(): boolean {
+    return this.#delayed.length === 0;
+  }
+
   receive(bytes: Uint8Array): void {
     const { bidiCall, watchers, handle } = this.#deps;
     const { requestUnion: request } = decodeRequest(pb.WatchRequest, bytes);

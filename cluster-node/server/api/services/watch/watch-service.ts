@@ -79,6 +79,7 @@ class WatchStream implements BidiHandler {
   #nextId = 0n;
   #isProgressAskedFor = false;
   #isProgressDue = false;
+  #hasClientEnded = false;
 
   constructor(deps: WatchStreamDeps) {
     const held = new WatchEventBuffer({ bidiCall: deps.bidiCall, onRoundEnded: () => this.#sendProgressSoon() });
@@ -112,7 +113,21 @@ class WatchStream implements BidiHandler {
   }
 
   /** A client that has finished sending may still be listening. */
-  onEnd(): void {}
+  onEnd(): void {
+    this.#hasClientEnded = true;
+    this.#endSoonIfIdle();
+  }
+
+  /**
+   * Without watchers and further requests, nothing can follow. Patroni before 4.0.7 ignores a cancellation, and would
+   * miss every later change, also its primary's death. Deferred, so that pending responses are sent first.
+   */
+  #endSoonIfIdle(): void {
+    if (!this.#hasClientEnded || this.#watchers.size > 0) return;
+    queueMicrotask(() => {
+      if (this.#watchers.size === 0 && this.#requests.isEmpty) this.#deps.bidiCall.end();
+    });
+  }
 
   onClose(): void {
     clearInterval(this.#progress);
@@ -164,6 +179,7 @@ class WatchStream implements BidiHandler {
   #refuse(prefix: string, error: EtcdError, cancelReason = error.message): void {
     countRequest(this.#deps.bidiCall, prefix, error);
     this.#respond({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
+    this.#endSoonIfIdle();
   }
 
   /** Why the request is invalid, in etcd's wording. */
@@ -200,6 +216,7 @@ class WatchStream implements BidiHandler {
     // This watcher's buffered events may have been all that kept the other watchers waiting.
     this.#deps.backend.watches.resume(this.#deps.bidiCall);
     this.#sendProgressSoon();
+    this.#endSoonIfIdle();
   }
 
   /** Deferred, so that it does not run while the watchers are being notified of the same changes one by one. */
