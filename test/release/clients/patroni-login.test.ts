@@ -3,12 +3,12 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { missing, startPatroni } from '../../fixtures/clients/patroni.ts';
+import { keepsLeaderKey, missing, startPatroni } from '../../fixtures/clients/patroni.ts';
 import { until } from '../../fixtures/until.ts';
 import { Site } from '../../system/runbooks/site.ts';
 import { WAIT_MS } from './client-site.ts';
 
-test('Patroni keeps its primary, and still sees changes', { timeout: 400_000 }, async (context) => {
+test('Patroni keeps its primary, sees changes and fails over', { timeout: 400_000 }, async (context) => {
   context.skip(missing !== null, missing ?? '');
   const site = new Site(['db1']);
   const dir = mkdtempSync(join(tmpdir(), 'synod-patroni-'));
@@ -37,15 +37,17 @@ test('Patroni keeps its primary, and still sees changes', { timeout: 400_000 }, 
     const answers = (await Promise.all(patroni.restPorts.map(ask))) as Record<string, unknown>[];
     return answers.every((answer) => answer[field] === value);
   };
-  const leaderLease = async () =>
-    /"lease":(\d+)/.exec(await site.succeeds('etcdctl get /service/orders/leader -w json'))?.[1];
+  const shell = (line: string) => site.succeeds(line);
   await until('a primary and a replica', () => bothShow('patroni', 'state', 'running'), WAIT_MS);
-  const firstLease = await leaderLease();
-  await site.succeeds('synod auth enable --yes --refuse-clients');
-  await until('a new lease', async () => ![firstLease, undefined].includes(await leaderLease()), WAIT_MS);
+  expect(await keepsLeaderKey(shell, () => shell('synod auth enable --yes --refuse-clients'))).toBe(true);
 
   const config = JSON.parse(await site.succeeds('etcdctl get /service/orders/config --print-value-only')) as object;
   await site.succeeds(`etcdctl put /service/orders/config '${JSON.stringify({ ...config, mark: 1 })}'`);
   await until('both members to see the change', () => bothShow('config', 'mark', 1), WAIT_MS);
   expect(patroni.logs()).not.toMatch(/demot/i);
+
+  const primary = (await shell('etcdctl get /service/orders/leader --print-value-only')) === 'pg1\n' ? 0 : 1;
+  await patroni.stopMember(primary);
+  const replica = `http://127.0.0.1:${patroni.restPorts[1 - primary]}`;
+  await until("the replica's promotion", async () => (await fetch(`${replica}/primary`)).ok, WAIT_MS);
 });

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { hostRuntime } from '../../fixtures/built.ts';
-import { missing, startPatroni } from '../../fixtures/clients/patroni.ts';
+import { keepsLeaderKey, missing, startPatroni } from '../../fixtures/clients/patroni.ts';
 import { until } from '../../fixtures/until.ts';
 import { Site } from '../../system/runbooks/site.ts';
 import { programsIn, skipWithout, WAIT_MS } from './client-site.ts';
@@ -109,12 +109,8 @@ test('applications outlive the loss of all hosts', { timeout: 600_000 }, async (
   ).toBe('app/order\n1\n');
   // A new hash of the same password ends the tokens, with the error that their expiry gives.
   const endTokens = () => synod('auth user passwd app --yes', 'sesame');
-  const leaderLease = async () =>
-    /"lease":(\d+)/.exec(await site.succeeds('etcdctl get /service/orders/leader -w json'))?.[1];
-  const firstLease = await leaderLease();
-  await endTokens();
   // Patroni is idle, so the first call with its invalid token is a renewal.
-  await until('a new lease', async () => ![firstLease, undefined].includes(await leaderLease()), WAIT_MS);
+  expect(await keepsLeaderKey((line) => site.succeeds(line), endTokens)).toBe(true);
   await synod(`node kill ${/node-\d(?=.* leader)/.exec(await synod('status orders'))?.[0]} --yes`);
   await endTokens();
   await expectServed(2);
