@@ -90,6 +90,7 @@ test('kube-controller-manager stays the leader while a flood exceeds the limit o
   for (let caller = 0; caller < 100; caller++) create();
   await throughout(async () => expect(manager.exitCode).toBeNull());
   await api.call('GET /livez', [200]);
-  await until('the warning', async () => /made [\d,]+ requests fail/.test((await health())?.detail ?? ''), WAIT_MS);
-  expect((await health())?.level).toBe('warn');
+  // The flood can starve the console, whose state is then unknown for a moment. So both facts come from one reading.
+  const warning = { level: 'warn', detail: expect.stringMatching(/made [\d,]+ requests fail/) };
+  await expect.poll(health, { timeout: WAIT_MS, interval: 500 }).toMatchObject(warning);
 });
