@@ -30,6 +30,7 @@ import { explainListenError } from '../server/net/listen.ts';
 import { LinkFaultFilter } from '../server/peer/link-filter.ts';
 import { residentBytes } from '../server/process/resident-bytes.ts';
 import { createPaxosCore } from '../server/startup/create-core.ts';
+import { openFormerQuorumDetector } from '../server/members/former-quorum.ts';
 import { createAuthMarker } from '../server/state/auth-marker.ts';
 import { DataFileGuard } from '../server/state/file-guard.ts';
 import {
@@ -160,6 +161,7 @@ export class SynodNode {
       onLink: () => this.#port.onLink(),
       onBackupConnection: (socket) => (this.#backups ? this.#backups.serve(socket) : socket.destroy()),
       onSuperseded: (generationId) => this.#onSuperseded(generationId),
+      former: openFormerQuorumDetector(parts),
       hasServed: () => generationHasServed(this.#loop.status().decidedUpTo, loaded.seed),
       onMemberCall: (from, call) => {
         if ('id' in call) memberChanges.onCall(from, call);

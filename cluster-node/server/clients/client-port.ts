@@ -60,7 +60,7 @@ export const clientActivatedAlarm = {
 
 const formerQuorumAlarm = {
   kind: 'formerQuorum',
-  text: 'requests are refused because former members are back and may have newer writes; abandon the recovery to keep them',
+  text: 'requests are refused because former members have returned and may have newer writes; abandon the recovery to keep them',
 } as const;
 
 export interface NodeApiBackendDeps {

@@ -6,12 +6,14 @@ import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import { OWN_PEER_RELEASE, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import { exampleMember } from '../../programs/simulator/example-member.ts';
 import { AlarmRegistry } from '../events/alarms.ts';
+import { FormerQuorumDetector } from '../members/former-quorum.ts';
 import { NodeMembership } from '../members/membership.ts';
 import type { StateDigestFrame, HelloFrame } from '../peer/codec.ts';
 import type { PeerTransport, PeerTransportOptions } from '../peer/transport.ts';
 import { PeerLinks, type PeerLinksDeps } from './peer-links.ts';
 
 const STRANGER = 9;
+const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4, formerQuorum: 1 };
 const accept: PeerMessage = { kind: 'accept', ballot: 1026, entries: [], decidedUpTo: 0 };
 const digest = { kind: 'stateDigest' } as StateDigestFrame;
 const frameOf = (call: object) => ({ kind: 'memberCall', json: JSON.stringify(call) }) as const;
@@ -29,7 +31,7 @@ function started() {
   const parts = {
     self: exampleMember(1),
     promised: 0,
-    loaded: { config: { generation: { number: 2, formerQuorum: 1 } } },
+    former: new FormerQuorumDetector({ clusterId: 'c-aaaaaaaa', generation }, { readSync: () => null, write: vi.fn() }),
     membership: new NodeMembership(firstConfiguration([1, 2, 3].map(exampleMember)), { named: [], contacts: [] }),
     disks: { meet: vi.fn((): string | null => null), follow: vi.fn((): string | null => null), keep: vi.fn(() => [3]) },
     revocations: { hear: vi.fn(), frame: () => revoked, due: vi.fn((): unknown => null) },

@@ -14,14 +14,14 @@ import {
 import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { Configuration } from '../../shared/contract/cluster/configuration.ts';
 import { RecentNetworkPathProblems } from '../../shared/contract/cluster/link-problems.ts';
-import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
+import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import { OWN_PEER_RELEASE, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import { type SystemError, describeSystemError } from '../../shared/contract/common/system-error.ts';
 import type { AlarmRegistry } from '../events/alarms.ts';
 import type { NodeEventLog } from '../events/event-log.ts';
 import { createPeerDiskChecks } from '../members/disk-checks.ts';
 import { PeerMessageFilter } from '../members/peer-message-filter.ts';
-import { FormerQuorumDetector } from '../members/former-quorum.ts';
+import type { FormerQuorumDetector } from '../members/former-quorum.ts';
 import type { KnownPeerDisks } from '../members/known-disks.ts';
 import type { NodeMembership } from '../members/membership.ts';
 import type { CertificateRevocations } from '../members/revocations.ts';
@@ -63,7 +63,7 @@ export interface PeerLinksDeps {
   readonly onGossip: (from: MemberSlot, gossip: string) => void;
   readonly onSuperseded: (generationId: string) => void;
   readonly hasServed: () => boolean;
-  readonly loaded: { readonly config: Pick<NodeConfig, 'generation'> };
+  readonly former: Pick<FormerQuorumDetector, 'hear' | 'hasReturned'>;
   readonly serveSnapshot: (from: string, socket: Socket) => void;
   readonly onBackupConnection?: (socket: TLSSocket) => void;
 }
@@ -73,7 +73,6 @@ export class PeerLinks {
   readonly transport: PeerTransport;
   readonly #deps: PeerLinksDeps;
   readonly #releases = new Map<MemberSlot, PeerRelease>();
-  readonly #former: FormerQuorumDetector;
   /** An idle member sends the same report about its log several times a second. */
   readonly #logReports = new Map<MemberSlot, { readonly json: string; readonly call: MemberCall }>();
   #places: readonly MemberEndpoint[] = [];
@@ -81,7 +80,6 @@ export class PeerLinks {
   constructor(deps: PeerLinksDeps, createTransport = (options: PeerTransportOptions) => new PeerTransport(options)) {
     const { membership, logDisk, eventLog, alarms, submit, check } = deps;
     this.#deps = deps;
-    this.#former = new FormerQuorumDetector(deps.loaded.config.generation);
     const nameOf = (member: MemberSlot) => membership.nameOf(member);
     const isBacklogged = () => logDisk.isBacklogged || deps.isLoopBacklogged();
     const door = new PeerMessageFilter({ promised: deps.promised, nameOf, eventLog, alarms, isBacklogged });
@@ -90,7 +88,7 @@ export class PeerLinks {
       ...deps,
       ...checks,
       meter: deps.meters.tally.links,
-      onFormer: (hello) => this.#former.hear(hello, performance.now()),
+      onFormer: (hello) => deps.former.hear(hello, performance.now()),
       flawOf: (hello, release) => checks.flawOf(hello, release) ?? this.#meet(hello.memberSlot, release),
       peers: membership.reachable(performance.now()),
       onMessage: (from, message) => {
@@ -139,9 +137,9 @@ export class PeerLinks {
     };
   }
 
-  /** True if the lost majority is back and this generation has not served yet, so its recovery can still be abandoned. */
+  /** True if the lost majority has returned and this generation has not served yet, so its recovery can still be abandoned. */
   get isOvertaken(): boolean {
-    return this.#former.isBack(performance.now()) && !this.#deps.hasServed();
+    return this.#deps.former.hasReturned && !this.#deps.hasServed();
   }
 
   /** The release that the member ran when it last connected; null if it never has. */

@@ -1,32 +1,52 @@
-import { expect, it } from 'vitest';
-import { FormerQuorumDetector } from './former-quorum.ts';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, vi } from 'vitest';
+import type { Generation } from '../../shared/contract/cluster/generation.ts';
+import { FormerQuorumDetector, openFormerQuorumDetector } from './former-quorum.ts';
 
 const generation = { number: 3, startedAtUnixMs: 1, nextMemberSlot: 4 };
+const clusterId = 'c-00000001';
 const previous = 'c-00000001/2/1';
+const detectorOf = (generation: Generation) =>
+  new FormerQuorumDetector({ clusterId, generation }, { readSync: () => null, write: vi.fn() });
 
-it('is back from when a quorum of the previous generation connects until all its nodes are silent', () => {
-  const former = new FormerQuorumDetector({ ...generation, formerQuorum: 2 });
+it('has returned from when a quorum of the previous generation connects at the same time', () => {
+  const former = detectorOf({ ...generation, formerQuorum: 2 });
   former.hear({ nodeId: 'n-2', clusterId: previous }, 0);
   former.hear({ nodeId: 'n-2', clusterId: previous }, 1000);
   former.hear({ nodeId: 'n-9', clusterId: 'c-00000001' }, 1000);
-  expect(former.isBack(1000)).toBe(false);
-  former.hear({ nodeId: 'n-3', clusterId: previous }, 2000);
-  expect([former.isBack(5999), former.isBack(6999), former.isBack(7000)]).toEqual([true, true, false]);
-  former.hear({ nodeId: 'n-3', clusterId: previous }, 8000);
-  expect(former.isBack(8000)).toBe(false);
+  former.hear({ nodeId: 'n-3', clusterId: previous }, 6000);
+  expect(former.hasReturned).toBe(false);
+  former.hear({ nodeId: 'n-2', clusterId: previous }, 10_999);
+  expect(former.hasReturned).toBe(true);
+  former.hear({ nodeId: 'n-3', clusterId: previous }, 60_000);
+  expect(former.hasReturned).toBe(true);
 });
 
-it('is back when a quorum connects of a generation that two interrupted recoveries have not superseded', () => {
-  const former = new FormerQuorumDetector({ ...generation, formerQuorum: 2, earlierQuorums: [2] });
+it('has returned when a quorum connects of a generation that two interrupted recoveries have not superseded', () => {
+  const former = detectorOf({ ...generation, formerQuorum: 2, earlierQuorums: [2] });
   former.hear({ nodeId: 'n-1', clusterId: previous }, 0);
   former.hear({ nodeId: 'n-2', clusterId: 'c-00000001' }, 0);
-  expect(former.isBack(0)).toBe(false);
+  expect(former.hasReturned).toBe(false);
   former.hear({ nodeId: 'n-3', clusterId: 'c-00000001' }, 0);
-  expect(former.isBack(0)).toBe(true);
+  expect(former.hasReturned).toBe(true);
 });
 
-it('is never back after a restore, which has fenced a majority', () => {
-  const former = new FormerQuorumDetector(generation);
+it('never returns after a restore, which has fenced a majority', () => {
+  const former = detectorOf(generation);
   for (const nodeId of ['n-2', 'n-3']) former.hear({ nodeId, clusterId: previous }, 0);
-  expect(former.isBack(0)).toBe(false);
+  expect(former.hasReturned).toBe(false);
+});
+
+it('outlives a restart, but does not hold back another recovery', async ({ onTestFinished }) => {
+  const folder = mkdtempSync(join(tmpdir(), 'synod-former-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const open = (startedAtUnixMs: number) => {
+    const config = { clusterId, generation: { ...generation, startedAtUnixMs, formerQuorum: 1 } };
+    return openFormerQuorumDetector({ loaded: { config, firstStartPath: join(folder, 'birth') }, logger: console });
+  };
+  open(1).hear({ nodeId: 'n-2', clusterId: previous }, 0);
+  await expect.poll(() => readdirSync(folder), { timeout: 30_000 }).toEqual(['former-quorum.json']);
+  expect([open(1).hasReturned, open(2).hasReturned]).toEqual([true, false]);
 });

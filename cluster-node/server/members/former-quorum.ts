@@ -3,37 +3,68 @@
  * acknowledging writes, and one write in the new generation would supersede those. So a new generation that has not
  * served yet holds back its writes.
  */
-import { type Generation, parseGenerationId } from '../../shared/contract/cluster/generation.ts';
+import { dirname, join } from 'node:path';
+import type { Logger } from 'pino';
+import * as z from 'zod';
+import { type Generation, generationIdOf, parseGenerationId } from '../../shared/contract/cluster/generation.ts';
+import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
+import { jsonCodec, StateFile } from '../../storage/state-file.ts';
 
 /** A node tries to connect at least once a second. */
 const HEARD_FOR_MS = 5000;
+
+/** Holds the id of the generation whose former majority has returned, so that a restart does not end the wait. */
+interface FormerQuorumFile {
+  readSync(): string | null;
+  write(generationId: string): unknown;
+}
+
+interface Cluster {
+  readonly clusterId: string;
+  readonly generation?: Generation | undefined;
+}
+
+export function openFormerQuorumDetector(node: {
+  loaded: { config: Cluster; firstStartPath: string };
+  logger: Pick<Logger, 'warn'>;
+}): FormerQuorumDetector {
+  const path = join(dirname(node.loaded.firstStartPath), nodeLayout.formerQuorum);
+  return new FormerQuorumDetector(node.loaded.config, new StateFile(path, jsonCodec(z.string()), node.logger));
+}
 
 export class FormerQuorumDetector {
   /** The quorum sizes of the generations that none has superseded, by their numbers. */
   readonly #quorums: ReadonlyMap<number, number>;
   /** The times are monotonic, and the keys are node ids. */
   readonly #heard = new Map<string, { readonly generation: number; readonly atMs: number }>();
-  #isBack = false;
+  readonly #generationId: string;
+  readonly #file: FormerQuorumFile;
+  #hasReturned: boolean;
 
-  constructor({ number = 1, formerQuorum, earlierQuorums = [] }: Partial<Generation> = {}) {
+  constructor(cluster: Cluster, file: FormerQuorumFile) {
+    const { number = 1, formerQuorum, earlierQuorums = [] } = cluster.generation ?? {};
     const sizes = formerQuorum === undefined ? [] : [formerQuorum, ...earlierQuorums];
     this.#quorums = new Map(sizes.map((size, at) => [number - 1 - at, size]));
+    this.#generationId = generationIdOf(cluster);
+    this.#file = file;
+    this.#hasReturned = file.readSync() === this.#generationId;
   }
 
   /** A node with a valid certificate has said hello from an earlier generation. */
   hear({ nodeId, clusterId }: { readonly nodeId: string; readonly clusterId: string }, nowMs: number): void {
     const generation = parseGenerationId(clusterId).number;
-    if (this.#quorums.has(generation)) this.#heard.set(nodeId, { generation, atMs: nowMs });
+    const size = this.#quorums.get(generation);
+    if (size === undefined || this.#hasReturned) return;
+    this.#heard.set(nodeId, { generation, atMs: nowMs });
+    const heard = [...this.#heard.values()].filter(
+      (one) => one.generation === generation && nowMs - one.atMs < HEARD_FOR_MS,
+    );
+    this.#hasReturned = heard.length >= size;
+    if (this.#hasReturned) this.#file.write(this.#generationId);
   }
 
-  /** True from when a former quorum is heard until all former nodes are silent, because any one of them may have new writes. */
-  isBack(nowMs: number): boolean {
-    if (this.#heard.size === 0) return false;
-    for (const [nodeId, { atMs }] of this.#heard) if (nowMs - atMs >= HEARD_FOR_MS) this.#heard.delete(nodeId);
-    const heard = Map.groupBy(this.#heard.values(), ({ generation }) => generation);
-    this.#isBack = [...this.#quorums].some(
-      ([number, size]) => (heard.get(number)?.length ?? 0) >= (this.#isBack ? 1 : size),
-    );
-    return this.#isBack;
+  /** Stays true if the former nodes fall silent again, because they may still have their new writes. */
+  get hasReturned(): boolean {
+    return this.#hasReturned;
   }
 }

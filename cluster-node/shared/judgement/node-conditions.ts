@@ -73,7 +73,7 @@ export const nodeConditions = {
     health: 'warn',
     rule: underAlarm((kind) => kind === 'formerQuorum'),
     cause: 'alarmRaised',
-    says: ['is waiting because former members are back', 'was waiting because former members were back'],
+    says: ['is waiting because former members have returned', 'was waiting because former members had returned'],
     explains: ['putsRefused'],
   },
   nodeDown: {

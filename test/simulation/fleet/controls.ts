@@ -79,7 +79,7 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
   returnedMajorityIgnored: () => [
     swap(refuseIfMajorityReturned, () => async () => undefined),
     ...finishRegardless(),
-    swapProperty(FormerQuorumDetector.prototype, 'isBack', () => false),
+    swapProperty(FormerQuorumDetector.prototype, 'hear', () => undefined),
   ],
   supersededDataStarts: () => [
     swap(checkSupersededMarker, () => () => undefined),

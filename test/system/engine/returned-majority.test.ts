@@ -3,7 +3,7 @@
  * The earlier stages are in test/system/simulation/core/stories/recovery.ts.
  */
 import { spawn } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { LAB_ROOT_VARIABLE } from '../../../cluster-node/shared/contract/host/host-layout.ts';
@@ -126,6 +126,15 @@ describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeo
       ),
     );
     await expect(first.put('never', 'acknowledged')).rejects.toMatchObject({ kind: 'unavailable' });
+    // It also waits after a restart at which the others are silent.
+    await until('its note', () => globSync('**/former-quorum.json', { cwd: nodeDirs.get('host-1') }).length > 0);
+    for (const host of logins.keys()) await addresses.cutPower(host);
+    await answerAgain([...logins.keys()]);
+    startNodes(['host-1']);
+    await until('node-1 to lead', async () => (await first.status()).leader !== 0n);
+    await expect(first.put('never', 'acknowledged')).rejects.toMatchObject({ kind: 'unavailable' });
+    startNodes();
+    await put(second, 'after the second return');
     under = await startEngine(stateDir, resources);
     await snapshotWhere(under.client, ({ hosts }) => hosts.every(({ sampledAtUnixMs }) => sampledAtUnixMs !== null));
     const { refusals, remedies } = await previewChange(under.client, { kind: 'clusterRecover', clusterId });

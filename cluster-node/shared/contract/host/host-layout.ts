@@ -69,6 +69,8 @@ export const nodeLayout = {
   compaction: 'compaction.json',
   /** Exists while authentication is on. Stored in `stateDir`. */
   authMarker: 'auth-enabled',
+  /** The id of a recovered generation whose former majority has returned. Stored in `stateDir`. */
+  formerQuorum: 'former-quorum.json',
   /** What V8 compiled at an earlier start. Stored in `stateDir`. */
   compiled: 'compiled.cache',
   tlsDir: 'tls',

@@ -2,12 +2,14 @@
  * A simulated node's connections to its peers, by the rules of peer/transport.ts: one for each ordered pair, and only
  * if address, certificates, cluster, generation and disk fit. Messages travel as values.
  */
+import { posix } from 'node:path';
 import type { Configuration } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { isLaterGeneration } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { MemberCall } from '../../../../cluster-node/shared/contract/calls/member-call.ts';
 import type { PeerMessage } from '../../../../cluster-node/shared/contract/cluster/peer.ts';
 import { OWN_PEER_RELEASE } from '../../../../cluster-node/shared/contract/cluster/peer-release.ts';
 import type { PeerAddress } from '../../../../cluster-node/server/peer/outbound-link.ts';
+import { nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { AlarmRegistry } from '../../../../cluster-node/server/events/alarms.ts';
 import { FormerQuorumDetector } from '../../../../cluster-node/server/members/former-quorum.ts';
 import type { NodeMembership } from '../../../../cluster-node/server/members/membership.ts';
@@ -16,7 +18,7 @@ import type { KnownPeerDisk } from '../../../../cluster-node/storage/notes.ts';
 import { type Tls, tlsErrorOf } from './certificates.ts';
 import type { Installed } from './data-folder.ts';
 import { KnownDisks } from './known-disks.ts';
-import type { Machine } from './machine.ts';
+import { type Machine, textAt } from './machine.ts';
 import { type Listener, type Network, reaches } from './network.ts';
 
 const RETRY_MS = 1000;
@@ -68,13 +70,18 @@ export class Links {
 
   constructor(deps: LinksDeps) {
     this.#deps = deps;
-    this.#former = new FormerQuorumDetector(deps.node.config.generation);
+    const { config, files, firstStartPath } = deps.node;
+    const path = posix.join(posix.dirname(firstStartPath), nodeLayout.formerQuorum);
+    this.#former = new FormerQuorumDetector(config, {
+      readSync: () => textAt(files, path),
+      write: (id) => files.write(path, id),
+    });
     this.#disks = new KnownDisks(deps.node);
     this.#reach();
   }
 
   get isOvertaken(): boolean {
-    return this.#former.isBack(performance.now()) && !this.#deps.hasServed();
+    return this.#former.hasReturned && !this.#deps.hasServed();
   }
 
   releaseOf() {

@@ -42,7 +42,7 @@ export function unfinishedReseedRefusals(facts: Facts, continues: boolean): Advi
  * none, the recovery is finished, and what that drops must be accepted.
  */
 function refusalsToFinish(facts: Facts): Advice[] {
-  const { cluster, nodes, serving, served } = facts;
+  const { cluster, nodes, serving, served, status } = facts;
   const former = nodes.filter(({ member }) => member.former?.hasStoodDown === false);
   const drops = (dropped: Facts['dropped'], { disks }: SurveyedNode) =>
     dropped.some(({ source }) => disks.includes(source));
@@ -51,8 +51,15 @@ function refusalsToFinish(facts: Facts): Advice[] {
   const back = former.filter(
     (node) => hasMore(node) || (node.trouble?.kind !== 'away' && wasAwayForSeed(cluster, node)),
   );
-  if (back.length > 0 && served === 'no' && unreadMembers(facts).length === 0)
-    return [joinAdvice([describeBack(back), abandonRecoveryAdvice(cluster.name)])];
+  const isHeldBack = status.members.some(({ sample }) =>
+    sample?.activeAlarms.some(({ kind }) => kind === 'formerQuorum'),
+  );
+  const why =
+    back.length > 0
+      ? describeBack(back)
+      : 'Former members returned during this recovery, and may have writes that it would lose.';
+  if ((back.length > 0 || isHeldBack) && served === 'no' && unreadMembers(facts).length === 0)
+    return [joinAdvice([why, abandonRecoveryAdvice(cluster.name)])];
   const canReplace = back.some((node) => hasMore(node) && (node.isWritable || node.trouble !== null));
   return canReplace ? [joinAdvice([describeBack(back), withoutMembers(facts)])] : [];
 }

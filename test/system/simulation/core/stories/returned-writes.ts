@@ -205,3 +205,37 @@ story('a former member that returns with writes replaces recovered nodes that la
   await ann.done(ann.recover({ without: members }));
   expect(stage.nodes.running().map((process) => process.valueOf('late') !== null)).toEqual([true]);
 });
+
+describe('a majority returns during an interrupted recovery, writes, and is lost again', () => {
+  async function abandonAsAdvised(ann: Desk, stage: Stage): Promise<void> {
+    await stage.put(1, 'early');
+    await ann.whole();
+    stage.powerOff(2, 3);
+    await ann.reopen();
+    await ann.killedAt('Verify', ann.recover());
+    stage.powerOn(2, 3);
+    await stage.put(2, 'late');
+    await sleep(3000);
+    stage.powerOff(1, 2, 3);
+    stage.powerOn(1);
+    await sleep(20_000);
+    await expect(stage.client(1).put('superseding', 'new')).rejects.toMatchObject({ kind: 'unavailable' });
+    await ann.reopen();
+    expect(await ann.previewRecovery()).toMatchObject({ refusals: [saying('Abandon the recovery')] });
+    await ann.done(ann.abandon());
+  }
+
+  story('its writes are kept if it returns', async (ann, stage) => {
+    await abandonAsAdvised(ann, stage);
+    stage.powerOn(2, 3);
+    await stage.put(1, 'afterwards');
+    await expectBoth(stage, 1);
+  });
+
+  story('a new recovery serves without it', async (ann, stage) => {
+    await abandonAsAdvised(ann, stage);
+    await ann.done(ann.recover());
+    await stage.put(1, 'afterwards');
+    expect(await stage.get(1, 'early')).toBe('new');
+  });
+});
