@@ -14,6 +14,6 @@ it('warns of a node of 0.7.0 that is above its own limit', () => {
   expect(risksOf('0.7.0-1f3a5c7e9b2d', 7 << 20)).toEqual([]);
 });
 
-it('does not warn of a later node that still has the former quota', () => {
+it('does not warn of a later node that still has the previous quota', () => {
   expect(risksOf('0.8.0-1f3a5c7e9b2d', 9 << 20)).toEqual([]);
 });

@@ -84,7 +84,14 @@ class WatchStream implements BidiHandler {
   constructor(deps: WatchStreamDeps) {
     const held = new WatchEventBuffer({ bidiCall: deps.bidiCall, onRoundEnded: () => this.#sendProgressSoon() });
     this.#deps = { ...deps, held };
-    this.#requests = new WatchRequestQueue({ ...deps, watchers: this.#watchers, handle: (one) => this.#handle(one) });
+    this.#requests = new WatchRequestQueue({
+      ...deps,
+      watchers: this.#watchers,
+      handle: (request) => {
+        this.#handle(request);
+        this.#endSoonIfIdle();
+      },
+    });
     this.#progress = setInterval(() => this.#sendProgressOfEach(), deps.progressMs).unref();
   }
 
@@ -179,7 +186,6 @@ class WatchStream implements BidiHandler {
   #refuse(prefix: string, error: EtcdError, cancelReason = error.message): void {
     countRequest(this.#deps.bidiCall, prefix, error);
     this.#respond({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
-    this.#endSoonIfIdle();
   }
 
   /** Why the request is invalid, in etcd's wording. */
