@@ -161,7 +161,7 @@ export class SynodNode {
       onLink: () => this.#port.onLink(),
       onBackupConnection: (socket) => (this.#backups ? this.#backups.serve(socket) : socket.destroy()),
       onSuperseded: (generationId) => this.#onSuperseded(generationId),
-      former: openFormerQuorumDetector(parts),
+      formerQuorum: openFormerQuorumDetector(parts),
       hasServed: () => generationHasServed(this.#loop.status().decidedUpTo, loaded.seed),
       onMemberCall: (from, call) => {
         if ('id' in call) memberChanges.onCall(from, call);

@@ -31,7 +31,10 @@ function started() {
   const parts = {
     self: exampleMember(1),
     promised: 0,
-    former: new FormerQuorumDetector({ clusterId: 'c-aaaaaaaa', generation }, { readSync: () => null, write: vi.fn() }),
+    formerQuorum: new FormerQuorumDetector(
+      { clusterId: 'c-aaaaaaaa', generation },
+      { readSync: () => null, write: vi.fn() },
+    ),
     membership: new NodeMembership(firstConfiguration([1, 2, 3].map(exampleMember)), { named: [], contacts: [] }),
     disks: { meet: vi.fn((): string | null => null), follow: vi.fn((): string | null => null), keep: vi.fn(() => [3]) },
     revocations: { hear: vi.fn(), frame: () => revoked, due: vi.fn((): unknown => null) },
@@ -176,6 +179,18 @@ test('a recovery is overtaken when the former majority returns before the first 
   expect(links.isOvertaken).toBe(true);
   hasServed.mockReturnValue(true);
   expect(links.isOvertaken).toBe(false);
+});
+
+test('an overtaken node tells its peers, now and when they connect', () => {
+  const [told, note] = [started(), frameOf({ formerQuorum: true })];
+  const { peers, transport } = started();
+  peers.onFormer?.({ nodeId: 'n-aaaaaaaa', clusterId: 'c-aaaaaaaa' } as HelloFrame);
+  expect(transport.send.mock.calls).toEqual([2, 3].map((member) => [member, note]));
+  transport.send.mockClear();
+  peers.onLink?.(3, true);
+  expect(transport.send).toHaveBeenCalledWith(3, note);
+  told.peers.onMemberCall?.(2, note);
+  expect(told.links.isOvertaken).toBe(true);
 });
 
 test('a new configuration comes into force, with its connections and without the alarms of former members', () => {

@@ -58,12 +58,12 @@ export interface PeerLinksDeps {
   readonly onLink?: () => void;
   readonly onMemberCall: (
     from: MemberSlot,
-    call: Exclude<MemberCall, { log: unknown } | { hasLocalReaders: boolean }>,
+    call: Exclude<MemberCall, { log: unknown } | { hasLocalReaders: boolean } | { formerQuorum: true }>,
   ) => void;
   readonly onGossip: (from: MemberSlot, gossip: string) => void;
   readonly onSuperseded: (generationId: string) => void;
   readonly hasServed: () => boolean;
-  readonly former: Pick<FormerQuorumDetector, 'hear' | 'hasReturned'>;
+  readonly formerQuorum: FormerQuorumDetector;
   readonly serveSnapshot: (from: string, socket: Socket) => void;
   readonly onBackupConnection?: (socket: TLSSocket) => void;
 }
@@ -88,7 +88,10 @@ export class PeerLinks {
       ...deps,
       ...checks,
       meter: deps.meters.tally.links,
-      onFormer: (hello) => deps.former.hear(hello, performance.now()),
+      onFormer: (hello) => {
+        deps.formerQuorum.hear(hello, performance.now());
+        this.#tellIfOvertaken(membership.slots);
+      },
       flawOf: (hello, release) => checks.flawOf(hello, release) ?? this.#meet(hello.memberSlot, release),
       peers: membership.reachable(performance.now()),
       onMessage: (from, message) => {
@@ -108,6 +111,7 @@ export class PeerLinks {
         if (call === null) void deps.revocations.hear(frame);
         else if ('alerts' in call) deps.onGossip(from, call.alerts);
         else if ('hasLocalReaders' in call) submit({ kind: 'localReaders', member: from, ...call });
+        else if ('formerQuorum' in call) deps.formerQuorum.noteReturn();
         else if ('leaseAges' in call)
           // Use only slots at which both logs agree: in a diverged log, the same slots refer to different renewals.
           deps.onMemberCall(from, { leaseAges: call.leaseAges.filter(([slot]) => check.logs.agreesAt(from, slot)) });
@@ -139,7 +143,7 @@ export class PeerLinks {
 
   /** True if the lost majority has returned and this generation has not served yet, so its recovery can still be abandoned. */
   get isOvertaken(): boolean {
-    return this.#deps.former.hasReturned && !this.#deps.hasServed();
+    return this.#deps.formerQuorum.hasReturned && !this.#deps.hasServed();
   }
 
   /** The release that the member ran when it last connected; null if it never has. */
@@ -222,6 +226,12 @@ export class PeerLinks {
     this.transport.reach(this.#deps.membership.reachable(nowMs));
   }
 
+  #tellIfOvertaken(members: readonly MemberSlot[]): void {
+    if (!this.isOvertaken) return;
+    for (const member of members)
+      if (member !== this.#deps.self.memberSlot) this.sendCall(member, { formerQuorum: true });
+  }
+
   #onLink(member: MemberSlot, isUp: boolean): void {
     if (isUp) this.#pathFlaws.onConnected(member);
     const { membership, eventLog, submit } = this.#deps;
@@ -229,6 +239,7 @@ export class PeerLinks {
     eventLog.record({ kind: isUp ? 'peerUp' : 'peerDown', memberSlot: member, text });
     // Send revocations before any Paxos message, so that a returning node has them before it serves new data.
     if (isUp) this.#tellRevoked([member], this.#deps.revocations.frame());
+    if (isUp) this.#tellIfOvertaken([member]);
     submit({ kind: 'link', member, up: isUp });
     if (isUp) this.#deps.check.onConnected(member);
     this.#deps.onLink?.();

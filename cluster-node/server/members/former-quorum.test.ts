@@ -39,14 +39,15 @@ it('never returns after a restore, which has fenced a majority', () => {
   expect(former.hasReturned).toBe(false);
 });
 
-it('outlives a restart, but does not hold back another recovery', async ({ onTestFinished }) => {
+it('outlives a restart, and holds back a reinstated recovery, but not a new one', async ({ onTestFinished }) => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-former-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const open = (startedAtUnixMs: number) => {
-    const config = { clusterId, generation: { ...generation, startedAtUnixMs, formerQuorum: 1 } };
+  const open = (startedAtUnixMs: number, number = generation.number) => {
+    const config = { clusterId, generation: { ...generation, number, startedAtUnixMs, formerQuorum: 1 } };
     return openFormerQuorumDetector({ loaded: { config, firstStartPath: join(folder, 'birth') }, logger: console });
   };
   open(1).hear({ nodeId: 'n-2', clusterId: previous }, 0);
   await expect.poll(() => readdirSync(folder), { timeout: 30_000 }).toEqual(['former-quorum.json']);
-  expect([open(1).hasReturned, open(2).hasReturned]).toEqual([true, false]);
+  const nodes = [open(1), open(0, 2), open(2), open(2, 2), open(2, 4)];
+  expect(nodes.map(({ hasReturned }) => hasReturned)).toEqual([true, true, false, false, false]);
 });

@@ -1,12 +1,12 @@
 /**
- * Notices that the majority which a recovery took for lost is back. Its nodes keep trying to connect here. They may be
+ * Notices that the majority which a recovery took for lost has returned. Its nodes keep trying to connect here. They may be
  * acknowledging writes, and one write in the new generation would supersede those. So a new generation that has not
  * served yet holds back its writes.
  */
 import { dirname, join } from 'node:path';
 import type { Logger } from 'pino';
 import * as z from 'zod';
-import { type Generation, generationIdOf, parseGenerationId } from '../../shared/contract/cluster/generation.ts';
+import { generationIdOf, type OfGeneration, parseGenerationId } from '../../shared/contract/cluster/generation.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { jsonCodec, StateFile } from '../../storage/state-file.ts';
 
@@ -19,13 +19,8 @@ interface FormerQuorumFile {
   write(generationId: string): unknown;
 }
 
-interface Cluster {
-  readonly clusterId: string;
-  readonly generation?: Generation | undefined;
-}
-
 export function openFormerQuorumDetector(node: {
-  loaded: { config: Cluster; firstStartPath: string };
+  loaded: { config: OfGeneration; firstStartPath: string };
   logger: Pick<Logger, 'warn'>;
 }): FormerQuorumDetector {
   const path = join(dirname(node.loaded.firstStartPath), nodeLayout.formerQuorum);
@@ -41,13 +36,14 @@ export class FormerQuorumDetector {
   readonly #file: FormerQuorumFile;
   #hasReturned: boolean;
 
-  constructor(cluster: Cluster, file: FormerQuorumFile) {
+  constructor(cluster: OfGeneration, file: FormerQuorumFile) {
     const { number = 1, formerQuorum, earlierQuorums = [] } = cluster.generation ?? {};
     const sizes = formerQuorum === undefined ? [] : [formerQuorum, ...earlierQuorums];
     this.#quorums = new Map(sizes.map((size, at) => [number - 1 - at, size]));
     this.#generationId = generationIdOf(cluster);
     this.#file = file;
-    this.#hasReturned = file.readSync() === this.#generationId;
+    const noted = sizes.length === 0 ? null : file.readSync();
+    this.#hasReturned = noted !== null && (noted === this.#generationId || hasReplaced(noted, this.#generationId));
   }
 
   /** A node with a valid certificate has said hello from an earlier generation. */
@@ -59,12 +55,23 @@ export class FormerQuorumDetector {
     const heard = [...this.#heard.values()].filter(
       (one) => one.generation === generation && nowMs - one.atMs < HEARD_FOR_MS,
     );
-    this.#hasReturned = heard.length >= size;
-    if (this.#hasReturned) this.#file.write(this.#generationId);
+    if (heard.length >= size) this.noteReturn();
+  }
+
+  /** Also call this if a peer has heard the majority, because one write through any node would supersede it. */
+  noteReturn(): void {
+    if (!this.#hasReturned) this.#file.write(this.#generationId);
+    this.#hasReturned = true;
   }
 
   /** Stays true if the former nodes fall silent again, because they may still have their new writes. */
   get hasReturned(): boolean {
     return this.#hasReturned;
   }
+}
+
+/** A recovery that replaced this one, and was abandoned, may have overwritten its note. Abandoned numbers are used again. */
+function hasReplaced(otherId: string, ownId: string): boolean {
+  const [other, own] = [parseGenerationId(otherId), parseGenerationId(ownId)];
+  return other.number > own.number && other.startedAtUnixMs > own.startedAtUnixMs;
 }

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { alertSchema } from '../../../cluster-node/services/alerts/alert.ts';
+import { openFormerQuorumDetector } from '../../../cluster-node/server/members/former-quorum.ts';
 import { backupMetadataSchema } from '../../../cluster-node/shared/contract/services/backups.ts';
 import { readSavedDevices } from '../../../cluster-node/monitoring/hardware/devices/read-devices.ts';
 import { savedDrivesSchema } from '../../../cluster-node/monitoring/hardware/known-drives.ts';
@@ -239,6 +240,15 @@ test('devices.json of 0.4.0 is read whole', async () => {
     ],
   };
   expect(await fromFile(readSavedDevices)(JSON.stringify({ formatVersion: 1, devices }))).toMatchObject(devices);
+});
+
+test('former-quorum.json of 0.8.0 still holds a recovery back', ({ onTestFinished }) => {
+  const stateDir = mkdtempSync(join(tmpdir(), 'synod-former-'));
+  onTestFinished(() => rmSync(stateDir, { recursive: true }));
+  writeFileSync(join(stateDir, 'former-quorum.json'), '"c-00000001/2/1798442248377"');
+  const generation = { number: 2, startedAtUnixMs: 1_798_442_248_377, nextMemberSlot: 4, formerQuorum: 2 };
+  const loaded = { config: { clusterId: 'c-00000001', generation }, firstStartPath: join(stateDir, 'born-2.json') };
+  expect(openFormerQuorumDetector({ loaded, logger: console }).hasReturned).toBe(true);
 });
 
 describe('0.5.0', () => {

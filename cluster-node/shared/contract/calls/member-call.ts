@@ -57,6 +57,8 @@ const memberCallSchema = z.union([
   z.object({ sharing: fairSharingReportSchema }),
   z.object({ memory: memoryRoomSchema }),
   z.object({ hasLocalReaders: z.boolean() }),
+  /** The majority that a recovery took for lost has returned. */
+  z.object({ formerQuorum: z.literal(true) }),
 ]);
 export type MemberCall = z.infer<typeof memberCallSchema>;
 

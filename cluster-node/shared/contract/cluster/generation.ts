@@ -32,7 +32,7 @@ export const generationSchema = z.object({
 });
 export type Generation = z.infer<typeof generationSchema>;
 
-interface OfGeneration {
+export interface OfGeneration {
   readonly clusterId: string;
   /** Absent: the first generation. */
   readonly generation?: Generation | undefined;

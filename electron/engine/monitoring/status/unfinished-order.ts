@@ -77,10 +77,22 @@ export function assessUnfinishedReseed(
       ),
       refusal,
     };
+  if (isHeldBack(status)) {
+    const text = `${words[found.kind][0]} did not finish, and former members have returned with data that may be newer. Abandon it, so that the nodes start with their previous data.`;
+    return { said: advice(text, { kind: 'abandonChange', cluster: cluster.name }), refusal: null };
+  }
   // A client may write at any moment, or may have written since the last sample, so advice to abandon would not hold.
-  const writable = samples.filter(({ activeAlarms }) => !activeAlarms.some(({ kind }) => kind === 'formerQuorum'));
   const text = `${words[found.kind][0]} did not finish, but its nodes run with the new data. Continue it, which keeps their writes. It can be abandoned only until a client writes.`;
-  return { said: writable.length >= quorumSize ? advice(text, goOn) : said, refusal: null };
+  return { said: samples.length >= quorumSize ? advice(text, goOn) : said, refusal: null };
+}
+
+/** The recovered nodes refuse writes, because the majority that was taken for lost has returned. */
+export function isHeldBack({ cluster, members }: Pick<ClusterStatus, 'cluster' | 'members'>): boolean {
+  return members.some(
+    ({ sample }) =>
+      sample?.generation === cluster.generation?.number &&
+      sample?.activeAlarms.some(({ kind }) => kind === 'formerQuorum'),
+  );
 }
 
 /** Like `describeUnfinishedReseed`, but only while nodes are kept from starting on their data. */

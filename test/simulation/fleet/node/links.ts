@@ -168,6 +168,7 @@ export class Links {
     if (this.#state !== 'open') return;
     for (const message of messages)
       if ('kind' in message) onMessage(from, message);
+      else if ('formerQuorum' in message) this.#former.noteReturn();
       else if (membership.slots.includes(from)) onCall(from, message);
   }
 
@@ -194,6 +195,7 @@ export class Links {
       if (typeof found === 'string' || !this.#greets(found.links, peer)) continue;
       link.to = found;
       link.heardAtMs = nowMs;
+      this.#tellIfOvertaken([peer.memberSlot]);
       return onLink(peer.memberSlot, true);
     }
     if (this.#strangers.delete(peer.memberSlot)) this.#reach();
@@ -214,10 +216,16 @@ export class Links {
 
   #hear({ generationId, self: { nodeId } }: Installed): void {
     const { node, onSuperseded } = this.#deps;
-    if (isLaterGeneration(node.generationId, generationId))
+    if (isLaterGeneration(node.generationId, generationId)) {
       this.#former.hear({ nodeId, clusterId: generationId }, performance.now());
+      this.#tellIfOvertaken([...this.#links.keys()]);
+    }
     const isMember = this.#wanted.some((peer) => peer.nodeId === nodeId);
     if (isMember && isLaterGeneration(generationId, node.generationId)) onSuperseded(generationId);
+  }
+
+  #tellIfOvertaken(members: readonly number[]): void {
+    if (this.isOvertaken) for (const member of members) this.sendCall(member, { formerQuorum: true });
   }
 
   #admits(other: Links): boolean {

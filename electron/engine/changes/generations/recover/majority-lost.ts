@@ -3,6 +3,7 @@ import { formatList } from '../../../../../cluster-node/shared/contract/common/w
 import { loginForInstallMode } from '../../../hosts/port/host-port.ts';
 import { pingHostScript } from '../../../hosts/port/probes.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
+import { isHeldBack } from '../../../monitoring/status/unfinished-order.ts';
 import { servedState, unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../../state/failures/pure/advice.ts';
@@ -29,6 +30,8 @@ export async function refuseIfMajorityReturned(
   const signs = await signsOfLife(deps, cluster, { lost, signal: run.signal });
   const isRunning = hasServed && cluster.lifecycle !== 'provisioning';
   if (isRunning && isServing(deps.nodes.status(clusterId)) === true) signs.push(`${cluster.name} has a quorum again`);
+  if (isBegun && signs.length === 0 && isHeldBack(deps.nodes.status(clusterId)))
+    signs.push('former members have returned');
   if (signs.length === 0) return;
   throw new FailureError({
     kind: 'consentOutdated',
@@ -38,7 +41,7 @@ export async function refuseIfMajorityReturned(
 }
 
 export const abandonRecoveryAdvice = (cluster: string): Advice =>
-  advice('Abandon the recovery, which keeps all writes. If there is no quorum then, recover again.', {
+  advice('Abandon the recovery, which discards nothing. If you then cannot bring a quorum back, recover again.', {
     kind: 'abandonChange',
     cluster,
   });

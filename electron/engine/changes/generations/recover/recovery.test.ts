@@ -208,6 +208,20 @@ describe('the verdict on a recovery', () => {
     expect(warnings.join()).toContain('1 slot (7) of node-1');
   });
 
+  it.for([
+    [[], true],
+    [[{ kind: 'formerQuorum', text: '' }], false],
+  ] as const)('with two of three recovered nodes and the alarms %j, finishes: %s', ([alarms, continues]) => {
+    const running = { sample: { generation: 2, activeAlarms: alarms.map((one) => ({ ...one, sinceUnixMs: NOW })) } };
+    const seen = clusterStatusOf(
+      observedExample({ voters: 3, change: { 1: running, 2: running, 3: { never: true } } }),
+    );
+    const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 8 };
+    const status = { ...seen, cluster: { ...seen.cluster, generation } };
+    const { refusals, consent } = recoveryPreviewOf({ ...two, status, isBegun: true, served: 'no' });
+    expect([refusals, consent?.data?.continues]).toEqual([[], continues]);
+  });
+
   it('finishes an interrupted recovery only if all its nodes can go on', () => {
     const previews = [{ ...all, isBegun: true }, { ...two, isBegun: true }, all].map(recoveryPreviewOf);
     expect(previews.map(({ consent }) => consent?.data?.continues)).toEqual([true, false, false]);

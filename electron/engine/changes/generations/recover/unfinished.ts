@@ -1,7 +1,11 @@
 /** Decides whether a recovery may run while another restore or recovery is unfinished. Pure. */
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { isSameReseedCommand } from '../../../../contract/model/reseed-command.ts';
-import { assessUnfinishedReseed, unfinishedGenerationAdvice } from '../../../monitoring/status/unfinished-order.ts';
+import {
+  assessUnfinishedReseed,
+  isHeldBack,
+  unfinishedGenerationAdvice,
+} from '../../../monitoring/status/unfinished-order.ts';
 import { unfinishedReseed, nodesAwaitingDataRollback } from '../../../state/store/pure/reseed-states.ts';
 import { type Advice, advice, joinAdvice } from '../../../state/failures/pure/advice.ts';
 import type { PortProbeResults } from './ask-ports.ts';
@@ -51,14 +55,11 @@ function refusalsToFinish(facts: Facts): Advice[] {
   const back = former.filter(
     (node) => hasMore(node) || (node.trouble?.kind !== 'away' && wasAwayForSeed(cluster, node)),
   );
-  const isHeldBack = status.members.some(({ sample }) =>
-    sample?.activeAlarms.some(({ kind }) => kind === 'formerQuorum'),
-  );
   const why =
     back.length > 0
       ? describeBack(back)
       : 'Former members returned during this recovery, and may have writes that it would lose.';
-  if ((back.length > 0 || isHeldBack) && served === 'no' && unreadMembers(facts).length === 0)
+  if ((back.length > 0 || isHeldBack(status)) && served === 'no' && unreadMembers(facts).length === 0)
     return [joinAdvice([why, abandonRecoveryAdvice(cluster.name)])];
   const canReplace = back.some((node) => hasMore(node) && (node.isWritable || node.trouble !== null));
   return canReplace ? [joinAdvice([describeBack(back), withoutMembers(facts)])] : [];

@@ -5,6 +5,7 @@ import { generationIdOf, parseGenerationId } from '../../../../../cluster-node/s
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { RecoveredNode } from '../../../../contract/changes/recovery.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
+import { isHeldBack } from '../../../monitoring/status/unfinished-order.ts';
 import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
 import { type Advice, advice, joinAdvice } from '../../../state/failures/pure/advice.ts';
 import { generationOf, sharesPort } from '../../../state/store/records.ts';
@@ -70,7 +71,8 @@ export function recoveryVerdictOf(facts: RecoveryFacts): RecoveryVerdict {
  */
 function isContinued({ isBegun, nodes, without, status }: RecoveryFacts): boolean {
   const members = nodes.filter(({ member }) => !member.isLeaving);
-  const isSpared = ({ trouble }: SurveyedNode) => trouble?.kind === 'away' && isServing(status) === true;
+  const isSpared = ({ trouble }: SurveyedNode) =>
+    trouble?.kind === 'away' && isServing(status) === true && !isHeldBack(status);
   if (!isBegun || !members.every((node) => isFit(node, without) || isSpared(node))) return false;
   return isMajority(members.filter(({ trouble, isEmptied }) => trouble === null && !isEmptied).length, members.length);
 }
@@ -140,8 +142,8 @@ function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): 
   }
   const isReturning = (node: string) =>
     survivors.some((one) => one.name === node) && nodes.some(({ member }) => member.name === node && member.isLeaving);
-  // Former members may take the place of a generation that has not served, even if its nodes have a quorum.
-  const isReplaced = facts.served !== 'yes' && survivors.some((one) => isReturning(one.name));
+  // A generation that has not served may be replaced even if its nodes have a quorum: by former members, or if it is held back.
+  const isReplaced = facts.served !== 'yes' && (isHeldBack(status) || survivors.some((one) => isReturning(one.name)));
   if (isServing(status) === true && !isReplaced) {
     const replace = advice('Replace the nodes that are lost.', { kind: 'replaceNode', cluster: name });
     const isWhole = status.working.length === status.voters.length;

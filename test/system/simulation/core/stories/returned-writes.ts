@@ -56,6 +56,11 @@ async function consoleWithKeys(ann: Desk, stage: Stage): Promise<Desk> {
   return bob;
 }
 
+async function addNodes(ann: Desk, hosts: readonly number[]): Promise<void> {
+  const usual = { kind: 'add', clusterId: ann.clusterId, dataFolder: null, peerPort: null, clientPort: null } as const;
+  for (const host of hosts) await ann.done(ann.changeMembers({ ...usual, hostId: ann.hostId(host) }));
+}
+
 async function expectBoth(stage: Stage, host: number): Promise<void> {
   expect([await stage.get(host, 'early'), await stage.get(host, 'late')]).toEqual(['new', 'new']);
 }
@@ -176,17 +181,7 @@ describe('after the node of an interrupted recovery is lost, the next recovery',
 
 story('a former member that returns with writes replaces recovered nodes that lack one host', async (ann, stage) => {
   const members = await Promise.all([1, 2, 3].map(async (host) => (await ann.nodeOn(host)).nodeId));
-  for (const host of [4, 5])
-    await ann.done(
-      ann.changeMembers({
-        kind: 'add',
-        clusterId: ann.clusterId,
-        hostId: ann.hostId(host),
-        dataFolder: null,
-        peerPort: null,
-        clientPort: null,
-      }),
-    );
+  await addNodes(ann, [4, 5]);
   await stage.put(1, 'early');
   await ann.whole();
   stage.powerOff(1, 2);
@@ -234,6 +229,43 @@ describe('a majority returns during an interrupted recovery, writes, and is lost
 
   story('a new recovery serves without it', async (ann, stage) => {
     await abandonAsAdvised(ann, stage);
+    await ann.done(ann.recover());
+    await stage.put(1, 'afterwards');
+    expect(await stage.get(1, 'early')).toBe('new');
+  });
+
+  /** Only node 1 runs when the majority returns. */
+  async function holdBackTwo(ann: Desk, stage: Stage): Promise<void> {
+    await addNodes(ann, [4, 5]);
+    await stage.put(1, 'early');
+    await ann.whole();
+    stage.powerOff(3, 4, 5);
+    await ann.reopen();
+    await ann.killedAt('Verify', ann.recover());
+    stage.powerOff(2);
+    stage.powerOn(3, 4, 5);
+    await stage.put(3, 'late');
+    await sleep(3000);
+    stage.powerOff(3, 4, 5);
+    stage.powerOn(2);
+    await sleep(20_000);
+    await ann.reopen();
+  }
+
+  story('a recovered node that has not heard it refuses writes too', async (ann, stage) => {
+    await holdBackTwo(ann, stage);
+    await expect(stage.client(2).put('superseding', 'new')).rejects.toMatchObject({ kind: 'unavailable' });
+    await ann.view(({ unfinished }) => unfinished.some((text) => text.includes('former members have returned')));
+    await ann.done(ann.abandon());
+    stage.powerOn(3, 4, 5);
+    await stage.put(2, 'afterwards');
+    await expectBoth(stage, 2);
+  });
+
+  story('a new recovery serves if a recovered node is lost too', async (ann, stage) => {
+    await holdBackTwo(ann, stage);
+    stage.powerOff(2);
+    await ann.reopen();
     await ann.done(ann.recover());
     await stage.put(1, 'afterwards');
     expect(await stage.get(1, 'early')).toBe('new');
