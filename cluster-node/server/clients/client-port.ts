@@ -42,6 +42,7 @@ import { ThreadedPasswordHasher } from './passwords.ts';
 import type { PendingClientCalls } from './pending.ts';
 import type { MemoryMonitor } from '../telemetry/memory-monitor.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
+import { RecoveryGate } from './recovery-gate.ts';
 import type { RevisionAgeStore } from './revision-ages.ts';
 import type { ServingGate } from './serving-gate.ts';
 import { snapshotSource } from './snapshot-source.ts';
@@ -56,11 +57,6 @@ const MAX_PENDING_CALLS = 20_000;
 export const clientActivatedAlarm = {
   kind: 'activated',
   text: 'puts are refused because a client has activated an alarm; etcdctl alarm disarm clears it',
-} as const;
-
-const formerQuorumAlarm = {
-  kind: 'formerQuorum',
-  text: 'requests are refused because former members have returned and may have newer writes; abandon the recovery to keep them',
 } as const;
 
 export interface NodeApiBackendDeps {
@@ -107,6 +103,7 @@ export class NodeClientApiBackend implements ClientApiBackend {
   readonly #deps: NodeApiBackendDeps;
   readonly #periodic = new PeriodicTasks();
   readonly #caughtUp: CaughtUpMonitor;
+  readonly #recovery: RecoveryGate;
   readonly #compactor: AutoCompactor | undefined;
   readonly #localReaders = new LocalReaderReporter({
     hasWatchers: () => this.watches.size > 0,
@@ -118,6 +115,7 @@ export class NodeClientApiBackend implements ClientApiBackend {
 
   constructor(deps: NodeApiBackendDeps) {
     this.#deps = deps;
+    this.#recovery = new RecoveryGate(deps);
     this.leases = new LeaseExpirer(this, {
       ballot: () =>
         isOnlyServingGeneration(this.machine.appliedUpTo, deps.config) && !this.machine.admin.isClosed
@@ -156,7 +154,10 @@ export class NodeClientApiBackend implements ClientApiBackend {
       compactHistory: (nowMs) => this.#compactor?.compactIfDue(nowMs, this.#leadsOpenly),
       proveCaughtUp: () => this.#caughtUp.prove(),
       reportLocalReaders: (nowMs) => this.#localReaders.repeat(nowMs),
-      checkClientAlarms: () => this.#checkAlarms(),
+      checkClientAlarms: (nowMs) => {
+        this.#checkAlarms();
+        this.#recovery.checkAlarms(nowMs);
+      },
     });
   }
 
@@ -183,8 +184,6 @@ export class NodeClientApiBackend implements ClientApiBackend {
     if (this.machine.admin.alarms.every(freezeAlarmOf))
       alarms.clear({ kind: 'activated', text: "a client's alarm was disarmed" });
     else alarms.raise(clientActivatedAlarm);
-    if (this.#deps.links.isOvertaken) alarms.raise(formerQuorumAlarm);
-    else alarms.clear({ kind: 'formerQuorum', text: 'former members no longer hold the recovery back' });
   }
 
   /** For one sample of the flight record. */
@@ -253,6 +252,7 @@ export class NodeClientApiBackend implements ClientApiBackend {
   }
 
   changeMembers(change: ConfigurationChange, timeoutMs: number, call?: ClientCall) {
+    if (this.#recovery.isShut) return Promise.resolve({ kind: 'notLeader' } as const);
     return this.#deps.memberChanges.request(change, timeoutMs, call);
   }
 
@@ -411,7 +411,9 @@ export class NodeClientApiBackend implements ClientApiBackend {
     return membership.slots.includes(self.memberSlot);
   }
 
-  #refusalOfChange({ kind, request }: KvOperation): NodeUnavailableError | null {
+  #refusalOfChange(operation: KvOperation): NodeUnavailableError | null {
+    if (this.#recovery.refuses(operation)) return new NodeUnavailableError('stopping', false);
+    const { kind, request } = operation;
     const { logDisk, memory, state, loop } = this.#deps;
     const isPut =
       kind === 'put' || (kind === 'txn' && txnHasPut(request)) || (kind === 'follow' && txnHasPut(request.txn));

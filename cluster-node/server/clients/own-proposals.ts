@@ -4,7 +4,7 @@ import type { NodeConfig } from '../../shared/contract/cluster/node-config.ts';
 import type { PaxosCoreStatus } from '../../paxos/interface.ts';
 
 /**
- * Whether this node may propose lease expiries and compactions. It leaves a new generation's first slot to a client,
+ * Whether this node may propose lease expiries and compactions. It leaves a new generation's first slot to a request,
  * because writing that slot supersedes the earlier generation, and a timer alone must not stop an old majority that has
  * returned.
  */

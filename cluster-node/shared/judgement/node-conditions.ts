@@ -71,9 +71,9 @@ export const nodeConditions = {
   },
   recoveryHeldBack: {
     health: 'warn',
-    rule: underAlarm((kind) => kind === 'formerQuorum'),
+    rule: underAlarm((kind) => kind === 'formerQuorum' || kind === 'recoveryUnfinished'),
     cause: 'alarmRaised',
-    says: ['is waiting because former members have returned', 'was waiting because former members had returned'],
+    says: ['is waiting for the recovery to end', 'was waiting for the recovery to end'],
     explains: ['putsRefused'],
   },
   nodeDown: {

@@ -37,7 +37,6 @@ export const interruptedRecovery: Opening = {
     const damaged = random.chance(CHANCES.damage) ? random.pick([...survivors, ...former]) : null;
     if (damaged !== null) world.damageRecord(damaged);
     await sleep(NOTICED_MS);
-    // The first write of a client makes the new generation serve.
     clients.areIdle = random.chance(CHANCES.idleClients);
     await interruptRecovery(world, operator);
     if (random.chance(CHANCES.twice)) {

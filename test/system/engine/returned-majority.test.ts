@@ -113,12 +113,13 @@ describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeo
       data: { kind: 'unfinishedChange' },
     });
     await under.engine.close();
+    // Its supervisor may run already. It starts only once.
+    startNodes(['host-1']);
+    await until('node-1 to answer a read', () => first.get('x').then(() => true));
+    await expect(first.put('never', 'acknowledged')).rejects.toMatchObject({ kind: 'unavailable' });
     await answerAgain(LOST);
     startNodes();
     await put(second, 'beside the recovery');
-    // Its supervisor may run already. It starts only once.
-    startNodes(['host-1']);
-    await until('node-1 to answer', () => first.status());
     await until('node-1 to hear the others', () =>
       first.get('x').then(
         () => false,

@@ -19,6 +19,8 @@ export const stoppedByAlarm = {
   activated: 'puts',
   /** The majority that an unfinished recovery assumed to be lost is back. */
   formerQuorum: 'puts',
+  /** A recovered generation waits for the console's test write. */
+  recoveryUnfinished: 'puts',
   logDamaged: null,
   logUnreadable: null,
   snapshotFailed: null,

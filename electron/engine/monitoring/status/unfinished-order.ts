@@ -11,7 +11,7 @@ type Cluster = ReseededCluster & { readonly name: string };
 const words: Readonly<Record<ReseedCommand['kind'], readonly [what: string, effect: string]>> = {
   restore: ['A restore', 'replaces all keys with the keys in the backup'],
   undoRestore: ['A rollback to earlier data', 'replaces all keys with the earlier keys'],
-  recover: ['A recovery', 'starts the remaining nodes with the recovered data'],
+  recover: ['A recovery', 'lets the remaining nodes serve the recovered data'],
 };
 
 /** The state of an unfinished restore or recovery, with its remedies. null: there is none, or it still runs. */
@@ -81,6 +81,8 @@ export function assessUnfinishedReseed(
     const text = `${words[found.kind][0]} did not finish, and former members have returned with data that may be newer. Abandon it, so that the nodes start with their previous data.`;
     return { said: advice(text, { kind: 'abandonChange', cluster: cluster.name }), refusal: null };
   }
+  // Recovered nodes refuse writes until the recovery is continued.
+  if (found.kind === 'recover') return { said, refusal: null };
   // A client may write at any moment, or may have written since the last sample, so advice to abandon would not hold.
   const text = `${words[found.kind][0]} did not finish, but its nodes run with the new data. Continue it, which keeps their writes. It can be abandoned only until a client writes.`;
   return { said: samples.length >= quorumSize ? advice(text, goOn) : said, refusal: null };

@@ -218,7 +218,10 @@ describe('the verdict on a recovery', () => {
     );
     const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 8 };
     const status = { ...seen, cluster: { ...seen.cluster, generation } };
-    const { refusals, consent } = recoveryPreviewOf({ ...two, status, isBegun: true, served: 'no' });
+    const seed = { slot: 100, sha256: '0'.repeat(64), bytes: 1, revisionBump: 0, isPlanted: false };
+    const start = { generation: 2, beganAtUnixMs: NOW, seed, revision: 1, membersBefore: 3, hasServed: false };
+    const cluster = { ...two.cluster, beginnings: [{ ...start, kind: 'recover' as const }] };
+    const { refusals, consent } = recoveryPreviewOf({ ...two, cluster, status, isBegun: true, served: 'no' });
     expect([refusals, consent?.data?.continues]).toEqual([[], continues]);
   });
 
@@ -324,8 +327,8 @@ describe('the plan of a recovery', () => {
     });
   });
 
-  it('checks the consent before the stop, the decision, the move of the data, the start and the first write', () => {
-    const afterDecision = ['Install the files', expect.stringMatching(/^Start/), expect.stringMatching(/^Write a key/)];
+  it('checks the consent before the stop, the decision, the move of the data and the first write', () => {
+    const afterDecision = ['Install the files', expect.stringMatching(/^Write a key/)];
     expect(riskyIn(alone)).toEqual([
       'Store the order, stop the nodes and fence their data',
       'Store and record the next generation',

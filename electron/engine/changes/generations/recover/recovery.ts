@@ -10,6 +10,7 @@ import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { listDataFolders } from '../data-folders/salvage-scripts.ts';
 import { abandonReseedUnderLock, reseedPlanDefaults } from '../steps/stored-order.ts';
 import { mapHostsInParallel } from '../../install/cluster/all-hosts.ts';
+import { startNodes } from '../../install/cluster/phases.ts';
 import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../../install/cluster/rollout.ts';
 import { staleClusterRecordAdvice } from '../../sharing/record/shared-record.ts';
 import { planChange, previewOfPlan, refusalError } from '../../runner/admission.ts';
@@ -86,9 +87,7 @@ export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningDeps> = {
       resume: { order: { kind: 'continueChange', cluster: facts.cluster.name, command } },
       consent: recoveryConsentOf(facts, continues),
       risks: refusals.length > 0 ? [] : [...lossRisks(facts, verdict), ...ofMemory, ...head.risks],
-      steps: steps.map((step) =>
-        step.effect === 'stopsVoter' || step.effect === 'touchesData' ? { ...step, checkConsent } : step,
-      ),
+      steps: steps.map((step) => (needsLostMajority(step) ? { ...step, checkConsent } : step)),
       outcome,
       onFailure: async (work, error) => abandonIfReturned(work, await reseedPlanDefaults.onFailure(work, error)),
     };
@@ -115,6 +114,11 @@ export function recoveryPreviewOf(facts: RecoveryFacts): RecoveryPreview {
     account: continues || refusals.length > 0 ? null : dataLossReportOf(facts),
     losesAll,
   };
+}
+
+/** Starting the recovered nodes risks nothing, because they refuse writes until the test write. Each check takes seconds. */
+function needsLostMajority({ id, effect }: ClusterStep): boolean {
+  return id !== startNodes.id && (effect === 'stopsVoter' || effect === 'touchesData');
 }
 
 function headOf(cluster: StoredCluster, survivors: readonly string[]) {

@@ -142,8 +142,10 @@ function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): 
   }
   const isReturning = (node: string) =>
     survivors.some((one) => one.name === node) && nodes.some(({ member }) => member.name === node && member.isLeaving);
-  // A generation that has not served may be replaced even if its nodes have a quorum: by former members, or if it is held back.
-  const isReplaced = facts.served !== 'yes' && (isHeldBack(status) || survivors.some((one) => isReturning(one.name)));
+  // A generation that has not served may be replaced even if its nodes have a quorum: by former members, or if it is
+  // an interrupted recovery's, which refuses writes.
+  const isRecovered = cluster.beginnings?.at(-1)?.kind === 'recover';
+  const isReplaced = facts.served !== 'yes' && (isRecovered || survivors.some((one) => isReturning(one.name)));
   if (isServing(status) === true && !isReplaced) {
     const replace = advice('Replace the nodes that are lost.', { kind: 'replaceNode', cluster: name });
     const isWhole = status.working.length === status.voters.length;

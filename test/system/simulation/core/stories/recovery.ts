@@ -1,4 +1,5 @@
 import { describe, expect } from 'vitest';
+import { VERIFY_KEY_PREFIX } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import { RECOVERY_LOSSES } from '../../../../simulation/fleet/accepting.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
@@ -196,6 +197,8 @@ describe('an interrupted recovery on emptied hosts', () => {
 
   story('begins anew with its own writes if most of them are emptied again', async (ann, stage) => {
     await interrupt(ann, stage, 'Verify');
+    // The console's test write was on its way.
+    await stage.put(3, `${VERIFY_KEY_PREFIX}1`);
     await stage.put(3, 'k', 'later');
     stage.empty(1, 2);
     await ann.reopen();

@@ -201,6 +201,59 @@ story('a former member that returns with writes replaces recovered nodes that la
   expect(stage.nodes.running().map((process) => process.valueOf('late') !== null)).toEqual([true]);
 });
 
+describe('the nodes of an interrupted recovery refuse writes', () => {
+  const expectRefusal = (stage: Stage, host: number) =>
+    expect(stage.client(host).put('superseding', 'new')).rejects.toMatchObject({ kind: 'unavailable' });
+
+  async function interrupt(ann: Desk, stage: Stage): Promise<void> {
+    await stage.put(1, 'early');
+    await ann.whole();
+    stage.powerOff(2, 3);
+    await ann.reopen();
+    await ann.killedAt('Verify', ann.recover());
+  }
+
+  story('until it is continued, as the status says', async (ann, stage) => {
+    await interrupt(ann, stage);
+    await ann.reopen();
+    const { change } = await ann.view(({ health }) => health.headline.startsWith('Puts are refused'));
+    expect(change?.remedies).toMatchObject([{ kind: 'continueChange' }, { kind: 'abandonChange' }]);
+    await expectRefusal(stage, 1);
+    await ann.done(ann.recover());
+    await stage.client(1).put('afterwards', 'new');
+    expect(await stage.get(1, 'early')).toBe('new');
+  });
+
+  story('although they never hear the majority that has returned', async (ann, stage) => {
+    await interrupt(ann, stage);
+    stage.powerOff(1);
+    stage.powerOn(2, 3);
+    await stage.put(2, 'late');
+    stage.powerOff(2, 3);
+    stage.powerOn(1);
+    await sleep(20_000);
+    await expectRefusal(stage, 1);
+    stage.powerOn(2, 3);
+    await ann.reopen();
+    await ann.done(ann.abandon());
+    await stage.put(1, 'afterwards');
+    await expectBoth(stage, 1);
+  });
+
+  story('and a new recovery may leave one of them out, although they have a quorum', async (ann, stage) => {
+    await stage.put(3, 'early');
+    stage.empty(1, 2);
+    await ann.reopen();
+    await ann.killedAt('Verify', ann.recover());
+    stage.powerOff(1);
+    await ann.reopen();
+    await ann.view(({ quorum }) => quorum.working === 2);
+    await ann.done(ann.recover({ without: [(await ann.nodeOn(2)).nodeId] }));
+    await stage.put(3, 'afterwards');
+    expect(await stage.get(3, 'early')).toBe('new');
+  });
+});
+
 describe('a majority returns during an interrupted recovery, writes, and is lost again', () => {
   async function abandonAsAdvised(ann: Desk, stage: Stage): Promise<void> {
     await stage.put(1, 'early');

@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest';
+import type { KvOperation } from '../../kv/command.ts';
+import { batch, bytes, op } from '../../kv/machine-under-test.ts';
+import { DeleteRangeRequest } from '../../shared/contract/etcd/rpc.ts';
+import { AlarmRegistry } from '../events/alarms.ts';
+import { LoneNode, put, TIMEOUT_MS } from './port-under-test.ts';
+import { RecoveryGate } from './recovery-gate.ts';
+
+const TEST_KEY = 'synod/verify/1';
+const restored = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 };
+const recovered = { ...restored, formerQuorum: 2 };
+const start = (generation: object) =>
+  LoneNode.start({ config: { clusterId: 'c-aaaaaaaa', electionTimeoutMs: 500, generation } });
+
+test.for<[string, KvOperation]>([
+  ['put', put(TEST_KEY)],
+  ['deletion', { kind: 'deleteRange', request: DeleteRangeRequest.create({ key: bytes(TEST_KEY) }) }],
+])("a recovered node refuses every change before the console's test %s", async ([, testWrite]) => {
+  const node = await start(recovered);
+  const changes: KvOperation[] = [
+    put('a'),
+    batch([op.put(TEST_KEY)]),
+    { kind: 'leaseGrant', request: { ID: 1n, TTL: 10n } },
+    { kind: 'leaseRenew', request: [1n] },
+  ];
+  for (const change of changes)
+    await expect(node.write(change)).rejects.toMatchObject({ reason: 'stopping', mayHaveHappened: false });
+  expect(await node.port.changeMembers({ kind: 'remove', memberSlot: 2 }, TIMEOUT_MS)).toEqual({ kind: 'notLeader' });
+  await node.port.readBarrier(TIMEOUT_MS);
+  expect(node.machine.appliedUpTo).toBe(0);
+
+  await node.write(testWrite);
+  await node.write(put('a', 'served'));
+  expect(node.valueOf('a')).toBe('served');
+});
+
+test('a restored node does not wait for the console', async () => {
+  const node = await start(restored);
+  await node.write(put('a', 'served'));
+  expect(node.valueOf('a')).toBe('served');
+});
+
+test.for([
+  ['waits for the console', {}, ['recoveryUnfinished']],
+  ['has no leader', { believedLeader: 0 }, []],
+  ['lags behind the first write', { leaderUpTo: 1 }, []],
+  ['has heard the former majority', { isOvertaken: true }, ['formerQuorum']],
+] as const)('the alarms of a recovered node that %s', ([, given, kinds]) => {
+  const { believedLeader, leaderUpTo, isOvertaken } = {
+    believedLeader: 2,
+    leaderUpTo: 0,
+    isOvertaken: false,
+    ...given,
+  };
+  const peers = [{ member: 2, heardMsAgo: 0, roundTripMs: 1, decidedUpTo: leaderUpTo, isDiskFull: false }];
+  const status = { believedLeader, decidedUpTo: 0, peers };
+  const [alarms, links] = [new AlarmRegistry({ record: () => undefined }), { isOvertaken }];
+  const gate = new RecoveryGate({ config: { generation: recovered }, loop: { status: () => status }, links, alarms });
+  const kindsAt = (nowMs: number) => {
+    gate.checkAlarms(nowMs);
+    return alarms.list().map(({ kind }) => kind);
+  };
+  expect([kindsAt(1000), kindsAt(5999)].flat()).not.toContain('recoveryUnfinished');
+  expect(kindsAt(6000)).toEqual(kinds);
+  [status.decidedUpTo, links.isOvertaken] = [1, false];
+  expect(kindsAt(6500)).toEqual([]);
+});
