@@ -9,7 +9,7 @@ import { generationHasServed } from '../../shared/contract/cluster/generation.ts
 import type { NodeConfig } from '../../shared/contract/cluster/node-config.ts';
 import type { AlarmRegistry } from '../events/alarms.ts';
 
-/** After the election, a running recovery needs up to four seconds to look for the lost majority. */
+/** Counted from the first election. A running recovery usually needs less to look for the lost majority. */
 const ALARM_AFTER_MS = 5000;
 
 const formerQuorumAlarm = {
@@ -19,7 +19,7 @@ const formerQuorumAlarm = {
 
 const unfinishedAlarm = {
   kind: 'recoveryUnfinished',
-  text: 'writes are refused until the recovery finishes; if it was interrupted, continue or abandon it',
+  text: 'writes and logins are refused until the recovery finishes; if it was interrupted, continue or abandon it',
 } as const;
 
 interface RecoveryGateDeps {

@@ -229,9 +229,9 @@ cannot keep one, for example behind a damaged record, it names the node and the 
 --accept-loss. That option is also needed if no remaining node has the current data; restore a
 backup afterwards.
 
-If a lost host comes back during the recovery and no client has written yet, Synod cancels the
-recovery, and the nodes return to their previous data. If the command is interrupted, run it again
-to continue, or run "cluster abandon" to cancel the recovery.
+If a lost host comes back before the recovery's test write, Synod cancels the recovery, and the
+nodes return to their previous data. If the command is interrupted, the nodes refuse writes until
+you run it again, or cancel the recovery with "cluster abandon".
 Exit code 2 means that you did not confirm, so nothing was changed.`,
     async run(given, client) {
       const cluster = await fetchStoredCluster(client, given.cluster);

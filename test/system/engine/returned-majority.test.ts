@@ -153,7 +153,8 @@ describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeo
     await loseMajority();
     under = await startEngine(stateDir, resources);
     await succeeded(under.client, (await beginRecovery(under.client, { clusterId, name })).operationId);
-    const { health } = await clusterWhere(({ quorum }) => quorum.working === 1);
+    // A sample from before the test write may still say that puts are refused.
+    const { health } = await clusterWhere((view) => view.quorum.working === 1 && view.health.level !== 'bad');
     expect(health).toMatchObject({
       level: 'warn',
       detail: expect.stringContaining('node-2 and node-3 may still serve'),

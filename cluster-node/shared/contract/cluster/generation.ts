@@ -94,7 +94,7 @@ export function seedReadingOf(
 
 /**
  * Whether a generation has served clients, as far as this node knows. Only then does it supersede earlier generations.
- * The log shows this: a write is acknowledged only after it is decided, and only a client's request adds an entry after
+ * The log shows this: a write is acknowledged only after it is decided, and only a request adds an entry after
  * the seed's slot.
  */
 export function generationHasServed(decidedUpTo: number, seed: { readonly slot: number } | null | undefined): boolean {

@@ -116,7 +116,7 @@ export function recoveryPreviewOf(facts: RecoveryFacts): RecoveryPreview {
   };
 }
 
-/** Starting the recovered nodes risks nothing, because they refuse writes until the test write. Each check takes seconds. */
+/** Starting the recovered nodes loses no write, because they wait for the test write. Each check takes seconds. */
 function needsLostMajority({ id, effect }: ClusterStep): boolean {
   return id !== startNodes.id && (effect === 'stopsVoter' || effect === 'touchesData');
 }
