@@ -20,6 +20,8 @@ import {
 } from './monitoring/status/observed-cluster.ts';
 import { clusterView, type HostObservation, hostView } from './monitoring/status/views.ts';
 import { saveMemberships } from './monitoring/telemetry/memberships.ts';
+import { followPairStages } from './monitoring/telemetry/pair-stages.ts';
+import { otherClusterIdsOf } from './state/store/pure/pairs.ts';
 import { failureOf } from './state/failures/failure.ts';
 import { streamLatestValues } from './state/basics/latest.ts';
 import { generationOf, type StoredCluster } from './state/store/records.ts';
@@ -89,6 +91,7 @@ export class LiveFleet {
       agents.listen({
         onSample: (received) => {
           observations.take(received);
+          followPairStages(this.#options, received.hostId);
           health.take(received);
           ledger.observe(received);
           this.#options.marks.takeSample(received);
@@ -113,11 +116,13 @@ export class LiveFleet {
     else for (const host of store.listHosts()) this.#attach(host.hostId);
   }
 
-  /** Starts the agents on the cluster's hosts, unless it is monitored already. */
+  /** Starts the agents on the hosts of the cluster and of its other sides, unless it is monitored already. */
   monitor(clusterId: string): void {
     if (!this.#unmonitored.delete(clusterId)) return;
     const { store, agents } = this.#options;
     for (const { hostId } of store.listNodes(clusterId)) if (agents.stateOf(hostId) === null) this.#attach(hostId);
+    const cluster = store.getCluster(clusterId);
+    for (const other of cluster ? otherClusterIdsOf(cluster) : []) this.monitor(other);
   }
 
   monitorAll(): void {

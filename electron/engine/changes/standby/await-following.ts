@@ -7,6 +7,8 @@ import {
 import { type ClusterStatus, standbyReportOf } from '../../monitoring/status/cluster-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { progressTimeoutsMs } from '../../state/failures/limits.ts';
+import { pairsAfterReport } from '../../state/store/pure/pairs.ts';
+import { changePairsStep } from '../install/cluster/change-pairs.ts';
 import { CLUSTER_WIDE_STEP, type ClusterStepContext, type ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { ChangePlan } from '../runner/change.ts';
 import { waitForStatus } from '../runner/follow.ts';
@@ -31,7 +33,8 @@ export function endingAsStandby(plan: ChangePlan<ProvisioningDeps>, more = ''): 
     rows: [CATCH_UP],
     run,
   };
-  return { ...plan, steps: [...plan.steps, step], outcome: () => `${outcome}${more}` };
+  const record = changePairsStep((cluster) => pairsAfterReport(cluster, 'following'));
+  return { ...plan, steps: [...plan.steps, step, record], outcome: () => `${outcome}${more}` };
 }
 
 /** Waits for as long as the standby makes progress. */

@@ -19,8 +19,10 @@ import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import { pairsAfterReport } from '../../state/store/pure/pairs.ts';
 import { endpointOf, type StoredCluster } from '../../state/store/records.ts';
 import { LEASES_END_WARNING } from '../generations/steps/lease-words.ts';
+import { changePairsStep } from '../install/cluster/change-pairs.ts';
 import { CLUSTER_WIDE_STEP, type ClusterStepContext, type ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { Change } from '../runner/change.ts';
 import { awaitHostReports, waitForStatus } from '../runner/follow.ts';
@@ -104,6 +106,7 @@ export const promoteStandbyChange: Change<{ readonly clusterId: string }, Facts,
                 : { state: 'succeeded', detail: 'open' };
             }),
         },
+        { ...changePairsStep((now) => pairsAfterReport(now, 'promoted')), applies: () => outcome !== null },
       ],
       outcome: () =>
         outcome ?? {

@@ -160,6 +160,36 @@ const oneOrderSchema = z.object({
 const reseedOrderSchema = oneOrderSchema.extend({ replaced: z.array(oneOrderSchema).optional() });
 export type StoredReseedRequest = z.infer<typeof reseedOrderSchema>;
 
+/** One side of a pair. etcd has only its `etcdClusterId`. */
+const pairSideSchema = z.object({
+  name: z.string(),
+  clusterId: z.string().optional(),
+  etcdClusterId: z.string().optional(),
+});
+export type PairSide = z.infer<typeof pairSideSchema>;
+
+/** In order: a pair's stage never goes back. */
+export const pairStages = [
+  'following',
+  /** The standby is the successor: it serves the clients, and keeps the source frozen. */
+  'promoted',
+  /** The successor no longer contacts the source, which stays frozen. */
+  'detached',
+  /** The successor was destroyed, and the source stays frozen. */
+  'orphaned',
+  /** The two sides no longer concern each other. The pair is kept so that an older copy cannot bring it back. */
+  'ended',
+] as const;
+
+const pairSchema = z.object({
+  source: pairSideSchema,
+  standby: z.object({ name: z.string(), clusterId: z.string() }),
+  /** When the standby got the source's data. Together with the standby's id, it identifies the pair. */
+  sinceUnixMs: z.number(),
+  stage: z.enum(pairStages),
+});
+export type Pair = z.infer<typeof pairSchema>;
+
 export const storedClusterSchema = z.object({
   clusterId: clusterIdSchema,
   name: nameSchema,
@@ -203,6 +233,8 @@ export const storedClusterSchema = z.object({
   /** One for each generation after the first, in order. */
   beginnings: z.array(generationStartSchema).optional(),
   order: reseedOrderSchema.optional(),
+  /** All pairs of the cluster's service, also those between other clusters. Read them with `pure/pairs.ts`. */
+  pairs: z.array(pairSchema).optional(),
   /** The lifecycle to return to if the destruction is abandoned. Set only while the destruction has deleted nothing. */
   beforeDestroy: lifecycleSchema.optional(),
   /** Distinguishes an unfinished creation, whose hosts may still be empty, from any later unfinished change. */

@@ -16,6 +16,7 @@ import { migrateUnfinishedChanges, UNFINISHED_CHANGE_KINDS } from '../../migrati
 import { Listeners } from '../basics/listeners.ts';
 import { FailureError } from '../failures/failure.ts';
 import { corruptFleetFileError, openFleetFile } from './fleet-file.ts';
+import { mergePairs, pairsOfService } from './pure/pairs.ts';
 import {
   type StoredCluster,
   type StoredHost,
@@ -137,11 +138,21 @@ export class FleetStore {
     });
   }
 
-  /** Derives `wasProvisioned`, unless it is given. */
+  /** Derives `wasProvisioned`, unless it is given. Merges its pairs with the stored ones, for all clusters in them. */
   putCluster(given: StoredCluster): void {
     const before = this.getCluster(given.clusterId);
     const wasProvisioned = given.wasProvisioned || before?.lifecycle === 'provisioned' || before?.wasProvisioned;
     const cluster = { ...given, wasProvisioned: given.lifecycle === 'provisioned' ? undefined : wasProvisioned };
+    const stored = this.listClusters();
+    const all = mergePairs([...stored, given].flatMap(({ pairs = [] }) => pairs));
+    this.#writeCluster({ ...cluster, pairs: pairsOfService(all, given.clusterId) });
+    for (const other of stored.filter(({ clusterId }) => clusterId !== given.clusterId)) {
+      const pairs = pairsOfService(all, other.clusterId);
+      if (JSON.stringify(pairs) !== JSON.stringify(other.pairs)) this.#writeCluster({ ...other, pairs });
+    }
+  }
+
+  #writeCluster(cluster: StoredCluster): void {
     this.#write(
       `INSERT INTO clusters (cluster_id, name, doc) VALUES (?, ?, ?)
        ON CONFLICT (cluster_id) DO UPDATE SET name = excluded.name, doc = excluded.doc`,

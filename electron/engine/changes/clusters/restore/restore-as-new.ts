@@ -7,6 +7,7 @@ import { nodeAddressesOf } from '../../../../contract/model/host-network.ts';
 import { readBackupManifest } from '../../../backups/backup-file.ts';
 import { saveDutySecrets } from '../../../state/certificates/duty-secrets.ts';
 import { type Advice, refusalAndWarningFields, remediesOf } from '../../../state/failures/pure/advice.ts';
+import { beginPair } from '../../../state/store/pure/pairs.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
 import { type SourceDuty, withSource } from '../../install/cluster/duties.ts';
 import { signingRefusals } from '../../install/cluster/planned-cas.ts';
@@ -121,7 +122,8 @@ async function prepare(deps: ClusterContext, order: RestoreOrder): Promise<NewCl
   if (service) await saveKeys(deps, cluster, { ...service, issuer });
   if (standby === undefined) return { ...blank, before: cluster, wanted: cluster, members, issuer, seed };
   const { duties, secrets } = withSource({ duties: cluster.duties ?? {}, secrets: service?.secrets ?? {} }, standby);
-  const following = { ...cluster, duties: { ...duties, revision: 1 } };
+  const pairs = beginPair(cluster, standby.source);
+  const following = { ...cluster, duties: { ...duties, revision: 1 }, pairs };
   await saveDutySecrets(deps.keysOf(clusterId).dir, { duties: following.duties, secrets }, () => undefined);
   return { ...blank, before: following, wanted: following, members, issuer, seed: { ...seed, isStandby: true } };
 }

@@ -6,6 +6,7 @@ import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { advice, asNextStep, joinAdvice, nextStepOf } from '../../../state/failures/pure/advice.ts';
 import { dataFoldersOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
 import { forgetKnownClusterRecord } from '../../../state/store/known-records.ts';
+import { otherClusterIdsOf, pairsAfterDestruction } from '../../../state/store/pure/pairs.ts';
 import type { Change } from '../../runner/change.ts';
 import { DATA_REPLACEMENT_SCOPE } from '../../runner/conflicts.ts';
 import { compareWithBaseline, deleteHostBaseline } from '../host/baseline.ts';
@@ -15,6 +16,7 @@ import { HostApplier, hostStepTitlesOf } from '../host/host-apply.ts';
 import { inspectHost } from '../host/inspect-host.ts';
 import { isOnlyNodeOnHost, nodeFolderOn } from '../plan/gone.ts';
 import { mapHostsInParallel } from './all-hosts.ts';
+import { changePairsStep } from './change-pairs.ts';
 import { archiveLocationOf, LastWrites } from './last-writes.ts';
 import type { NodeOnHost } from './node-files.ts';
 import { baselineRequestOf } from './phases.ts';
@@ -112,6 +114,7 @@ export const destroyClusterChange: Change<Order, Facts, ProvisioningDeps> = {
             return takeAllOff(work, proofs);
           },
         },
+        ...(otherClusterIdsOf(before).length > 0 ? [changePairsStep(pairsAfterDestruction)] : []),
         {
           id: 'forgetCluster',
           title: 'Forget the cluster and its keys',
@@ -206,6 +209,8 @@ function describeTakingOff({ place }: StoredCluster, { member, host }: NodeOnHos
 
 /** Removes all that this console keeps of a cluster. */
 export async function forgetCluster({ store, seeds, keysOf }: ClusterContext, clusterId: string): Promise<void> {
+  const cluster = store.getCluster(clusterId);
+  if (cluster?.pairs) store.putCluster({ ...cluster, pairs: pairsAfterDestruction(cluster) });
   store.removeCluster(clusterId);
   seeds.forget(clusterId);
   await keysOf(clusterId).remove();
