@@ -3,10 +3,10 @@
  * imports only those below it.
  */
 import { QueryClientProvider } from '@tanstack/react-query';
-import { StrictMode } from 'react';
+import { type ReactNode, StrictMode } from 'react';
 import { createRoot } from 'react-dom/client';
 import { installValidationMessages } from '../cluster-node/shared/contract/common/validation-messages.ts';
-import { BUNDLE_PAGE_QUERY, BUNDLE_URL_PATH } from '../electron/contract/incidents/bundle.ts';
+import { BUNDLE_PAGE_PARAMETER, BUNDLE_URL_PATH } from '../electron/contract/incidents/bundle.ts';
 import { openBundle, handleDroppedBundles } from './live/bundle.ts';
 import { watchFleet } from './live/fleet.ts';
 import { watchHostHealths } from './live/host-health.ts';
@@ -17,20 +17,35 @@ import { watchTrialCluster } from './live/trial.ts';
 import { interceptLinkClicks } from './route/router.ts';
 import { App, BundleViewerApp } from './shell/app.tsx';
 import { reopenLastScreen } from './shell/last-screen.ts';
+import { NoSession } from './shell/no-session.tsx';
 import { followTheme } from './shell/theme.ts';
 import { watchWindowActivity } from './state/attention.ts';
 import { queryClient } from './state/calls.ts';
 import { keepEngineConnected } from './state/connection.ts';
 import { desktopBridge } from './state/desktop.ts';
+import { openSession, sessionHeaders } from './state/session.ts';
 import './ui/theme.css';
 
 installValidationMessages();
 followTheme();
 watchWindowActivity();
 handleDroppedBundles();
-const isBundleOnly = location.search === BUNDLE_PAGE_QUERY;
-if (isBundleOnly) void openBundle(fetch(BUNDLE_URL_PATH).then((answer) => answer.blob()));
-else {
+
+const root = document.getElementById('root');
+if (root === null) throw new Error('index.html has no #root');
+if (desktopBridge !== null) render(root, startConsole());
+else void openSession().then((command) => render(root, command === null ? start() : <NoSession command={command} />));
+
+function start(): ReactNode {
+  return new URLSearchParams(location.search).has(BUNDLE_PAGE_PARAMETER) ? startBundleViewer() : startConsole();
+}
+
+function startBundleViewer(): ReactNode {
+  void openBundle(fetch(BUNDLE_URL_PATH, { headers: sessionHeaders() }).then((answer) => answer.blob()));
+  return <BundleViewerApp />;
+}
+
+function startConsole(): ReactNode {
   reopenLastScreen();
   keepEngineConnected();
   if (desktopBridge !== null) interceptLinkClicks();
@@ -40,12 +55,13 @@ else {
   watchPrompts();
   watchIncidents();
   watchTrialCluster();
+  return <App />;
 }
 
-const root = document.getElementById('root');
-if (root === null) throw new Error('index.html has no #root');
-createRoot(root).render(
-  <StrictMode>
-    <QueryClientProvider client={queryClient}>{isBundleOnly ? <BundleViewerApp /> : <App />}</QueryClientProvider>
-  </StrictMode>,
-);
+function render(container: HTMLElement, page: ReactNode): void {
+  createRoot(container).render(
+    <StrictMode>
+      <QueryClientProvider client={queryClient}>{page}</QueryClientProvider>
+    </StrictMode>,
+  );
+}

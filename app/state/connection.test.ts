@@ -15,6 +15,7 @@ beforeEach(() => {
   vi.useFakeTimers();
   vi.stubGlobal('window', new EventTarget());
   vi.stubGlobal('location', new URL('http://127.0.0.1/'));
+  vi.stubGlobal('localStorage', { getItem: () => 'secret' });
   vi.stubGlobal('WebSocket', StandInSocket);
 });
 afterEach(() => {

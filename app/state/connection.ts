@@ -8,7 +8,9 @@ import { RPCLink as PortLink } from '@orpc/client/message-port';
 import { RPCLink as SocketLink } from '@orpc/client/websocket';
 import type { ContractRouterClient } from '@orpc/contract';
 import type { Contract } from '../../electron/contract/contract.ts';
+import { RPC_SUBPROTOCOL } from '../../electron/shared/browser-session.ts';
 import { desktopBridge } from './desktop.ts';
+import { sessionSecret } from './session.ts';
 import { createStore, useStore } from './store.ts';
 
 export type EngineClient = ContractRouterClient<Contract>;
@@ -107,7 +109,7 @@ function openSocket(attempt: number): void {
   const url = new URL('/rpc', location.href);
   url.protocol = url.protocol === 'https:' ? 'wss:' : 'ws:';
   url.hash = '';
-  const socket = new WebSocket(url);
+  const socket = new WebSocket(url, [RPC_SUBPROTOCOL, sessionSecret()].filter(Boolean));
   let opened = false;
   socket.addEventListener('open', () => {
     opened = true;

@@ -1,8 +1,8 @@
 /**
  * Serves the engine and the renderer to a browser on 127.0.0.1:
  *
- *   GET /?token=…   exchanges the one-time token for a cookie, which all other requests need
- *   GET /…          the renderer's files, with a strict content security policy
+ *   GET /…          the renderer's files, which hold no data, with a strict content security policy
+ *   POST /session   exchanges a link's one-time token for the secret of a session, which the requests below need
  *   GET /bundle     the incident bundle, if the server shows one instead of an engine
  *   WebSocket /rpc  the contract; Origin and Host must be this server's (against cross-site calls and DNS rebinding)
  */
@@ -14,9 +14,10 @@ import type { AddressInfo, Socket } from 'node:net';
 import { extname, join, normalize, sep } from 'node:path';
 import { RPCHandler } from '@orpc/server/ws';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { BUNDLE_PAGE_QUERY, BUNDLE_URL_PATH } from '../contract/incidents/bundle.ts';
+import { BUNDLE_PAGE_PARAMETER, BUNDLE_URL_PATH } from '../contract/incidents/bundle.ts';
 import type { Engine } from '../engine/engine.ts';
 import { tryOrNull } from '../engine/state/basics/attempt.ts';
+import { LINK_TOKEN_PARAMETER, RPC_SUBPROTOCOL, SESSION_HEADER, SESSION_URL_PATH } from '../shared/browser-session.ts';
 import { contentSecurityPolicy } from '../shared/content-policy.ts';
 import { serveRpcClient, MAX_RPC_MESSAGE_BYTES } from './rpc-client.ts';
 import { BrowserSessions } from './session.ts';
@@ -31,7 +32,7 @@ const contentTypes: Record<string, string> = {
 };
 
 export interface ConsoleServer {
-  /** Returns a new `http://127.0.0.1:PORT/?token=…` that works once. */
+  /** Returns a new `http://127.0.0.1:PORT/?token=…` that works once, until it expires. */
   readonly newUrl: () => string;
   readonly origin: string;
   readonly close: () => Promise<void>;
@@ -54,6 +55,7 @@ export interface ConsoleServerOptions {
   readonly port: number;
   /** Command that prints a new address of this console. */
   readonly command: string;
+  readonly clock?: () => number;
 }
 
 /** Listens on 127.0.0.1 only. Rejects when the port is in use. */
@@ -62,28 +64,33 @@ export async function serveConsole(options: ConsoleServerOptions): Promise<Conso
   await once(server.listen(options.port, '127.0.0.1'), 'listening');
   const port = (server.address() as AddressInfo).port;
   const origin = `http://127.0.0.1:${port}`;
-  const sessions = new BrowserSessions(port);
+  const sessions = new BrowserSessions(options.clock ?? Date.now);
   const isOurs = (request: IncomingMessage) => request.headers.host === `127.0.0.1:${port}`;
 
   server.on('request', (request, response) => {
     setSecurityHeaders(response);
     if (!isOurs(request)) response.writeHead(421).end('wrong host\n');
-    else answerPage({ ...options, request, response, sessions });
+    else answerRequest({ ...options, request, response, sessions });
   });
 
-  const sockets = new WebSocketServer({ noServer: true, maxPayload: MAX_RPC_MESSAGE_BYTES });
+  const sockets = new WebSocketServer({
+    noServer: true,
+    maxPayload: MAX_RPC_MESSAGE_BYTES,
+    handleProtocols: () => RPC_SUBPROTOCOL,
+  });
   const { engine } = options;
   const admit = engine === null || typeof engine === 'function' ? engine : createBrowserSocketHandler(engine);
   server.on('upgrade', (request, socket, head) => {
     // Node.js removes its own error listener before an upgrade. Without one a connection reset would end the process.
     socket.on('error', () => socket.destroy());
     const path = URL.parse(request.url ?? '/', origin)?.pathname;
+    const secret = request.headers['sec-websocket-protocol']?.split(',')[1]?.trim();
     if (
       !admit ||
       path !== '/rpc' ||
       !isOurs(request) ||
       request.headers.origin !== origin ||
-      !sessions.admits(request)
+      !sessions.admits(secret)
     ) {
       refuseUpgrade(socket as Socket);
       return;
@@ -91,9 +98,10 @@ export async function serveConsole(options: ConsoleServerOptions): Promise<Conso
     sockets.handleUpgrade(request, socket, head, admit);
   });
 
+  const page = options.bundle ? `&${BUNDLE_PAGE_PARAMETER}` : '';
   return {
     origin,
-    newUrl: () => `${origin}/?token=${sessions.issueToken()}`,
+    newUrl: () => `${origin}/?${LINK_TOKEN_PARAMETER}=${sessions.issueToken()}${page}`,
     close: async () => {
       for (const socket of sockets.clients) socket.terminate();
       server.closeAllConnections();
@@ -102,7 +110,7 @@ export async function serveConsole(options: ConsoleServerOptions): Promise<Conso
   };
 }
 
-function answerPage(
+function answerRequest(
   call: ConsoleServerOptions & {
     request: IncomingMessage;
     response: ServerResponse;
@@ -110,32 +118,20 @@ function answerPage(
   },
 ): void {
   const { request, response, sessions, bundle } = call;
-  const location = bundle ? `/${BUNDLE_PAGE_QUERY}` : '/';
-  if (request.method !== 'GET' && request.method !== 'HEAD') {
-    response.writeHead(405).end();
-    return;
-  }
   const url = URL.parse(request.url ?? '/', 'http://127.0.0.1');
-  if (url === null) {
-    response.writeHead(400).end();
-    return;
+  const given = request.headers[SESSION_HEADER];
+  const secret = sessions.admits(given) ? given : null;
+  const reply = (status: number, body: string | Uint8Array, type = 'text/plain; charset=utf-8') =>
+    void response.writeHead(status, { 'content-type': type, 'cache-control': 'no-store' }).end(body);
+  if (url === null) return reply(400, '');
+  if (request.method === 'POST' && url.pathname === SESSION_URL_PATH) {
+    const opened = sessions.redeem(url.searchParams.get(LINK_TOKEN_PARAMETER) ?? '') ?? secret;
+    return opened === null ? reply(403, call.command) : reply(200, opened);
   }
-  const token = url.searchParams.get('token');
-  const cookie = token === null ? null : sessions.redeem(token);
-  if (cookie !== null) {
-    // The redirect removes the token from the address bar and the history.
-    response.writeHead(303, { 'set-cookie': cookie, location }).end();
-    return;
-  }
-  if (!sessions.admits(request)) {
-    const text = `This address was already used or is invalid. Each address works only once.\nTo get a new one, keep the console running and run in a terminal: ${call.command}\n`;
-    response.writeHead(403, { 'content-type': 'text/plain; charset=utf-8' }).end(text);
-    return;
-  }
-  if (token !== null) response.writeHead(303, { location }).end();
-  else if (bundle && url.pathname === BUNDLE_URL_PATH)
-    response.writeHead(200, { 'content-type': 'application/gzip', 'cache-control': 'no-store' }).end(bundle);
-  else void sendFile(response, call.appDir, url.pathname);
+  if (request.method !== 'GET' && request.method !== 'HEAD') return reply(405, '');
+  if (bundle && url.pathname === BUNDLE_URL_PATH)
+    return secret === null ? reply(403, '') : reply(200, bundle, 'application/gzip');
+  void sendFile(response, call.appDir, url.pathname);
 }
 
 function setSecurityHeaders(response: ServerResponse): void {

@@ -1,49 +1,43 @@
 /**
- * Sessions of browsers. Opening the address with its one-time token sets a cookie that scripts cannot read. Tokens and
- * cookies are 256 random bits and are compared in constant time.
+ * Sessions of browsers. A link's one-time token is exchanged for the secret of a session. Both are 256 random bits, and
+ * are looked up by their hashes, so the time of a lookup tells nothing about them.
  */
-import { randomBytes, timingSafeEqual } from 'node:crypto';
-import type { IncomingMessage } from 'node:http';
+import { hash, randomBytes } from 'node:crypto';
+import { LINK_LIFETIME_MINUTES } from '../shared/browser-session.ts';
+
+const newSecret = () => randomBytes(32).toString('base64url');
+const hashOf = (secret: string) => hash('sha256', secret);
 
 export class BrowserSessions {
-  #tokens: Buffer[] = [];
-  #cookies: Buffer[] = [];
-  readonly #cookieName: string;
+  /** When each unused link expires, by the hash of its token. */
+  readonly #linkExpiries = new Map<string, number>();
+  readonly #sessions = new Set<string>();
+  readonly #clock: () => number;
 
-  /** `port` is part of the cookie's name because browsers send cookies to all ports of a computer. */
-  constructor(port: number) {
-    this.#cookieName = `synod-${port}`;
+  /** `clock` returns Unix time, which also advances while the computer sleeps. */
+  constructor(clock: () => number) {
+    this.#clock = clock;
   }
 
   /** Returns a token that opens one session. */
   issueToken(): string {
-    const token = randomBytes(32);
-    this.#tokens.push(token);
-    return token.toString('base64url');
+    const token = newSecret();
+    this.#linkExpiries.set(hashOf(token), this.#clock() + LINK_LIFETIME_MINUTES * 60_000);
+    return token;
   }
 
-  /** Exchanges a token for the value of a Set-Cookie header. Returns null when the token is wrong or used. */
+  /** Returns the secret of a new session, or null if the token is wrong, used or expired. */
   redeem(token: string): string | null {
-    const given = Buffer.from(token, 'base64url');
-    const index = this.#tokens.findIndex((known) => sameBytes(known, given));
-    if (index < 0) return null;
-    this.#tokens.splice(index, 1);
-    const cookie = randomBytes(32);
-    this.#cookies.push(cookie);
-    return `${this.#cookieName}=${cookie.toString('base64url')}; HttpOnly; SameSite=Strict; Path=/`;
+    const key = hashOf(token);
+    const expiresAtUnixMs = this.#linkExpiries.get(key) ?? 0;
+    this.#linkExpiries.delete(key);
+    if (this.#clock() >= expiresAtUnixMs) return null;
+    const secret = newSecret();
+    this.#sessions.add(hashOf(secret));
+    return secret;
   }
 
-  admits(request: IncomingMessage): boolean {
-    for (const part of (request.headers.cookie ?? '').split(';')) {
-      const [name, value] = part.trim().split('=');
-      if (name !== this.#cookieName || value === undefined) continue;
-      const given = Buffer.from(value, 'base64url');
-      if (this.#cookies.some((known) => sameBytes(known, given))) return true;
-    }
-    return false;
+  admits(secret: unknown): secret is string {
+    return typeof secret === 'string' && this.#sessions.has(hashOf(secret));
   }
-}
-
-function sameBytes(a: Buffer, b: Buffer): boolean {
-  return a.length === b.length && timingSafeEqual(a, b);
 }

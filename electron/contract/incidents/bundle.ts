@@ -20,8 +20,8 @@ const MAX_BUNDLE_NESTING = 64;
 export const MAX_BUNDLE_PERIOD_MS = 24 * 3_600_000;
 export const MAX_BUNDLE_EXPLANATIONS = 21;
 
-/** `synod incident open` serves the renderer with this query, and the file at this path. */
-export const BUNDLE_PAGE_QUERY = '?bundle';
+/** `synod incident open` serves the renderer with this query parameter, and the file at this path. */
+export const BUNDLE_PAGE_PARAMETER = 'bundle';
 export const BUNDLE_URL_PATH = '/bundle';
 
 const historySchema = z

@@ -25,11 +25,11 @@ const MOST_MEGABYTES = 230;
 const obstacle = isBuilt ? noNamespaces : 'needs a build (npm run build)';
 it.for(obstacle === '' ? [] : [obstacle])('skipped: %s', (_reason, { skip }) => skip());
 
-/** Without a display the console's address is printed; this opens it as a browser does, with the cookie that it is given. */
+/** Without a display the console's address is printed; this opens it as a browser does. */
 const OPEN_ADDRESS = `
-  const given = await fetch(process.argv[2], { redirect: 'manual' });
-  const cookie = given.headers.get('set-cookie').split(';')[0];
-  const page = await fetch(new URL(given.headers.get('location'), process.argv[2]), { headers: { cookie } });
+  const page = await fetch(process.argv[2]);
+  const session = await fetch(process.argv[2].replace('/?', '/session?'), { method: 'POST' });
+  if (!session.ok) throw new Error('the address opens no session');
   process.stdout.write(/<title>.*/.exec(await page.text())[0]);`;
 const START = `mkfifo address
   env -u DISPLAY -u WAYLAND_DISPLAY synod start > address &

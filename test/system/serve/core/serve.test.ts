@@ -14,6 +14,7 @@ import { openEngineSocket } from '../../../../electron/serve/socket-server.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'synod-serve-'));
 let server: ConsoleServer;
+let nowUnixMs = 1_000_000;
 
 beforeAll(async () => {
   const appDir = join(folder, 'app');
@@ -26,6 +27,7 @@ beforeAll(async () => {
     appDir,
     port: 0,
     command: 'synod serve',
+    clock: () => nowUnixMs,
   });
 });
 
@@ -52,15 +54,19 @@ function get(path: string, headers: Record<string, string> = {}): Promise<Answer
   });
 }
 
-async function logIn(): Promise<string> {
-  const url = new URL(server.newUrl());
-  const answer = await get(url.pathname + url.search);
-  return String(answer.headers['set-cookie']).split(';')[0] as string;
+/** Asks for a session, as the page at this address does. */
+async function openSession(address: string, headers: Record<string, string> = {}) {
+  const { origin, search } = new URL(address);
+  const answer = await fetch(`${origin}/session${search}`, { method: 'POST', headers });
+  return { status: answer.status, body: await answer.text(), cookies: answer.headers.getSetCookie() };
 }
 
-function opens(headers: Record<string, string>): Promise<boolean> {
+const logIn = async (at = server) => (await openSession(at.newUrl())).body;
+
+function opens(secret: string | null, headers: Record<string, string>): Promise<boolean> {
   return new Promise((resolve) => {
-    const socket = new WebSocket(`${server.origin.replace('http', 'ws')}/rpc`, { headers });
+    const protocols = secret === null ? ['synod'] : ['synod', secret];
+    const socket = new WebSocket(`${server.origin.replace('http', 'ws')}/rpc`, protocols, { headers });
     socket.on('open', () => {
       socket.close();
       resolve(true);
@@ -69,40 +75,57 @@ function opens(headers: Record<string, string>): Promise<boolean> {
   });
 }
 
-describe('pages', () => {
-  it('exchanges a token for a cookie once', async () => {
-    const url = new URL(server.newUrl());
-    const first = await get(url.pathname + url.search);
-    expect(first.status).toBe(303);
-    expect(first.headers['location']).toBe('/');
-    expect(String(first.headers['set-cookie'])).toMatch(/HttpOnly; SameSite=Strict/);
-    const second = await get(url.pathname + url.search);
-    expect(second).toMatchObject({
-      status: 403,
-      body: expect.stringContaining('keep the console running and run in a terminal: synod serve'),
-    });
+describe('a link', () => {
+  it('opens one session, without a cookie', async () => {
+    const url = server.newUrl();
+    expect(await openSession(url)).toMatchObject({ status: 200, cookies: [] });
+    expect(await openSession(url)).toMatchObject({ status: 403, body: 'synod serve' });
   });
 
-  it('is told anew by the engine that runs, and by none that has no console', async () => {
+  it('is not used up by a program that only fetches its page', async () => {
+    const url = server.newUrl();
+    expect((await fetch(url)).status).toBe(200);
+    expect((await openSession(url)).status).toBe(200);
+  });
+
+  it('expires after 15 minutes, while a session lasts', async () => {
+    const [early, late] = [server.newUrl(), server.newUrl()];
+    nowUnixMs += 15 * 60_000 - 1;
+    const { body: secret } = await openSession(early);
+    nowUnixMs += 1;
+    expect((await openSession(late)).status).toBe(403);
+    expect(await openSession(late, { 'synod-session': secret })).toMatchObject({ status: 200, body: secret });
+  });
+
+  it('is issued again by a running engine, unless it has no console', async () => {
     const engine = { router: {}, close: async () => {} } as never;
     expect(await addressOfRunningConsole(folder)).toBeNull();
     const silent = await openEngineSocket(engine, folder);
     expect(await addressOfRunningConsole(folder)).toBeNull();
     await silent.close();
     const socket = await openEngineSocket(engine, folder, { newUrl: server.newUrl });
-    const url = new URL((await addressOfRunningConsole(folder)) ?? '');
-    expect((await get(url.pathname + url.search)).status).toBe(303);
+    expect((await openSession((await addressOfRunningConsole(folder)) ?? '')).status).toBe(200);
     await socket.close();
   });
+});
 
-  it('refuses whoever has no cookie, or a wrong one', async () => {
-    expect((await get('/')).status).toBe(403);
-    const name = (await logIn()).split('=')[0];
-    expect((await get('/', { cookie: `${name}=${'A'.repeat(43)}` })).status).toBe(403);
+describe('the server', () => {
+  it('opens no session without a token, or with a wrong secret', async () => {
+    expect((await openSession(server.origin)).status).toBe(403);
+    expect((await openSession(server.origin, { 'synod-session': 'A'.repeat(43) })).status).toBe(403);
+  });
+
+  it('gives a bundle only to one of its own sessions', async ({ onTestFinished }) => {
+    const bundle = Buffer.from('recorded');
+    const viewer = await serveConsole({ engine: null, bundle, appDir: folder, port: 0, command: '' });
+    onTestFinished(viewer.close);
+    const read = async (secret: string) =>
+      (await fetch(`${viewer.origin}/bundle`, { headers: { 'synod-session': secret } })).text();
+    expect([await read(''), await read(await logIn()), await read(await logIn(viewer))]).toEqual(['', '', 'recorded']);
   });
 
   it('serves the renderer under a strict policy', async () => {
-    const answer = await get('/', { cookie: await logIn() });
+    const answer = await get('/');
     expect(answer.status).toBe(200);
     expect(answer.body).toContain('Synod');
     expect(answer.headers['content-security-policy']).toContain("default-src 'none'");
@@ -112,14 +135,14 @@ describe('pages', () => {
   it.each(['/../secret.txt', '/..%2fsecret.txt', '/%2e%2e/secret.txt', '/a/../../secret.txt', '/%00', '/%E0%A4%A'])(
     'does not leave its folder for %s',
     async (path) => {
-      const answer = await get(path, { cookie: await logIn() });
+      const answer = await get(path);
       expect(answer.status).toBe(404);
       expect(answer.body).not.toContain('not for the browser');
     },
   );
 
   it('refuses another host name (DNS rebinding)', async () => {
-    expect((await get('/', { cookie: await logIn(), host: 'evil.example' })).status).toBe(421);
+    expect((await get('/', { host: 'evil.example' })).status).toBe(421);
   });
 });
 
@@ -144,20 +167,20 @@ describe('what would end the process', () => {
   it.each(['//', '/rpc', 'http://', '/%'])('an upgrade of %s, answered or reset', async (path) => {
     await sendRaw(upgrade(path), true);
     await sendRaw(upgrade(path), false);
-    expect((await get('/')).status).toBe(403);
+    expect((await get('/')).status).toBe(200);
   });
 });
 
 describe('a client that breaks the WebSocket protocol', () => {
   /** An admitted connection on which `bytes` follow the handshake; resolves when the server has closed it. */
   async function sendFrames(bytes: Buffer): Promise<void> {
-    const cookie = await logIn();
+    const secret = await logIn();
     const { port } = new URL(server.origin);
     const head = [
       'GET /rpc HTTP/1.1',
       `Host: 127.0.0.1:${port}`,
       `Origin: ${server.origin}`,
-      `Cookie: ${cookie}`,
+      `Sec-WebSocket-Protocol: synod, ${secret}`,
       'Connection: Upgrade',
       'Upgrade: websocket',
       'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==',
@@ -182,20 +205,22 @@ describe('a client that breaks the WebSocket protocol', () => {
     ['a message that is too large', tooLarge],
   ])('loses its connection for %s, and nobody else does', async (_name, bytes) => {
     await sendFrames(bytes);
-    expect(await opens({ cookie: await logIn(), origin: server.origin })).toBe(true);
+    expect(await opens(await logIn(), { origin: server.origin })).toBe(true);
   });
 });
 
 describe('the contract over WebSocket', () => {
   it('opens for the page that we served', async () => {
-    expect(await opens({ cookie: await logIn(), origin: server.origin })).toBe(true);
+    expect(await opens(await logIn(), { origin: server.origin })).toBe(true);
   });
 
-  it('stays shut for another origin, for none, without the cookie, and for another host', async () => {
-    const cookie = await logIn();
-    expect(await opens({ cookie, origin: 'http://evil.example' })).toBe(false);
-    expect(await opens({ cookie })).toBe(false);
-    expect(await opens({ origin: server.origin })).toBe(false);
-    expect(await opens({ cookie, origin: server.origin, host: 'evil.example' })).toBe(false);
+  it('stays shut for another origin, for none, without the secret, and for another host', async () => {
+    const secret = await logIn();
+    const { origin } = server;
+    expect(await opens(secret, { origin: 'http://evil.example' })).toBe(false);
+    expect(await opens(secret, {})).toBe(false);
+    expect(await opens(null, { origin })).toBe(false);
+    expect(await opens(new URL(server.newUrl()).searchParams.get('token'), { origin })).toBe(false);
+    expect(await opens(secret, { origin, host: 'evil.example' })).toBe(false);
   });
 });
