@@ -9,6 +9,7 @@ import { lastRehearsals } from '../../../electron/engine/changes/generations/res
 import { IncidentStore } from '../../../electron/engine/incidents/tracking/incident-store.ts';
 import { PostMortems } from '../../../electron/engine/incidents/tracking/post-mortems.ts';
 import { IncidentSearchProgress } from '../../../electron/engine/incidents/tracking/search-progress.ts';
+import { lastSeenOf } from '../../../electron/engine/monitoring/telemetry/last-seen.ts';
 import { membershipsOf } from '../../../electron/engine/monitoring/telemetry/memberships.ts';
 import { ClusterAuditLogs } from '../../../electron/engine/state/audit/cluster-logs.ts';
 import type { StoredCluster } from '../../../electron/engine/state/store/records.ts';
@@ -38,6 +39,7 @@ function open(release: string) {
 
 const of050 = { version: '0.5.0', clusterId: 'c-pidob5v1', incidentId: 4, ...open('5a75b3c8') };
 const of060 = { version: '0.6.0', clusterId: 'c-l5vki0jm', incidentId: 1, ...open('2159fd43c') };
+const of080 = open('4997cc13a');
 
 test.for([of050, of060])(
   'a post-mortem of $version is read whole, without the flight records',
@@ -94,4 +96,16 @@ test("the console's copy of an audit log is read whole, and says who has stopped
 test('the charts still know the nodes that a cluster has had', () => {
   const { store, clusterId, written } = of060;
   expect(membershipsOf({ store, clock }, clusterId)).toMatchObject(written('memberships'));
+});
+
+test('an incident of 0.8.0 keeps the causes of its symptoms', () => {
+  const written = of080.rows.filter(({ kind }) => kind === 'incident').map(({ doc }) => doc);
+  new IncidentStore(of080.store).change(({ symptoms }) => {
+    expect(symptoms).toHaveLength(written.length);
+    expect(symptoms).toEqual(expect.arrayContaining(written.map((one) => expect.objectContaining(one))));
+  });
+});
+
+test('the console remembers whether a lost cluster of 0.8.0 had authentication', () => {
+  expect(lastSeenOf(of080.store, 'c-ncfto1wo')).toEqual({ isAuthEnabled: false });
 });

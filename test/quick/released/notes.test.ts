@@ -338,3 +338,14 @@ describe('0.6.0', () => {
     );
   });
 });
+
+describe('0.8.0', () => {
+  test('the marker of authentication and the script in the crontab keep their names', () => {
+    expect(nodeLayout).toMatchObject({ authMarker: 'auth-enabled', bootScript: 'start-at-boot.sh' });
+  });
+
+  test('the note of a backup keeps the number of its revocations', () => {
+    const note = { ...notes['the note of a scheduled backup']?.note, revocations: 1 };
+    expect(backupMetadataSchema.parse(note)).toMatchObject(note);
+  });
+});

@@ -48,7 +48,7 @@ it('opens a flight record of 0.4.0 with nothing lost', { timeout: 120_000 }, asy
   expect(await search()).toEqual(expected);
 });
 
-it.for(['0.5.0', '0.6.0', '0.7.0'] as const)(
+it.for(['0.5.0', '0.6.0', '0.7.0', '0.8.0'] as const)(
   'opens 13 months that %s has recorded, with the detail around problems',
   { timeout: 120_000 },
   async (version) => {

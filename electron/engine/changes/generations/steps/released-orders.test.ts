@@ -1,6 +1,6 @@
 /**
  * Orders as 0.3.0 stores them, and unfinished changes as 0.4.0 does. Each release wrote its rows on a simulated fleet.
- * Add rows of later releases, and never change one.
+ * 0.8.0 wrote its rows in a lab. Add rows of later releases, and never change one.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -78,5 +78,27 @@ it.for(captured('00276c64-unfinished.jsonl').trimEnd().split('\n'))(
         .replace(/^\["Delete the old node",.*/, 'deleteOldNode');
     const converted = written.map((change) => ({ ...change, done: change.done.map(keyOf) }));
     expect(store.listUnfinishedChanges(cluster.clusterId)).toMatchObject(converted);
+  },
+);
+
+const rowsOf080 = captured('4997cc13a-clusters.jsonl').trimEnd().split('\n');
+
+it.for(rowsOf080)('cluster %# of 0.8.0 is read without losing a field', (row) => {
+  expect(open(row).cluster).toMatchObject(JSON.parse(row) as object);
+});
+
+it('a recovery of 0.8.0 knows the origin of its seed, and can be continued', () => {
+  const { cluster } = open(rowsOf080[1]);
+  expect(cluster.beginnings?.[0]?.origin).toMatchObject({ generationId: 'c-gz32pr4y', values: [{ from: 1, upTo: 4 }] });
+  expect(unfinishedReseed(cluster)).toMatchObject({ kind: 'recover', stage: 'begun' });
+});
+
+it.for(captured('4997cc13a-unfinished.jsonl').trimEnd().split('\n'))(
+  'unfinished change %# of 0.8.0 is read without losing a field',
+  (row) => {
+    const { store, cluster } = open(rowsOf080[0]);
+    const written = JSON.parse(row) as object[];
+    store.putDocument('unfinishedChange', cluster.clusterId, written);
+    expect(store.listUnfinishedChanges(cluster.clusterId)).toMatchObject(written);
   },
 );

@@ -1,0 +1,32 @@
+/** Snapshots and log entries of a standby and its source, as 0.8.0 stores them. A misread one lets both sides serve. */
+import { expect, test } from 'vitest';
+import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
+import stored from '../../fixtures/released/stored/4997cc13a-standby.json' with { type: 'json' };
+
+const restore = (snapshot: string) => KeyValueMachine.restore([Buffer.from(snapshot, 'base64')]);
+const snapshotOf = (machine: KeyValueMachine) =>
+  Buffer.concat(Array.from(machine.snapshot().chunks(), (chunk) => Buffer.from(chunk))).toString('base64');
+
+test('a snapshot of format 4 keeps a standby closed, with its source', async () => {
+  const { admin, revision, keyCount } = await restore(stored.following);
+  expect([admin.isClosed, revision, keyCount]).toEqual([true, 2, 1]);
+  expect(admin.standby).toMatchObject({ stage: 'following', sourceId: '1234', syncedAtUnixMs: 1_799_522_728_702 });
+});
+
+test('a promoted standby serves, with its leases and users', async () => {
+  const { admin, leases } = await restore(stored.promoted);
+  expect([admin.isClosed, leases.get(7n)?.ttl, [...admin.auth.users.keys()]]).toEqual([false, 600, ['app']]);
+  expect(admin.standby).toMatchObject({ stage: 'promoted', openedAt: 7, isSourceFrozen: true, isLossy: false });
+});
+
+// Nodes compare their snapshots, also while a cluster has two releases.
+test("the log up to the promotion leads to the release's own snapshot", async () => {
+  const machine = await restore(stored.following);
+  for (const entry of stored.log) machine.apply(machine.appliedUpTo + 1, Buffer.from(entry, 'base64'));
+  expect(snapshotOf(machine)).toBe(stored.promoted);
+});
+
+test.for(['frozen', 'replaced'] as const)('a source that is %s stays closed', async (freeze) => {
+  const { admin } = await restore(stored[freeze]);
+  expect([admin.isClosed, admin.freeze]).toEqual([true, freeze]);
+});
