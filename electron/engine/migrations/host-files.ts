@@ -2,11 +2,11 @@
 import type { ObservedFileEntry } from '../changes/install/plan/observed-host.ts';
 import type { FileOwnerAndMode } from '../changes/install/plan/resources.ts';
 
-/**
- * Releases 0.6.0 and 0.7.0 write this line into a node's unit or launch file. It stays, because the plan of every upgrade
- * would otherwise show its removal, and so call itself a downgrade.
- */
-export const UNIT_FILE_DOWNGRADE_NOTE = 'A plan that removes this line is a downgrade to Synod 0.5.0 or earlier.';
+/** Up to 0.8.0, these had no effect: a setting in the configuration, and a note in the launch file and the unit. */
+const RETIRED_LINES = /,\n {2}"leaseReads": null(?=,?\n)|^(?: {2}"note": "|# )A plan that removes this line .*\n/gm;
+
+/** A node's file as today's release would have written it. */
+export const migrateNodeFileText = (text: string): string => text.replace(RETIRED_LINES, '');
 
 /**
  * Earlier releases uploaded a seed as root, readable by all. It counts as having the wanted owner and mode, because the

@@ -16,10 +16,6 @@ const config = {
   electionTimeoutMs: 300,
 };
 
-it.each([{}, { leaseReads: null }, { leaseReads: { driftRatio: 0.1 } }])(
-  'loads a configuration with %j, and writes it as earlier releases did, without lease reads',
-  (named) => {
-    const text = JSON.stringify(nodeConfigSchema.parse({ ...config, ...named }));
-    expect(text).toContain('"snapshotRule":null,"leaseReads":null');
-  },
-);
+it.for([null, { driftRatio: 0.1 }])('loads a stored configuration with leaseReads %j, and drops it', (leaseReads) => {
+  expect(nodeConfigSchema.parse({ ...config, leaseReads })).toEqual(nodeConfigSchema.parse(config));
+});

@@ -97,8 +97,6 @@ export const nodeConfigSchema = z
       })
       .nullable()
       .default(null),
-    /** Has no effect. It is written because a file without it would count as changed on every host. */
-    leaseReads: z.null().default(null).catch(null),
     // `tlsSans` is stored only in the certificates, so changing it restarts no node.
     ...clusterSettingsSchema.omit({ tlsSans: true }).shape,
     /** This node's host is in `leaderSite`. The others learn that from this node, so their files do not depend on it. */

@@ -20,7 +20,7 @@ import {
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type Labelled, labelOf } from '../../../../contract/model/labels.ts';
 import type { LoginLifetime } from '../../../hosts/registry/facts.ts';
-import { UNIT_FILE_DOWNGRADE_NOTE } from '../../../migrations/host-files.ts';
+import { migrateNodeFileText } from '../../../migrations/host-files.ts';
 import type { NodeTlsKeys } from '../../../state/certificates/node-keys.ts';
 import type { GenerationStart, StoredCluster } from '../../../state/store/records.ts';
 import { backupSenderResources } from './backup-sender.ts';
@@ -87,11 +87,7 @@ const own = (mode: number): FileOwnerAndMode => ({ owner: SYSTEM_USER, group: SY
 function homeResources(input: DesiredStateInput): HostResource[] {
   const { place, cluster, member } = input;
   const node = place.node(member.nodeId);
-  const launch = {
-    note: UNIT_FILE_DOWNGRADE_NOTE,
-    runtime: place.runtime(cluster.runtimeVersion),
-    release: place.release(cluster.releaseVersion),
-  };
+  const launch = { runtime: place.runtime(cluster.runtimeVersion), release: place.release(cluster.releaseVersion) };
   const configuration = (path: string, access: FileOwnerAndMode): HostResource => folder('Configuration', path, access);
   return [
     ...programResources(input),
@@ -298,7 +294,8 @@ function nodeFolder({ place, isReinstalled }: DesiredStateInput, path: string, a
 function configTextOf(input: DesiredStateInput): string {
   const config = nodeConfigOf(input);
   if (input.onHost === undefined) return json(config);
-  const { config: text, nodeIds } = input.onHost;
+  const { nodeIds } = input.onHost;
+  const text = migrateNodeFileText(input.onHost.config);
   const contacts = equivalentContacts(text, { wanted: config.contacts, nodeIds });
   return contacts !== null && json({ ...config, contacts }) === text ? text : json(config);
 }

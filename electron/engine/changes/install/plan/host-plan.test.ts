@@ -270,8 +270,3 @@ describe('the system place', () => {
     expect(overrides()).toEqual([]);
   });
 });
-
-it.each(places)('in %s, a file has a line that names a downgrade when a console of 0.5.0 removes it', (place) => {
-  const shown = desired(place).flatMap((one) => (one.kind === 'file' && !one.secret ? [one.content] : []));
-  expect(shown).toContainEqual(expect.stringContaining('is a downgrade to Synod 0.5.0'));
-});

@@ -5,7 +5,7 @@
  */
 import { structuredPatch } from 'diff';
 import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { migrateSeedEntry } from '../../../migrations/host-files.ts';
+import { migrateNodeFileText, migrateSeedEntry } from '../../../migrations/host-files.ts';
 import {
   observedChildPaths,
   type ObservedFileEntry,
@@ -61,7 +61,7 @@ function stepFor(
     case 'folder':
       return folderStep(resource, seen);
     case 'file':
-      return fileStep(resource, seen);
+      return fileStep(resource, seen, before);
     case 'link':
       return linkStep(resource, seen);
     case 'shipped':
@@ -146,7 +146,7 @@ function describeAccess({ owner, group, mode }: FileOwnerAndMode): string {
   return owner === null ? octal : `${owner}:${group} ${octal}`;
 }
 
-function fileStep(resource: FileResource, seen: ObservedHost): Found | null {
+function fileStep(resource: FileResource, seen: ObservedHost, before: readonly HostStep[]): Found | null {
   const { path, content, digest, secret, access, onlyWith } = resource;
   if (onlyWith !== undefined && !seen.entries.has(onlyWith)) return null;
   const entry = seen.entries.get(path);
@@ -154,9 +154,14 @@ function fileStep(resource: FileResource, seen: ObservedHost): Found | null {
   if (entry && digest !== null && is === digest) return accessStep(entry, access, seen);
   if (!entry)
     return { change: 'create', diff: secret ? newDigest(digest) : lineDiff('', content ?? ''), why: 'it is missing' };
-  const diff = secret
-    ? `- ${describeDigest(is)}\n${newDigest(digest)}`
-    : lineDiff(seen.contents.get(path) ?? '', content ?? '');
+  const found = seen.contents.get(path) ?? '';
+  const text = migrateNodeFileText(found);
+  // Obsolete lines are not worth a restart, so they go with the next one.
+  if (text !== found && text === content)
+    return before.some((step) => isReadAtStart(step.resource))
+      ? { change: 'update', diff: null, why: 'it has an obsolete line' }
+      : accessStep(entry, access, seen);
+  const diff = secret ? `- ${describeDigest(is)}\n${newDigest(digest)}` : lineDiff(text, content ?? '');
   return { change: 'update', diff, why: 'its content differs' };
 }
 

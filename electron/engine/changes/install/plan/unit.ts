@@ -20,7 +20,6 @@ import {
 import { DRIVES_FILE_VARIABLE } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
 import { STORAGE_SOCKET_VARIABLE } from '../../../../../cluster-node/shared/contract/host/storage-tools.ts';
 import type { HostResource } from './resources.ts';
-import { UNIT_FILE_DOWNGRADE_NOTE } from '../../../migrations/host-files.ts';
 
 export interface NodeUnitInput {
   readonly nodeId: string;
@@ -34,7 +33,7 @@ export interface NodeUnitInput {
 }
 
 export function nodeUnitText(node: NodeUnitInput): string {
-  return node.place.unit.scope === 'system' ? `${systemUnit(node)}# ${UNIT_FILE_DOWNGRADE_NOTE}\n` : userUnit(node);
+  return node.place.unit.scope === 'system' ? systemUnit(node) : userUnit(node);
 }
 
 /** ProtectHome and PrivateTmp hide these folders from a node in `system` mode. */
