@@ -30,12 +30,8 @@ const rotateOptions = {
   '--clients': 'renew all client certificates stored on this computer, not only those that expire within 30 days',
   '--authority':
     'also replace the CA, and pause so that you can give clients new certificates; the nodes trust both CAs until you run --finish',
-  '--hold': { about: 'has no effect, because --authority always pauses', isHidden: true },
-  '--finish': {
-    about:
-      'stop trusting the old CA, and refuse clients that still use its certificates; with --authority, do not pause',
-    conflicts: ['hold'],
-  },
+  '--finish':
+    'stop trusting the old CA, and refuse clients that still use its certificates; with --authority, do not pause',
   '--ca <name>': 'use this intermediate CA to sign the certificates that nodes present to clients',
   '--own-ca': {
     about: "use the cluster's own CA to sign the certificates that nodes present to clients",
@@ -58,9 +54,6 @@ An expired CA is replaced without a pause. If the CA key is lost, use --authorit
 
 Add --authority when you switch between the cluster's own CA and a company CA, or between
 company CAs with different roots. Clients then need new certificate files.`,
-    prepare({ hold, authority }) {
-      if (hold && !authority) throw new UsageError('--hold can only be used with --authority');
-    },
     async run(given, client) {
       const { clusterId, name, keys } = await fetchStoredCluster(client, given.cluster);
       checkConfirmedName(given, name);

@@ -23,7 +23,6 @@ interface Input {
   /** The default as the help shows it. */
   readonly defaultText?: string;
   readonly isRequired?: true;
-  readonly isHidden?: boolean;
   /** Other options, by their names in `given`. */
   readonly conflicts?: readonly string[];
 }
@@ -153,12 +152,8 @@ function described<T extends Argument | Option>(one: T, given: string | Input = 
   if (input.parse) one.argParser(input.parse as (text: string, before: unknown) => unknown);
   if (input.choices) one.choices(input.choices);
   if (input.default !== undefined) one.default(input.default, input.defaultText);
-  const { isRequired = false, isHidden = false, conflicts = [] } = input;
-  if (one instanceof Option)
-    one
-      .makeOptionMandatory(isRequired)
-      .hideHelp(isHidden)
-      .conflicts([...conflicts]);
+  const { isRequired = false, conflicts = [] } = input;
+  if (one instanceof Option) one.makeOptionMandatory(isRequired).conflicts([...conflicts]);
   return one;
 }
 
