@@ -41,7 +41,7 @@ interface Stored {
 
 /** null: the call is answered. */
 function refusalOf(name: string, input: object, { cluster: changed, unfinished = [], recorded }: Stored = {}) {
-  const cluster = { clusterId, name: 'orders', releaseVersion: '0.6.0-abc', ...changed } as StoredCluster;
+  const cluster = { clusterId, name: 'orders', releaseVersion: '0.7.0-abc', ...changed } as StoredCluster;
   const store = {
     getCluster: (id: string) => (id === clusterId ? cluster : null),
     getMember: (id: string) => (id === '' ? null : member),
@@ -92,9 +92,9 @@ it.for([
 });
 
 it.for([
-  { cluster: { releaseVersion: '0.7.0-abc' } },
+  { cluster: { releaseVersion: '0.8.0-abc' } },
   { cluster: { releaseVersion: '0.10.0-abc' } },
-  { recorded: '0.7.0-abc' },
+  { recorded: '0.8.0-abc' },
 ])('answers for %o', async (stored) => expect(await refusalOf('keys.get', { clusterId }, stored)).toBeNull());
 
 it.for<Stored>([
@@ -103,7 +103,7 @@ it.for<Stored>([
   { unfinished: [{ kind: 'membersChange' }] },
 ])('offers no upgrade, but another route, for %j', async (stored) => {
   expect(await refusalOf('keys.get', { clusterId }, stored)).toMatchObject({
-    nextStep: expect.stringContaining('Finish that change and upgrade the cluster with Synod 0.7.0'),
+    nextStep: expect.stringContaining('Finish that change and upgrade the cluster with Synod 0.8.0'),
     remedies: [{ kind: 'destroyCluster' }],
   });
 });

@@ -139,7 +139,7 @@ test('every message comes back as it was sent', () => {
     incarnation: '0123456789abcdef',
     syncedUpTo: 70_000,
   };
-  const digest: PeerFrame = { kind: 'stateDigest', of: 'content', slot: 2048, digest: '0123456789abcdef' };
+  const digest: PeerFrame = { kind: 'stateDigest', slot: 2048, digest: '0123456789abcdef' };
   for (const frame of [
     hello,
     digest,
@@ -242,4 +242,12 @@ test.each<[PeerFrame, string]>([
 ])('a $kind has the bytes of earlier releases, and their field for read leases is skipped', (frame, hex) => {
   expect(bodyOf(frame).toString('hex')).toBe(`${hex}0000000000000000`);
   expect(decodePeerFrame(Buffer.from(`${hex}2c01000000000000`, 'hex'))).toEqual(frame);
+});
+
+test('a digest has the bytes that 0.8.0 sends, and a digest of something else is refused', () => {
+  const frame: PeerFrame = { kind: 'stateDigest', slot: 2048, digest: 'ab' };
+  const body = Buffer.from('12010008000000000000020000006162', 'hex');
+  expect(bodyOf(frame)).toEqual(body);
+  expect(decodePeerFrame(body)).toEqual(frame);
+  expect(() => decodePeerFrame(body.fill(0, 1, 2))).toThrow(FrameError);
 });

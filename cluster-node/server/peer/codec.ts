@@ -66,8 +66,6 @@ export type PeerConnectionPurpose = 'messages' | 'snapshot';
 /** Digest of the sender's state at an agreed slot. It is not a Paxos message; see server/state/state-audit.ts. */
 export interface StateDigestFrame {
   readonly kind: 'stateDigest';
-  /** Nodes send only `content`, and ignore a digest of `changes`. */
-  readonly of: 'changes' | 'content';
   readonly slot: number;
   /** Lower-case hex. */
   readonly digest: string;
@@ -120,7 +118,8 @@ const refusals = ['notLeader', 'busy'] as const;
 const purposes = ['messages', 'snapshot'] as const satisfies readonly PeerConnectionPurpose[];
 const ADDRESS = /^[A-Za-z0-9._:%-]{1,253}$/;
 const INCARNATION = /^[0-9a-f]{16}$/;
-const digestKinds = ['changes', 'content'] as const;
+/** The first byte of a digest frame says what was digested. */
+const DIGEST_OF_CONTENT = 1;
 
 /** The whole frame. Throws RangeError when a field is out of its range or the frame too long. */
 export function encodePeerFrame(frame: PeerFrame): Buffer {
@@ -152,7 +151,7 @@ function writeFields(writer: ByteWriter, frame: PeerFrame): void {
       writer.integer(frame.syncedUpTo);
       return;
     case 'stateDigest':
-      writer.u8(digestKinds.indexOf(frame.of)).integer(frame.slot).text(frame.digest);
+      writer.u8(DIGEST_OF_CONTENT).integer(frame.slot).text(frame.digest);
       return;
     case 'memberCall':
       writer.text(frame.json);
@@ -240,7 +239,8 @@ function readFields(reader: ByteReader, kind: PeerFrame['kind']): PeerFrame {
     case 'memberCall':
       return { kind, json: reader.text(65_536) };
     case 'stateDigest':
-      return { kind, of: oneOf(digestKinds, reader.u8()), slot: reader.integer(), digest: reader.text(64) };
+      if (reader.u8() !== DIGEST_OF_CONTENT) throw new FrameError('the kind of the digest is unknown');
+      return { kind, slot: reader.integer(), digest: reader.text(64) };
     case 'refused':
       return { kind, reason: reader.text(1024), ...(reader.remaining > 0 && { certificateError: reader.text(1024) }) };
     case 'ping':

@@ -60,24 +60,16 @@ function nodeAt(
     const rest = { echo: null, asks: false, servesUnder: null, isOdd: false, outvotes: false };
     check.onReport(from, { slot: at, checksum: checksumAt(at), ...rest, ...more });
   };
-  const digest = (from: number, of: StateDigestFrame['of'], at: number, text: string) =>
-    check.onDigest(from, { kind: 'stateDigest', of, slot: at, digest: text });
+  const digest = (from: number, at: number, text: string) =>
+    check.onDigest(from, { kind: 'stateDigest', slot: at, digest: text });
   return { check, logs: check.logs, seen, hear, digest, alarms: () => alarms.list().map(({ kind }) => kind) };
 }
-
-it('ignores the digests of changes that nodes of 0.7.0 send', () => {
-  const { check, hear, digest, seen, alarms } = nodeAt(1024);
-  check.onSnapshot({ slot: 1024, sha256: 'aa' });
-  for (const member of [2, 3]) digest(member, 'changes', 1024, '00000007');
-  hear(2, 1024);
-  expect([alarms(), seen.rebuilds]).toEqual([[], 0]);
-});
 
 describe('a snapshot that differs from the majority’s, at any slot', () => {
   const differing = () => {
     const node = nodeAt(26);
     node.check.onSnapshot({ slot: 26, sha256: 'aa' });
-    for (const member of [2, 3]) node.digest(member, 'content', 26, 'bb');
+    for (const member of [2, 3]) node.digest(member, 26, 'bb');
     return node;
   };
 
@@ -93,7 +85,7 @@ describe('a snapshot that differs from the majority’s, at any slot', () => {
     hear(2, 25);
     check.onApplied(26, checksumAt(26));
     check.onSnapshot({ slot: 26, sha256: 'aa' });
-    for (const member of [2, 3]) digest(member, 'content', 26, 'bb');
+    for (const member of [2, 3]) digest(member, 26, 'bb');
     expect([logs.standing, seen.rebuilds]).toEqual(['unconfirmed', 0]);
     hear(2, 26);
     expect(seen.rebuilds).toBe(1);
@@ -197,7 +189,7 @@ it('tells a peer that has connected the digest of its snapshot once, and only af
   hear(2, 9);
   expect(seen.digests).toEqual([]);
   for (const slot of [4, 5]) hear(2, slot);
-  expect(seen.digests).toEqual([{ kind: 'stateDigest', of: 'content', slot: 5, digest: 'aa' }]);
+  expect(seen.digests).toEqual([{ kind: 'stateDigest', slot: 5, digest: 'aa' }]);
 });
 
 it('notes a member that contradicts it only once the doubt has lasted, and none that merely says it is odd', () => {

@@ -105,14 +105,14 @@ export class DivergenceMonitor {
     if (!wasCompared && this.logs.isCompared(from)) this.#tellContent(from, this.#deps.audit.newest());
   }
 
-  onDigest(from: MemberSlot, { of, slot, digest }: StateDigestFrame): void {
-    if (of === 'content' && !this.logs.differsFrom(from)) this.#note(from, { slot, digest });
+  onDigest(from: MemberSlot, { slot, digest }: StateDigestFrame): void {
+    if (!this.logs.differsFrom(from)) this.#note(from, { slot, digest });
     this.#noteDiffering();
   }
 
   #tellContent(to: MemberSlot, content: StateDigest | null): void {
     if (content === null || this.logs.differsFrom(to)) return;
-    this.#deps.links().sendDigest(to, { kind: 'stateDigest', of: 'content', ...content });
+    this.#deps.links().sendDigest(to, { kind: 'stateDigest', ...content });
   }
 
   #onChange(): void {

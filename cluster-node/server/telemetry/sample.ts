@@ -160,7 +160,6 @@ export function briefNodeSample(sources: NodeSampleSources): BriefNodeSample {
     serving: sources.serving,
     leaderSite: sources.leaderSite,
     maintenance: sources.maintenance,
-    guardsStops: true,
     queues: {
       undecidedSlots: core.undecidedSlots,
       pendingRequests: Math.max(core.pendingRequests, sources.pendingCalls) + meters.tally.clients.queuedRequests(),
@@ -172,7 +171,6 @@ export function briefNodeSample(sources: NodeSampleSources): BriefNodeSample {
     isAuthEnabled: machine.admin.auth.isEnabled,
     growth: meters.growth,
     dutiesRevision: sources.duties.revision,
-    knowsProxy: true,
     alerts: sources.alerts,
     host: sources.host.report,
     ...(sources.backups && { backups: sources.backups }),

@@ -152,11 +152,11 @@ export function healthEvidenceFromVitals({
 
 /** Why a member sends no report, as far as the others can tell. */
 function absenceOf(slot: number, reports: readonly NodeVitals[]): Pick<NodeEvidence, 'absence' | 'absenceText'> {
-  if (reports.some((one) => one.longSilent?.includes(slot) && one.unread?.includes(slot))) return { absence: 'frozen' };
+  if (reports.some((one) => one.longSilent?.includes(slot) && one.unread.includes(slot))) return { absence: 'frozen' };
   // If all other hosts refuse a node, its own firewall may be the reason.
   const isClosed =
     reports.length > 1 &&
-    reports.some((one) => one.closed?.includes(slot)) &&
+    reports.some((one) => one.closed.includes(slot)) &&
     !reports.some((one) => one.hears.includes(slot));
   const absenceText =
     'Its host refuses connections to the peer port. If the node is running, check the firewall there.';
@@ -229,7 +229,7 @@ function asAlone(verdict: HealthVerdict, { members, self, reports }: ClusterVita
   const isAlone = reports.size === 1 && reports.get(self)?.hears.length === 0;
   if (!own || !isAlone || mainCauseOf(verdict)?.condition !== 'nodeSilent') return null;
   const isUnroutable = members.every(
-    ({ memberSlot }) => memberSlot === self || reports.get(self)?.unroutable?.includes(memberSlot),
+    ({ memberSlot }) => memberSlot === self || reports.get(self)?.unroutable.includes(memberSlot),
   );
   const why = isUnroutable
     ? 'Its host has no route to them.'

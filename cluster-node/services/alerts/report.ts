@@ -30,11 +30,11 @@ const vitalsSchema = z.object({
   refusals: z.array(peerRefusalSchema),
   pathFlaws: networkPathProblemsSchema,
   /** The members whose hosts accept connections that no process reads. */
-  unread: z.array(z.number().int()).optional(),
+  unread: z.array(z.number().int()),
   /** The members whose hosts respond, but have nothing listening on the peer port. */
-  closed: z.array(z.number().int()).optional(),
+  closed: z.array(z.number().int()),
   /** The members to which the node's host has no route. */
-  unroutable: z.array(z.number().int()).optional(),
+  unroutable: z.array(z.number().int()),
   crashes: repeatedCrashesSchema.optional(),
   /** The period in which the node was down. Reported for a few minutes after a crash. */
   lastCrash: z.object({ fromUnixMs: z.number(), toUnixMs: z.number() }).optional(),
@@ -42,7 +42,7 @@ const vitalsSchema = z.object({
   ...detectorVerdictsSchema.shape,
   isHostBusy: z.boolean().optional(),
   /** The kinds of the injected faults that the node holds. */
-  faults: z.array(z.union([faultKindSchema, z.literal('command')]).catch('command')).optional(),
+  faults: z.array(z.union([faultKindSchema, z.literal('command')]).catch('command')),
   serving: clientServiceReportSchema,
   store: z.object({ bytes: z.number(), quotaBytes: z.number().nullable() }),
   certificatesExpireAtUnixMs: z.number(),
@@ -74,7 +74,7 @@ export function nodeVitalsOf(glance: BriefNodeSample, electionTimeoutMs: number)
   const host = glance.host.findings.flatMap(({ level, ...rest }) => (level === 'bad' ? { level, ...rest } : []));
   const silenceMs = peerSilenceLimitMs(electionTimeoutMs);
   const membersWith = (wanted: LinkProblem) =>
-    glance.pathFlaws?.flatMap(({ memberSlot, flaw, agoMs }) =>
+    (glance.pathFlaws ?? []).flatMap(({ memberSlot, flaw, agoMs }) =>
       flaw === wanted && agoMs <= 1.5 * LINK_PROBLEM_REPEAT_MS ? memberSlot : [],
     );
   return {

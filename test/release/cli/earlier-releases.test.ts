@@ -11,6 +11,7 @@ test.runIf(hasReleased()).for([
   ['0.4.0', {}],
   ['0.5.0', WITH_CLIENT_LIMIT],
   ['0.6.0', WITH_CLIENT_LIMIT],
+  ['0.7.0', WITH_CLIENT_LIMIT],
 ] as const)('reads all that %s has stored, and replaces its nodes together', { timeout: 300_000 }, ([version, extra]) =>
   upgradeFrom(version, extra),
 );

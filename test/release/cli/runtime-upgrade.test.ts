@@ -9,7 +9,7 @@ import { DemoWriter } from '../../../electron/cli/demo/writer.ts';
 import { HOST_RUNTIME_VERSION } from '../../../electron/engine/state/computer/host-runtime.ts';
 import { builtCommand, root } from '../../fixtures/built.ts';
 import { KvClient } from '../../fixtures/kv-client.ts';
-import { COMMIT_OF, hasReleased, releasedCommand } from '../../fixtures/released-bundle.ts';
+import { hasReleased, PREVIOUS_RELEASE, releasedCommand } from '../../fixtures/released-bundle.ts';
 import { Synod } from '../../fixtures/released/synod.ts';
 import { DEADLINE_MS } from '../../fixtures/until.ts';
 import { withConsole } from '../../system/cli/upgrade-from.ts';
@@ -30,11 +30,11 @@ function runtimesIn(folder: string): string[] {
 }
 
 test.runIf(hasReleased())(
-  'a cluster of 0.7.0 is upgraded and downgraded under load, each time with the runtime',
+  'a cluster of the previous release is upgraded and downgraded under load, each time with the runtime',
   { timeout: 600_000 },
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'sy-rt-'));
-    const released = releasedCommand(COMMIT_OF['0.7.0']);
+    const released = releasedCommand(PREVIOUS_RELEASE);
     onTestFinished(async () => {
       await new Synod(builtCommand, folder).start(['lab', 'down', '--yes']).ended;
       rmSync(folder, { recursive: true });

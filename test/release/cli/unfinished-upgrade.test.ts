@@ -18,15 +18,15 @@ async function killAt(step: string, line: string, { script, folder }: { script: 
   expect(killed.process.signalCode, killed.said()).toBe('SIGKILL');
 }
 
-test.runIf(hasReleased())('a rolling upgrade of 0.6.0 that 0.7.0 has begun needs the outage', LONG, async () => {
-  const { folder, script } = await labOfRelease('0.6.0');
+test.runIf(hasReleased())('a rolling upgrade of 0.7.0 that 0.8.0 has begun needs the outage', LONG, async () => {
+  const { folder, script } = await labOfRelease('0.7.0');
   await withConsole(script, folder, async (call) => {
     await call('cluster create orders --hosts host-1,host-2,host-3');
     await call(`kv put kept ${VALUE}`);
   });
-  await killAt('Start node', 'cluster apply orders --yes', { script: lightRelease('0.7.0', folder), folder });
+  await killAt('Start node', 'cluster apply orders --yes', { script: lightRelease('0.8.0', folder), folder });
   await withConsole(lightCommand, folder, async (call) => {
-    expect(await call('cluster plan orders', 2)).toMatchObject({ plan: { upgradesFrom: '0.6.0' } });
+    expect(await call('cluster plan orders', 2)).toMatchObject({ plan: { upgradesFrom: '0.7.0' } });
     await call('cluster apply orders --yes', 2);
     await call('cluster apply orders --accept-outage');
     expect(await call('kv get kept')).toMatchObject(found);
@@ -55,5 +55,8 @@ test.runIf(hasReleased())('a restore that 0.2.0 has begun is finished by 0.7.0, 
   });
   expect(globSync(join(labRootFor(join(folder, 'state')), 'host-2/.synod'))).toEqual([]);
   await withConsole(lightRelease('0.7.0', folder), folder, (call) => call('cluster apply orders --yes'));
-  await withConsole(lightCommand, folder, async (call) => expect(await call('kv get kept')).toMatchObject(found));
+  await withConsole(lightCommand, folder, async (call) => {
+    await call('cluster apply orders --accept-outage');
+    expect(await call('kv get kept')).toMatchObject(found);
+  });
 });

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ChangeRun, runChange } from '../../../electron/contract/change-kinds.ts';
 import type { CertificateRotationRequest } from '../../../electron/contract/model/certificates.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
-import { releasedBundle, hasReleased, PREVIOUS_RELEASE } from '../../fixtures/released-bundle.ts';
+import { releasedBundle, hasReleased, PREVIOUS_RELEASE, PREVIOUS_VERSION } from '../../fixtures/released-bundle.ts';
 import { until } from '../../fixtures/until.ts';
 import { accepting, deletionOf } from '../../fixtures/engine/changes.ts';
 import { admitted, type ClientFiles, copyClientFiles, swapped } from '../../fixtures/engine/client-files.ts';
@@ -33,7 +33,11 @@ describe.runIf(canRun)('a cluster of the previous release', { timeout: 240_000 }
     resources = withSmallRuntime(await buildResources(consoles.dist), consoles.dist);
     const nodeBundlePath = releasedBundle(PREVIOUS_RELEASE);
     await consoles.up(resources, 3);
-    current = await consoles.start({ ...resources, nodeBundlePath, nodeBundleVersion: '0.7.0' }, ['a1', 'a2', 'a3']);
+    current = await consoles.start({ ...resources, nodeBundlePath, nodeBundleVersion: PREVIOUS_VERSION }, [
+      'a1',
+      'a2',
+      'a3',
+    ]);
     const hostIds = current.hosts.map(({ hostId }) => hostId);
     const ports = { peerPort: 17_740, clientPort: 17_739 };
     const created = await runChange(current.client, { kind: 'clusterCreate', name: 'orders', hostIds, ...ports });

@@ -180,7 +180,7 @@ export async function expectOnlyUpgradeOffered(call: Call, cluster: string, sinc
   for (const line of ['kv get config/limits --cluster', 'node restart node-1 --yes --cluster', 'cluster restart --yes'])
     expect(await call(`${line} ${cluster}`, 1)).toMatchObject({ error: { kind: 'upgradeNeeded', remedies } });
   expect(await call(`cluster apply ${cluster} --yes`, 2)).toMatchObject({
-    error: { message: expect.stringMatching(/writes.* stop.*0\.7\.0.*cluster apply .*--accept-outage$/) },
+    error: { message: expect.stringMatching(/writes.* stop.*0\.8\.0.*cluster apply .*--accept-outage$/) },
   });
   const { incidents } = (await call('incident list')) as { incidents: { seenAtUnixMs: number }[] };
   expect(incidents.filter(({ seenAtUnixMs }) => seenAtUnixMs >= sinceUnixMs)).toEqual([]);

@@ -108,7 +108,7 @@ async function followToEnd(folder: NodeFolder, killedAtMs: number) {
 async function nothingIsLeft(): Promise<true> {
   for (const folder of folders) {
     const sample = await callNodeAdmin(folder, { call: 'sample', params: {}, timeoutMs: 5000 });
-    expect(sample).toMatchObject({ faults: [], alarms: [], votes: true, quorumConnected: true });
+    expect(sample).toMatchObject({ faults: [], activeAlarms: [], votes: true, quorumConnected: true });
     for (const { heardMsAgo } of sample.peers) expect(heardMsAgo).toBeLessThan(1000);
     expect(globSync(`${folder.nodeDir}/{downtime.json*,run/pause.json*,data/disk-failed}`)).toEqual([]);
   }

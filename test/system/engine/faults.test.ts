@@ -118,7 +118,9 @@ describe('a fault', { timeout: 180_000 }, () => {
 
   it('that fills a disk raises the alarm of a full disk', async () => {
     await inject({ kind: 'fullDisk' });
-    await untilNode('the alarm', ({ sample }) => sample?.alarms.some((alarm) => alarm.includes('no space left')));
+    await untilNode('the alarm', ({ sample }) =>
+      sample?.activeAlarms.some(({ text }) => text.includes('no space left')),
+    );
   });
 
   it('that fails a write ends the node, without counting against the real disk', async () => {

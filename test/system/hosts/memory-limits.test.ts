@@ -102,7 +102,9 @@ describe.skipIf(obstacle !== null)(`hosts with memory limits (skipped: ${obstacl
       await large.call('/etcdserverpb.KV/Compact', compact, compaction, 30_000);
       // A snapshot that is being written keeps compacted values in memory, also after the alarm has ended.
       const isEmpty = ({ sample }: NodeView) =>
-        sample?.revision === Number(header?.revision) && sample.store.bytes < 50 * MIB && sample.alarms.length === 0;
+        sample?.revision === Number(header?.revision) &&
+        sample.store.bytes < 50 * MIB &&
+        sample.activeAlarms.length === 0;
       await until('room', async () => (await nodes()).slice(0, 2).every(isEmpty), 120_000);
       expect(await fill(large, prefix)).toBeGreaterThan(100);
     }

@@ -50,7 +50,9 @@ test('a node whose state is not the majority’s stops, and has built it again a
   expect(bad.log).toMatch(/this node differs from the majority in the full state checksum at slot \d+/);
   const alarms = await until('the others to say so', async () => {
     const samples = await Promise.all([1, 2].map((slot) => cluster.node(slot).sample()));
-    return samples.every((sample) => sample.alarms.length > 0) && samples[0]?.alarms;
+    return (
+      samples.every((sample) => sample.activeAlarms.length > 0) && samples[0]?.activeAlarms.map(({ text }) => text)
+    );
   });
   expect(alarms.join()).toMatch(/node-3 differs from the majority in the full state checksum at slot \d+/);
   const corrupt = { memberID: etcdMemberIdOf(bad.member.nodeId), alarm: AlarmType.CORRUPT };
@@ -62,7 +64,7 @@ test('a node whose state is not the majority’s stops, and has built it again a
     'the others to take it back',
     async () => {
       const samples = await Promise.all([1, 2].map((slot) => cluster.node(slot).sample()));
-      return samples.every((sample) => sample.alarms.length === 0);
+      return samples.every((sample) => sample.activeAlarms.length === 0);
     },
     30_000,
   );
@@ -81,8 +83,8 @@ test('a node set back to an older copy of its disk is not heard until it has the
     string,
   ];
   const alarmed = async (member: number) => {
-    const { alarms } = await cluster.node(member).sample();
-    return alarms.some((alarm) => /member 3 comes with an older copy of its disk/.test(alarm));
+    const { activeAlarms } = await cluster.node(member).sample();
+    return activeAlarms.some(({ text }) => /member 3 comes with an older copy of its disk/.test(text));
   };
   const copyTo = async (folder: string) => {
     await back.kill();
@@ -128,7 +130,7 @@ test('a host set up anew with the old certificates does not vote again', async (
     /member 2 comes with another disk \([0-9a-f]{16}\) than it had \([0-9a-f]{16}\): what it promised is lost/;
   for (const other of [1, 3])
     await until(`node ${other} to say so`, async () =>
-      (await cluster.node(other).sample()).alarms.some((alarm) => reason.test(alarm)),
+      (await cluster.node(other).sample()).activeAlarms.some(({ text }) => reason.test(text)),
     );
   // It is one of two that are left: nothing is decided on its word.
   await cluster.node(3).kill();

@@ -28,7 +28,7 @@ export const idleNodeSample: NodeSample = {
   faultySlots: 0,
   snapshotSlot: 0,
   activeAlarms: [],
-  alarms: [],
+  isAuthEnabled: false,
   revision: 1,
   keys: 0,
   leases: 0,

@@ -112,7 +112,7 @@ export const nodeSampleSchema = z.object({
   generation: z.number().int().min(1).optional(),
   /** See `hasServed` in generation.ts. Missing in the first generation. */
   hasServed: z.boolean().optional(),
-  isAuthEnabled: z.boolean().optional(),
+  isAuthEnabled: z.boolean(),
   /** Why this node does not keep up with what is decided, in words; null when it does. */
   behind: z.string().nullable(),
   work: reportedWorkProgressSchema,
@@ -189,10 +189,8 @@ export const nodeSampleSchema = z.object({
       kind: faultKindSchema.optional().catch(undefined),
     }),
   ),
-  // Only the console that downgrades a cluster reads these fields. `alarms` has the texts of `activeAlarms`.
-  alarms: z.array(z.string()),
-  knowsProxy: z.boolean().optional(),
-  guardsStops: z.boolean().optional(),
+  /** The texts of `activeAlarms`. Nothing reads them, but the console that downgrades a cluster requires the field. */
+  alarms: z.array(z.string()).optional(),
 });
 export type NodeSample = z.infer<typeof nodeSampleSchema>;
 

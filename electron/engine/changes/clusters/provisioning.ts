@@ -52,16 +52,11 @@ import type { Change, ChangePlan } from '../runner/change.ts';
 import { consentOf, needsEveryVoter, restartRisks } from '../runner/consent.ts';
 import { refuseUnacceptedRisks } from '../runner/risks.ts';
 import { outageUpgradeSteps } from '../install/cluster/outage-upgrade.ts';
-import {
-  isUnsupportedRelease,
-  REPAIR_BEFORE_UPGRADE_ADVICE,
-  type UpgradeNeed,
-} from '../../migrations/minimum-release.ts';
+import { isUnsupportedRelease, repairBeforeUpgradeAdvice, type UpgradeNeed } from '../../migrations/minimum-release.ts';
 import { upgradeNeedOf } from '../../state/store/upgrade-need.ts';
 import { upgradeOutageRisk } from '../install/cluster/examine-hosts.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { Risk } from '../../../contract/changes/risks.ts';
-import { sharedQuotaRisks } from '../../migrations/own-quota.ts';
 
 export interface ClusterApplyOptions {
   /** Defaults to "Apply to" and the cluster's name. */
@@ -285,7 +280,8 @@ export async function previewApply(
   const { upgrade } = status;
   if (upgrade?.isBlocked)
     return refusedPlan({ ...plan, refusals: [], warnings: [], remedies: [] }, [failureAsAdvice(upgrade)]);
-  if (upgrade && plan.hash === null) return refusedPlan({ ...plan, remedies: [] }, [REPAIR_BEFORE_UPGRADE_ADVICE]);
+  if (upgrade && plan.hash === null)
+    return refusedPlan({ ...plan, remedies: [] }, [repairBeforeUpgradeAdvice(upgrade)]);
   const refusal = blockingChangeAdvice(status);
   if (refusal !== null) return refusedPlan(plan, [refusal]);
   if (plan.hash === null) return plan;
@@ -302,8 +298,7 @@ export async function previewApply(
 /** Above the quota, a restart may be the only repair, so it may stop writes. Otherwise it waits for the other nodes. */
 function restartRisksAboveQuota(status: ClusterStatus): Risk[] {
   const { working, voters, quorumSize } = status;
-  if (!isAboveQuota(status)) return sharedQuotaRisks(status);
-  if (working.length > quorumSize || needsEveryVoter(status)) return [];
+  if (!isAboveQuota(status) || working.length > quorumSize || needsEveryVoter(status)) return [];
   const text = `Only ${working.length} of ${voters.length} voters are working, so quorum is lost during each restart: reads, deletes and leases also stop for a few seconds.`;
   return [{ kind: 'outage', text }];
 }

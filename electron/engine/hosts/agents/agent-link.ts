@@ -21,7 +21,6 @@ import type { AgentErrorKind } from '../../../contract/model/failure-kinds.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import { AgentError } from './agent-error.ts';
 import { LineReader } from './line-reader.ts';
-import { withoutUnsupportedSamples } from '../../migrations/minimum-release.ts';
 
 /** The streams of a running agent: an SSH channel or a child process. The agent exits when its input ends. */
 export interface AgentChannel {
@@ -148,8 +147,7 @@ export class AgentLink {
     try {
       for (const line of this.#reader.push(chunk)) {
         if (this.#over) return;
-        const json: unknown = JSON.parse(line);
-        yield agentMessageSchema.safeParse(json).data ?? agentMessageSchema.parse(withoutUnsupportedSamples(json));
+        yield agentMessageSchema.parse(JSON.parse(line));
       }
     } catch (error) {
       this.#end('badAnswer', 'the agent sent a line that violates its protocol', error);

@@ -3,10 +3,10 @@ import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/
 import { attachHostAgent } from './host-agent.ts';
 
 it.for([
-  [['0.10.0', '0.7.0', '0.1.0'], '0.10.0'],
-  [['0.7.0', '0.8.0 incomplete'], '0.7.0'],
-  [['0.6.0', '0.8.0 incomplete'], '0.8.0'],
-  [['0.6.0'], undefined],
+  [['0.10.0', '0.8.0', '0.1.0'], '0.10.0'],
+  [['0.8.0', '0.9.0 incomplete'], '0.8.0'],
+  [['0.7.0', '0.9.0 incomplete'], '0.9.0'],
+  [['0.7.0'], undefined],
 ] as const)('beside clusters of %j, runs the agent of %s', ([clusters, release]) => {
   const store = {
     getHost: (hostId: string) => ({ hostId, name: 'db1' }) as StoredHost,

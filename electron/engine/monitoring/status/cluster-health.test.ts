@@ -363,7 +363,7 @@ it.each(['puts are refused, and this node votes for nothing', 'in other words'])
   'goes by the kind of an alarm: %s',
   (text) => {
     const levelUnder = (kind: AlarmKind) => {
-      const alarmed: Change = { sample: { activeAlarms: [{ kind, text }], alarms: [text] } };
+      const alarmed: Change = { sample: { activeAlarms: [{ kind, text }] } };
       return healthOf(clusterStatusOf(observedExample({ voters: 3, change: { 1: alarmed, 2: alarmed, 3: alarmed } })))
         .level;
     };

@@ -39,8 +39,8 @@ function stateWith(schema: number, releases: readonly string[]) {
 
 it.for([
   [5, [], true],
-  [6, ['0.7.0-a', '0.6.0-b'], true],
-  [6, ['0.7.0-a'], false],
+  [6, ['0.8.0-a', '0.7.0-b'], true],
+  [6, ['0.8.0-a'], false],
   [6, [], false],
 ] as const)('with schema %i and clusters of %j, makes a copy: %s', ([schema, releases, isCopied]) => {
   const { copy, open } = stateWith(schema, releases);

@@ -7,7 +7,7 @@ import { labRootFor } from '../../../../electron/engine/hosts/lab/lab-place.ts';
 import { startSynod } from '../../../fixtures/cli/synod.ts';
 import { KvClient } from '../../../fixtures/kv-client.ts';
 import { lightCommand } from '../../../fixtures/light.ts';
-import { hasReleased } from '../../../fixtures/released-bundle.ts';
+import { hasReleased, PREVIOUS_VERSION } from '../../../fixtures/released-bundle.ts';
 import { filledIn } from '../../../fixtures/released/calls.ts';
 import { Synod } from '../../../fixtures/released/synod.ts';
 import { DEADLINE_MS } from '../../../fixtures/until.ts';
@@ -57,7 +57,7 @@ test.runIf(hasReleased())(
     const folder = join(first.folder, 'b');
     mkdirSync(folder);
     const lab = JSON.parse(read(join(labRoot, 'lab.json'))) as Lab;
-    const beside = await withConsole(lightRelease('0.7.0', folder), folder, async (call) => {
+    const beside = await withConsole(lightRelease(PREVIOUS_VERSION, folder), folder, async (call) => {
       for (const { name, address, sshPort, hostKeyFingerprint } of lab.hosts)
         await call(
           `host add ${name} --address ${address} --port ${sshPort} --user ${lab.user} --key ${lab.clientKeyPath} --fingerprint ${hostKeyFingerprint}`,

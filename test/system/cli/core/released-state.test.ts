@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { builtCommand } from '../../../fixtures/built.ts';
-import { releasedCommand, hasReleased, PREVIOUS_RELEASE } from '../../../fixtures/released-bundle.ts';
+import { releasedCommand, hasReleased, PREVIOUS_RELEASE, PREVIOUS_VERSION } from '../../../fixtures/released-bundle.ts';
 import { startSynod } from '../../../fixtures/cli/synod.ts';
 import { upgradeFrom, VALUE, WITH_CLIENT_LIMIT, withConsole } from '../upgrade-from.ts';
 
@@ -88,7 +88,7 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
     upgradeFrom('0.1.0'),
   );
 
-  test('reads all that 0.7.0 has stored, and replaces its nodes in turn', { timeout: 300_000 }, () =>
-    upgradeFrom('0.7.0', WITH_CLIENT_LIMIT),
+  test('reads all that the previous release has stored, and replaces its nodes in turn', { timeout: 300_000 }, () =>
+    upgradeFrom(PREVIOUS_VERSION, WITH_CLIENT_LIMIT),
   );
 });

@@ -20,7 +20,7 @@ import { labUp } from '../../../../electron/engine/hosts/lab/lab.ts';
 import { labRootFor } from '../../../../electron/engine/hosts/lab/lab-place.ts';
 import type { LabState } from '../../../../electron/engine/hosts/lab/lab-state.ts';
 import { slowTimeouts } from '../../../fixtures/light.ts';
-import { hasReleased, PREVIOUS_RELEASE, releasedBundle } from '../../../fixtures/released-bundle.ts';
+import { hasReleased, PREVIOUS_RELEASE, PREVIOUS_VERSION, releasedBundle } from '../../../fixtures/released-bundle.ts';
 import { until } from '../../../fixtures/until.ts';
 import { accepting, deletionOf, INTERRUPTION } from '../../../fixtures/engine/changes.ts';
 import {
@@ -87,7 +87,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     lab = await labUp({ root: labRootFor(labDir), hosts: 3, server });
     under = await startEngine(
       stateDir,
-      { ...resources, nodeBundlePath: earlierBundle, nodeBundleVersion: '0.7.0' },
+      { ...resources, nodeBundlePath: earlierBundle, nodeBundleVersion: PREVIOUS_VERSION },
       slowTimeouts,
     );
     const login = { user: lab.user, auth: { kind: 'key', path: lab.clientKeyPath } } as const;

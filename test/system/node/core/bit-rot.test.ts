@@ -71,7 +71,7 @@ test('two disks lose values in different slots, and in one slot both: all are re
   third.start();
   const alone = await third.ready();
   expect(alone.faultySlots).toBe(6);
-  expect(alone.alarms.join('\n')).toMatch(
+  expect(alone.activeAlarms.map(({ text }) => text).join('\n')).toMatch(
     /the disk damaged the log: bitRot in log\/0+1\.log, offset \d+: the value of slot 10/,
   );
   expect(third.log).toMatch(/"faulty":6/);
@@ -102,7 +102,7 @@ test('two disks lose values in different slots, and in one slot both: all are re
     expect(exitCode).toBe(1);
     expect(text).toContain('would start: no required data is lost, but the disk has damaged the log');
     node.start();
-    expect(await node.ready()).toMatchObject({ faultySlots: 0, alarms: [] });
+    expect(await node.ready()).toMatchObject({ faultySlots: 0, activeAlarms: [] });
     const { events } = await node.admin('events', { boot: null, afterSequence: 0 });
     expect(events.filter(({ kind }) => kind === 'alarm')).toEqual([]);
     await until('the log to say so', () => node.log.includes('nothing to repair, no data is missing'));

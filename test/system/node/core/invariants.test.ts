@@ -71,5 +71,5 @@ test.for(BUGS)('a node that $about stops, says why, and starts again with all wr
   node.start();
   await cluster.level();
   expect(await cluster.missingWrites(node, writer.acknowledged)).toEqual([]);
-  expect((await node.sample()).alarms).toEqual([]);
+  expect((await node.sample()).activeAlarms).toEqual([]);
 });
