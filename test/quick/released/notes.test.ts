@@ -31,6 +31,7 @@ import { nodeLayout } from '../../../cluster-node/shared/contract/host/host-layo
 import { readFirstStartRecord } from '../../../cluster-node/storage/first-start.ts';
 import { parsePeerDisks, parseQuarantine } from '../../../cluster-node/storage/notes.ts';
 import { checkDataNotSuperseded, SupersededError } from '../../../cluster-node/storage/superseded.ts';
+import { parseDuties } from '../../../cluster-node/shared/migrations/duties-file.ts';
 import { readDowntimeFault } from '../../../cluster-node/programs/supervisor/downtime-note.ts';
 import { parseOperationLockOwner } from '../../../electron/engine/changes/sharing/record/lock-file.ts';
 
@@ -342,6 +343,13 @@ describe('0.6.0', () => {
 describe('0.8.0', () => {
   test('the marker of authentication and the script in the crontab keep their names', () => {
     expect(nodeLayout).toMatchObject({ authMarker: 'auth-enabled', bootScript: 'start-at-boot.sh' });
+  });
+
+  test("duties.json keeps a standby's source and its key", () => {
+    const source = { name: 'east', clusterId: 'c-ilkym0yc', etcdClusterId: '5801760391051603795' };
+    const standby = { ...source, endpoints: ['https://192.0.2.1:2379'], ca: 'a CA', cert: 'a certificate' };
+    const stored = { duties: { revision: 1, standby }, secrets: { 'standby/key': 'a key' } };
+    expect(parseDuties(JSON.stringify({ formatVersion: 1, ...stored }))).toMatchObject(stored);
   });
 
   test('the note of a backup keeps the number of its revocations', () => {

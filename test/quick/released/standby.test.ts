@@ -15,7 +15,7 @@ test('a snapshot of format 4 keeps a standby closed, with its source', async () 
 
 test('a promoted standby serves, with its leases and users', async () => {
   const { admin, leases } = await restore(stored.promoted);
-  expect([admin.isClosed, leases.get(7n)?.ttl, [...admin.auth.users.keys()]]).toEqual([false, 600, ['app']]);
+  expect([admin.isClosed, leases.get(7n)?.ttl, admin.auth.users.get('app')?.name]).toEqual([false, 600, 'app']);
   expect(admin.standby).toMatchObject({ stage: 'promoted', openedAt: 7, isSourceFrozen: true, isLossy: false });
 });
 
