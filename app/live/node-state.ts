@@ -28,6 +28,7 @@ const words: Readonly<Partial<Record<Diagnosis['kind'], string>>> = {
   alarm: 'alarm',
   starved: 'stalling',
   diskSlow: 'slow disk',
+  settingsDiffer: 'other settings',
 };
 
 /** `isCurrent` false: the engine does not answer, so its diagnoses are old. */

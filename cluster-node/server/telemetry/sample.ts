@@ -17,6 +17,7 @@ import type { NodeStorage } from '../../storage/storage.ts';
 import { generationHasServed } from '../../shared/contract/cluster/generation.ts';
 import { NodeDetectors } from '../../shared/judgement/detectors/node-detectors.ts';
 import { WorkProgressMeter } from './work-meter.ts';
+import { type RunningSettings, runningSettingsSchema } from '../../shared/contract/cluster/cluster-settings.ts';
 
 export class NodeMeters {
   readonly startedAtUnixMs = Date.now();
@@ -76,7 +77,7 @@ export class NodeMeters {
 
 export interface NodeSampleSources {
   readonly loaded: {
-    readonly config: Pick<NodeConfig, 'generation' | 'seed'>;
+    readonly config: Pick<NodeConfig, 'generation' | 'seed'> & RunningSettings;
     readonly certificates: { readonly loaded: LoadedCertificates };
   };
   readonly self: MemberAddress;
@@ -169,6 +170,7 @@ export function briefNodeSample(sources: NodeSampleSources): BriefNodeSample {
     residentBytes: process.residentBytes,
     store: { bytes: machine.held.totalBytes, quotaBytes: sources.quotaBytes, limitedBy },
     isAuthEnabled: machine.admin.auth.isEnabled,
+    settings: runningSettingsSchema.parse(sources.loaded.config),
     growth: meters.growth,
     dutiesRevision: sources.duties.revision,
     alerts: sources.alerts,

@@ -242,6 +242,19 @@ export const warningConditions = {
     health: 'warn',
     says: ['has a former member that may still be running', 'had a former member that may have been running'],
   },
+  // A rolling restart gives the nodes new settings one after another.
+  settingsDiffer: {
+    rule: clusterHealthRule(
+      ({ differingSettings = [], change }) =>
+        differingSettings.length > 0 &&
+        change?.state !== 'running' &&
+        tenselessOccurrence(`The nodes run with different settings: ${differingSettings.join('; ')}.`),
+    ),
+    health: 'warn',
+    says: ['has nodes with different settings', 'had nodes with different settings'],
+    advice: () => 'Apply the plan, which gives all nodes the saved settings.',
+    remedies: ['applyPlan'],
+  },
   slowCommits: {
     rule: clusterHealthRule(({ slowCommits, quorum }) => {
       if (!slowCommits || !quorum.hasQuorum) return null;

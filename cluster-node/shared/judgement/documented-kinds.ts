@@ -64,6 +64,7 @@ const table: Readonly<Partial<Record<HealthConditionName, DocumentedKinds>>> = {
   clientsFail: { diagnosis: ['clientsFail', 'warn'] },
   faultInjected: { diagnosis: ['injectedFault', 'warn'] },
   noMargin: { incident: ['noMargin', 'warn'] },
+  settingsDiffer: { diagnosis: ['settingsDiffer', 'warn'] },
   slowCommits: { incident: ['slowCommits', 'warn'] },
   backupFailed: { incident: ['backup', 'warn'] },
   backupOverdue: { incident: ['backup', 'warn'] },

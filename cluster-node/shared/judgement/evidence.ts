@@ -114,6 +114,8 @@ export interface HealthEvidence {
   readonly nodes: readonly NodeEvidence[];
   readonly certificatesExpireAtUnixMs?: number | null;
   readonly settings?: CapacitySettings | undefined;
+  /** For each setting in which the running nodes differ, a phrase with its values and their nodes. */
+  readonly differingSettings?: readonly string[];
   readonly backupTrouble?: BackupProblem | null;
   readonly consolePaths?: readonly ConsoleProbePath[];
   /** The console has recently stalled, so its observations are late. */

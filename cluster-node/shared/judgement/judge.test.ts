@@ -205,6 +205,11 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
     'warn Fine, but the cluster has a former member that may still be running.',
     { formerMembers: ['node-2'] },
   ],
+  settingsDiffer: [
+    [{}],
+    'warn Fine, but the cluster has nodes with different settings.',
+    { differingSettings: ['quota auto on node-1, but quota 1GiB on node-2'] },
+  ],
   slowCommits: [[{}], 'warn Fine, but the cluster commits slowly.', { slowCommits: { worstMs: 500 } }],
   changeUnfinished: [
     ['stopped'],

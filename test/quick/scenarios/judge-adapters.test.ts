@@ -241,6 +241,10 @@ const examples: Record<HealthConditionName, Example> = {
     }),
     gaps: ofConsole,
   },
+  settingsDiffer: {
+    nodes: [300, 300, 900].map((electionTimeoutMs) => says({ settings: { heartbeatMs: 50, electionTimeoutMs } })),
+    gaps: { record: 'The flight record has no settings.', nodes: "A node's report to its peers has no settings." },
+  },
   slowCommits: {
     known: () => ({ trends: { slowCommits: { worstMs: 900 }, recurring: [] } }),
     gaps: {

@@ -18,6 +18,7 @@ import { reportedWorkProgressSchema } from '../common/node-work.ts';
 import { clientServiceReportSchema } from '../clients/serving.ts';
 import { hostReportSchema } from '../host/host-report.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
+import { runningSettingsSchema } from '../cluster/cluster-settings.ts';
 
 export const resourceShortageSchema = z.enum(['cpu', 'memory']);
 export type ResourceShortage = z.infer<typeof resourceShortageSchema>;
@@ -113,6 +114,8 @@ export const nodeSampleSchema = z.object({
   /** See `hasServed` in generation.ts. Missing in the first generation. */
   hasServed: z.boolean().optional(),
   isAuthEnabled: z.boolean(),
+  /** What the node has read at its start. Missing: unknown. */
+  settings: runningSettingsSchema.optional().catch(undefined),
   /** Why this node does not keep up with what is decided, in words; null when it does. */
   behind: z.string().nullable(),
   work: reportedWorkProgressSchema,

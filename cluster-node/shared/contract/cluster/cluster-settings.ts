@@ -96,6 +96,12 @@ export const clusterSettingsSchema = z.object({
 });
 export type ClusterSettings = z.infer<typeof clusterSettingsSchema>;
 
+/** The timeouts and settings that a node reads at its start. `tlsSans` is only in its certificates. */
+export const runningSettingsSchema = clusterSettingsSchema
+  .omit({ tlsSans: true })
+  .extend({ heartbeatMs: z.number().int(), electionTimeoutMs: z.number().int() });
+export type RunningSettings = z.infer<typeof runningSettingsSchema>;
+
 /** As in etcd. */
 export const DEFAULT_WATCH_PROGRESS_MS = 600_000;
 

@@ -35,6 +35,7 @@ export const diagnosisKinds = [
   'alarm',
   'starved',
   'diskSlow',
+  'settingsDiffer',
   'certificatesExpiring',
 ] as const;
 export type DiagnosisKind = (typeof diagnosisKinds)[number];

@@ -18,7 +18,6 @@ import {
 } from '../../monitoring/status/survival.ts';
 import { type Advice, advice, joinAdvice, remediesOf } from '../../state/failures/pure/advice.ts';
 import type { StoredMember } from '../../state/store/records.ts';
-import { settingRisks, settingRefusals } from '../install/cluster/new-settings.ts';
 import { consentOf } from '../runner/consent.ts';
 import { memberPortsDiffer } from './newcomer.ts';
 
@@ -46,8 +45,6 @@ export interface MembershipChangeContext {
 export function membershipConsequencesOf(input: MembershipChangeContext) {
   const quorums = quorumsOf(input);
   const worst = Math.min(...quorums.map(({ tolerates }) => tolerates));
-  // A node that is installed or moved gets the pending settings.
-  const getsSettings = input.change.kind !== 'remove';
   const isMove = input.change.kind === 'move';
   const stopsWrites = isMove && worst < 0;
   const serving = input.status.working.filter((slot) => slot !== input.member?.memberSlot);
@@ -61,16 +58,11 @@ export function membershipConsequencesOf(input: MembershipChangeContext) {
     title: titleOf(input),
     refusals: [
       ...input.unfit,
-      ...(getsSettings ? settingRefusals(input.status, input.status.cluster) : []),
       ...lateOptions(input),
       ...refusalsOf(input, quorums),
       ...besideMaintenance(input, quorums),
     ],
-    warnings: [
-      ...warningsOf(input, quorums),
-      ...(getsSettings ? settingRisks(input.status.cluster) : []),
-      ...(input.isOneOfSeveral ? [] : placing),
-    ],
+    warnings: [...warningsOf(input, quorums), ...(input.isOneOfSeveral ? [] : placing)],
     survival,
     quorums,
     stopsWrites,

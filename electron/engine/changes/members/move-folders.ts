@@ -111,8 +111,9 @@ function foldersOf(place: HostPaths, member: StoredMember, { from, to }: DataMov
 export async function desiredHostOf(
   work: ClusterStepContext,
   { nodeId, clusterId }: StoredMember,
+  cluster = currentCluster(work),
 ): Promise<DesiredHost> {
-  const desiredHosts = await desiredHostsOf(work.deps, currentCluster(work), work.deps.store.listMembers(clusterId));
+  const desiredHosts = await desiredHostsOf(work.deps, cluster, work.deps.store.listMembers(clusterId));
   const desired = desiredHosts.find(({ member }) => member.nodeId === nodeId);
   if (desired === undefined) throw new Error(`${nodeId} is no member`);
   return desired;

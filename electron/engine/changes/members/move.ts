@@ -32,7 +32,7 @@ import {
   desiredHostOf,
 } from './move-folders.ts';
 import { retryMembershipChangeRemedy } from './sequences.ts';
-import { checkServingStep, putMember, type StepSequence } from './work.ts';
+import { checkServingStep, putMember, type StepSequence, clusterForOneNode } from './work.ts';
 
 const STOP = 'Stop node';
 const CATCH_UP = 'Catch up';
@@ -179,7 +179,7 @@ async function startOnCopy(
   const { deps, claim, run, log } = work;
   const { nodes } = deps;
   const { clusterId, nodeId } = member;
-  const desired = await desiredHostOf(work, member);
+  const desired = await desiredHostOf(work, member, clusterForOneNode(work));
   const apply = new HostApplier(deps, desired, { run, log, fence: claim.fence });
   await apply.check();
   await apply.put();

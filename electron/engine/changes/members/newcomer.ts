@@ -19,7 +19,7 @@ import { plannedHost } from '../install/host/planned-host.ts';
 import { isSameMachineAndHome, type PlannedHost, planCluster } from '../install/plan/cluster-plan.ts';
 import { unfinishedChangeError } from '../runner/conflicts.ts';
 import { fetchLeaderConfiguration, memberIn } from './reconfigure.ts';
-import { currentCluster } from './work.ts';
+import { clusterForOneNode } from './work.ts';
 
 export type NewMemberChange = Extract<MembershipChange, { hostId: string }>;
 
@@ -90,7 +90,7 @@ export function refuseTakenMemberSlot(
 
 export async function desiredNewMemberHost(work: ClusterStepContext, member: StoredMember): Promise<DesiredHost> {
   const { store } = work.deps;
-  const cluster = currentCluster(work);
+  const cluster = clusterForOneNode(work);
   const others = store.listMembers(cluster.clusterId).filter((one) => one.nodeId !== member.nodeId);
   // Compute the founders as `putMember` will store them, because each node's configuration file lists them.
   const founders = cluster.founders.length > 0 ? cluster.founders : others.map(loggedAddressOf);

@@ -8,6 +8,7 @@ import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../insta
 import { verifyServing, waitForQuorum } from '../install/host/serving.ts';
 import type { ChangePlan } from '../runner/change.ts';
 import { awaitHostReports } from '../runner/follow.ts';
+import { withSettingsInForce } from '../../monitoring/status/running-settings.ts';
 
 export type NamedHost = Pick<StoredHost, 'hostId' | 'name'>;
 
@@ -33,6 +34,11 @@ export function putMember({ deps: { store }, cluster }: ClusterStepContext, memb
 /** The cluster's current record in the store. */
 export function currentCluster({ deps, cluster }: ClusterStepContext): StoredCluster {
   return deps.store.getCluster(cluster.clusterId) ?? cluster;
+}
+
+/** What a single node is installed with. Saved settings wait for an apply, which gives them to all nodes. */
+export function clusterForOneNode(work: ClusterStepContext): StoredCluster {
+  return withSettingsInForce(currentCluster(work), work.deps.nodes.status(work.cluster.clusterId));
 }
 
 /** `including`: a node that must be among those that follow the leader. */

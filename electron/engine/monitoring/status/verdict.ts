@@ -7,6 +7,7 @@ import { judgeHealth, type HealthVerdict } from '../../../../cluster-node/shared
 import type { ClusterStatus } from './cluster-status.ts';
 import { possiblyActiveFaults } from './observed-cluster.ts';
 import { managedChangeOf } from './own-change.ts';
+import { describeDifferingSettings } from './running-settings.ts';
 
 const verdicts = new WeakMap<ClusterStatus, HealthVerdict>();
 
@@ -26,6 +27,7 @@ function evidenceOf(status: ClusterStatus): HealthEvidence {
     atUnixMs: status.nowUnixMs,
     voters: status.voters,
     settings: (cluster.lastApplied ?? cluster).settings ?? {},
+    differingSettings: describeDifferingSettings(status),
     nodes: status.evidence,
     certificatesExpireAtUnixMs: status.certificatesExpireAtUnixMs,
     backupTrouble: backupAlertIn(members.flatMap(({ sample }) => sample?.backups ?? [])),

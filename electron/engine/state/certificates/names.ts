@@ -27,12 +27,16 @@ export function clientFacingHostNames(
   return [...new Set([clientAddressOf(member), ...(member.formerAddresses ?? []), ...tlsSans])];
 }
 
-/** The additional names to issue certificates with. Newly configured names take effect when an apply begins. */
+/**
+ * The additional names to issue certificates with. Newly configured names take effect when an apply begins. After an
+ * unfinished change, clients may use the old or the new names.
+ */
 export function activeTlsSans(
   cluster: Pick<StoredCluster, 'lifecycle' | 'settings' | 'lastApplied'>,
 ): readonly string[] {
-  const applied = cluster.lifecycle === 'provisioned' ? cluster.lastApplied : undefined;
-  return (applied ?? cluster).settings?.tlsSans ?? [];
+  const [saved = [], applied = []] = [cluster, cluster.lastApplied ?? cluster].map(({ settings }) => settings?.tlsSans);
+  if (cluster.lifecycle === 'incomplete') return [...new Set([...saved, ...applied])];
+  return cluster.lifecycle === 'provisioned' ? applied : saved;
 }
 
 /** Matches loopback names. A certificate from the cluster's own CA is acceptable with or without them. */

@@ -235,7 +235,8 @@ async function stopForGood(
   const { member, place } = on;
   const reading = { signal: claim.run.signal, log };
   const node = place.node(member.nodeId);
-  const before = withAbandonBegun(cluster, order);
+  // Settings that were only saved must not stay behind on the nodes that the change has reached.
+  const before = { ...withAbandonBegun(cluster, order), ...cluster.lastApplied };
   const members = nodesBeforeReseed(deps.store, cluster, order).filter(({ isLeaving }) => !isLeaving);
   const desired = (await desiredHostsOf(deps, before, members)).find((one) => one.member.nodeId === member.nodeId);
   // A former member that the recovery has brought back has no configuration to return to.

@@ -1,0 +1,53 @@
+import { expect, it } from 'vitest';
+import type { ClusterSettings } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { storedClusterSchema } from '../../state/store/records.ts';
+import { clusterStatusOf } from './cluster-status.ts';
+import { diagnosesOf } from './diagnoses.ts';
+import { observedExample } from './observed-under-test.ts';
+import { withSettingsInForce } from './running-settings.ts';
+
+const timeouts = { heartbeatMs: 50, electionTimeoutMs: 300 };
+const large = { maxRequestBytes: 4 * 2 ** 20 };
+
+/** null: the node does not report its settings. The first node leads. */
+function statusWith(...all: (ClusterSettings | null)[]) {
+  const samples = all.map(
+    (one, at) => [at + 1, { sample: { settings: one ? { ...timeouts, ...one } : undefined } }] as const,
+  );
+  return clusterStatusOf(observedExample({ voters: 3, change: Object.fromEntries(samples) }));
+}
+
+it('nodes that report different settings are named with their values, and the next step is an apply', () => {
+  expect(diagnosesOf(statusWith(large, {}, {}))).toMatchObject([
+    {
+      kind: 'settingsDiffer',
+      cause: expect.stringContaining(
+        'largest request 1536KiB on node-2 and node-3, but largest request 4MiB on node-1',
+      ),
+      remedies: [{ kind: 'applyPlan' }],
+    },
+  ]);
+});
+
+it('a node that does not report its settings differs from no other', () => {
+  expect(diagnosesOf(statusWith(large, null, large))).toEqual([]);
+});
+
+it('settings that differ during a running change are no finding', () => {
+  expect(diagnosesOf({ ...statusWith(large, {}, {}), runningChange: 'Apply to orders' })).toEqual([]);
+});
+
+it.each([
+  ['provisioned', large, undefined],
+  ['incomplete', {}, undefined],
+  ['incomplete', null, undefined],
+  ['incomplete', large, large.maxRequestBytes],
+] as const)(
+  'one node of a cluster that is %s and whose leader has %j gets the limit %s',
+  (lifecycle, ofLeader, limit) => {
+    const status = statusWith(ofLeader, {}, {});
+    const stored = storedClusterSchema.parse({ ...status.cluster, runtimeVersion: '24', releaseVersion: 'now' });
+    const cluster = { ...stored, lifecycle, settings: large, lastApplied: { ...timeouts, settings: {} } };
+    expect(withSettingsInForce(cluster, status).settings?.maxRequestBytes).toBe(limit);
+  },
+);
