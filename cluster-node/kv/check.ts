@@ -73,6 +73,14 @@ export function isLargeOperation(operation: KvOperation, requestBytes: number): 
   );
 }
 
+/** The lowest limit on operations that the transaction passes. A nested transaction gets what its parent leaves. */
+export function txnOpsOf({ compare, success, failure }: TxnRequest): number {
+  let nested = 0;
+  for (const ops of [success, failure])
+    for (const { request: op } of ops) if (op?.$case === 'requestTxn') nested = Math.max(nested, txnOpsOf(op.value));
+  return Math.max(compare.length, success.length, failure.length) + nested;
+}
+
 function levelsOf({ success, failure }: TxnRequest): number {
   return [...success, ...failure].reduce(
     (most, { request: op }) => Math.max(most, 1 + (op?.$case === 'requestTxn' ? levelsOf(op.value) : 0)),

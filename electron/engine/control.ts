@@ -61,8 +61,9 @@ import { withUpgradeGate } from './upgrade-gate.ts';
 import { type ChangeDeps, changeHandlers } from './change-kinds.ts';
 import { caHandlers } from './changes/certificates/ca-calls.ts';
 import { sshRebootParts } from './changes/hosts/maintenance/reboot-host.ts';
-import { clientListsDependenciesOf, fetchClientTraffic } from './monitoring/clients/client-lists.ts';
+import { clientListsDependenciesOf } from './monitoring/clients/client-lists.ts';
 import type { ClusterFileContract } from './changes/cluster-file/parts.ts';
+import { fetchRecentClients } from './monitoring/clients/recent-clients.ts';
 
 type Given = 'store' | 'hosts' | 'privileges' | 'port' | 'agents' | 'history' | 'resources' | 'log' | 'clock';
 
@@ -113,6 +114,7 @@ export function composeControlPlane(outside: EngineEnvironment) {
     nodes: { agents, observations, leaders, clock, status: (clusterId) => clusterStatusOf(observed(clusterId)) },
     uploader: new ProgramUploader({ resources, runtimes: new HostRuntimes(resources) }),
     seeds: new SeedSnapshots({ store, clustersDir }),
+    recentClientsOf: (clusterId) => fetchRecentClients(clientListsDependenciesOf(shared), clusterId),
   });
   const auditCopies = new AuditLogReplicator(shared);
   const health = new HostHealthMonitor(shared);
@@ -138,7 +140,6 @@ export function composeControlPlane(outside: EngineEnvironment) {
     previewAbandonment: (clusterId) => previewAbandonGeneration(store.cluster(clusterId)),
     hostChanges: pLimit(1),
     closedPathsTo: (...to) => blockedPathsTo(shared, ...to),
-    trafficOf: (question) => fetchClientTraffic(clientListsDependenciesOf(shared), question),
     world: hosts.world,
     // A cluster file is planned with the calls that these changes are part of.
     calls: createRouterClient(

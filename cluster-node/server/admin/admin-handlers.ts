@@ -59,6 +59,7 @@ export function adminHandlers(deps: AdminHandlerDeps): AdminHandlers {
     sample: () => ({ ...deps.glance(), ...deps.meters.takePercentiles() }),
     glance: () => deps.glance(),
     traffic: () => deps.port.meter.traffic(Date.now()),
+    clientNeeds: () => deps.port.meter.clientNeeds(),
     limitClient: (order) => deps.sharing.limit(order),
     prefixSizes: () => prefixSizes(deps.port.machine),
     events: (asked) => ({ boot, events: eventLog.after(asked.boot === boot ? asked.afterSequence : 0) }),

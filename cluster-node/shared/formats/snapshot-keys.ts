@@ -9,7 +9,15 @@ import { KEY_VALUE_RECORD_BYTES, SNAPSHOT_RECORD_HEADER_BYTES, snapshotRecordKin
 
 const HEADER_LENGTH_AT = 12;
 const CHUNK_HEADER_BYTES = 8;
-const adminSchema = z.object({ auth: z.object({ isEnabled: z.boolean() }) });
+const permissionSchema = z.object({ type: z.number(), key: z.string(), rangeEnd: z.string() });
+const authSchema = z.object({
+  isEnabled: z.boolean(),
+  users: z.array(z.object({ name: z.string(), passwordHash: z.string().nullable(), roles: z.array(z.string()) })),
+  roles: z.array(z.object({ name: z.string(), permissions: z.array(permissionSchema) })),
+});
+const adminSchema = z.object({ auth: authSchema });
+/** Keys have one character per byte. */
+export type StoredAccess = z.infer<typeof authSchema>;
 
 export class SnapshotKeyReader {
   readonly #onPair: (key: Uint8Array, value: Uint8Array) => void;
@@ -31,9 +39,13 @@ export class SnapshotKeyReader {
   }
 
   /** Known once the snapshot is whole. */
+  get access(): StoredAccess {
+    if (this.#admin.length === 0) return { isEnabled: false, users: [], roles: [] };
+    return adminSchema.parse(JSON.parse(Buffer.concat(this.#admin).toString())).auth;
+  }
+
   get isAuthEnabled(): boolean {
-    if (this.#admin.length === 0) return false;
-    return adminSchema.parse(JSON.parse(Buffer.concat(this.#admin).toString())).auth.isEnabled;
+    return this.access.isEnabled;
   }
 
   add(bytes: Uint8Array): void {

@@ -18,7 +18,7 @@ import { UsageError } from '../printing/errors.ts';
 import { printNote, printResult } from '../printing/result.ts';
 import { type OutputLines, joinParagraphs } from '../printing/lines.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
-import { repeatedOption, previewedChangeOptions } from '../parsing/options.ts';
+import { repeatedOption, previewedChangeOptions, lockoutOption } from '../parsing/options.ts';
 import { formatGrid, formatTable } from '../printing/table.ts';
 import { isAtTerminal } from '../starting/terminal.ts';
 import { readSecretInput, secretFromStdin } from '../parsing/text-input.ts';
@@ -31,17 +31,17 @@ import {
 } from './data.ts';
 
 const options = previewedChangeOptions;
+/** For the changes that can take access away. */
+const narrowingOptions = { ...lockoutOption, ...options };
 const end = 'end of the key range (exclusive)';
 const scopeOptions = {
   '--prefix': "treat the key as a prefix; an empty key ('') matches all keys",
   '--from-key': 'match all keys that are greater than or equal to the given key',
-  ...options,
+  ...narrowingOptions,
 };
 const enableOptions = {
   '--password-stdin': 'read a password for the root user from stdin; it is used only if that user does not exist yet',
-  '--refuse-clients':
-    'with --yes, make the change even if it denies access to clients that were active in the last hour',
-  ...options,
+  ...narrowingOptions,
 };
 
 export const authCommands = [
@@ -87,7 +87,7 @@ export const authCommands = [
   }),
   defineCommand('auth user passwd <user>', {
     about: "change a user's password; the new password is read from stdin or the terminal",
-    options,
+    options: narrowingOptions,
     run: (given, client) => changeAccess(given, client, { kind: 'userPassword', user: given.user }),
   }),
   defineCommand('auth user grant-role <user> <roles...>', {
@@ -98,13 +98,13 @@ export const authCommands = [
   }),
   defineCommand('auth user revoke-role <user> <roles...>', {
     about: 'revoke roles from a user',
-    options,
+    options: narrowingOptions,
     run: (given, client) =>
       changeAccess(given, client, { kind: 'userRoles', user: given.user, grant: [], revoke: given.roles }),
   }),
   defineCommand('auth user delete <user>', {
     about: 'delete a user',
-    options,
+    options: narrowingOptions,
     run: (given, client) => changeAccess(given, client, { kind: 'userDelete', user: given.user }),
   }),
   defineCommandGroup('auth role', 'add, change and delete roles'),
@@ -130,7 +130,7 @@ export const authCommands = [
   }),
   defineCommand('auth role delete <role>', {
     about: 'delete a role',
-    options,
+    options: narrowingOptions,
     run: (given, client) => changeAccess(given, client, { kind: 'roleDelete', role: given.role }),
   }),
 ];

@@ -20,6 +20,7 @@ import {
   passphraseOption,
   previewedChangeOptions,
   auditReasonOption,
+  lockoutOption,
 } from '../parsing/options.ts';
 import { saveOutputFile } from '../running/output-file.ts';
 import { formatTable } from '../printing/table.ts';
@@ -96,6 +97,7 @@ company CAs with different roots. Clients then need new certificate files.`,
         conflicts: ['user'],
       },
       '--file <file>': { about: 'revoke the certificate in this file', conflicts: ['serial'] },
+      ...lockoutOption,
       ...previewedChangeOptions,
     },
     run: ({ file, serial, user, ...given }, client) =>
@@ -117,7 +119,7 @@ company CAs with different roots. Clients then need new certificate files.`,
   defineCommand('auth client-ca remove <fingerprint>', {
     about: 'stop accepting client certificates issued by a CA, and disconnect the clients that use them',
     args: { fingerprint: 'fingerprint of the CA as listed by "auth trust", or its first characters' },
-    options: previewedChangeOptions,
+    options: { ...lockoutOption, ...previewedChangeOptions },
     run: ({ fingerprint, ...given }, client) =>
       changeTrust(given, client, () => ({ kind: 'clientCaRemove', fingerprint })),
   }),

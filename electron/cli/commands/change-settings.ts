@@ -7,7 +7,7 @@ import type { CommandArgs } from '../parsing/command.ts';
 import { previewChange } from '../../contract/change-kinds.ts';
 import { UsageError } from '../printing/errors.ts';
 import { printNote } from '../printing/result.ts';
-import { auditReasonOption, downgradeOption, outageOption } from '../parsing/options.ts';
+import { auditReasonOption, downgradeOption, outageOption, lockoutOption } from '../parsing/options.ts';
 import { isShortForm } from '../printing/output.ts';
 import { withWaitIndicator } from '../running/progress.ts';
 import { printProse, type Report } from '../printing/report.ts';
@@ -19,6 +19,7 @@ export const applyingOptions = {
   '--apply': 'show the change, ask, and apply it to the nodes; without it, the change waits for "cluster apply"',
   '--yes': 'with --apply, proceed without asking for confirmation',
   ...outageOption,
+  ...lockoutOption,
   ...downgradeOption,
   ...auditReasonOption,
 };
@@ -26,7 +27,9 @@ type Given = CommandArgs<typeof applyingOptions>;
 
 /** Throws UsageError if an option accepts something that only `--apply` would do. */
 export function checkApplyingOptions({ apply, flags }: Given): void {
-  const stray = flags.find((flag) => ['--yes', '--accept-outage', '--allow-downgrade'].includes(flag));
+  const stray = flags.find((flag) =>
+    ['--yes', '--accept-outage', '--refuse-clients', '--allow-downgrade'].includes(flag),
+  );
   if (stray && !apply) throw new UsageError(`${stray} needs --apply`);
 }
 

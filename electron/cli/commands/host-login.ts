@@ -34,6 +34,7 @@ import {
   parseHostKeyFingerprint,
   portOption,
   yesOption,
+  lockoutOption,
 } from '../parsing/options.ts';
 import { exitAsInterrupted, onFirstInterrupt } from '../starting/signals.ts';
 import { confirm } from '../starting/terminal.ts';
@@ -134,6 +135,7 @@ export const hostLoginCommands = [
       ...loginOptions,
       ...yesOption,
       ...outageOption,
+      ...lockoutOption,
       ...auditReasonOption,
     },
     notes: `

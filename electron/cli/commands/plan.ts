@@ -19,7 +19,14 @@ import { withEngine } from '../starting/with-engine.ts';
 import { parseNewName, fetchStoredCluster } from '../parsing/find.ts';
 import { remedyHintsFor } from '../printing/hints.ts';
 import { awaitObservedCluster } from '../running/observed.ts';
-import { auditReasonOption, commaListOption, downgradeOption, outageOption, yesOption } from '../parsing/options.ts';
+import {
+  auditReasonOption,
+  commaListOption,
+  downgradeOption,
+  outageOption,
+  yesOption,
+  lockoutOption,
+} from '../parsing/options.ts';
 import { addNotes } from '../printing/report.ts';
 import { applyPlan, reportApplied, resumeApplyCommand } from './apply-plan.ts';
 import { applyClusterFile, clusterApplyOptions, clusterFileOption, planFromClusterFile } from './cluster-file.ts';
@@ -35,6 +42,7 @@ export const planCommands = [
       '--hosts <hosts>': { ...commaListOption("hosts that will run the cluster's nodes"), isRequired: true },
       ...yesOption,
       ...outageOption,
+      ...lockoutOption,
       ...downgradeOption,
       ...auditReasonOption,
     },

@@ -31,6 +31,7 @@ import {
   downgradeOption,
   outageOption,
   auditReasonOption,
+  lockoutOption,
 } from '../parsing/options.ts';
 import { isShortForm } from '../printing/output.ts';
 import { addNotes, printProse } from '../printing/report.ts';
@@ -46,6 +47,7 @@ const replacingOptions = {
 };
 const inPlaceOptions = {
   ...outageOption,
+  ...lockoutOption,
   ...downgradeOption,
   ...replacingOptions,
 };
@@ -214,6 +216,7 @@ Another name makes a copy, which keeps only the settings and revocations; there,
         'nodes to leave out of the recovered cluster (Synod still tries to recover writes from their disks)',
       ),
       '--accept-loss': 'allow a recovery that cannot keep every write that it reads (see below)',
+      ...lockoutOption,
       ...downgradeOption,
       ...deletingOptions,
     },

@@ -233,9 +233,8 @@ const rows = {
       return [...new Set(names.map((name) => name.replace(/^\[(.*)\]$/, '$1').replace(/\.$/, '')))].toSorted();
     },
     show: ({ tlsSans = ['none'] }) => tlsSans.join(','),
-    lossOf: ({ tlsSans = [] }, before) =>
-      (before.tlsSans ?? []).some((name) => !tlsSans.includes(name)) &&
-      'clients that use a removed name can no longer connect',
+    // Removing a name is a lockout.
+    lossOf: () => false,
   },
 } satisfies Record<SettingName, Setting>;
 

@@ -3,8 +3,12 @@ import { hash } from 'node:crypto';
 import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { BoltReader } from '../../../cluster-node/shared/formats/bolt-reader.ts';
-import { readEtcdChanges, readEtcdMetadata } from '../../../cluster-node/shared/formats/etcd-buckets.ts';
-import { SnapshotKeyReader } from '../../../cluster-node/shared/formats/snapshot-keys.ts';
+import {
+  readEtcdChanges,
+  readEtcdMetadata,
+  type EtcdDatabaseMetadata,
+} from '../../../cluster-node/shared/formats/etcd-buckets.ts';
+import { SnapshotKeyReader, type StoredAccess } from '../../../cluster-node/shared/formats/snapshot-keys.ts';
 import type { BackupContent } from '../../contract/changes/backup.ts';
 import type { KeyChangeCounts } from '../../contract/changes/restore.ts';
 import { BACKUP_MAGIC_BYTES } from './backup-file.ts';
@@ -16,12 +20,14 @@ type KeyDigests = Map<string, string>;
 export interface RestoredContent {
   readonly keys: KeyDigests;
   readonly isAuthEnabled: boolean;
+  readonly access: StoredAccess;
 }
 
 /** How a restore would affect the cluster's current keys. */
 export interface RestoreImpact {
   readonly changes: KeyChangeCounts;
   readonly isAuthEnabled: boolean;
+  readonly access: StoredAccess;
 }
 
 const CHANGES_AT_ONCE = 4096;
@@ -43,7 +49,7 @@ export async function keysOfSnapshot(path: string, range?: { start: number; end:
   const reader = new SnapshotKeyReader((key, value) => keys.set(textOf(key), digestOf(value)));
   const chunks = createReadStream(path, { ...range, highWaterMark: 1 << 20 });
   for await (const bytes of chunks as AsyncIterable<Buffer>) reader.add(bytes);
-  return { keys, isAuthEnabled: reader.isAuthEnabled };
+  return { keys, isAuthEnabled: reader.isAuthEnabled, access: reader.access };
 }
 
 export async function isAuthEnabledInSnapshot(path: string): Promise<boolean> {
@@ -67,10 +73,31 @@ async function keysOfDatabase(path: string, bytes: number): Promise<RestoredCont
       else keys.set(textOf(pair.key), digestOf(pair.value));
       if (++changes % CHANGES_AT_ONCE === 0) await nextTurn();
     }
-    return { keys, isAuthEnabled: readEtcdMetadata(bolt).auth.isEnabled };
+    const access = accessOfDatabase(readEtcdMetadata(bolt).auth);
+    return { keys, isAuthEnabled: access.isEnabled, access };
   } finally {
     closeSync(file);
   }
+}
+
+function accessOfDatabase({ isEnabled, users, roles }: EtcdDatabaseMetadata['auth']): StoredAccess {
+  const nameOf = (name: Uint8Array) => Buffer.from(name).toString();
+  return {
+    isEnabled,
+    users: users.map((user) => ({
+      name: nameOf(user.name),
+      passwordHash: textOf(user.password) || null,
+      roles: user.roles,
+    })),
+    roles: roles.map(({ name, keyPermission }) => ({
+      name: nameOf(name),
+      permissions: keyPermission.map(({ permType, key, rangeEnd }) => ({
+        type: permType,
+        key: textOf(key),
+        rangeEnd: textOf(rangeEnd),
+      })),
+    })),
+  };
 }
 
 /** What restoring `wanted` does to the keys in `snapshot`. Throws if the snapshot ends early. */
@@ -86,5 +113,5 @@ export async function restoreImpactOn(
   for await (const { blob } of snapshot) reader.add(blob);
   if (!reader.isWhole) throw new Error('the snapshot ended before its last key');
   const added = wanted.size - changes.changed - changes.unchanged;
-  return { changes: { added, ...changes }, isAuthEnabled: reader.isAuthEnabled };
+  return { changes: { added, ...changes }, isAuthEnabled: reader.isAuthEnabled, access: reader.access };
 }

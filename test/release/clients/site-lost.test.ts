@@ -108,7 +108,7 @@ test('applications outlive the loss of all hosts', { timeout: 600_000 }, async (
     ),
   ).toBe('app/order\n1\n');
   // A new hash of the same password ends the tokens, with the error that their expiry gives.
-  const endTokens = () => synod('auth user passwd app --yes', 'sesame');
+  const endTokens = () => synod('auth user passwd app --yes --refuse-clients', 'sesame');
   // Patroni is idle, so the first call with its invalid token is a renewal.
   expect(await keepsLeaderKey((line) => site.succeeds(line), endTokens)).toBe(true);
   await synod(`node kill ${/node-\d(?=.* leader)/.exec(await synod('status orders'))?.[0]} --yes`);

@@ -47,6 +47,7 @@ import { yes } from './accepting.ts';
 import { exclusive } from './host/script-run.ts';
 import { simulatedScripts } from './host/scripts.ts';
 import { swap, swapProperty } from './virtual/swap.ts';
+import { findSettingLockouts } from '../../../electron/engine/changes/install/cluster/setting-lockouts.ts';
 
 type Port = Parameters<typeof stopVoter>[0];
 
@@ -122,7 +123,7 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
   ],
   everyRecoveryLoses: () => [decideWith((real) => (question) => ({ ...real(question), losesAll: true }))],
   recordsNotFollowed: () => [swap(syncClusterRecord, () => async () => undefined)],
-  settingsUnchecked: () => [swap(settingRefusals, () => () => [])],
+  settingsUnchecked: () => [swap(settingRefusals, () => () => []), swap(findSettingLockouts, () => async () => [])],
   progressIgnored: () => [swapProperty(NodeProgressMonitor.prototype, 'hasProgressed', () => false)],
   leasesOutliveRestore: () => [swapProperty(NodeClientApiBackend.prototype, 'takenBackTo', 0)],
 };

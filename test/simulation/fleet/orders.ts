@@ -88,7 +88,8 @@ export function configure(maxTxnOps: number): Order {
     keepsWriting: true,
     hasEnded: (now, before) => differsBy({})(now, before) && now?.settings?.maxTxnOps === maxTxnOps,
     preview: atCluster((seat) => {
-      const applying = onStatus(seat, { kind: 'clusterApply', cluster: CLUSTER });
+      // While no node answers, nobody can tell whether a lower limit refuses a client.
+      const applying = onStatus(seat, { kind: 'clusterApply', cluster: CLUSTER }, [{ kind: 'lockout' }]);
       const run = async () => {
         await seat.calls.clusters.configure({ clusterId: seat.clusterId, ...TIMEOUTS, settings: { maxTxnOps } });
         return applying.run();

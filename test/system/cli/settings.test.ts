@@ -89,7 +89,8 @@ test('settings are created, checked, changed and removed', { timeout: 240_000 },
   await run('cluster configure orders --max-txn-ops 128 --max-request-bytes 1.5MiB --max-connections 2048');
   await run('cluster configure orders --listen-metrics off --auto-compaction off --quota auto --leader-site off');
   await run('cluster configure orders --backup-every off --record-changes off');
-  await run('cluster apply orders --yes');
+  expect(await run('cluster apply orders --yes', 2)).toContain(`would no longer reach port ${port}`);
+  await run('cluster apply orders --yes --refuse-clients');
   expect(onHost('clusters/*.json').cluster.settings).toEqual({ watchProgressMs: 5000 });
   expect(Object.keys(onHost('nodes/*/config.json')).filter((name) => name in settings)).toEqual(['watchProgressMs']);
   await expect(metrics()).rejects.toThrow('fetch failed');

@@ -15,6 +15,7 @@ import { until } from '../../fixtures/until.ts';
 import { admitted } from '../../fixtures/engine/client-files.ts';
 import { buildResources, snapshotWhere, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
 import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
+import type { Accepted } from '../../../electron/contract/changes/risks.ts';
 
 const BOTH = [true, true];
 const NEITHER = [false, false];
@@ -75,10 +76,11 @@ describe.runIf(process.platform === 'linux')("a cluster under a company's CA", {
   ];
   const etcdctl = (...args: string[]) =>
     new Promise<string>((resolve) => execFile('etcdctl', args, (_, out, error) => resolve(`${out}${error}`.trim())));
-  const change = async (wanted: TrustChange) =>
+  const change = async (wanted: TrustChange, risks: Accepted['risks'] = []) =>
     succeeded(
       under.client,
-      (await runChange(under.client, { kind: 'trustChange', clusterId, change: wanted })).operationId,
+      (await runChange(under.client, { kind: 'trustChange', clusterId, change: wanted }, { accepted: { risks } }))
+        .operationId,
     );
 
   it('serves the clients of its further authority, and none of a sibling or of the shared intermediate', async () => {
@@ -115,7 +117,9 @@ describe.runIf(process.platform === 'linux')("a cluster under a company's CA", {
     const { nodeId = '' } = nodes[1] ?? {};
     const trustFile = consoles.pathAt(1, 'nodes', nodeId, 'tls', 'trust.json');
     const before = readFileSync(trustFile);
-    await change({ kind: 'revokeFile', file: company.text('bob.pem') });
+    const revocation = { kind: 'revokeFile', file: company.text('bob.pem') } as const;
+    await expect(change(revocation)).rejects.toThrow('This refuses bob at');
+    await change(revocation, [{ kind: 'lockout' }]);
     const sampled = async () => (await client.fleet.get()).clusters[0]?.nodes.map(({ sample }) => sample) ?? [];
     await until('the end of the watch', async () => (await sampled()).every((one) => one?.clients?.watchers === 0));
     expect([await admitted(filesOf('bob')), await admitted(filesOf('ann'))]).toEqual([NEITHER, BOTH]);

@@ -33,6 +33,8 @@ import type { GrpcMethodMeter } from './method-meter.ts';
 import { PresentedCertificates } from './presented-certificates.ts';
 import { TrafficWindow } from './traffic-window.ts';
 import { type ClientResourceUse, topResourceUsers } from '../../../shared/contract/clients/resource-use.ts';
+import { ClientNeedsTracker } from './needs.ts';
+import type { ClientNeeds } from '../../../shared/contract/clients/needs.ts';
 
 /** Five one-second samples, minus a margin for ticks that come early. */
 const WINDOW_MS = 4500;
@@ -51,6 +53,7 @@ export class ClientMeter implements CallMetricsSink {
   readonly lockouts = new ClientLockoutTracker();
   readonly certificates = new PresentedCertificates();
   readonly writes = new WriteFailureMonitor();
+  readonly needs: ClientNeedsTracker;
   connections = 0;
   /** Handshakes that a client has aborted with a TLS alert, since the start. */
   handshakeAlerts = 0;
@@ -81,6 +84,7 @@ export class ClientMeter implements CallMetricsSink {
 
   constructor(nowMs: () => number = () => performance.now()) {
     this.nowMs = nowMs;
+    this.needs = new ClientNeedsTracker(nowMs(), () => this.holdings());
     this.#secondBeganAtMs = nowMs();
     this.#window = new TrafficWindow(nowMs(), this.#standings);
   }
@@ -95,6 +99,9 @@ export class ClientMeter implements CallMetricsSink {
     const isClient = !isConsoleClient(call.who.client);
     if (outcome === null || outcome === 'ok' || outcome === 'rejected') {
       if (method.serves) client.standing.served(nowMs);
+      // A client that only keeps a lease alive needs its access too.
+      if (isClient && outcome !== 'rejected' && (method.serves || method.name.startsWith('Lease/')))
+        this.needs.served(call, nowMs);
       if (method.serves && isClient) {
         this.#standing.served(nowMs);
         this.#series.served();
@@ -177,6 +184,10 @@ export class ClientMeter implements CallMetricsSink {
   traffic(unixMs: number): ClientTraffic {
     const lists = mergeTrafficPeriods([...this.#closed, this.#window.read(this.nowMs())], MAX_LISTED_TRAFFIC_ROWS);
     return { ...lists, holdings: topResourceUsers(this.holdings(), MAX_LISTED_TRAFFIC_ROWS), atUnixMs: unixMs };
+  }
+
+  clientNeeds(): ClientNeeds {
+    return { ...this.needs.read(this.nowMs()), certificates: this.certificates.inUse() };
   }
 
   /** Call this once a second. Returns the recorder's figures, and on every fifth call any non-empty traffic lists. */

@@ -80,6 +80,8 @@ export class MeteredCall {
   isDelivering = false;
   /** The call changes keys. A transaction counts as a write until it is known to be read-only. */
   isWrite: boolean;
+  /** The lowest `maxTxnOps` that admits the call. 0: it is not a transaction. */
+  txnOps = 0;
   /** An operator's limit delays or refuses the current request. */
   isLimited = false;
   /** The revision at which the call compacts the history. null: it is not a compaction. */

@@ -1,6 +1,7 @@
 /** Tracks the certificates that clients present, so that the node can warn before one expires. */
 import { type ExpiringCertificate, mostUrgentCertificates } from '../../../shared/contract/clients/serving.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../shared/contract/common/conditions.ts';
+import { type CertificateInUse, RECENT_CLIENT_MS } from '../../../shared/contract/clients/needs.ts';
 
 /** How long a certificate counts as in use after its last connection. This covers a daily job. */
 const REMEMBER_MS = 25 * 3_600_000;
@@ -15,6 +16,8 @@ export interface CertificateValidity {
   readonly isOfCa: boolean;
   /** Connections routinely outlive the certificate, so only a new handshake shows that it was not renewed. */
   readonly isShortLived: boolean;
+  /** The certificates by which the client is admitted. */
+  readonly chain?: CertificateInUse['chain'];
 }
 
 interface Presented extends Pick<ExpiringCertificate, 'name' | 'address' | 'serial'> {
@@ -86,6 +89,18 @@ export class PresentedCertificates {
       if (isDue || expiresAtUnixMs > nowUnixMs) found.push({ name, address, serial, expiresAtUnixMs, isOfCa, isDue });
     }
     return mostUrgentCertificates(found);
+  }
+
+  inUse(): CertificateInUse[] {
+    const fromUnixMs = this.#nowUnixMs() - RECENT_CLIENT_MS;
+    return [...this.#entries.values()]
+      .filter(({ connections, closedAtUnixMs }) => connections > 0 || closedAtUnixMs > fromUnixMs)
+      .map(({ presented: { name, address }, connections, validity: { chain = [] } }) => ({
+        name,
+        address,
+        isConnected: connections > 0,
+        chain,
+      }));
   }
 
   #add(presented: Presented): Entry | null {

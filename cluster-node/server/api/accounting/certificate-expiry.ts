@@ -62,7 +62,14 @@ function validityOf(leaf: X509Certificate, sent: readonly X509Certificate[], tru
       isShortLived: lifetimeMs <= RENEW_CERTIFICATES_BEFORE_MS,
     };
   });
-  return all.reduce((a, b) => (b.dueAtUnixMs < a.dueAtUnixMs ? b : a));
+  return {
+    ...all.reduce((a, b) => (b.dueAtUnixMs < a.dueAtUnixMs ? b : a)),
+    chain: chain.map(({ serialNumber, issuer, fingerprint256 }) => ({
+      serialNumber,
+      issuer,
+      fingerprint: fingerprint256.replaceAll(':', '').toLowerCase(),
+    })),
+  };
 }
 
 /** A CA that was renewed with the same key has several certificates. The one that expires last counts. */

@@ -24,6 +24,7 @@ import { driveBaselineSchema } from '../host/hardware.ts';
 import { hostReportSchema } from '../host/host-report.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
 import { activeClientLimitSchema, clientLimitRequestSchema } from '../clients/client-limits.ts';
+import { clientNeedsSchema } from '../clients/needs.ts';
 
 const nothing = z.object({});
 export const nodeEventSchema = z.object({
@@ -69,6 +70,7 @@ export const adminCalls = {
   glance: { params: nothing, result: briefNodeSampleSchema },
   /** Who called in about the last minute. */
   traffic: { params: nothing, result: clientTrafficSchema },
+  clientNeeds: { params: nothing, result: clientNeedsSchema },
   /** Sets or removes a limit, which the node passes on to its peers. Returns the limits that are in effect. */
   limitClient: {
     params: clientLimitRequestSchema,

@@ -63,6 +63,7 @@ export const forwardedAdminCalls = {
   heldSlots: passedOnAs('window', adminCalls.heldSlots),
   heldValue: passedOn(adminCalls.heldValue),
   traffic: passedOn(adminCalls.traffic),
+  clientNeeds: passedOn(adminCalls.clientNeeds),
   limitClient: passedOn(adminCalls.limitClient),
   prefixSizes: passedOn(adminCalls.prefixSizes),
 } as const;

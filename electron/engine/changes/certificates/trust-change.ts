@@ -34,11 +34,14 @@ import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../insta
 import type { ClusterContext } from '../install/host/context.ts';
 import type { Change } from '../runner/change.ts';
 import { mapStepErrors } from '../runner/outcomes.ts';
+import { trustLockouts } from './trust-lockouts.ts';
+import type { Risk } from '../../../contract/changes/risks.ts';
 
 const BRING = 'The nodes apply the change without a restart.';
 
 interface Facts extends ClusterNodesFacts {
   readonly meaning: ClientTrustPlan;
+  readonly lockouts: readonly Risk[];
   readonly authority: 'here' | 'withoutKey' | 'none';
 }
 
@@ -50,7 +53,9 @@ export const trustChange: Change<TrustChangeRequest, Facts, ProvisioningDeps> = 
     const meaning = await meaningOf(deps, cluster, change);
     const { pair, certificates } = await deps.keysOf(clusterId).authorityHere();
     const authority = pair !== null ? 'here' : certificates.length > 0 ? 'withoutKey' : 'none';
-    return { cluster, nodes, meaning, authority };
+    const trust = { before: cluster.trust ?? EMPTY_CLIENT_TRUST, after: meaning.after };
+    const lockouts = change.kind === 'clientCaAdd' ? [] : trustLockouts(trust, await deps.recentClientsOf(clusterId));
+    return { cluster, nodes, meaning, lockouts, authority };
   },
   plan({ change }, facts) {
     const { cluster, nodes, meaning } = facts;
@@ -72,6 +77,7 @@ export const trustChange: Change<TrustChangeRequest, Facts, ProvisioningDeps> = 
       cluster,
       refusals: refusalsOf(facts),
       warnings: meaning.warnings,
+      risks: facts.lockouts,
       touches: { changes: ['nodes'] },
       lock: 'some',
       steps: [

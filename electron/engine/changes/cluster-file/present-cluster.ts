@@ -33,6 +33,7 @@ import {
   type ClusterFilePlanDraft,
 } from './parts.ts';
 import { consentOf } from '../runner/consent.ts';
+import { findSettingLockouts } from '../install/cluster/setting-lockouts.ts';
 
 /** An engine that has just started needs this long for the first samples of a slow host. */
 const HEARD_WITHIN_MS = 15_000;
@@ -99,9 +100,10 @@ export async function planExistingClusterSteps(
   // An obstacle to an apply does not block the changes that need no apply.
   const mayWait = !isNeeded && !needsStart && (members.steps.length > 0 || isRelabelled);
   const wanted = withPendingSettings(cluster, file.settings);
+  const ofSettings = async () => [...settingRisks(wanted), ...(await findSettingLockouts(deps, wanted))];
   const others: PlanObjections[] = [
     members,
-    inspected === null ? refusalAndWarningFields(settingRefusals(status, wanted), settingRisks(wanted)) : {},
+    inspected === null ? refusalAndWarningFields(settingRefusals(status, wanted), await ofSettings()) : {},
     refusalAndWarningFields(
       inspected === null && isOwed ? away.flatMap((one) => whyAway(deps, one)) : [],
       describeUnmanagedMembers(status),

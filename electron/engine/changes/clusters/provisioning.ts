@@ -57,6 +57,7 @@ import { upgradeNeedOf } from '../../state/store/upgrade-need.ts';
 import { upgradeOutageRisk } from '../install/cluster/examine-hosts.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { Risk } from '../../../contract/changes/risks.ts';
+import { findSettingLockouts } from '../install/cluster/setting-lockouts.ts';
 
 export interface ClusterApplyOptions {
   /** Defaults to "Apply to" and the cluster's name. */
@@ -121,7 +122,7 @@ export function planApply(options: ClusterApplyOptions, facts: ClusterApplyFacts
     { ...checkHostsStep(needs), rows: hostRows },
     refuseWipedHosts(before),
     checkRisksOnHosts(withOutage.check),
-    ...(facts.isNew ? [] : [checkSettings]),
+    ...(facts.isNew ? [] : [checkSettings, checkLockouts]),
     ...(agreed === null ? [] : [phase.refuseStalePlan(agreed)]),
     ...(follows ? [phase.skipStoppedNodes] : []),
     phase.countHostChanges,
@@ -229,6 +230,18 @@ const checkSettings: ClusterStep = {
   },
 };
 
+/** Clients may have come since the preview, and only the hosts show whether a node restarts with other settings. */
+const checkLockouts: RolloutStep = {
+  id: 'checkLockouts',
+  title: 'Refuse a lockout that was not confirmed',
+  effect: 'none',
+  applies: ({ cluster, hosts }) => cluster.lastApplied !== undefined || hosts.some(({ mustRestart }) => mustRestart),
+  async run({ deps, cluster, accepted, run }) {
+    const stored = deps.store.cluster(cluster.clusterId);
+    refuseUnacceptedRisks(await findSettingLockouts(deps, stored, run.signal), accepted);
+  },
+};
+
 const markProvisioning = ({ runtimeVersion, releaseVersion }: StoredCluster): ClusterStep => ({
   id: 'markProvisioning',
   title: 'Mark the cluster as being provisioned',
@@ -292,7 +305,8 @@ export async function previewApply(
   const shown = withLeftoverMemberSteps(plan, deps, cluster);
   const warnings = [...describeOverridden(deps, status, plan), ...shown.warnings];
   const consent = consentOf(status, { outage: outages.length > 0 || plan.stopsWrites || needsEveryVoter(status) });
-  return withOutages({ ...shown, runs, warnings, consent }, outages);
+  const lockouts = cluster.lastApplied || hasRestarts(plan) ? await findSettingLockouts(deps, cluster) : [];
+  return withOutages(withRisks({ ...shown, runs, warnings, consent }, lockouts), outages);
 }
 
 /** Above the quota, a restart may be the only repair, so it may stop writes. Otherwise it waits for the other nodes. */
@@ -309,9 +323,12 @@ export function withRestartRisks(plan: ClusterPlan, status: ClusterStatus): Clus
 }
 
 function withOutages(plan: ClusterPlan, outages: readonly Risk[]): ClusterPlan {
-  if (outages.length === 0) return plan;
-  const warnings = [...outages.map(({ text }) => text), ...plan.warnings];
-  return { ...plan, warnings, risks: [...outages, ...(plan.risks ?? [])], stopsWrites: true };
+  return outages.length === 0 ? plan : { ...withRisks(plan, outages), stopsWrites: true };
+}
+
+function withRisks(plan: ClusterPlan, risks: readonly Risk[]): ClusterPlan {
+  const warnings = [...risks.map(({ text }) => text), ...plan.warnings];
+  return { ...plan, warnings, risks: [...risks, ...(plan.risks ?? [])] };
 }
 
 /** Describes what this plan would undo that other operators may have set deliberately. */

@@ -5,41 +5,26 @@ import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine
 import { partsFor } from '../../../../test/fixtures/fake-engine/keys.ts';
 import { type AccessChange, needsPassword, type Permission } from '../../../contract/keys/users.ts';
 import type { AuditEntry } from '../../../contract/state/audit.ts';
-import type { ClientTrafficReport } from '../../../contract/monitoring/clients.ts';
 import type { AcceptedRisks } from '../../changes/runner/risks.ts';
 import { noAuthorityKeyError } from '../../state/certificates/cluster-keys.ts';
 import { type AccessChangeDeps, accessChangeCalls, getAccessState } from './access.ts';
+import { recentClient, recentClients } from '../../monitoring/clients/recent-clients-under-test.ts';
+import type { RecentClient, RecentClients } from '../../monitoring/clients/recent-clients.ts';
+import { failureOf } from '../../state/failures/failure.ts';
 
 const clusterId = 'c-aaaaaaaa';
 const enable: AccessChange = { kind: 'authEnable', hasPassword: false };
 const below = (key: string, right: Permission['right']): Permission => ({ right, scope: { kind: 'prefix', key } });
 
-const client = (certificate: string) => ({ address: '10.0.0.7', certificate, user: null });
-const usage = { calls: { ok: 5 }, receivedBytes: 0, sentBytes: 0, refusedHandshakes: {}, lastFailure: null };
-const put = {
-  agoMs: 0,
-  method: 'KV/Put',
-  prefix: 'app/',
-  outcome: 'ok',
-  tookMs: 1,
-  receivedBytes: 0,
-  sentBytes: 0,
-} as const;
-const traffic: ClientTrafficReport = {
-  fromUnixMs: 0,
-  toUnixMs: 0,
-  countedBy: ['node-1'],
-  notKnown: ['node-2 is not running.'],
-  clients: ['root', 'writer', 'reader', 'idle', 'operator', 'synod:console'].map((name) => ({
-    ...client(name),
-    ...usage,
-  })),
-  methods: [],
-  prefixes: [],
-  slowest: ['writer', 'reader'].map((name) => ({ ...put, client: client(name) })),
-  largest: [],
-};
+const put = { method: 'KV/Put', prefix: 'app/' };
+const usualClients = recentClients(
+  ['root', 'writer', 'reader', 'idle', 'operator'].map((certificate) =>
+    recentClient({ certificate }, { uses: ['writer', 'reader'].includes(certificate) ? [put] : [] }),
+  ),
+  { doubts: ['The list of clients may be incomplete: node-2 is not running.'] },
+);
 
+let recent: RecentClients;
 let node: SingleMachinePort;
 let access: AccessChangeDeps;
 let hasCaKey: boolean;
@@ -50,14 +35,14 @@ beforeEach(async () => {
   [node, audit, hasCaKey] = [new SingleMachinePort(), [], true];
   const served = await partsFor(node, (entry) => audit.push(entry));
   ({ close } = served);
-  const trafficOf = () => Promise.resolve(traffic);
+  recent = usualClients;
   const refuseWithoutKey = (name: string) => (hasCaKey ? Promise.resolve() : Promise.reject(noAuthorityKeyError(name)));
   const ofFleet = {
     store: { cluster: () => ({ clusterId }), getDocument: () => null, putDocument: () => {} },
     operations: { running: () => [] },
     keysOf: () => ({ refuseWithoutKey }),
   } as unknown as Pick<AccessChangeDeps, 'store' | 'operations' | 'keysOf'>;
-  access = { ...served.deps, ...ofFleet, trafficOf, clock: () => 4e6 };
+  access = { ...served.deps, ...ofFleet, recentClientsOf: () => Promise.resolve(recent) };
 });
 afterEach(async () => {
   vi.restoreAllMocks();
@@ -107,7 +92,7 @@ it('a preview lists the clients that would be refused and its own gaps, and chan
   expect(runs).toHaveLength(3);
   expect(warnings).toEqual([
     'The list of clients may be incomplete: node-2 is not running.',
-    '3 clients that called in the last hour would be refused.',
+    '3 clients that are connected or called in the last hour would be refused.',
   ]);
   expect(await state()).toMatchObject({ isEnabled: false, users: { length: 3 } });
 });
@@ -119,6 +104,90 @@ it('enabling authentication is a lockout if it refuses recent clients, and chang
   expect([await state(), audit]).toMatchObject([{ isEnabled: false, users: [] }, []]);
   await make(enable, undefined, risks ?? []);
   expect(node.machine.admin.auth.content().isEnabled).toBe(true);
+});
+
+const as = (user: string, changed: Partial<RecentClient> = {}) => recentClient({ user }, { uses: [put], ...changed });
+const byCertificate = (changed: Partial<RecentClient> = {}) =>
+  recentClient({ user: 'app', certificate: 'app' }, { uses: [put], ...changed });
+const using = (method: string, prefix: string | null) => as('app', { uses: [{ method, prefix }] });
+const revoke = (key: string): AccessChange => ({ kind: 'roleRevoke', role: 'app', scope: { kind: 'prefix', key } });
+const deleteApp: AccessChange = { kind: 'userDelete', user: 'app' };
+const newPassword: AccessChange = { kind: 'userPassword', user: 'app' };
+const demote: AccessChange = { kind: 'userRoles', user: 'admin', grant: ['app'], revoke: ['root'] };
+
+it.each<[string, number, AccessChange, RecentClient[]]>([
+  ['deleting a user in use', 1, deleteApp, [as('app')]],
+  [
+    'deleting a user beside two refused clients',
+    1,
+    deleteApp,
+    [as('app'), as('gone'), recentClient({ certificate: 'x' })],
+  ],
+  [
+    'deleting a user whose client called before authentication too',
+    1,
+    deleteApp,
+    [byCertificate(), recentClient({ certificate: 'app' })],
+  ],
+  ['deleting an unused user', 0, deleteApp, [as('admin')]],
+  ['a new password', 1, newPassword, [as('app'), as('admin')]],
+  ['a new password of a user who has a certificate', 0, newPassword, [byCertificate()]],
+  [
+    'a new password of a user who has a certificate and logs in',
+    1,
+    newPassword,
+    [byCertificate({ hasLoggedIn: true })],
+  ],
+  ['revoking the only role', 1, { kind: 'userRoles', user: 'app', grant: [], revoke: ['app'] }, [as('app')]],
+  ['deleting the only role', 1, { kind: 'roleDelete', role: 'app' }, [as('app')]],
+  ['revoking a permission in use', 1, revoke('app/'), [as('app')]],
+  ['revoking the permission of a watch', 1, revoke('feed/'), [using('Watch/Watch', 'feed/')]],
+  ['revoking an unused permission', 0, revoke('feed/'), [as('app')]],
+  ['revoking a permission that a wider one covers', 0, revoke('app/x/'), [using('KV/Range', 'app/x/')]],
+  [
+    'granting only reads to a writer',
+    1,
+    { kind: 'roleGrant', role: 'app', permission: below('app/', 'read') },
+    [as('app')],
+  ],
+  [
+    'granting only reads to a reader',
+    0,
+    { kind: 'roleGrant', role: 'app', permission: below('app/', 'read') },
+    [using('KV/Range', 'app/')],
+  ],
+  ['replacing root by a role that suffices', 0, demote, [as('admin')]],
+  [
+    'taking root from a client that compacts',
+    1,
+    demote,
+    [as('admin', { uses: [{ method: 'KV/Compact', prefix: null }] })],
+  ],
+])('%s refuses %i clients, and only then needs the lockout accepted', async (_, count, change, clients) => {
+  const permissions = [below('app/', 'readwrite'), below('app/x/', 'read'), below('feed/', 'read')];
+  await make({ kind: 'roleAdd', role: 'app', permissions });
+  await make({ kind: 'userAdd', user: 'app', hasPassword: true, roles: ['app'] }, 'a-secret');
+  await make({ kind: 'userAdd', user: 'admin', hasPassword: false, roles: ['root'] });
+  await make(enable);
+  recent = recentClients(clients);
+  const { risks = [] } = await preview(change);
+  const outcome = await make(change, passwordFor(change), []).then(
+    () => 'done',
+    (error: unknown) => failureOf(error).kind,
+  );
+  expect([risks.map(({ kind, text }) => `${kind} ${text.split(' ')[0]}`), outcome]).toEqual(
+    count === 0 ? [[], 'done'] : [[`lockout ${count}`], 'notAgreed'],
+  );
+});
+
+it('while not all clients are known, only a change that takes access away is a lockout', async () => {
+  await addUser('app', [below('app/', 'read')]);
+  await make(enable);
+  recent = recentClients([], { isComplete: false });
+  expect((await preview(deleteApp)).risks).toMatchObject([{ kind: 'lockout' }]);
+  expect(
+    (await preview({ kind: 'roleGrant', role: 'app', permission: below('app/', 'readwrite') })).risks,
+  ).toBeUndefined();
 });
 
 it('turning authentication on is no lockout if all recent clients keep their access', async () => {

@@ -1,5 +1,4 @@
 /** Reads and changes a cluster's users, roles and authentication. Changes are previewed, and recorded in the audit. */
-import { MAX_LISTED_TRAFFIC_ROWS } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import {
   type AccessChange,
   type AccessChangeRequest,
@@ -7,12 +6,11 @@ import {
   type AccessState,
   needsPassword,
 } from '../../../contract/keys/users.ts';
-import type { ClientTrafficQuery, ClientTrafficReport } from '../../../contract/monitoring/clients.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askNodes, type NodesToAsk, withKnownCause } from '../kv/ask-nodes.ts';
 import type { KvDeps } from '../kv/nodes-to-ask.ts';
-import { findAffectedCallers } from './callers.ts';
+import { findAffectedCallers, type AccessTransition, narrowsAccess } from './callers.ts';
 import { planAccessChange } from './plan.ts';
 import { type AccessRules, readAccessRules } from './read-access.ts';
 import type { AccessStep } from './steps.ts';
@@ -23,13 +21,12 @@ import { refuseUnacceptedRisks } from '../../changes/runner/risks.ts';
 import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { updateLastSeen } from '../../monitoring/telemetry/last-seen.ts';
+import type { RecentClients } from '../../monitoring/clients/recent-clients.ts';
 
 export interface AccessChangeDeps extends KvDeps, Pick<LiveFleetContext, 'store' | 'operations' | 'keysOf'> {
-  readonly trafficOf: (question: ClientTrafficQuery) => Promise<ClientTrafficReport>;
-  readonly clock: () => number;
+  readonly recentClientsOf: (clusterId: string) => Promise<RecentClients>;
 }
 
-const LATELY_MS = 3_600_000;
 const CHECK = 'Once the cluster responds again, check the users and roles, and make the changes that are missing.';
 
 export async function getAccessState(
@@ -48,20 +45,33 @@ export const accessChangeCalls: ChangeCalls<AccessChangeRequest, AccessChangeDep
 
 type Planned = Awaited<ReturnType<typeof planAccess>>;
 
-async function previewOf(deps: AccessChangeDeps, order: AccessChangeRequest, { plan, before, refusals }: Planned) {
+function transitionOf({ change }: AccessChangeRequest, { plan, before }: Planned): AccessTransition {
+  const after = plan.steps.reduce((rules: AccessRules, step) => step.after(rules), before);
+  return { before, after, newPasswordOf: change.kind === 'userPassword' ? change.user : undefined };
+}
+
+async function previewOf(deps: AccessChangeDeps, order: AccessChangeRequest, planned: Planned) {
+  const { plan, refusals } = planned;
   const { title, steps } = plan;
-  const after = steps.reduce((rules: AccessRules, step) => step.after(rules), before);
+  const transition = transitionOf(order, planned);
   const concernsNobody =
-    refusals.length > 0 || steps.length === 0 || !after.isEnabled || order.change.kind === 'roleAdd';
-  const { reports, doubts } = concernsNobody ? { reports: [], doubts: [] } : await latestCallers(deps, order.clusterId);
-  const callers = findAffectedCallers(reports, { before, after });
+    refusals.length > 0 || steps.length === 0 || !transition.after.isEnabled || order.change.kind === 'roleAdd';
+  const recent = concernsNobody ? null : await deps.recentClientsOf(order.clusterId);
+  const callers = findAffectedCallers(recent?.clients ?? [], transition);
   const refused = callers.filter(({ verdict }) => verdict === 'refused' || verdict === 'partlyRefused').length;
-  const text = `${pluralize(refused, 'client')} that called in the last hour would be refused.`;
-  // Taking access away is the purpose of every other change that has this effect.
-  const kind = order.change.kind === 'authEnable' ? 'lockout' : 'consequence';
-  const risks = refused === 0 ? [] : [{ kind, text } as const];
-  const shown = previewOfPlan({ title, steps: [], refusals, warnings: [...plan.warnings, ...doubts], risks });
-  return { ...shown, runs: steps.map((step) => step.text), callers };
+  const text =
+    refused > 0
+      ? `${pluralize(refused, 'client')} that ${refused === 1 ? 'is' : 'are'} connected or called in the last hour would be refused.`
+      : recent?.isComplete === false &&
+        narrowsAccess(transition) &&
+        'This takes access away, and Synod cannot list all clients that may use it.';
+  const risks = text ? [{ kind: 'lockout', text } as const] : [];
+  const warnings = [...plan.warnings, ...(recent?.doubts ?? [])];
+  return {
+    ...previewOfPlan({ title, steps: [], refusals, warnings, risks }),
+    runs: steps.map((step) => step.text),
+    callers,
+  };
 }
 
 async function applyAccessChange(
@@ -77,16 +87,15 @@ async function applyAccessChange(
   if (refusals[0] instanceof FailureError) throw refusals[0];
   if (refusals.length > 0) throw refusalError({ refusals: plan.refusals });
   if (steps.length === 0) return { outcome: 'This is already the case. Nothing was changed.' };
-  if (order.change.kind === 'authEnable')
-    refuseUnacceptedRisks((await previewOf(deps, order, planned)).risks ?? [], risks);
+  const transition = transitionOf(order, planned);
+  if (narrowsAccess(transition)) refuseUnacceptedRisks((await previewOf(deps, order, planned)).risks ?? [], risks);
   const about = { operationId: newId('a'), kind: order.change.kind, title, why, plan: null };
   const outcome = await deps.audit.of({ ...about, cluster: nodes.cluster }, async () => {
     for (const [at, step] of steps.entries())
       await make(nodes, step, order.password ?? '').catch((error: unknown) => {
         throw at === 0 ? error : stoppedAt(error, nodes, { at, steps });
       });
-    const { isEnabled } = steps.reduce((rules: AccessRules, step) => step.after(rules), planned.before);
-    updateLastSeen(deps.store, order.clusterId, { isAuthEnabled: isEnabled });
+    updateLastSeen(deps.store, order.clusterId, { isAuthEnabled: transition.after.isEnabled });
     return `Done: ${textOf(steps)}`;
   });
   return { outcome };
@@ -108,21 +117,6 @@ function grantsAccess(change: AccessChange): boolean {
   if (change.kind === 'userRoles') return change.grant.length > 0;
   if (change.kind === 'authEnable') return change.hasPassword;
   return !['userDelete', 'roleDelete', 'roleRevoke'].includes(change.kind);
-}
-
-/** Running nodes report more of the last minute's clients than their flight records store. */
-async function latestCallers({ trafficOf, clock }: AccessChangeDeps, clusterId: string) {
-  const period = { fromUnixMs: clock() - LATELY_MS, toUnixMs: clock() };
-  const reports = await Promise.all([trafficOf({ clusterId }), trafficOf({ clusterId, period })]);
-  const isCut = reports.some(
-    (report) =>
-      report.clients.length >= MAX_LISTED_TRAFFIC_ROWS || report.clients.some(({ address }) => address === ''),
-  );
-  const doubts = [
-    ...reports[0].notKnown.map((text) => `The list of clients may be incomplete: ${text}`),
-    ...(isCut ? ['The nodes list only the busiest clients, so there may be more.'] : []),
-  ];
-  return { reports, doubts };
 }
 
 async function stateOf(nodes: NodesToAsk, serializable: boolean): Promise<AccessState> {

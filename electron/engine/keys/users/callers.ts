@@ -1,87 +1,134 @@
 /**
- * Checks recent clients against the access rules that would apply after a change. Nodes record only the key prefixes of
- * a client's slowest and largest requests, so a predicted refusal is certain, but `limited` is no guarantee. Pure.
+ * Checks recent clients against the access rules that would apply after a change. Nodes know only the first two folders
+ * of the keys that a client uses, so `limited` is no guarantee. Pure.
  */
-import {
-  type Client,
-  isConsoleClient,
-  sumCounts,
-  clientKey,
-} from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { type NotableRequest } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { type Client, clientKey } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import type { KeyUse } from '../../../../cluster-node/shared/contract/clients/needs.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type AffectedCaller, type Permission, ROOT_USER_AND_ROLE_NAME } from '../../../contract/keys/users.ts';
 import { describePermission } from '../../../contract/keys/user-words.ts';
-import type { ClientTrafficReport } from '../../../contract/monitoring/clients.ts';
 import { keyText } from '../../../contract/basics/key-text.ts';
-import { scopesOverlap } from './permissions.ts';
+import type { RecentClient } from '../../monitoring/clients/recent-clients.ts';
+import { scopeContains, scopesOverlap } from './permissions.ts';
 import type { AccessRules } from './read-access.ts';
 import { findRole, findUser } from './steps.ts';
 
-type Lists = Pick<ClientTrafficReport, 'clients' | 'slowest' | 'largest'>;
 type Judgement = Pick<AffectedCaller, 'verdict' | 'reason'>;
+type Right = 'read' | 'write';
+
+export interface AccessTransition {
+  readonly before: AccessRules;
+  readonly after: AccessRules;
+  /** The user who gets a new password. */
+  readonly newPasswordOf?: string | undefined;
+}
 
 const order: readonly AffectedCaller['verdict'][] = ['refused', 'partlyRefused', 'limited', 'admitted'];
-const needs: Readonly<Record<string, 'read' | 'write'>> = {
+const needs: Readonly<Record<string, Right>> = {
   'KV/Range': 'read',
+  'Watch/Watch': 'read',
   'KV/Put': 'write',
   'KV/DeleteRange': 'write',
 };
+const ROOT_ONLY = /^(KV\/Compact$|Maintenance\/|Cluster\/|Auth\/)/;
+const ALL_KEYS: Permission = { right: 'readwrite', scope: { kind: 'prefix', key: '' } };
 const NAMED_PERMISSIONS = 3;
 
-/** Returns only the clients whose access changes. The reports may overlap. */
-export function findAffectedCallers(
-  reports: readonly Lists[],
-  { before, after }: Record<'before' | 'after', AccessRules>,
-): AffectedCaller[] {
-  const requests = reports.flatMap(({ slowest, largest }) => [...slowest, ...largest]);
-  const rows = Map.groupBy(
-    reports.flatMap(({ clients }) => clients),
-    clientKey,
-  );
-  const judged = [...rows].flatMap(([key, same]) => {
-    const [{ address, certificate, user } = { address: '', certificate: null, user: null }] = same;
-    const client = { address, certificate, user };
-    const calls = Math.max(...same.map((row) => sumCounts(row.calls)));
-    if (calls === 0 || address === '' || isConsoleClient(client)) return [];
-    const own = requests.filter((request) => clientKey(request.client) === key);
-    const [was, now] = [judge(before, client, own), judge(after, client, own)];
-    return was.reason === now.reason ? [] : [{ client, calls, ...now }];
+/** Returns only the clients whose access changes. */
+export function findAffectedCallers(recent: readonly RecentClient[], change: AccessTransition): AffectedCaller[] {
+  // A certificate's client has no user until authentication is on, so the last hour may list it twice.
+  const rows = Map.groupBy(recent, ({ client }) => clientKey({ ...client, user: nameOf(client) }));
+  const judged = [...rows.values()].flatMap((same): AffectedCaller | [] => {
+    const { client } = same.reduce((best, row) => (row.client.user === null ? best : row));
+    const calls = same.reduce((sum, row) => sum + row.calls, 0);
+    const usesPassword = client.user !== client.certificate || same.some(({ hasLoggedIn }) => hasLoggedIn);
+    const now = effectOn(client, { uses: same.flatMap(({ uses }) => uses), usesPassword }, change);
+    return now === null ? [] : { client, calls, ...now };
   });
   return judged.sort((a, b) => order.indexOf(a.verdict) - order.indexOf(b.verdict) || b.calls - a.calls);
 }
 
-function judge(rules: AccessRules, client: Client, requests: readonly NotableRequest[]): Judgement {
+/** Whether the change takes anything away from anybody. */
+export function narrowsAccess({ before, after, newPasswordOf }: AccessTransition): boolean {
+  if (!after.isEnabled) return false;
+  if (!before.isEnabled || newPasswordOf !== undefined) return true;
+  return before.users.some(
+    ({ name }) =>
+      (isRoot(before, name) && !isRoot(after, name)) ||
+      lostPermissions(permissionsOf(before, name), permissionsOf(after, name)).length > 0,
+  );
+}
+
+const nameOf = ({ user, certificate }: Client) => user ?? certificate;
+
+/** null: nothing changes for the client. */
+function effectOn(
+  client: Client,
+  { uses, usesPassword }: { uses: readonly KeyUse[]; usesPassword: boolean },
+  change: AccessTransition,
+): Judgement | null {
+  const [was, now] = [judge(change.before, client), judge(change.after, client)];
+  if (now.verdict === 'refused') return was.verdict === 'refused' ? null : now;
+  if (was.verdict === 'refused') return now;
+  const name = nameOf(client) ?? '';
+  if (client.user === change.newPasswordOf && usesPassword)
+    return { verdict: 'refused', reason: `It logs in with the old password of ${name}.` };
+  const denied = now.verdict === 'limited' ? [...new Set(uses.flatMap((use) => newlyDenied(use, name, change)))] : [];
+  if (denied.length === 0) return was.reason === now.reason ? null : now;
+  const reason = `As ${name}, it loses the permission to ${formatList(denied, 'or')}, which it has been doing.`;
+  return { verdict: 'partlyRefused', reason };
+}
+
+function judge(rules: AccessRules, client: Client): Judgement {
   if (!rules.isEnabled) return { verdict: 'admitted', reason: 'It needs no user.' };
-  const name = client.user ?? client.certificate;
-  const user = name === null ? undefined : findUser(rules, name);
-  if (user === undefined) {
+  const name = nameOf(client);
+  if (name === null || findUser(rules, name) === undefined) {
     const unless = rules.users.some(({ hasPassword }) => hasPassword) ? ', unless it logs in with a password' : '';
     const why =
       client.user === null ? `Its certificate names no user. It is refused${unless}.` : `There is no user ${name}.`;
     return { verdict: 'refused', reason: why };
   }
-  if (user.roles.includes(ROOT_USER_AND_ROLE_NAME))
-    return { verdict: 'admitted', reason: `As ${name}, it has full access.` };
-  const permissions = user.roles.flatMap((role) => findRole(rules, role)?.permissions ?? []);
+  if (isRoot(rules, name)) return { verdict: 'admitted', reason: `As ${name}, it has full access.` };
+  const permissions = permissionsOf(rules, name);
   if (permissions.length === 0) return { verdict: 'refused', reason: `The user ${name} has no permissions.` };
-  const denied = [...new Set(requests.flatMap((request) => deniedIn(request, permissions)))];
-  if (denied.length > 0)
-    return {
-      verdict: 'partlyRefused',
-      reason: `As ${name}, it may not ${formatList(denied, 'or')}, which it has been doing.`,
-    };
   const more = permissions.length - NAMED_PERMISSIONS;
   const may = permissions.slice(0, NAMED_PERMISSIONS).map(describePermission).join('; ');
   return { verdict: 'limited', reason: `As ${name}, it may only ${may}${more > 0 ? `; and ${more} more` : ''}.` };
 }
 
-function deniedIn({ method, prefix }: NotableRequest, permissions: readonly Permission[]): string[] {
-  // Nodes record a prefix as text, which loses any bytes that are not valid text.
-  if (prefix === null || prefix.includes('\ufffd')) return [];
+function newlyDenied({ method, prefix }: KeyUse, name: string, { before, after }: AccessTransition): string[] {
+  const hadAll = !before.isEnabled || isRoot(before, name);
+  if (prefix === null) return hadAll && ROOT_ONLY.test(method) ? [`call ${method}`] : [];
   const need = needs[method];
-  const used = { kind: 'prefix', key: keyText(Buffer.from(prefix)) } as const;
-  const fits = ({ right, scope }: Permission) =>
-    (need === undefined || right === need || right === 'readwrite') && scopesOverlap(scope, used);
-  return permissions.some(fits) ? [] : [`${need ?? 'use'} keys${prefix === '' ? '' : ` under ${used.key}`}`];
+  // Nodes record a prefix as text, which loses any bytes that are not valid text.
+  const used = { kind: 'prefix', key: keyText(Buffer.from(prefix.replace(/\ufffd.*/s, ''))) } as const;
+  const kept = permissionsOf(after, name);
+  const isUsed = ({ right, scope }: Permission) =>
+    (need === undefined || grants(right, need)) && scopesOverlap(scope, used);
+  const isKept = (right: Permission['right']) =>
+    kept.some((one) => grants(one.right, right) && scopeContains(one.scope, used));
+  // Nearly every prefix is wider than the permission that replaces full access, so there only a certain refusal counts.
+  const isDenied = hadAll
+    ? !kept.some(isUsed)
+    : lostPermissions(permissionsOf(before, name), kept).some((lost) => isUsed(lost) && !isKept(lost.right));
+  return isDenied ? [`${need ?? 'use'} keys${used.key === '' ? '' : ` under ${used.key}`}`] : [];
+}
+
+const grants = (held: Permission['right'], needed: Permission['right']) => held === needed || held === 'readwrite';
+
+/** Each has one right. */
+function lostPermissions(had: readonly Permission[], kept: readonly Permission[]): Permission[] {
+  return had
+    .flatMap(({ right, scope }) =>
+      (['read', 'write'] as const).flatMap((one) => (grants(right, one) ? { right: one, scope } : [])),
+    )
+    .filter(({ right, scope }) => !kept.some((one) => grants(one.right, right) && scopeContains(one.scope, scope)));
+}
+
+const isRoot = (rules: AccessRules, name: string) =>
+  findUser(rules, name)?.roles.includes(ROOT_USER_AND_ROLE_NAME) === true;
+
+function permissionsOf(rules: AccessRules, name: string): Permission[] {
+  if (isRoot(rules, name)) return [ALL_KEYS];
+  return (findUser(rules, name)?.roles ?? []).flatMap((role) => findRole(rules, role)?.permissions ?? []);
 }

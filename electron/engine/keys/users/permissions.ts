@@ -48,6 +48,14 @@ export function scopesOverlap(a: KeyScope, b: KeyScope): boolean {
   return beginsBeforeEnd(left, right) && beginsBeforeEnd(right, left);
 }
 
+export function scopeContains(outer: KeyScope, inner: KeyScope): boolean {
+  const [wide, narrow] = [keyRangeOf(outer), keyRangeOf(inner)];
+  const endOf = ({ key, rangeEnd }: Range) => (rangeEnd.length === 0 ? keyAfter(key) : rangeEnd);
+  if (Buffer.compare(wide.key, narrow.key) > 0) return false;
+  if (isEqual(wide.rangeEnd, NO_END)) return true;
+  return !isEqual(narrow.rangeEnd, NO_END) && Buffer.compare(endOf(narrow), endOf(wide)) <= 0;
+}
+
 function isEqual(a: Uint8Array, b: Uint8Array): boolean {
   return Buffer.compare(a, b) === 0;
 }

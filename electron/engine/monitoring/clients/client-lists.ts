@@ -129,7 +129,7 @@ function askedMembers({ store }: ClientListsDeps, { clusterId, nodeId }: PrefixS
   throw new FailureError({ kind: 'notFound', message, nextStep: 'Choose one of its nodes.' });
 }
 
-async function lastMinute({ agents, clock }: ClientListsDeps, member: StoredMember): Promise<Counted> {
+export async function lastMinute({ agents, clock }: ClientListsDeps, member: StoredMember): Promise<Counted> {
   const { name, hostId, nodeId } = member;
   const late = sleep(PATIENCE_MS, null, { ref: false });
   try {
@@ -141,7 +141,7 @@ async function lastMinute({ agents, clock }: ClientListsDeps, member: StoredMemb
   }
 }
 
-async function recorded(
+export async function recorded(
   deps: ClientListsDeps,
   members: readonly StoredMember[],
   asked: Period & { readonly clusterId: string },

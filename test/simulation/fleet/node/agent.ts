@@ -126,6 +126,7 @@ export class SimulatedAgent {
         deps.turns.release(forNodeId, isForced, turnId),
       ),
       unwatchPorts: ofNode(() => ({ memberSlots: [] })),
+      clientNeeds: ofNode(({ deps }) => deps.port.meter.clientNeeds()),
       traffic: ofNode(({ deps }) => deps.port.meter.traffic(Date.now())),
       limitClient: notSimulated,
       testAlerts: notSimulated,

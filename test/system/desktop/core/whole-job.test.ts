@@ -184,7 +184,7 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
     await dialog().getByRole('button', { name: 'Done' }).click();
     await shown(here.at('certificates'), /user ann/);
     expect(await etcdctl('get', 'app/x', '--print-value-only')).toBe('1');
-    await synod('auth user passwd ann --yes', 'another battery\n');
+    await synod('auth user passwd ann --yes --refuse-clients', 'another battery\n');
     expect(await etcdctl('--user=ann:another battery', 'put', 'app/x', '2')).toBe('OK');
     expect(await synod('kv get app/x')).toBe('2');
   });

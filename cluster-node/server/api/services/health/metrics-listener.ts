@@ -12,12 +12,14 @@ import {
   NOT_FOUND_PAGE,
 } from '../../transport/http/exchange.ts';
 import { type StatusPageSource, StatusPages } from './status-pages.ts';
+import { remoteAddressOf } from '../../../net/address.ts';
+import type { ClientApiBackend } from '../../backend/backend.ts';
 
 const CONNECTIONS = { atMost: 128, deadlineMs: 10_000 };
 
 /** Resolves with the function that closes the listener. Rejects with ListenError. */
 export async function listenForMetrics(
-  node: StatusPageSource,
+  node: StatusPageSource & Pick<ClientApiBackend, 'meter'>,
   { address: host, port }: { readonly address: string; readonly port: number },
 ): Promise<() => void> {
   const pages = new StatusPages(node);
@@ -30,6 +32,10 @@ export async function listenForMetrics(
       sendWhole(404, TEXT_CONTENT_TYPE, NOT_FOUND_PAGE);
   });
   server.maxRequestsPerSocket = 1;
+  // A load balancer's check may only connect.
+  server.on('connection', (socket) =>
+    node.meter.needs.onMetricsConnection(remoteAddressOf(socket), node.meter.nowMs()),
+  );
   const connections = new PendingConnectionLimiter(server, CONNECTIONS);
   await explainListenError({ purpose: 'metrics', host, port }, listenOn(server, { host, port }));
   return () => {

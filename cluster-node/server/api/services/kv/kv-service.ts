@@ -2,7 +2,7 @@
  * etcdserverpb.KV. Changes are replicated and answered once applied here. Reads wait until this node has applied all that
  * was acknowledged before them, unless the caller settles for this node's own state (`serializable`).
  */
-import { checkKvOperation, checkRangeRequest, checkTxn, isLargeOperation } from '../../../../kv/check.ts';
+import { checkKvOperation, checkRangeRequest, checkTxn, isLargeOperation, txnOpsOf } from '../../../../kv/check.ts';
 import type { KvOperation } from '../../../../kv/command.ts';
 import { type EtcdError, etcdErrors } from '../../../../kv/errors.ts';
 import type { KvOperationResult } from '../../../../kv/execute.ts';
@@ -92,6 +92,7 @@ export function kvMethods(
     call.counted.isWrite = !isReadOnlyTxn(request);
     if (call.counted.isWrite) {
       const changed = change({ kind: 'txn', request }, withRequestBytes(call, bytes.length), responseOf('txn'));
+      call.counted.txnOps = txnOpsOf(request);
       return changed.then((response) => {
         recordTxnConflict(backend, call.counted, { request, response });
         return encodeProtobufMessage(pb.TxnResponse, response);
@@ -99,6 +100,7 @@ export function kvMethods(
     }
     const flaw = checkTxn(request, maxTxnOps);
     if (flaw) reject(call, flaw);
+    call.counted.txnOps = txnOpsOf(request);
     return read(call, isSerializableTxn(request), () => {
       const error = call.caller.denial((rights) => rights.mayTransact(request));
       if (error) throwEtcdError(error);

@@ -10,6 +10,8 @@ import type { ClusterContext } from '../../install/host/context.ts';
 import { catchRefusal, refusalError } from '../../runner/admission.ts';
 import { probeClientPorts, type PortProbeResults } from './ask-ports.ts';
 import { recoveryCandidatesOf, findSurvivingData, type SurvivorSearchOptions, type SurvivingData } from './remains.ts';
+import { findPendingSettingLockouts } from '../../install/cluster/setting-lockouts.ts';
+import type { Risk } from '../../../../contract/changes/risks.ts';
 
 export interface RecoveryFacts extends SurvivingData, PortProbeResults {
   /** Ids of nodes that must not survive. */
@@ -22,6 +24,8 @@ export interface RecoveryFacts extends SurvivingData, PortProbeResults {
   readonly missingKey?: FailureError | null;
   /** Why this console's record is out of date. Only a preview asks: a run finds that when it takes the lock. */
   readonly behind?: Advice | null;
+  /** Of the saved settings, which the recovered nodes get. */
+  readonly lockouts?: readonly Risk[];
   /** The release that this console installs. */
   readonly releaseVersion: string;
 }
@@ -32,10 +36,11 @@ export async function findRecoveryFacts(
   scan: SurvivorSearchOptions,
 ): Promise<RecoveryFacts> {
   const { without = [] } = scan;
-  const [remains, ports, expired] = await Promise.all([
+  const [remains, ports, expired, lockouts] = await Promise.all([
     findSurvivingData(deps, cluster, scan),
     portsOf(deps, cluster),
     expiredOf(deps, cluster),
+    findPendingSettingLockouts(deps, cluster),
   ]);
   const last = cluster.beginnings?.at(-1);
   const hasSeed = last?.seed.isPlanted || existsSync(deps.seeds.pathOf(cluster.clusterId, generationOf(cluster)));
@@ -48,6 +53,7 @@ export async function findRecoveryFacts(
     without,
     expired,
     isBegun,
+    lockouts,
     missingKey: await catchRefusal(refuseWithoutCaKey({ deps, cluster })),
     releaseVersion: deps.resources.nodeBundleVersion,
   };

@@ -280,9 +280,10 @@ function formerWarnings({ status, isBegun }: RecoveryFacts, nodes: readonly Reco
   ];
 }
 
-function otherWarnings({ cluster, releaseVersion }: RecoveryFacts, survivors: readonly RecoveredNode[]): Advice[] {
+function otherWarnings(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): Advice[] {
+  const { cluster, releaseVersion, lockouts = [] } = facts;
   const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
-  const warnings: Advice[] = settingRisks(cluster);
+  const warnings: Advice[] = [...settingRisks(cluster), ...lockouts];
   if (unmanaged.length > 0)
     warnings.push(
       `No console has installed ${formatList(unmanaged)}: stop each such node manually. Its disk is not read.`,

@@ -20,6 +20,9 @@ import { restoreSourceFromBackup } from './from-backup.ts';
 import { restoreSourceFromOldGeneration } from './from-set-aside.ts';
 import { answeringNodes, fetchRestoreImpact, isAuthMarkedOnHosts } from './present-data.ts';
 import type { ResolvedRestoreSource } from './source.ts';
+import { findPendingSettingLockouts } from '../../install/cluster/setting-lockouts.ts';
+import type { Risk } from '../../../../contract/changes/risks.ts';
+import { restoredAccessLockouts } from './access-lockouts.ts';
 
 export interface RestoreInput extends Omit<InPlaceRestoreRequest, 'source'> {
   readonly source: InPlaceRestoreRequest['source'] | ResolvedRestoreSource;
@@ -48,6 +51,10 @@ export interface RestoreFacts {
   readonly whyUncounted?: string;
   /** Whether authentication is on. null: unknown. */
   readonly auth: Readonly<Record<'now' | 'after', boolean | null>>;
+  /** Of the restored users and roles. Only a preview reads them. */
+  readonly accessLockouts?: readonly Risk[];
+  /** Of the saved settings, which the restored nodes get. */
+  readonly settingLockouts?: readonly Risk[];
   /** The release that this console installs. */
   readonly releaseVersion: string;
   /** Why this console's record is outdated. null: it is current, or the run has not checked yet. */
@@ -82,7 +89,21 @@ export async function observeRestore(deps: ClusterContext, order: RestoreInput):
         ])
       : [NOT_COMPARED, null];
   const releaseVersion = deps.resources.nodeBundleVersion;
-  return { ...found, ...compared, cluster, generation: generationOf(before), source, behind, refusal, releaseVersion };
+  // The size of the restored data decides on the quota. A cluster that becomes a standby serves no clients.
+  const withoutQuota = { ...cluster, settings: { ...cluster.settings, quotaBytes: undefined } };
+  const settingLockouts =
+    refusal === null && !source.storeSource ? await findPendingSettingLockouts(deps, withoutQuota) : [];
+  return {
+    ...found,
+    ...compared,
+    settingLockouts,
+    cluster,
+    generation: generationOf(before),
+    source,
+    behind,
+    refusal,
+    releaseVersion,
+  };
 }
 
 /** A restored standby would serve clients beside its source, and a restored source beside its successor. */
@@ -167,7 +188,10 @@ async function compare(deps: ClusterContext, cluster: StoredCluster, source: Res
   const now = present?.isAuthEnabled ?? ((await isAuthMarkedOnHosts(deps, cluster)) || null);
   if ('message' in wanted) return { keys: null, auth: { now, after: null }, whyUncounted: wanted.message };
   const auth = { now, after: wanted.isAuthEnabled };
+  const recent =
+    wanted.isAuthEnabled && !source.storeSource ? (await deps.recentClientsOf(cluster.clusterId)).clients : [];
+  const accessLockouts = restoredAccessLockouts({ now: present?.access ?? null, after: wanted.access }, recent);
   return present === null
-    ? { keys: null, auth, whyUncounted: 'No node responds with its current keys.' }
-    : { keys: present.changes, auth };
+    ? { keys: null, auth, accessLockouts, whyUncounted: 'No node responds with its current keys.' }
+    : { keys: present.changes, auth, accessLockouts };
 }

@@ -56,7 +56,8 @@ function describeAuth({ now, after }: RestoreFacts['auth']): Advice[] {
   return now && after !== true ? [{ ...AUTH_OFF_RISK, ...(after === null && perhaps) }] : [];
 }
 
-export function restoreWarnings({ cluster, source, auth, away, stopped, releaseVersion }: RestoreFacts): Advice[] {
+export function restoreWarnings(facts: RestoreFacts): Advice[] {
+  const { cluster, source, auth, away, stopped, releaseVersion, settingLockouts = [], accessLockouts = [] } = facts;
   const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
   const [bytes, quota] = [source.backup?.snapshotBytes ?? 0, cluster.settings?.quotaBytes ?? Infinity];
   const [size, limit] = formatDistinctByteSizes(bytes, quota);
@@ -64,8 +65,10 @@ export function restoreWarnings({ cluster, source, auth, away, stopped, releaseV
   return [
     ...(bytes > quota ? [{ kind: 'outage', text: tooLarge } as const] : []),
     ...settingRisks(cluster),
+    ...settingLockouts,
     ...source.warnings,
     ...describeAuth(auth),
+    ...accessLockouts,
     ...away.map(
       (host) =>
         `${host} does not respond. Its node gets the data when you apply the plan. Until it contacts another node, it may serve serializable reads from the old data.`,

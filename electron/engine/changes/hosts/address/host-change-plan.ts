@@ -25,6 +25,7 @@ import { consentOf, needsEveryVoter, restartRisks } from '../../runner/consent.t
 import { type HostMove, hostMoveTitle } from './host-move.ts';
 import { homeFolderChangeRefusals, homeFolderChangeWarnings, type HomeFolderChange } from './other-home.ts';
 import { settingRisks } from '../../install/cluster/new-settings.ts';
+import type { Risk } from '../../../../contract/changes/risks.ts';
 
 /** A cluster that has a node on the host. */
 export interface HostedCluster {
@@ -40,6 +41,8 @@ export interface HostedCluster {
   readonly away: readonly string[];
   /** Ids of the nodes that were stopped on purpose. */
   readonly stopped: ReadonlySet<string>;
+  /** `ofSettings` counts only if the change applies the cluster's plan. */
+  readonly lockouts?: Readonly<Record<'ofAddress' | 'ofSettings', readonly Risk[]>>;
 }
 
 /** `unfit`: why the host's nodes cannot use the requested addresses. */
@@ -76,7 +79,11 @@ export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview,
   const restarting = moves ? clusters : [];
   const applied = moves || homeFolderChangeIn(facts)?.hasNodes ? following : [];
   const outages = applied.flatMap(({ status }) => restartRisks(status));
-  const risks = [...outages, ...applied.flatMap(({ cluster }) => settingRisks(cluster))];
+  const risks = [
+    ...outages,
+    ...restarting.flatMap(({ lockouts }) => lockouts?.ofAddress ?? []),
+    ...applied.flatMap(({ cluster, lockouts }) => [...settingRisks(cluster), ...(lockouts?.ofSettings ?? [])]),
+  ];
   const [was, is] = [before, wanted].map((host) => clientAddressOf(nodeAddressesOf(host)));
   const otherHome = refusals.length === 0 && homeFolderChangeIn(facts);
   const warnings = [

@@ -57,6 +57,8 @@ import {
 import { hostMovePreviewLines, type HostMove, hostMoveOf, portConflicts, hostMoveTitle } from './host-move.ts';
 import type { HomeFolderChange } from './other-home.ts';
 import type { ChangeCalls } from '../../runner/change-calls.ts';
+import { addressLockouts, dropsClientAddress } from './address-lockouts.ts';
+import { findPendingSettingLockouts } from '../../install/cluster/setting-lockouts.ts';
 
 export interface HostChangeDeps extends ProvisioningDeps {
   /** Host changes run one at a time, because each must see the operations that the previous change started. */
@@ -237,7 +239,19 @@ async function observeCluster(
     tooOld,
     away,
     stopped,
+    lockouts: await lockoutsOf(deps, cluster, move),
     stored: readClusterApplyFacts(deps, clusterId),
+  };
+}
+
+async function lockoutsOf(deps: Reader, cluster: StoredCluster, { carried, wanted, moves }: Carrying) {
+  const { clusterId } = cluster;
+  const node = carried.find((member) => member.clusterId === clusterId);
+  const isDropped = moves && node !== undefined && dropsClientAddress(node, nodeAddressesOf(wanted));
+  const isOnlyNode = deps.store.listMembers(clusterId).length === 1;
+  return {
+    ofAddress: isDropped ? addressLockouts(node, { isOnlyNode, recent: await deps.recentClientsOf(clusterId) }) : [],
+    ofSettings: await findPendingSettingLockouts(deps, cluster),
   };
 }
 

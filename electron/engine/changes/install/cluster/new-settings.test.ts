@@ -47,7 +47,6 @@ it.each<[ClusterSettings, ClusterSettings]>([
   [{}, { maxRequestBytes: 65_536 }],
   [{}, { maxConnections: 64 }],
   [{ backupEveryMs: 60_000 }, {}],
-  [{ tlsSans: ['a', 'b'] }, { tlsSans: ['a'] }],
 ])('a change from %j to %j warns of a loss, and the reverse does not', (more, less) => {
   const routes = [changed(more, less), changed(less, more), changed(more, more)];
   expect(routes.map((route) => settingRisks(route).length)).toEqual([1, 0, 0]);

@@ -1,0 +1,119 @@
+/** Remembers what each recently served client relies on. Its size is bounded, whatever clients do. */
+import { type Client, clientKey } from '../../../shared/contract/clients/client-calls.ts';
+import { type ClientNeeds, RECENT_CLIENT_MS } from '../../../shared/contract/clients/needs.ts';
+import type { ClientResourceUse } from '../../../shared/contract/clients/resource-use.ts';
+import type { MeteredCall } from './counted-call.ts';
+
+export const MAX_REMEMBERED_CLIENTS = 4096;
+/** For each client and method. Further prefixes count as the empty prefix, which stands for any key. */
+const MAX_PREFIXES = 16;
+const PRUNE_EVERY_MS = 60_000;
+
+type ServedCall = Pick<MeteredCall, 'who' | 'prefix' | 'isWrite' | 'receivedBytes' | 'txnOps'> & {
+  readonly method: { readonly name: string };
+};
+
+/** The largest amount of the last one to two periods of `RECENT_CLIENT_MS`. */
+class RecentPeak {
+  #period = 0;
+  #present = 0;
+  #previous = 0;
+
+  add(amount: number, nowMs: number): void {
+    this.#advance(nowMs);
+    this.#present = Math.max(this.#present, amount);
+  }
+
+  read(nowMs: number): number {
+    this.#advance(nowMs);
+    return Math.max(this.#present, this.#previous);
+  }
+
+  #advance(nowMs: number): void {
+    const period = Math.floor(nowMs / RECENT_CLIENT_MS);
+    if (period === this.#period) return;
+    this.#previous = period === this.#period + 1 ? this.#present : 0;
+    this.#present = 0;
+    this.#period = period;
+  }
+}
+
+class Entry {
+  readonly client: Client;
+  /** By method. A watch may be idle for days, so a prefix stays as long as its client. */
+  readonly prefixes = new Map<string, Set<string | null>>();
+  readonly requestBytes = new RecentPeak();
+  readonly txnOps = new RecentPeak();
+  servedAtMs = 0;
+
+  constructor(client: Client) {
+    this.client = client;
+  }
+}
+
+export class ClientNeedsTracker {
+  readonly #entries = new Map<string, Entry>();
+  readonly #holdings: () => readonly ClientResourceUse[];
+  readonly #beganAtMs: number;
+  #prunedAtMs = -Infinity;
+  #cutAtMs = -Infinity;
+  #metricsClient: { readonly address: string; readonly atMs: number } | null = null;
+
+  constructor(nowMs: number, holdings: () => readonly ClientResourceUse[]) {
+    this.#beganAtMs = nowMs;
+    this.#holdings = holdings;
+  }
+
+  served(call: ServedCall, nowMs: number): void {
+    const entry = this.#entries.get(call.who.key) ?? this.#add(call, nowMs);
+    if (entry === null) return;
+    entry.servedAtMs = nowMs;
+    if (call.isWrite) entry.requestBytes.add(call.receivedBytes, nowMs);
+    if (call.txnOps > 0) entry.txnOps.add(call.txnOps, nowMs);
+    const prefixes = entry.prefixes.get(call.method.name);
+    if (prefixes === undefined) entry.prefixes.set(call.method.name, new Set([call.prefix]));
+    else if (!prefixes.has(call.prefix)) prefixes.add(prefixes.size < MAX_PREFIXES ? call.prefix : '');
+  }
+
+  onMetricsConnection(address: string, nowMs: number): void {
+    this.#metricsClient = { address, atMs: nowMs };
+  }
+
+  read(nowMs: number): Omit<ClientNeeds, 'certificates'> {
+    const connected = this.#prune(nowMs);
+    const metrics = this.#metricsClient;
+    return {
+      spanMs: Math.min(nowMs - this.#beganAtMs, RECENT_CLIENT_MS),
+      clients: [...this.#entries].map(([key, { client, prefixes, requestBytes, txnOps }]) => ({
+        client,
+        isConnected: connected.has(key),
+        uses: [...prefixes].flatMap(([method, all]) => [...all].map((prefix) => ({ method, prefix }))),
+        requestBytes: requestBytes.read(nowMs),
+        txnOps: txnOps.read(nowMs),
+      })),
+      isCut: nowMs - this.#cutAtMs < RECENT_CLIENT_MS,
+      metricsClient: metrics !== null && nowMs - metrics.atMs < RECENT_CLIENT_MS ? metrics.address : null,
+    };
+  }
+
+  #add({ who }: ServedCall, nowMs: number): Entry | null {
+    if (nowMs - this.#prunedAtMs >= PRUNE_EVERY_MS) this.#prune(nowMs);
+    if (this.#entries.size >= MAX_REMEMBERED_CLIENTS) {
+      this.#cutAtMs = nowMs;
+      return null;
+    }
+    const entry = new Entry(who.client);
+    this.#entries.set(who.key, entry);
+    return entry;
+  }
+
+  /** Returns the keys of the connected clients. */
+  #prune(nowMs: number): Set<string> {
+    this.#prunedAtMs = nowMs;
+    const open = this.#holdings().filter(({ connections, watches }) => connections + watches > 0);
+    const connected = new Set(open.map(clientKey));
+    for (const [key, { servedAtMs }] of this.#entries)
+      if (nowMs - servedAtMs >= RECENT_CLIENT_MS && !connected.has(key)) this.#entries.delete(key);
+    return connected;
+  }
+}

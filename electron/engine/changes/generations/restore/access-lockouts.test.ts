@@ -1,0 +1,25 @@
+import { expect, it } from 'vitest';
+import type { StoredAccess } from '../../../../../cluster-node/shared/formats/snapshot-keys.ts';
+import { recentClient } from '../../../monitoring/clients/recent-clients-under-test.ts';
+import { restoredAccessLockouts } from './access-lockouts.ts';
+
+const app = { name: 'app', passwordHash: 'new', roles: ['app'] };
+const role = (type: number) => ({ name: 'app', permissions: [{ type, key: 'app/', rangeEnd: 'app0' }] });
+const on: StoredAccess = { isEnabled: true, users: [app], roles: [role(1)] };
+const off = { ...on, isEnabled: false };
+const oldPassword = { ...on, users: [{ ...app, passwordHash: 'old' }] };
+
+it.for<[string, number, StoredAccess | null, StoredAccess, object]>([
+  ['has the same users', 0, on, on, { user: 'app' }],
+  ['lacks the user', 1, on, { ...on, users: [] }, { user: 'app' }],
+  ['lacks the user, while no node answers', 1, null, { ...on, users: [] }, { user: 'app' }],
+  ['has an old password', 1, on, oldPassword, { user: 'app' }],
+  ['has an old password of a client with a certificate', 0, on, oldPassword, { user: 'app', certificate: 'app' }],
+  ['has another permission', 1, on, { ...on, roles: [role(0)] }, { user: 'app' }],
+  ['has a wider permission', 0, on, { ...on, roles: [role(2)] }, { user: 'app' }],
+  ['turns authentication on for a stranger', 1, off, on, { certificate: 'operator' }],
+  ['turns authentication on for a user', 0, off, on, { certificate: 'app' }],
+  ['refuses a client that is refused already', 0, on, on, { certificate: 'operator' }],
+])('a restore of data that %s has %i lockouts', ([, count, now, after, who]) => {
+  expect(restoredAccessLockouts({ now, after }, [recentClient(who)])).toHaveLength(count);
+});

@@ -1,0 +1,42 @@
+import { expect, it } from 'vitest';
+import type { ClientNeeds } from '../../../../cluster-node/shared/contract/clients/needs.ts';
+import type { ClientTraffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { type NodeClients, recentClientsOf } from './recent-clients.ts';
+
+const NOW = 4_000_000;
+const who = (user: string) => ({ address: '10.0.0.7', certificate: null, user });
+const row = (user: string, calls: object = { ok: 1 }) => ({
+  ...who(user),
+  calls,
+  receivedBytes: 0,
+  sentBytes: 0,
+  refusedHandshakes: {},
+  lastFailure: null,
+});
+function lists(changed: Partial<ClientTraffic>): ClientTraffic {
+  return { atUnixMs: NOW, spanMs: 5000, clients: [], methods: [], prefixes: [], slowest: [], largest: [], ...changed };
+}
+const needs: ClientNeeds = { spanMs: 60_000, clients: [], isCut: false, certificates: [], metricsClient: null };
+const of = (changed: Partial<NodeClients>) =>
+  recentClientsOf([{ nodeId: 'n-1', needs: null, lastMinute: null, recorded: null, notKnown: [], ...changed }], NOW);
+
+it('the flight record supplies the clients from before the start of a node, and no later ones', () => {
+  const recorded = [lists({ atUnixMs: NOW - 70_000, clients: [row('job')] }), lists({ clients: [row('health')] })];
+  expect(of({ needs, recorded }).clients.map(({ client }) => client.user)).toEqual(['job']);
+});
+
+it('a node that has only traffic lists gives its served clients and idle watchers, but no refused ones', () => {
+  const holdings = [{ ...who('watcher'), connections: 1, watches: 1, leases: 0, bufferedBytes: 0 }];
+  const lastMinute = lists({ clients: [row('app'), row('refused', { denied: 3 })], holdings });
+  expect(of({ lastMinute })).toMatchObject({
+    clients: [{ client: who('app') }, { client: who('watcher'), isConnected: true, uses: [{ prefix: '' }] }],
+    certificates: null,
+    isComplete: true,
+  });
+});
+
+it('the clients are not all known if the lists are full, or if nothing can be read', () => {
+  const lastMinute = lists({ clients: Array.from({ length: 20 }, (_, at) => row(`user-${at}`)) });
+  const found = [of({ lastMinute }), of({}), of({ needs, lastMinute })];
+  expect(found.map(({ isComplete }) => isComplete)).toEqual([false, false, true]);
+});

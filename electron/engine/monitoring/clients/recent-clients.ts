@@ -1,0 +1,196 @@
+/**
+ * The clients that a cluster serves today, and what they rely on. Every change that could refuse clients judges by this.
+ * A running node knows them since its start. The traffic lists, which hold only the busiest clients, cover the time before.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  type Client,
+  clientKey,
+  clientName,
+  isConsoleClient,
+  sumCounts,
+} from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import {
+  type CertificateInUse,
+  type ClientNeeds,
+  RECENT_CLIENT_MS,
+  type ServedClient,
+} from '../../../../cluster-node/shared/contract/clients/needs.ts';
+import {
+  type ClientTraffic,
+  MAX_LISTED_TRAFFIC_ROWS,
+} from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { formatList, pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { StoredMember } from '../../state/store/records.ts';
+import { type ClientListsDeps, lastMinute, recorded } from './client-lists.ts';
+
+/** A node that hangs must not hold up a change. */
+const PATIENCE_MS = 5000;
+const LOGIN = 'Auth/Authenticate';
+const WRITES = new Set(['KV/Put', 'KV/DeleteRange', 'KV/Txn']);
+/** The shortest encoding of an entry in a transaction's lists. */
+const MIN_TXN_OP_BYTES = 5;
+const OPEN_TO_ALL = new Set([
+  LOGIN,
+  'Auth/AuthStatus',
+  'Maintenance/Status',
+  'Maintenance/Alarm',
+  'Cluster/MemberList',
+  'Health/Check',
+]);
+const MAX_NAMED = 3;
+
+export interface RecentClient extends ServedClient {
+  /** As far as the traffic lists have counted them. */
+  readonly calls: number;
+  /** It was seen to log in with a password. Clients that are not their certificate's user have done so too. */
+  readonly hasLoggedIn: boolean;
+  /** The nodes that have served it. */
+  readonly nodeIds: readonly string[];
+}
+
+export interface RecentClients {
+  readonly clients: readonly RecentClient[];
+  /** null: a running node does not tell, or no node runs. */
+  readonly certificates: readonly CertificateInUse[] | null;
+  /** Addresses. null: as for `certificates`. */
+  readonly metricsClients: readonly string[] | null;
+  /** The nodes that answer now. */
+  readonly runningNodeIds: readonly string[];
+  /** False: clients that work today may be missing. */
+  readonly isComplete: boolean;
+  /** Sentences about gaps, including harmless ones. */
+  readonly doubts: readonly string[];
+}
+
+/** What one node knows. null: it could not be read. */
+export interface NodeClients {
+  readonly nodeId: string;
+  readonly needs: ClientNeeds | null;
+  readonly lastMinute: ClientTraffic | null;
+  readonly recorded: readonly ClientTraffic[] | null;
+  readonly notKnown: readonly string[];
+}
+
+/** Throws FailureError `notFound`. */
+export async function fetchRecentClients(deps: ClientListsDeps, clusterId: string): Promise<RecentClients> {
+  const members = deps.store.listMembers(deps.store.cluster(clusterId).clusterId);
+  const toUnixMs = deps.clock();
+  const [records, live] = await Promise.all([
+    recorded(deps, members, { clusterId, fromUnixMs: toUnixMs - RECENT_CLIENT_MS, toUnixMs }),
+    Promise.all(members.map((member) => askNode(deps, member))),
+  ]);
+  const recordOf = (name: string) => records.find((one) => one.name === name)?.traffic ?? null;
+  return recentClientsOf(
+    live.map(({ name, ...node }) => ({ ...node, recorded: recordOf(name) })),
+    toUnixMs,
+  );
+}
+
+async function askNode(deps: ClientListsDeps, member: StoredMember) {
+  const { name, hostId, nodeId } = member;
+  const asked = deps.agents.call(hostId, 'clientNeeds', { nodeId }).catch(() => null);
+  const [needs, { traffic, notKnown }] = await Promise.all([
+    Promise.race([asked, sleep(PATIENCE_MS, null, { ref: false })]),
+    lastMinute(deps, member),
+  ]);
+  return { name, nodeId, needs, lastMinute: traffic?.[0] ?? null, notKnown: needs === null ? notKnown : [] };
+}
+
+/** Pure. */
+export function recentClientsOf(nodes: readonly NodeClients[], nowUnixMs: number): RecentClients {
+  const running = nodes.filter(({ needs, lastMinute: lists }) => needs ?? lists);
+  const told = running.flatMap(({ needs }) => needs ?? []);
+  const isTold = told.length > 0 && told.length === running.length;
+  const isCut = running.some(({ needs, lastMinute: lists }) => needs?.isCut ?? (lists !== null && isFull(lists)));
+  const lists = nodes.map(({ recorded: all, lastMinute: last }) => ({ all: all ?? [], last: last ? [last] : [] }));
+  const callsIn = (periods: readonly ClientTraffic[]) =>
+    Map.groupBy(
+      periods.flatMap(({ clients }) => clients),
+      clientKey,
+    );
+  const counts = [callsIn(lists.flatMap(({ all }) => all)), callsIn(lists.flatMap(({ last }) => last))];
+  const logins = new Set(
+    lists
+      .flatMap(({ all, last }) => [...all, ...last].flatMap(({ slowest }) => slowest))
+      .filter(({ method, outcome }) => method === LOGIN && outcome === 'ok')
+      .map(({ client }) => clientKey(client)),
+  );
+  const rows = nodes.flatMap((node) => servedBy(node, nowUnixMs).map((row) => ({ ...row, nodeId: node.nodeId })));
+  const clients = [...Map.groupBy(rows, ({ client }) => clientKey(client))].map(([key, same]): RecentClient => {
+    const [{ client }] = same as [ServedClient & { nodeId: string }];
+    const uses = new Map(same.flatMap((row) => row.uses).map((use) => [`${use.method} ${use.prefix}`, use]));
+    const sums = counts.map((byClient) =>
+      (byClient.get(key) ?? []).reduce((sum, row) => sum + sumCounts(row.calls), 0),
+    );
+    return {
+      client,
+      isConnected: same.some(({ isConnected }) => isConnected),
+      uses: [...uses.values()],
+      requestBytes: same.reduce((most, row) => Math.max(most, row.requestBytes), 0),
+      txnOps: same.reduce((most, row) => Math.max(most, row.txnOps), 0),
+      calls: Math.max(...sums),
+      hasLoggedIn: logins.has(key),
+      nodeIds: [...new Set(same.map(({ nodeId }) => nodeId))],
+    };
+  });
+  return {
+    clients,
+    certificates: isTold ? told.flatMap(({ certificates }) => certificates) : null,
+    metricsClients: isTold ? [...new Set(told.flatMap(({ metricsClient }) => metricsClient ?? []))] : null,
+    runningNodeIds: running.map(({ nodeId }) => nodeId),
+    isComplete: !isCut && (running.length > 0 || nodes.some((node) => node.recorded !== null)),
+    doubts: [
+      ...nodes.flatMap(({ notKnown }) => notKnown).map((text) => `The list of clients may be incomplete: ${text}`),
+      ...(isCut ? ['The nodes list only some of their clients, so there may be more.'] : []),
+    ],
+  };
+}
+
+const isFull = ({ clients, holdings = [] }: ClientTraffic) =>
+  Math.max(clients.length, holdings.length) >= MAX_LISTED_TRAFFIC_ROWS;
+
+function servedBy({ needs, lastMinute: last, recorded: all }: NodeClients, nowUnixMs: number): ServedClient[] {
+  const earlier = (all ?? []).filter(({ atUnixMs }) => atUnixMs <= nowUnixMs - (needs?.spanMs ?? 0));
+  const present = needs?.clients ?? (last ? servedIn(last, { isPresent: true }) : []);
+  return [...present, ...earlier.flatMap((period) => servedIn(period, { isPresent: false }))];
+}
+
+function servedIn(period: ClientTraffic, { isPresent }: { isPresent: boolean }): ServedClient[] {
+  const { clients, unlisted = [], holdings = [], slowest, largest } = period;
+  const served = [...clients, ...unlisted].filter(({ calls }) => (calls.ok ?? 0) > 0);
+  const watching = holdings.filter(({ watches }) => watches > 0);
+  const open = new Set(holdings.filter(({ connections }) => isPresent && connections > 0).map(clientKey));
+  const requests = [...slowest, ...largest].filter(
+    ({ method, outcome }) => outcome === 'ok' && !OPEN_TO_ALL.has(method),
+  );
+  const byClient = Map.groupBy(requests, ({ client }) => clientKey(client));
+  return [...served, ...watching, ...requests.map(({ client }) => client)]
+    .filter((row) => row.address !== '' && !isConsoleClient(row))
+    .map(({ address, certificate, user }) => {
+      const client = { address, certificate, user };
+      const own = byClient.get(clientKey(client)) ?? [];
+      const bytesOf = (counts: (method: string) => boolean) =>
+        Math.max(0, ...own.filter(({ method }) => counts(method)).map(({ receivedBytes }) => receivedBytes));
+      // The lists do not say which keys a client watches.
+      const isWatching = watching.some((row) => clientKey(row) === clientKey(client));
+      return {
+        client,
+        isConnected: open.has(clientKey(client)),
+        uses: [
+          ...own.map(({ method, prefix }) => ({ method, prefix })),
+          ...(isWatching ? [{ method: 'Watch/Watch', prefix: '' }] : []),
+        ],
+        requestBytes: bytesOf((method) => WRITES.has(method)),
+        // The lists have no number of operations, so this is the most that fit into the request.
+        txnOps: Math.floor(bytesOf((method) => method === 'KV/Txn') / MIN_TXN_OP_BYTES),
+      };
+    });
+}
+
+/** Such as "api at 10.0.0.7, job at 10.0.0.8, web at 10.0.0.9 and 2 more clients". */
+export function listClients(clients: readonly Client[]): string {
+  const names = [...new Set(clients.map(clientName))];
+  const more = names.length - MAX_NAMED;
+  return formatList([...names.slice(0, MAX_NAMED), ...(more > 0 ? [pluralize(more, 'more client')] : [])]);
+}
