@@ -2,8 +2,10 @@
  * Every call passes here. It syncs the clusters that the call's input names, and refuses the call if this console is
  * behind and the answer would come from its copy. That is the default, so a new call cannot be silently stale.
  */
+import { basename } from 'node:path';
 import { os } from '@orpc/server';
 import * as z from 'zod';
+import { parseBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
 import type { ClusterRecordSyncer } from './changes/sharing/adoption/follower.ts';
 import { FailureError } from './state/failures/failure.ts';
 import type { FleetStore } from './state/store/store.ts';
@@ -22,7 +24,7 @@ export const INDEPENDENT_CALLS = calls(
 
 /** These refuse in their own way, must work nevertheless, or only ask the known nodes. Previews get a warning. */
 export const SELF_GUARDED_CALLS = calls(
-  'changes hosts backups.take backups.scheduled restores.setAside clients.traffic clients.sizes slots users.certificates',
+  'changes hosts backups.take backups.save backups.scheduled restores.setAside clients.traffic clients.sizes slots users.certificates',
   'clusters.configure clusters.shared clusters.previewAdoption clusters.adopt clusters.exportKeys clusters.noteKeysSaved',
 );
 
@@ -33,12 +35,15 @@ const REPEATED = new Set(['preview', 'offers', 'scheduled']);
 /** No screen polls these previews. They examine the hosts, which must be compared with the current desired state. */
 const EXAMINING = calls('clusterApply hostChange');
 
+const BY_BACKUP_NAME = calls('backups.save');
+
 const namesSchema = z
   .object({
     kind: z.string(),
     cluster: z.string(),
     clusterId: z.string(),
     name: z.string(),
+    from: z.string().catch(''),
     hostId: z.string(),
     hostIds: z.array(z.string()),
   })
@@ -66,7 +71,8 @@ export function withClusterRecordSync(
     if (isIn(INDEPENDENT_CALLS)) return next();
     const all = { ...source, ...change, ...on, ...given };
     const {
-      cluster,
+      // A backup's name has its cluster, whose encryption setting applies to the saved file.
+      cluster = isIn(BY_BACKUP_NAME) ? parseBackupName(basename(all.from ?? ''))?.clusterId : undefined,
       clusterId = cluster,
       name = cluster,
       hostId,

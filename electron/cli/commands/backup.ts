@@ -26,6 +26,7 @@ import { formatSynodCommand } from '../printing/rerun-command.ts';
 import {
   resolveBackupLocation,
   openBackup,
+  closingBackup,
   s3LoginOf,
   s3Options,
   partialS3LoginOf,
@@ -58,6 +59,11 @@ export const generationOption = {
   },
 };
 const toOption = { '--to <file>': requiredOption('backup file to create, readable only by you') };
+const encryptionOption = {
+  '--encrypt-to <key>': repeatedOption(
+    `encrypt the file with this public key from age-keygen, or "off" (default: the cluster's keys from "backup configure")`,
+  ),
+};
 const listOptions = {
   '--cluster <name>': 'list only the backups of this cluster (same as the cluster argument)',
   '--from <location>':
@@ -84,7 +90,7 @@ export const backupCommands = [
     options: {
       ...toOption,
       '--force': 'replace an existing file',
-      '--encrypt-to <key>': repeatedOption('encrypt the backup with this public key from age-keygen'),
+      ...encryptionOption,
       ...singleNodeReadOption,
       ...generationOption,
       ...auditReasonOption,
@@ -93,7 +99,7 @@ export const backupCommands = [
     async run({ force = false, generation, why = null, ...given }, client) {
       const cluster = await fetchStoredCluster(client, given.cluster);
       const asKnownBy = given.asKnownBy === undefined ? null : findNodeOrFormerMember(cluster, given.asKnownBy).nodeId;
-      const [path, recipients] = [resolveLocalPath(given.to), recipientsOf(given.encryptTo ?? [])];
+      const [path, recipients] = [resolveLocalPath(given.to), given.encryptTo && recipientsOf(given.encryptTo)];
       const order = { clusterId: cluster.clusterId, path, force, asKnownBy, recipients, generation, why };
       await followAndPrintOperation(given, client, client.backups.take(order), { path });
     },
@@ -142,16 +148,17 @@ export const backupCommands = [
   }),
   defineCommand('backup save <backup>', {
     about: 'download a scheduled backup to this computer; an encrypted backup stays encrypted',
-    options: { ...toOption, ...s3Options },
+    options: { ...toOption, ...encryptionOption, ...s3Options },
     engine: 'reading',
     async run(given, client) {
       const request = {
         from: resolveBackupLocation(given.backup),
         login: await s3LoginOf(given),
         to: resolveLocalPath(given.to),
+        recipients: given.encryptTo && recipientsOf(given.encryptTo),
       };
-      const { path } = await withWaitIndicator('fetching the backup', client.backups.save(request));
-      printResult(given, { path }, () => `Saved to ${path}.`);
+      const { path, isEncrypted } = await withWaitIndicator('fetching the backup', client.backups.save(request));
+      printResult(given, { path }, () => `Saved to ${path}${isEncrypted ? ', encrypted' : ''}.`);
     },
   }),
   defineCommand('backup verify [file]', {
@@ -179,6 +186,7 @@ or if backup files are damaged or missing.`,
     async run(given, client) {
       if (given.file === undefined || isBackupDestination(given.file)) return runRestoreRehearsal(client, given);
       const path = await openBackup(client, given.file, given);
+      await using _ = closingBackup(client, path);
       const manifest = await withWaitIndicator(`reading ${given.file}`, client.backups.verify({ path }));
       printResult(given, { manifest }, () => describeBackupContent(manifest));
     },
@@ -222,8 +230,9 @@ async function configure(given: CommandArgs<typeof configureOptions> & { cluster
   printNote(`To test the settings: ${formatSynodCommand(['backup', 'test', name])}`);
 }
 
-/** Collects public keys of age. The message does not repeat the value, which may be a secret key by mistake. */
+/** Collects public keys of age, or none for "off". The message does not repeat the value, which may be a secret key by mistake. */
 function recipientsOf(texts: readonly string[]): string[] {
+  if (texts.join() === 'off') return [];
   return parseOrThrow(
     ageRecipientsSchema,
     texts.flatMap((text) => text.split(',')),

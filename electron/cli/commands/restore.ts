@@ -7,7 +7,13 @@ import { describeRestorePoint, type RestoreSource, type OldGenerationData } from
 import { recoveredNodeColumns } from '../../shared/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../printing/rerun-command.ts';
-import { resolveBackupLocation, openBackup, backupSourceOptions, s3LoginOf } from '../running/backup-source.ts';
+import {
+  resolveBackupLocation,
+  openBackup,
+  closingBackup,
+  backupSourceOptions,
+  s3LoginOf,
+} from '../running/backup-source.ts';
 import { loadClusterRequest, newClusterOptions, checkOptionsMatchCluster } from '../parsing/cluster-options.ts';
 import { defineCommand, type CommandArgs, type OptionValues } from '../parsing/command.ts';
 import { makeAndPrintChange, makeChange, startChange } from '../running/change.ts';
@@ -137,8 +143,9 @@ Another name makes a copy, which keeps only the settings and revocations; there,
         // The engine warns if the destination ends before what the nodes report as archived.
         if (target?.kind === 'latest') await awaitObservedCluster(client, name);
         const { pinned, ...backup } = await open(cluster.name);
+        await using _ = closingBackup(client, backup.path);
         const source = { kind: 'backup', ...backup } as const;
-        return restoreInPlace({ ...given, cluster: name }, client, { source, revisionBump, pinned });
+        return await restoreInPlace({ ...given, cluster: name }, client, { source, revisionBump, pinned });
       }
       const fleet = await client.fleet.get();
       const request = await loadClusterRequest(fleet, name, given);
@@ -147,6 +154,7 @@ Another name makes a copy, which keeps only the settings and revocations; there,
       if (namesake?.lifecycle === 'incomplete' && isOnSameHosts) checkOptionsMatchCluster(fleet, namesake, given);
       checkConfirmedName(given, name);
       const { path, pinned } = await open(name);
+      await using _ = closingBackup(client, path);
       const { result } = await startChange(given, client, {
         request: { kind: 'clusterRestoreAsNew', ...request, path, revisionBump, login: await s3LoginOf(given) },
         hasNoRisks: namesake === undefined,

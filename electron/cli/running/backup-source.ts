@@ -78,3 +78,8 @@ export async function openBackup(
   const request = { from, ...(await readBackupSecrets(given)) };
   return (await withWaitIndicator('fetching the backup', client.backups.open(request))).path;
 }
+
+/** Deletes the engine's decrypted copy of a backup when the command ends. If that fails, the engine deletes it later. */
+export function closingBackup(client: ReadOnlyClient, path: string): AsyncDisposable {
+  return { [Symbol.asyncDispose]: () => client.backups.close({ path }).catch(() => undefined) };
+}

@@ -10,7 +10,7 @@ type Only<Group extends keyof EngineClient, Call extends keyof EngineClient[Grou
 
 export type ReadOnlyClient = Only<'audit', 'list'> &
   // `save` writes only to the user's own file, and the file that `open` fetches lasts only as long as the engine.
-  Only<'backups', 'list' | 'scheduled' | 'stored' | 'open' | 'verify' | 'save'> &
+  Only<'backups', 'list' | 'scheduled' | 'stored' | 'open' | 'close' | 'verify' | 'save'> &
   Only<'cas', 'list'> &
   Only<'changes', 'preview'> &
   Only<'drills', 'list' | 'report' | 'reports' | 'page' | 'simulate' | 'findCommands'> &

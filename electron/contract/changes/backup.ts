@@ -133,6 +133,9 @@ export const backupFetchRequestSchema = z.object({
 });
 export type BackupFetchRequest = z.input<typeof backupFetchRequestSchema>;
 
+/** Encrypts the file to these public keys of age. Missing: to the keys of the cluster's backups. Empty: to none. */
+const recipientsSchema = ageRecipientsSchema.optional();
+
 const takeRequestSchema = z.object({
   clusterId: clusterIdSchema,
   path: localPathSchema,
@@ -145,8 +148,7 @@ const takeRequestSchema = z.object({
   asKnownBy: nodeIdSchema.nullable().default(null),
   /** Reads the data of this earlier generation from the hosts' disks, in place of the present data. */
   generation: z.number().int().min(1).max(1_000_000).optional(),
-  /** Encrypts the file to these public keys of age. */
-  recipients: ageRecipientsSchema.default([]),
+  recipients: recipientsSchema,
   why: z.string().max(500).nullable(),
 });
 export type BeginBackupRequest = z.infer<typeof takeRequestSchema>;
@@ -170,8 +172,12 @@ export const backupCalls = {
     .output(scheduledBackupsSchema),
   /** Fetches and decrypts a backup if necessary. The returned path can be verified and restored for an hour. */
   open: baseCall.input(backupFetchRequestSchema).output(z.object({ path: z.string() })),
-  /** Copies a scheduled backup to a new file on the engine's computer. It stays encrypted. */
+  /** Deletes a file that `open` or a replay has made, before its hour is over. Ignores any other path. */
+  close: baseCall.input(z.object({ path: localPathSchema })).output(z.void()),
+  /** Copies a scheduled backup to a new file on the engine's computer. An encrypted backup keeps its keys. */
   save: baseCall
-    .input(backupFetchRequestSchema.omit({ identity: true }).extend({ to: localPathSchema }))
-    .output(z.object({ path: z.string() })),
+    .input(
+      backupFetchRequestSchema.omit({ identity: true }).extend({ to: localPathSchema, recipients: recipientsSchema }),
+    )
+    .output(z.object({ path: z.string(), isEncrypted: z.boolean() })),
 };

@@ -4,10 +4,14 @@ import type { FileHandle } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import type { Encrypter } from 'age-encryption';
 import { FailureError } from '../state/failures/failure.ts';
+import type { StoredCluster } from '../state/store/records.ts';
 import { writeIntoFile } from './backup-place.ts';
 import { badBackupError } from './file-chunks.ts';
 
 export const AGE_MAGIC = Buffer.from('age-encryption.org/');
+
+/** The public keys that a cluster's backups are set to be encrypted to. `clusters/` implements this. */
+export type RecipientsOf = (cluster: StoredCluster) => Promise<readonly string[]>;
 
 /** Throws FailureError `badInput`, for example if a key's checksum is wrong. */
 export async function encrypterFor(recipients: readonly string[]): Promise<Encrypter> {

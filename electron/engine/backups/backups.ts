@@ -15,7 +15,7 @@ import { UNFINISHED_FILE_PATTERN } from '../state/computer/whole-file.ts';
 import { failureOf } from '../state/failures/failure.ts';
 import type { StepProgressReporter } from '../state/operations/operations.ts';
 import type { StoredCluster, StoredMember } from '../state/store/records.ts';
-import { encrypterFor } from './age.ts';
+import { AGE_MAGIC, encrypterFor, type RecipientsOf } from './age.ts';
 import { BACKUP_MAGIC_BYTES } from './backup-file.ts';
 import { refuseExistingFile } from './backup-place.ts';
 import { firstBytesOf } from './file-chunks.ts';
@@ -41,18 +41,20 @@ interface Taken {
 export interface BackupDeps extends LiveFleetContext {
   /** `clusters/` implements this. */
   readonly fromDisks: SaveOldGeneration;
+  readonly recipientsOf: RecipientsOf;
 }
 
 /**
  * Starts a backup. It changes nothing on hosts, so it may run beside another operation. Throws FailureError
- * `notFound`, `fileExists`.
+ * `notFound`, `fileExists`, `refused`.
  */
 export async function beginBackup(deps: BackupDeps, order: BeginBackupRequest): Promise<Operation> {
-  const { clusterId, path, force, asKnownBy, generation, recipients, why } = order;
+  const { clusterId, path, force, asKnownBy, generation, why } = order;
   const { store, operations, audit } = deps;
   const cluster = store.cluster(clusterId);
   // Checked before any data is sent, and again before the file is moved to its path.
   await refuseExistingFile(path, force);
+  const recipients = order.recipients ?? [...(await deps.recipientsOf(cluster))];
   const isEncrypted = recipients.length > 0;
   if (isEncrypted) await encrypterFor(recipients);
   const kind = 'clusterBackup';
@@ -63,7 +65,7 @@ export async function beginBackup(deps: BackupDeps, order: BeginBackupRequest): 
     return audit.of(about, async () => {
       let outcome = '';
       await run.step({ hostId: null, host: null, step: 'Back up' }, async (report) => {
-        const { made, doubts } = await take(deps, { ...order, cluster }, { signal: run.signal, report });
+        const { made, doubts } = await take(deps, { ...order, cluster, recipients }, { signal: run.signal, report });
         const unlisted = keepInList(deps, {
           ...made,
           path,
@@ -76,7 +78,7 @@ export async function beginBackup(deps: BackupDeps, order: BeginBackupRequest): 
           asKnownBy === null
             ? ''
             : ` It contains only the data known to ${made.nodeName}: later changes may be missing.`;
-        outcome = `${generation === undefined ? '' : `Generation ${generation} of `}${cluster.name} up to revision ${made.revision} (slot ${made.slot}) was saved to ${path}${isEncrypted ? ', encrypted' : ''}: ${size}, SHA-256 of the snapshot ${made.snapshotSha256}.${doubt}${doubts.map((one) => ` ${one}`).join('')}${left}${unlisted}`;
+        outcome = `${generation === undefined ? '' : `Generation ${generation} of `}${cluster.name} up to revision ${made.revision} (slot ${made.slot}) was saved to ${path}${isEncrypted ? ', encrypted' : ''}: ${size}, SHA-256 of the snapshot ${made.snapshotSha256}.${isEncrypted ? ' Verifying or restoring it needs the secret key.' : ''}${doubt}${doubts.map((one) => ` ${one}`).join('')}${left}${unlisted}`;
         return { state: 'succeeded', detail: `from ${made.nodeName}, ${size}` };
       });
       return outcome;
@@ -86,7 +88,7 @@ export async function beginBackup(deps: BackupDeps, order: BeginBackupRequest): 
 
 async function take(
   deps: BackupDeps,
-  order: BeginBackupRequest & { readonly cluster: StoredCluster },
+  order: BeginBackupRequest & { readonly cluster: StoredCluster; readonly recipients: string[] },
   at: Parameters<SaveOldGeneration>[1],
 ): Promise<Taken> {
   const { store, routes, nodes, clock, fromDisks } = deps;
@@ -167,8 +169,9 @@ async function leftoverAt(path: string): Promise<PartialBackup | null> {
 
 /** Also true for an empty file. */
 async function beginsAsBackup(path: string): Promise<boolean> {
-  const head = await firstBytesOf(path, BACKUP_MAGIC_BYTES.length);
-  return head.length === 0 || head.equals(BACKUP_MAGIC_BYTES);
+  const head = await firstBytesOf(path, Math.max(BACKUP_MAGIC_BYTES.length, AGE_MAGIC.length));
+  const beginsWith = (magic: Buffer) => head.subarray(0, magic.length).equals(magic);
+  return head.length === 0 || beginsWith(BACKUP_MAGIC_BYTES) || beginsWith(AGE_MAGIC);
 }
 
 /** One or two sentences that start with a space. Empty if there are no leftovers. */

@@ -1,10 +1,10 @@
 /**
  * Downloads scheduled backups to this computer and decrypts backups, so that other code handles only plain files. These
- * files stay in the state directory for an hour, or until the engine exits.
+ * files stay in the state directory until they are closed, for an hour at most, or until the engine exits.
  */
-import { rmSync } from 'node:fs';
+import { createReadStream, rmSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, stat } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import {
   missingBackupSettingOf,
   type MissingBackupSetting,
@@ -19,9 +19,9 @@ import type { BackupFetchRequest } from '../../contract/changes/backup.ts';
 import { isLocalPath } from '../../shared/local-paths.ts';
 import { sha256OfFile } from '../hosts/ssh/upload.ts';
 import { FailureError, failureOf } from '../state/failures/failure.ts';
-import { AGE_MAGIC, decryptAgeFile, ageIdentityNeededError } from './age.ts';
+import { AGE_MAGIC, createEncryptingSink, decryptAgeFile, ageIdentityNeededError, type RecipientsOf } from './age.ts';
 import { readBackup } from './backup-file.ts';
-import { writeBackupFile } from './backup-place.ts';
+import { writeBackupFile, writeErrorHandler } from './backup-place.ts';
 import { badBackupError, firstBytesOf } from './file-chunks.ts';
 import type { BackupLocation } from './places.ts';
 import {
@@ -40,6 +40,9 @@ interface Copy {
   /** null: the backup destination was not listed. */
   readonly note: BackupMetadata | null;
 }
+
+/** `recipients` missing: those of the backup's cluster. */
+type SaveRequest = BackupFetchRequest & { readonly to: string; readonly recipients?: readonly string[] | undefined };
 
 export class FetchedBackups {
   readonly #deps: ScheduledBackupDeps;
@@ -89,10 +92,43 @@ export class FetchedBackups {
     }
   }
 
-  /** Saves a scheduled backup without decrypting it. Throws FailureError `fileExists`, and the errors of `open`. */
-  async save(request: BackupFetchRequest, to: string): Promise<string> {
-    await writeBackupFile(to, false, (_file, at) => this.#download(request, at));
-    return to;
+  /** Deletes a file that was made in `inFolder`, with its folder. Ignores any other path. */
+  async close(path: string): Promise<void> {
+    const folder = dirname(resolve(path));
+    if (dirname(folder) === resolve(this.#folder)) await rm(folder, { recursive: true, force: true });
+  }
+
+  /**
+   * Saves a scheduled backup without decrypting it. A backup from before encryption was turned on is encrypted now.
+   * Throws FailureError `fileExists`, `refused`, and the errors of `open`.
+   */
+  async save(request: SaveRequest, recipientsOf: RecipientsOf): Promise<{ path: string; isEncrypted: boolean }> {
+    const { to } = request;
+    const { name, clusterId, isEncrypted } = named(request.from);
+    if (isEncrypted && request.recipients !== undefined)
+      throw new FailureError({
+        kind: 'refused',
+        message: `${name} is already encrypted, and saving it cannot change that. No file was written.`,
+        nextStep: 'Save it as it is, and then decrypt it with `age -d`.',
+      });
+    const cluster = isEncrypted ? null : this.#deps.store.getCluster(clusterId);
+    const recipients = request.recipients ?? (cluster === null ? [] : await recipientsOf(cluster));
+    await writeBackupFile(to, false, async (file, at) => {
+      if (recipients.length === 0) return this.#download(request, at);
+      const sink = await createEncryptingSink(file, recipients);
+      const plain = await this.open(request);
+      try {
+        for await (const chunk of createReadStream(plain, { highWaterMark: 1 << 20 }))
+          await sink.write(chunk as Buffer).catch(writeErrorHandler(to));
+        await sink
+          .end()
+          .then(() => file.sync())
+          .catch(writeErrorHandler(to));
+      } finally {
+        await this.close(plain);
+      }
+    });
+    return { path: to, isEncrypted: isEncrypted || recipients.length > 0 };
   }
 
   /** Tries each copy until one is whole. */

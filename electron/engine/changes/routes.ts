@@ -22,6 +22,7 @@ import { addClusterFileHosts, resolveClusterFileHosts } from './cluster-file/fil
 import type { ClusterFileDeps } from './cluster-file/parts.ts';
 import { readClusterFile } from './cluster-file/read-file.ts';
 import { exportClusterFile } from './cluster-file/write-file.ts';
+import { configuredRecipients } from './clusters/backup-recipients.ts';
 import type { ProvisioningDeps } from './install/cluster/rollout.ts';
 import { singleHostPreflight, runPreflight } from './hosts/checks/preflight.ts';
 import { saveOldGeneration } from './generations/restore/save-set-aside.ts';
@@ -46,7 +47,11 @@ export function preflightHandlers(deps: HostContext) {
 
 export function backupHandlers(deps: ProvisioningDeps & ScheduledBackupDeps, fetched: FetchedBackups) {
   const os = implement(backupCalls);
-  const taking: BackupDeps = { ...deps, fromDisks: (request, at) => saveOldGeneration(deps, request, at) };
+  const taking: BackupDeps = {
+    ...deps,
+    fromDisks: (request, at) => saveOldGeneration(deps, request, at),
+    recipientsOf: (cluster) => configuredRecipients(deps, cluster),
+  };
   return os.router({
     take: os.take.handler(({ input }) => beginBackup(taking, input)),
     list: os.list.handler(({ input }) => listTakenBackups(taking, input.clusterId)),
@@ -62,7 +67,8 @@ export function backupHandlers(deps: ProvisioningDeps & ScheduledBackupDeps, fet
     }),
     stored: os.stored.handler(({ input }) => listBackupsAt(deps, input.location, input.login)),
     open: os.open.handler(async ({ input }) => ({ path: await fetched.open(input) })),
-    save: os.save.handler(async ({ input }) => ({ path: await fetched.save(input, input.to) })),
+    close: os.close.handler(({ input }) => fetched.close(input.path)),
+    save: os.save.handler(({ input }) => fetched.save(input, taking.recipientsOf)),
   });
 }
 

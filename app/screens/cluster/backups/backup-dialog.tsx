@@ -19,10 +19,13 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
     force: false,
     from: String(generations?.[0] ?? ''),
     keys: '',
+    isPlain: false,
   }));
-  const { named, force, from, keys } = form.trimmed;
-  const recipients = parseAgeRecipients(keys);
-  const isEncrypted = recipients?.length !== 0;
+  const { named, force, from, keys, isPlain } = form.trimmed;
+  const hasClusterKeys = cluster.backups.settings.recipients !== undefined;
+  // undefined: the engine uses the cluster's keys, which may be newer than this view.
+  const recipients = isPlain ? [] : keys === '' ? undefined : parseAgeRecipients(keys);
+  const isEncrypted = recipients === undefined ? hasClusterKeys : recipients?.length !== 0;
   const file = isEncrypted && named.endsWith('.backup') ? `${named}.age` : named;
   const { clusterId, name } = cluster;
   const at = folder.shown?.folder ?? null;
@@ -71,7 +74,10 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
         }
         {...form.field('from')}
       />
-      <AgeRecipientsField {...form.field('keys')} />
+      {!isPlain && (
+        <AgeRecipientsField {...form.field('keys')} {...(hasClusterKeys && { placeholder: `the keys of ${name}` })} />
+      )}
+      {hasClusterKeys && <CheckboxField label="Save this backup without encryption" {...form.check('isPlain')} />}
     </ChangeDialog>
   );
 }

@@ -63,7 +63,7 @@ function BackupList({ cluster }: { cluster: ClusterView }) {
         </div>
       )}
       <UncheckedPlaces unknown={unknown} />
-      {open?.dialog === 'details' && <BackupDetailsDialog file={open.file} onClose={onClose} />}
+      {open?.dialog === 'details' && <BackupDetailsDialog cluster={cluster} file={open.file} onClose={onClose} />}
       {open?.dialog === 'restore' && <RestoreBackupDialog cluster={cluster} file={open.file} onClose={onClose} />}
     </Card>
   );

@@ -91,7 +91,7 @@ export function VerifyBackupDialog({ cluster, onClose }: ClusterDialogProps) {
 }
 
 /** Verifies one listed backup. A backup that is not on this computer can be saved here. */
-export function BackupDetailsDialog({ file, onClose }: { file: string; onClose: () => void }) {
+export function BackupDetailsDialog({ cluster, file, onClose }: ClusterDialogProps & { file: string }) {
   const folder = useFolderBrowser();
   const frame = { title: 'Backup', description: <span className="[overflow-wrap:anywhere]">{file}</span>, onClose };
   if (isLocalPath(file))
@@ -100,14 +100,20 @@ export function BackupDetailsDialog({ file, onClose }: { file: string; onClose: 
         <FileCheck file={file} />
       </Dialog>
     );
+  const savedAs = cluster.backups.settings.recipients && !file.endsWith('.age') ? `${file}.age` : file;
   return (
     <ChangeDialog
       {...frame}
       verb="Save in this directory"
       closeLabel="Close"
       order={folder.shown?.folder ?? null}
-      run={(at) => engineCalls.backups.save.call({ from: file, to: joinLocalPath(at, file) })}
-      renderResult={({ path }) => <p className="[overflow-wrap:anywhere]">Saved to {path}.</p>}
+      run={(at) => engineCalls.backups.save.call({ from: file, to: joinLocalPath(at, savedAs) })}
+      renderResult={({ path, isEncrypted }) => (
+        <p className="[overflow-wrap:anywhere]">
+          Saved to {path}
+          {isEncrypted && ', encrypted'}.
+        </p>
+      )}
     >
       <FileCheck file={file} />
       <FolderBrowser folder={folder} />
