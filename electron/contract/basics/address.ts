@@ -1,9 +1,8 @@
 /** Addresses of hosts: names and IP addresses as people type them. */
-import * as z from 'zod';
+import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 /** Accepts an IPv6 address in brackets, the form that is used before a port. */
-export const addressSchema = z
-  .string()
+export const addressSchema = stringOf('address')
   .overwrite((text) => text.trim().replace(/^\[(.*)\]$/, '$1'))
   .min(1)
   .max(253);

@@ -7,6 +7,7 @@ import { revokedCertificateSchema } from '../../../cluster-node/shared/contract/
 import { baseCall } from '../model/call.ts';
 import { clusterIdSchema, nameSchema } from '../model/model.ts';
 import { decodeText } from '../basics/text-file.ts';
+import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 export const MAX_CERTIFICATE_FILE_BYTES = 200_000;
 export const MAX_CLIENT_CAS = 20;
@@ -36,7 +37,7 @@ export type StoredCa = z.infer<typeof storedCaSchema>;
 
 export const certificateRevocationSchema = revokedCertificateSchema.extend({
   /** The common name. null: only the number was given. */
-  name: z.string().nullable(),
+  name: stringOf('client').nullable(),
   atUnixMs: z.number(),
 });
 export type CertificateRevocation = z.infer<typeof certificateRevocationSchema>;

@@ -16,34 +16,35 @@ import { hostPlanSchema } from './plan.ts';
 import { changePreviewSchema } from './preview.ts';
 import { settingsChangeSchema, configuredSettingsSchema } from '../model/settings.ts';
 import { domainToleranceSchema } from '../model/survival.ts';
+import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 export const clusterPlanSchema = changePreviewSchema.extend({
   name: nameSchema,
   members: z.array(
     z.object({
       hostId: hostIdSchema,
-      host: z.string(),
-      nodeName: z.string(),
-      address: z.string(),
+      host: stringOf('name'),
+      nodeName: stringOf('name'),
+      address: stringOf('address'),
       ...hostNetworkSchema.omit({ peerAddress: true }).shape,
       peerPort: z.number().int(),
       clientPort: z.number().int(),
     }),
   ),
   /** What will be installed on the hosts, one line each. */
-  puts: z.array(z.string()),
+  puts: z.array(stringOf('text')),
   /** Fault tolerance with all nodes working. Its risks also appear in `warnings`. Missing: the hosts have no labels. */
   survival: z.array(domainToleranceSchema).optional(),
   /** Identifies the plan: a hash of the hosts' observed and desired state. null when there are refusals. */
-  hash: z.string().nullable(),
+  hash: stringOf('safe').nullable(),
   /** Empty when there are refusals. Hosts are changed in parallel, but running nodes are restarted one at a time. */
   hosts: z.array(hostPlanSchema),
   /** Writes stop, or may. */
   stopsWrites: z.boolean().optional(),
   /** The plan stops all nodes together, to upgrade them from this release. */
-  upgradesFrom: z.string().optional(),
+  upgradesFrom: stringOf('safe').optional(),
   /** One line for each setting that changes. Missing for a new cluster. */
-  settingChanges: z.array(z.string()).optional(),
+  settingChanges: z.array(stringOf('text')).optional(),
   /** Number of steps on all hosts. 0: nothing to do. */
   changes: z.number().int(),
 });

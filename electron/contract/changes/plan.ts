@@ -1,27 +1,28 @@
 /** The steps of a plan for hosts. */
 import * as z from 'zod';
+import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 export const planStepSchema = z.object({
   /** The operation shows all steps of a phase as one step. */
-  phase: z.string(),
-  kind: z.string(),
+  phase: stringOf('text'),
+  kind: stringOf('safe'),
   /** A path, a user or a node. */
-  target: z.string(),
+  target: stringOf('name'),
   change: z.enum(['create', 'update', 'remove', 'start', 'restart', 'stop']),
   /** Lines that begin with `- ` and `+ `. Secrets appear as digests only. null: no difference to show. */
   diff: z.string().nullable(),
-  why: z.string(),
+  why: stringOf('text'),
   /** The step only writes the plan's `settingChanges` into a node's configuration. */
   isOfSettings: z.literal(true).optional(),
 });
 
 export const hostPlanSchema = z.object({
-  hostId: z.string(),
-  host: z.string(),
+  hostId: stringOf('safe'),
+  host: stringOf('name'),
   /** In the order in which they run. Empty: nothing to do. */
   steps: z.array(planStepSchema),
   /** What the operator may have to do on the host, such as firewall rules, which Synod does not change. */
-  hints: z.array(z.string()),
+  hints: z.array(stringOf('text')),
 });
 export type HostPlan = z.infer<typeof hostPlanSchema>;
 

@@ -1,6 +1,7 @@
 /** What a change may cost, and what an operator has accepted. Only the engine's runner compares the two. */
 import * as z from 'zod';
 import { consentSchema } from './consent.ts';
+import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 export const riskKinds = [
   /** Writes stop, and that is what the operator has asked for, as with a fault. */
@@ -24,7 +25,7 @@ export const riskKinds = [
 export const riskSchema = z.object({
   kind: z.enum(riskKinds),
   /** What is affected, and how, in complete sentences. */
-  text: z.string(),
+  text: stringOf('text'),
   /** Accepting a risk with another subject does not cover this one. */
   subject: z.string().max(200).optional(),
   /** Only the run can tell whether the risk arises. If it does and was not accepted, the change stops before it. */

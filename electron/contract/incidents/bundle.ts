@@ -11,6 +11,7 @@ import { downsample } from '../monitoring/downsample.ts';
 import { faultPeriodSchema, chartMarkSchema } from '../monitoring/history.ts';
 import { clusterPeriodSchema, periodActivitySchema, unixMsSchema, periodJournalSchema } from './incidents.ts';
 import { decodeText } from '../basics/text-file.ts';
+import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 export const BUNDLE_FORMAT = { format: 'synod-incident', version: 1 } as const;
 export const MAX_PACKED_BUNDLE_BYTES = 32 << 20;
@@ -27,13 +28,22 @@ export const BUNDLE_URL_PATH = '/bundle';
 const historySchema = z
   .object({
     atUnixMs: z.array(unixMsSchema).max(100_000),
-    series: z.record(z.string(), z.array(z.number().nullable())),
+    series: z.record(stringOf('name'), z.array(z.number().nullable())),
   })
   .refine(({ atUnixMs, series }) => Object.values(series).every(({ length }) => length === atUnixMs.length), {
     message: 'each series must have one value for each time',
   });
 
-const incidentBundleSchema = periodActivitySchema
+/** What the console and the hosts have stored about the period. */
+export const bundleRecordsSchema = periodActivitySchema.extend({
+  history: historySchema,
+  marks: z.array(chartMarkSchema).max(10_000).optional(),
+  faults: z.array(faultPeriodSchema).max(10_000),
+  journal: periodJournalSchema.shape.entries,
+});
+export type BundleRecords = z.infer<typeof bundleRecordsSchema>;
+
+const incidentBundleSchema = bundleRecordsSchema
   .extend({
     format: z.literal(BUNDLE_FORMAT.format),
     version: z.literal(BUNDLE_FORMAT.version),
@@ -42,10 +52,6 @@ const incidentBundleSchema = periodActivitySchema
     toUnixMs: unixMsSchema,
     keyNames: z.boolean(),
     replaceAddresses: z.boolean(),
-    history: historySchema,
-    marks: z.array(chartMarkSchema).max(10_000).optional(),
-    faults: z.array(faultPeriodSchema).max(10_000),
-    journal: periodJournalSchema.shape.entries,
     /** The first explains the whole period, the others its incidents. */
     explanations: z.array(incidentExplanationSchema).min(1).max(MAX_BUNDLE_EXPLANATIONS),
     /** Versions, plan, and each node's configuration, data folder and recording. They are only shown as text. */

@@ -16,6 +16,7 @@ import { faultPeriodSchema, memberTenureSchema } from '../monitoring/history.ts'
 import { incidentSchema, unixMsSchema } from './incidents.ts';
 import { clusterIdSchema, hostIdSchema, nodeIdSchema } from '../model/model.ts';
 import { remediesSchema } from '../model/remedies.ts';
+import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 /** The latest time that a `Date` can hold. */
 const LATEST_UNIX_MS = 8.64e15;
@@ -24,10 +25,10 @@ const period = { fromUnixMs: z.number(), toUnixMs: z.number() };
 /** What one node's flight recorder holds of a period, oldest first. */
 export const nodeRecordingSchema = z.object({
   nodeId: nodeIdSchema,
-  name: z.string(),
+  name: stringOf('name'),
   memberSlot: z.number().int(),
   hostId: hostIdSchema,
-  hostName: z.string(),
+  hostName: stringOf('name'),
   samples: z.array(recordedSampleSchema),
   events: z.array(recordedEventSchema),
   /** Client traffic: one entry for each five seconds with calls. Only if requested with `withTraffic`. */
@@ -58,7 +59,7 @@ export const nodeRecordingSchema = z.object({
   isRemoved: z.boolean().optional(),
   ...memberTenureSchema.shape,
   /** Why the record could not be read completely, and what to do. null: it was read. */
-  problem: z.string().nullable(),
+  problem: stringOf('text').nullable(),
   remedies: remediesSchema,
 });
 export type NodeRecording = z.infer<typeof nodeRecordingSchema>;
@@ -70,7 +71,7 @@ export type ProbeOutage = z.infer<typeof probeOutageSchema>;
 /** Everything that an explanation is computed from, as plain JSON. */
 export const incidentFactsSchema = z.object({
   clusterId: clusterIdSchema,
-  clusterName: z.string().optional(),
+  clusterName: stringOf('name').optional(),
   createdAtUnixMs: z.number().optional(),
   /** When the first certificate in the files of this console expires. */
   certificatesExpireAtUnixMs: z.number().nullable().optional(),
@@ -85,11 +86,11 @@ export const incidentFactsSchema = z.object({
   /** What operators did, on any console. `kind` is the operation's kind. */
   acts: z.array(
     z.object({
-      kind: z.string(),
-      title: z.string(),
+      kind: stringOf('safe'),
+      title: stringOf('text'),
       nodeId: nodeIdSchema.nullable(),
-      who: z.string(),
-      why: z.string().nullable(),
+      who: stringOf('name'),
+      why: stringOf('text').nullable(),
       /** Missing for a part of an operation. */
       hasSucceeded: z.boolean().optional(),
       ...period,

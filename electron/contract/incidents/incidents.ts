@@ -9,6 +9,7 @@ import { membershipPeriodSchema, type MemberTenure } from '../monitoring/history
 import { journalEntrySchema } from '../monitoring/journal.ts';
 import { clusterIdSchema, hostIdSchema, nameSchema } from '../model/model.ts';
 import { timelineEventSchema } from '../state/timeline-event.ts';
+import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 /** Milliseconds since 1970 on the engine's clock, up to the year 9999. */
 export const unixMsSchema = z.number().min(0).max(253_402_000_000_000);
@@ -16,15 +17,15 @@ export const unixMsSchema = z.number().min(0).max(253_402_000_000_000);
 /** One thing that was wrong for a time. */
 const symptomSchema = z.object({
   /** Names what is wrong. At most one symptom with a key is open. */
-  key: z.string(),
+  key: stringOf('text'),
   kind: z.enum(incidentKinds),
   level: z.enum(['warn', 'bad']),
   /** null: the symptom is about a host. */
   clusterId: clusterIdSchema.nullable(),
   hostId: hostIdSchema.nullable(),
   /** The texts are in the past tense once the symptom has ended. */
-  title: z.string(),
-  text: z.string(),
+  title: stringOf('text'),
+  text: stringOf('text'),
   beganAtUnixMs: unixMsSchema,
   /** When the symptom was last seen. */
   seenAtUnixMs: unixMsSchema,
@@ -62,11 +63,11 @@ export const incidentSchema = symptomSchema.extend({
   cause: z
     .object({
       /** From the table of causes, such as "slowDisk". */
-      name: z.string(),
+      name: stringOf('safe'),
       /** The names of the nodes that had it. */
-      nodes: z.array(z.string()).readonly(),
+      nodes: z.array(stringOf('name')).readonly(),
       /** A few words. */
-      text: z.string(),
+      text: stringOf('text'),
       /** A post-mortem found it. Otherwise the status did. */
       isFromRecords: z.boolean().optional(),
     })
@@ -108,11 +109,11 @@ export const incidentThresholdsSchema = z.object({
 export type IncidentThresholds = z.infer<typeof incidentThresholdsSchema>;
 
 export const incidentNoteSchema = z.object({
-  noteId: z.string().max(40),
+  noteId: stringOf('safe').max(40),
   clusterId: clusterIdSchema,
   atUnixMs: unixMsSchema,
-  text: z.string(),
-  who: z.string(),
+  text: stringOf('text'),
+  who: stringOf('name'),
 });
 export type IncidentNote = z.infer<typeof incidentNoteSchema>;
 
@@ -131,7 +132,7 @@ export const clusterOutlineSchema = z.object({
     .array(
       membershipPeriodSchema.extend({
         /** Disks with node data come first. */
-        mountPoints: z.array(z.string()).max(8),
+        mountPoints: z.array(stringOf('name')).max(8),
       }),
     )
     .max(MAX_CLUSTER_OUTLINE_MEMBERS),
@@ -150,7 +151,7 @@ export const periodActivitySchema = z.object({
   /** Newest first. */
   actions: z.array(auditEntrySchema.extend({ startedAtUnixMs: unixMsSchema })).max(MAX_PERIOD_ACTIVITY_ITEMS),
   /** What is left out and why, one sentence each. */
-  missing: z.array(z.string()).max(MAX_PERIOD_ACTIVITY_ITEMS),
+  missing: z.array(stringOf('text')).max(MAX_PERIOD_ACTIVITY_ITEMS),
 });
 export type PeriodActivity = z.infer<typeof periodActivitySchema>;
 

@@ -33,30 +33,42 @@ import { remediesSchema } from './remedies.ts';
 import { backupsViewSchema } from './scheduled-backups.ts';
 import { configuredSettingsSchema } from './settings.ts';
 import { leaderSiteViewSchema, domainToleranceSchema } from './survival.ts';
+import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 export type { NodeSample } from '../../../cluster-node/shared/contract/calls/sample.ts';
 export { formatBallot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 export type { Link } from '../../../cluster-node/shared/contract/faults/fault.ts';
 
-export const hostIdSchema = z.string().regex(/^h-[a-z0-9]{8}$/, 'a host ID is "h-" followed by 8 letters or digits');
-export const clusterIdSchema = z
-  .string()
-  .regex(/^c-[a-z0-9]{8}$/, 'a cluster ID is "c-" followed by 8 letters or digits');
-export const nodeIdSchema = z.string().regex(/^n-[a-z0-9]{8}$/, 'a node ID is "n-" followed by 8 letters or digits');
-export const operationIdSchema = z
-  .string()
-  .regex(/^o-[a-z0-9]{8}$/, 'an operation ID is "o-" followed by 8 letters or digits');
-export const faultIdSchema = z.string().regex(/^f-[a-z0-9]{8}$/, 'a fault ID is "f-" followed by 8 letters or digits');
-export const nameSchema = z
-  .string()
-  .regex(/^[a-z0-9][a-z0-9-]{0,31}$/, 'use up to 32 lower-case letters, digits and hyphens');
+export const hostIdSchema = stringOf('safe').regex(
+  /^h-[a-z0-9]{8}$/,
+  'a host ID is "h-" followed by 8 letters or digits',
+);
+export const clusterIdSchema = stringOf('safe').regex(
+  /^c-[a-z0-9]{8}$/,
+  'a cluster ID is "c-" followed by 8 letters or digits',
+);
+export const nodeIdSchema = stringOf('safe').regex(
+  /^n-[a-z0-9]{8}$/,
+  'a node ID is "n-" followed by 8 letters or digits',
+);
+export const operationIdSchema = stringOf('safe').regex(
+  /^o-[a-z0-9]{8}$/,
+  'an operation ID is "o-" followed by 8 letters or digits',
+);
+export const faultIdSchema = stringOf('safe').regex(
+  /^f-[a-z0-9]{8}$/,
+  'a fault ID is "f-" followed by 8 letters or digits',
+);
+export const nameSchema = stringOf('name').regex(
+  /^[a-z0-9][a-z0-9-]{0,31}$/,
+  'use up to 32 lower-case letters, digits and hyphens',
+);
 
 /** Where Synod installs on a host: `home`, below the login's home; `system`, in system folders, which needs root. */
 export const installModeSchema = z.enum(['home', 'system']);
 const HIDDEN_FOLDER = 'no path component may start with "." or "-", so a hidden directory cannot be used';
 /** An absolute path of plain names without a final slash. */
-export const folderSchema = z
-  .string()
+export const folderSchema = stringOf('name')
   .max(200)
   .refine((path) => !/^\/(.*\/)?[.-]/.test(path), { error: HIDDEN_FOLDER, abort: true })
   .regex(
@@ -67,8 +79,8 @@ export const folderSchema = z
 /** A failure with everything the operator needs: host, command, output and next step. */
 export const failureSchema = z.object({
   /** An unknown kind from another release is kept unchanged, and matches no known kind. */
-  kind: z.string() as z.ZodType<FailureKind, FailureKind>,
-  message: z.string(),
+  kind: stringOf('safe') as z.ZodType<FailureKind, FailureKind>,
+  message: stringOf('text'),
   /** The part of the message that lists each node's error. The short form at a terminal omits it. */
   nodeErrors: z.string().optional(),
   /** The operator has stopped the operation, although `kind` says what that has left behind. */

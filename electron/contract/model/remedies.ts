@@ -6,6 +6,7 @@ import * as z from 'zod';
 import { capacitySettingsSchema } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { runbookSchema } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import { reseedCommandSchema } from './reseed-command.ts';
+import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 /** A name is missing if the operator chooses it, or if the engine does not know it at that point. */
 export const remedySchema = z.object({
@@ -86,27 +87,27 @@ export const remedySchema = z.object({
     'removeLab',
     'setPrometheus',
   ]),
-  cluster: z.string().optional(),
-  node: z.string().optional(),
-  host: z.string().optional(),
-  client: z.string().optional(),
+  cluster: stringOf('name').optional(),
+  node: stringOf('name').optional(),
+  host: stringOf('name').optional(),
+  client: stringOf('client').optional(),
   /** The cluster that a standby is to follow. Missing: its present source. */
-  source: z.string().optional(),
-  hosts: z.array(z.string()).readonly().optional(),
+  source: stringOf('name').optional(),
+  hosts: z.array(stringOf('name')).readonly().optional(),
   /** Fingerprint of a certificate authority. */
-  authority: z.string().optional(),
+  authority: stringOf('safe').optional(),
   /** The name of an intermediate. */
-  ca: z.string().optional(),
+  ca: stringOf('name').optional(),
   /** The node is no longer a member, and only its files are left. */
   isRemoved: z.boolean().optional(),
   /** A node's data folder. */
-  folder: z.string().optional(),
+  folder: stringOf('name').optional(),
   /** A generation that is set aside. */
   generation: z.number().int().optional(),
   /** A revision that can be restored or undone. */
   revision: z.number().int().optional(),
   /** The deletions to undo, if they span several revisions. `client` is their author. */
-  prefix: z.string().optional(),
+  prefix: stringOf('key').optional(),
   sinceUnixMs: z.number().optional(),
   untilRevision: z.number().int().optional(),
   /** The advised limit, in requests per second. */
@@ -114,8 +115,10 @@ export const remedySchema = z.object({
   /** The setting to raise, and its advised value. */
   setting: capacitySettingsSchema.keyof().optional(),
   value: z.number().optional(),
-  receiver: z.object({ name: z.string(), kind: z.enum(['alertmanager', 'webhook', 'heartbeat', 'mail']) }).optional(),
-  operationId: z.string().optional(),
+  receiver: z
+    .object({ name: stringOf('name'), kind: z.enum(['alertmanager', 'webhook', 'heartbeat', 'mail']) })
+    .optional(),
+  operationId: stringOf('safe').optional(),
   runbook: runbookSchema.optional(),
   /** The restore or recovery that is to be continued. */
   command: reseedCommandSchema.optional(),

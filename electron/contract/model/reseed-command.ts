@@ -1,12 +1,13 @@
 /** The commands that begin a cluster's next generation, with the arguments that identify a request. */
 import * as z from 'zod';
+import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 export const reseedCommandSchema = z.discriminatedUnion('kind', [
   /** `file`: as the operator named it. `sha256`: of its snapshot, so that a copy counts as the same backup. */
   z.object({
     kind: z.literal('restore'),
-    file: z.string(),
-    sha256: z.string(),
+    file: stringOf('name'),
+    sha256: stringOf('safe'),
     revisionBump: z.number().int(),
     /** Only for a point-in-time restore, whose `file` is a description: the revision that it has reached. */
     revision: z.number().int().optional(),
@@ -15,7 +16,7 @@ export const reseedCommandSchema = z.discriminatedUnion('kind', [
   }),
   z.object({ kind: z.literal('undoRestore'), generation: z.number().int(), revisionBump: z.number().int() }),
   /** `without`: ids of the nodes that are left out. */
-  z.object({ kind: z.literal('recover'), without: z.array(z.string()) }),
+  z.object({ kind: z.literal('recover'), without: z.array(stringOf('name')) }),
 ]);
 export type ReseedCommand = z.infer<typeof reseedCommandSchema>;
 

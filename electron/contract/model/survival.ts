@@ -1,16 +1,17 @@
 /** What a cluster survives in terms of its hosts' labels, and where its leader is. */
 import * as z from 'zod';
 import { remediesSchema } from './remedies.ts';
+import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 /** For one key of labels, such as `rack`. */
 export const domainToleranceSchema = z.object({
-  key: z.string(),
+  key: stringOf('name'),
   /** The label values whose loss stops writes. */
-  stopsWrites: z.array(z.string()),
+  stopsWrites: z.array(stringOf('name')),
   /** The values for which that is unknown, because labels or reports are missing. */
-  unknown: z.array(z.string()),
+  unknown: z.array(stringOf('name')),
   /** Such as "The loss of rack r1 stops writes." */
-  text: z.string(),
+  text: stringOf('text'),
 });
 export type DomainTolerance = z.infer<typeof domainToleranceSchema>;
 

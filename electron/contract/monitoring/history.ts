@@ -13,6 +13,7 @@ import {
 } from '../model/model.ts';
 import type { Period } from '../basics/period.ts';
 import { seriesBatchSchema } from './series.ts';
+import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 /** Enough for all charts of a cluster that had 64 members in the period. */
 const MAX_SERIES = 2000;
@@ -60,7 +61,7 @@ export type FaultPeriodsQuery = z.infer<typeof faultPeriodsQuerySchema>;
 
 /** Something that charts name on their time axis. */
 export const chartMarkSchema = z.object({
-  title: z.string(),
+  title: stringOf('text'),
   fromUnixMs: z.number(),
   /** null: the event may still be in progress. */
   toUnixMs: z.number().nullable(),
@@ -71,7 +72,7 @@ export type ChartMark = z.infer<typeof chartMarkSchema>;
 export const faultPeriodSchema = chartMarkSchema.extend({
   faultId: faultIdSchema,
   kind: faultViewSchema.shape.kind.catch('command'),
-  nodeIds: z.array(z.string()),
+  nodeIds: z.array(stringOf('safe')),
 });
 export type FaultPeriod = z.infer<typeof faultPeriodSchema>;
 

@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { processLogEntrySchema, MAX_LOG_PAGE_LINES } from '../../../cluster-node/shared/contract/calls/log-page.ts';
 import { baseCall } from '../model/call.ts';
 import { clusterIdSchema, hostIdSchema, nodeIdSchema } from '../model/model.ts';
+import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 /** The logs of all nodes of a cluster, or one host's journal as far as the login may read it. */
 export const journalScopeSchema = z.discriminatedUnion('kind', [
@@ -14,11 +15,11 @@ export type JournalScope = z.infer<typeof journalScopeSchema>;
 
 export const journalEntrySchema = processLogEntrySchema.extend({
   /** Id of the node or host. */
-  sourceId: z.string(),
+  sourceId: stringOf('safe'),
   /** Time on the engine's clock. A line without a time gets the time of the line before it. */
   atUnixMs: z.number(),
   /** The program that wrote the entry. null: the node, or unknown. */
-  identifier: z.string().nullable(),
+  identifier: stringOf('name').nullable(),
 });
 export type JournalEntry = z.infer<typeof journalEntrySchema>;
 

@@ -4,28 +4,29 @@ import { baseCall } from '../model/call.ts';
 import { auditSignatureSchema } from '../model/authors.ts';
 import { stepStateSchema } from '../model/model.ts';
 import { remediesSchema } from '../model/remedies.ts';
+import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 export const auditEntrySchema = z.object({
-  operationId: z.string(),
-  kind: z.string(),
-  title: z.string(),
+  operationId: stringOf('safe'),
+  kind: stringOf('safe'),
+  title: stringOf('text'),
   /** Names at the time of the operation. null: none was involved. */
-  cluster: z.string().nullable(),
-  host: z.string().nullable().default(null),
+  cluster: stringOf('name').nullable(),
+  host: stringOf('name').nullable().default(null),
   /** The address of a host that was added. */
-  address: z.string().optional(),
+  address: stringOf('address').optional(),
   /** Login and computer of the console. */
-  who: z.string(),
+  who: stringOf('name'),
   /** Missing: the entry is not in the log of a cluster's hosts. */
   signature: auditSignatureSchema.optional(),
   /** The entry was read from the hosts, which keep no steps or commands. */
   isOfOtherConsole: z.literal(true).optional(),
   /** Says that entries next to this one may be missing, and why. */
-  gap: z.string().optional(),
+  gap: stringOf('text').optional(),
   /** The operator's reason. null: none given. */
-  why: z.string().nullable(),
+  why: stringOf('text').nullable(),
   /** Hash of the plan that was approved. null: none. */
-  plan: z.string().nullable(),
+  plan: stringOf('safe').nullable(),
   startedAtUnixMs: z.number(),
   /** null: the console did not see the operation end. */
   endedAtUnixMs: z.number().nullable(),
@@ -33,7 +34,7 @@ export const auditEntrySchema = z.object({
   /** The operator has stopped it. Its result is then not known, because it may have stopped in the middle of a step. */
   isCancelled: z.literal(true).optional(),
   /** One sentence. */
-  outcome: z.string().nullable(),
+  outcome: stringOf('text').nullable(),
   /** What the failure recommended at that time. Missing if it recommended nothing. */
   nextStep: z.string().optional(),
   remedies: remediesSchema,
@@ -41,19 +42,19 @@ export const auditEntrySchema = z.object({
     .array(
       z.object({
         /** null: the step belongs to no single host. */
-        host: z.string().nullable(),
-        step: z.string(),
+        host: stringOf('name').nullable(),
+        step: stringOf('text'),
         state: stepStateSchema,
-        detail: z.string().nullable(),
+        detail: stringOf('text').nullable(),
         tookMs: z.number().nullable(),
       }),
     )
     .default([]),
   commands: z.array(
     z.object({
-      host: z.string(),
+      host: stringOf('name'),
       /** The command, or a description if it was a script. */
-      command: z.string(),
+      command: stringOf('text'),
       /** null: the command never ran, or the console did not see it end. */
       exitCode: z.number().int().nullable(),
       startedAtUnixMs: z.number(),

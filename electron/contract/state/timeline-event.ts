@@ -1,6 +1,7 @@
 /** One line of the timeline. */
 import * as z from 'zod';
 import { clusterIdSchema, hostIdSchema, nodeIdSchema } from '../model/model.ts';
+import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 export const timelineEventSchema = z.object({
   eventId: z.number().int(),
@@ -11,7 +12,7 @@ export const timelineEventSchema = z.object({
   nodeId: nodeIdSchema.nullable(),
   level: z.enum(['info', 'leader', 'action', 'fault', 'warn', 'bad']),
   /** `subject` and `text` form one sentence; `subject` is shown in bold. */
-  subject: z.string(),
-  text: z.string(),
+  subject: stringOf('text'),
+  text: stringOf('text'),
 });
 export type TimelineEvent = z.infer<typeof timelineEventSchema>;

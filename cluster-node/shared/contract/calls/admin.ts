@@ -25,6 +25,7 @@ import { hostReportSchema } from '../host/host-report.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
 import { activeClientLimitSchema, clientLimitRequestSchema } from '../clients/client-limits.ts';
 import { clientNeedsSchema } from '../clients/needs.ts';
+import { stringOf } from '../common/string-kinds.ts';
 
 const nothing = z.object({});
 export const nodeEventSchema = z.object({
@@ -50,13 +51,13 @@ export const nodeEventSchema = z.object({
   ballot: z.number().int().nullable(),
   memberSlot: z.number().int().nullable(),
   /** One sentence in words. */
-  text: z.string(),
+  text: stringOf('text'),
   /** Only `alarm` has this. */
   alarm: z.object({ kind: alarmKindSchema, isOver: z.boolean() }).optional(),
   /** The system error that caused an alarm or, in a flight record, an exit. */
   systemError: systemErrorSchema,
   /** Only `faultInjected` and `faultEnded` have this. */
-  faultId: z.string().optional(),
+  faultId: stringOf('safe').optional(),
   /** Only for `steppedDown` after a stall of the process: how much earlier the node had stopped leading. */
   lateMs: z.number().optional(),
 });

@@ -3,11 +3,12 @@
  * and extends in one direction. The reader remembers the position, so neither end keeps other state.
  */
 import * as z from 'zod';
+import { stringOf } from '../common/string-kinds.ts';
 
 export const MAX_LOG_PAGE_LINES = 2000;
 
 /** An entry's position, as returned with the entry. It is opaque to the reader. */
-const positionSchema = z.string().min(1).max(400);
+const positionSchema = stringOf('safe').min(1).max(400);
 
 export const logCursorSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('end') }),
@@ -33,7 +34,7 @@ export const processLogEntrySchema = z.object({
   /** In pino's numbers, 10 (trace) to 60 (fatal); null: the line does not say. */
   level: z.number().int().nullable(),
   /** The original line. A very long line is truncated and marked as such. */
-  line: z.string(),
+  line: stringOf('text'),
 });
 export type ProcessLogEntry = z.infer<typeof processLogEntrySchema>;
 

@@ -17,6 +17,7 @@ import { formatBytes, formatPercent } from '../common/wording.ts';
 import { hostFindingSchema } from '../host/host-report.ts';
 import { revisionStampSchema } from '../clients/stamp.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
+import { stringOf } from '../common/string-kinds.ts';
 
 /** How the values of several seconds are aggregated. */
 export type MetricAggregation = 'last' | 'max' | 'mean' | 'sum';
@@ -247,7 +248,7 @@ export function unpackSample(atUnixMs: number, [spanMs, values, peers]: PackedSa
 export const nodeRunEndSchema = z.object({
   way: z.enum(['stopped', 'failed', 'killed', 'outOfMemory', 'hostRestarted']).catch('killed'),
   /** A phrase to print after the node's name, such as "was killed". */
-  text: z.string(),
+  text: stringOf('text'),
   /** With `failed`: the name of its exit code. Missing: not recorded. */
   exitReason: exitReasonSchema.optional(),
   systemError: systemErrorSchema,
@@ -273,9 +274,9 @@ export function isCrash({ way, exitReason, isUnclean }: Omit<NodeRunEnd, 'agoMs'
 export const neighbourProcessSchema = z.object({
   resource: z.enum(['cpu', 'disk', 'memory']),
   kind: z.enum(['process', 'unit']),
-  name: z.string(),
+  name: stringOf('name'),
   /** The systemd unit of the process. */
-  unit: z.string().optional(),
+  unit: stringOf('name').optional(),
   amount: z.number(),
 });
 export type NeighbourProcess = z.infer<typeof neighbourProcessSchema>;
@@ -294,7 +295,7 @@ const massDeletionSchema = z.object({
   keys: z.number(),
   /** There were too many changes to count, so `keys` is how far the number of all keys fell. */
   isAtLeast: z.boolean(),
-  prefix: z.string(),
+  prefix: stringOf('key'),
   fromRevision: z.number(),
   toRevision: z.number(),
   stamp: revisionStampSchema.nullable(),
@@ -324,9 +325,9 @@ export const recordedEventSchema = z.object({
   /** For an event with a duration, this is its end. */
   atUnixMs: z.number(),
   /** A `RecorderEventKind`, a kind of `NodeEvent`, or an unknown kind. */
-  kind: z.string(),
+  kind: stringOf('safe'),
   /** A phrase to print after the node's name. It contains no stored key or value. */
-  text: z.string(),
+  text: stringOf('text'),
   /** The event's duration; for `clockStepped` the step, which is negative when the clock was set back. */
   ms: z.number().optional(),
   /** Only `runBegan` has these: how the run before ended, and the figure `oomKills`. */

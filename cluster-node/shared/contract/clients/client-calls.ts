@@ -5,6 +5,7 @@
 import * as z from 'zod';
 import { typableClientSelector } from './client-limits.ts';
 import { CONSOLE_USER } from './console-user.ts';
+import { stringOf } from '../common/string-kinds.ts';
 
 /** A call for the list of members with this header is a probe. */
 export const PROBE_HEADER = 'synod-probe';
@@ -86,11 +87,11 @@ export function countFailedCalls(calls: CallCounts): number {
 /** Address, certificate and user together identify a client. The client controls these strings: print them as text. */
 export const clientSchema = z.object({
   /** Without the port. Empty: stands for all clients beyond the limit of the list. */
-  address: z.string(),
+  address: stringOf('address'),
   /** The common name. null: no TLS, or the handshake was refused. */
-  certificate: z.string().nullable(),
+  certificate: stringOf('client').nullable(),
   /** null: authentication is off, or the client has not logged in. */
-  user: z.string().nullable(),
+  user: stringOf('client').nullable(),
 });
 export type Client = z.infer<typeof clientSchema>;
 
@@ -133,7 +134,7 @@ export const clientUsageSchema = apiUsageSchema.extend({
   ...clientSchema.shape,
   refusedHandshakes: handshakeCountsSchema,
   /** `method` is like "KV/Range". null: no call failed. */
-  lastFailure: z.object({ method: z.string(), outcome: z.enum(callOutcomeNames).catch('internal') }).nullable(),
+  lastFailure: z.object({ method: stringOf('safe'), outcome: z.enum(callOutcomeNames).catch('internal') }).nullable(),
 });
 export type ClientUsage = z.infer<typeof clientUsageSchema>;
 

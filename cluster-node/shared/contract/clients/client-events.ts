@@ -1,6 +1,7 @@
 /** What happened to a client, beyond the outcomes of its calls. The flight record also has each kind's total as a figure. */
 import * as z from 'zod';
 import { clientKey, clientSchema } from './client-calls.ts';
+import { stringOf } from '../common/string-kinds.ts';
 
 export const clientEventKinds = [
   /** A transaction did not write because its comparison was false. Attempts to take a lock are not included. */
@@ -32,9 +33,9 @@ export type ClientEventKind = (typeof clientEventKinds)[number];
 
 export const clientEventSchema = clientSchema.extend({
   /** A `ClientEventKind`, or an unknown kind. */
-  kind: z.string(),
+  kind: stringOf('safe'),
   /** As in the list of prefixes. */
-  prefix: z.string().nullable(),
+  prefix: stringOf('key').nullable(),
   count: z.number(),
 });
 export type ClientEvent = z.infer<typeof clientEventSchema>;

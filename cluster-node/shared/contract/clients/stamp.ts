@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { tryParseJson } from '../common/parse-json.ts';
 import { clientName, clientSchema, isConsoleClient } from './client-calls.ts';
+import { stringOf } from '../common/string-kinds.ts';
 
 /** A console names its operator and the reason of a change in these headers, percent-encoded. Other clients cannot. */
 export const OPERATOR_HEADER = 'synod-operator';
@@ -15,12 +16,12 @@ export const revisionAuthorSchema = z.discriminatedUnion('kind', [
   /** `operator` null: the console has not named one. `address` empty: it came through SSH. */
   z.object({
     kind: z.literal('console'),
-    address: z.string(),
-    operator: z.string().nullable(),
-    why: z.string().nullable(),
+    address: stringOf('address'),
+    operator: stringOf('client').nullable(),
+    why: stringOf('keyText').nullable(),
   }),
   /** A lease has expired. `lease` is written as etcdctl writes it; null: the keys that had it are compacted. */
-  z.object({ kind: z.literal('expiry'), lease: z.string().nullable() }),
+  z.object({ kind: z.literal('expiry'), lease: stringOf('safe').nullable() }),
 ]);
 export type RevisionAuthor = z.infer<typeof revisionAuthorSchema>;
 

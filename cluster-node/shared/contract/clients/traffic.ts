@@ -18,12 +18,13 @@ import {
 } from './client-calls.ts';
 import { type ClientEvent, clientEventKey, clientEventSchema } from './client-events.ts';
 import { clientResourceUseSchema, peakResourceUse, sumResourceUse, topResourceUsers } from './resource-use.ts';
+import { stringOf } from '../common/string-kinds.ts';
 
 /**
  * A key's first two folders, such as "/registry/pods/". Empty: the key has no folder. null: the call names no key, or
  * the row stands for all prefixes beyond the limit of the list. It is part of a key's name: keep it out of bundles.
  */
-const prefixSchema = z.string().nullable();
+const prefixSchema = stringOf('key').nullable();
 
 /** How many rows of each ranking a node lists, and how many it records. */
 export const MAX_LISTED_TRAFFIC_ROWS = 20;
@@ -34,7 +35,7 @@ export const OTHER_CLIENTS_ADDRESS = '*';
 const requestSchema = z.object({
   /** Time from the end of the request to the end of the period. */
   agoMs: z.number(),
-  method: z.string(),
+  method: stringOf('safe'),
   prefix: prefixSchema,
   client: clientSchema,
   outcome: z.enum(callOutcomeNames).catch('internal'),
@@ -47,7 +48,7 @@ export type NotableRequest = z.infer<typeof requestSchema>;
 export const trafficListsSchema = z.object({
   /** These three lists hold the top rows by calls, bytes and errors, sorted by calls. */
   clients: z.array(clientUsageSchema),
-  methods: z.array(apiUsageSchema.extend({ method: z.string() })),
+  methods: z.array(apiUsageSchema.extend({ method: stringOf('safe') })),
   prefixes: z.array(apiUsageSchema.extend({ prefix: prefixSchema })),
   /** Unary calls. Only the worst call is kept for each client, method and prefix. */
   slowest: z.array(requestSchema),

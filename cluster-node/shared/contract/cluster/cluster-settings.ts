@@ -3,6 +3,7 @@
  * executed. So nodes with different settings work together.
  */
 import * as z from 'zod';
+import { stringOf, withStringKind } from '../common/string-kinds.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -17,9 +18,10 @@ export const DEFAULT_MAX_CONNECTIONS = 2048;
 const listenAddresses = ['127.0.0.1', '::1', '0.0.0.0', '::'] as const;
 
 /** The value of a host's label, such as the name of its site. */
-export const hostLabelValueSchema = z
-  .string()
-  .regex(/^[a-z0-9][a-z0-9._-]{0,31}$/, 'a value must have 1 to 32 lower-case letters, digits, ".", "_" or "-"');
+export const hostLabelValueSchema = stringOf('name').regex(
+  /^[a-z0-9][a-z0-9._-]{0,31}$/,
+  'a value must have 1 to 32 lower-case letters, digits, ".", "_" or "-"',
+);
 
 export const MAX_TLS_SANS = 32;
 /**
@@ -89,7 +91,7 @@ export const clusterSettingsSchema = z.object({
   leaderSite: hostLabelValueSchema.optional(),
   /** Further names and IP addresses in the certificates that nodes show to clients, such as a load balancer's. */
   tlsSans: z
-    .array(z.union([z.ipv4(), z.ipv6(), z.string().max(253).regex(DNS_NAME)]))
+    .array(withStringKind('address', z.union([z.ipv4(), z.ipv6(), z.string().max(253).regex(DNS_NAME)])))
     .min(1)
     .max(MAX_TLS_SANS)
     .optional(),

@@ -5,23 +5,24 @@ import * as z from 'zod';
 import { clusterSettingsSchema } from './cluster-settings.ts';
 import { generationSchema } from './generation.ts';
 import { nodeLayout } from '../host/host-layout.ts';
+import { stringOf } from '../common/string-kinds.ts';
 
 export const paxosTimingBounds = { heartbeatMs: { min: 5, max: 10_000 }, electionTimeoutMs: { min: 20, max: 60_000 } };
 export const boundedIntSchema = ({ min, max }: { min: number; max: number }) => z.number().int().min(min).max(max);
 
 const port = z.number().int().min(1).max(65535);
 /** A path to one of the node's files: absolute, or relative to the folder of the configuration file. */
-const filePath = z.string().min(1);
+const filePath = stringOf('name').min(1);
 
 /** A host name or an IP address to connect to. It is validated because a decided configuration passes it to every node. */
-export const hostAddressSchema = z.string().regex(/^[A-Za-z0-9._:%-]{1,253}$/);
+export const hostAddressSchema = stringOf('address').regex(/^[A-Za-z0-9._:%-]{1,253}$/);
 
 export const memberAddressSchema = z.object({
   memberSlot: z.number().int().min(1).max(1023),
   /** Never reused: "n-" and 8 letters or digits. */
-  nodeId: z.string().regex(/^n-[a-z0-9]{8}$/),
+  nodeId: stringOf('safe').regex(/^n-[a-z0-9]{8}$/),
   /** For people, unique in the cluster: "node-1". */
-  name: z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/),
+  name: stringOf('name').regex(/^[a-z0-9][a-z0-9-]{0,31}$/),
   /** Where peers reach the node. */
   address: hostAddressSchema,
   peerPort: port,
@@ -41,11 +42,11 @@ export const nodeConfigSchema = z
   .object({
     formatVersion: z.literal(1),
     /** "c-" and 8 letters or digits. */
-    clusterId: z.string().regex(/^c-[a-z0-9]{8}$/),
-    clusterName: z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/),
+    clusterId: stringOf('safe').regex(/^c-[a-z0-9]{8}$/),
+    clusterName: stringOf('name').regex(/^[a-z0-9][a-z0-9-]{0,31}$/),
     /** Absent: the cluster was never recovered or restored in place. Otherwise its founders have a `seed`. */
     generation: generationSchema.optional(),
-    nodeId: z.string().regex(/^n-[a-z0-9]{8}$/),
+    nodeId: stringOf('safe').regex(/^n-[a-z0-9]{8}$/),
     /** The voters of the generation's first configuration, by member slot: equal on all nodes, and never changed afterwards. */
     members: z.array(memberAddressSchema).min(1).max(31),
     /** This node's entry in the cluster's configuration, if it joined later and so is not among `members`. */
@@ -71,7 +72,7 @@ export const nodeConfigSchema = z
       .object({
         file: filePath,
         slot: z.number().int().min(0),
-        sha256: z.string().regex(/^[0-9a-f]{64}$/),
+        sha256: stringOf('safe').regex(/^[0-9a-f]{64}$/),
         /** Raises the seed's revision by this much and marks all earlier ones as compacted. */
         revisionBump: z.number().int().min(0).default(0),
         /** The seed is a snapshot of the source that the cluster follows. */

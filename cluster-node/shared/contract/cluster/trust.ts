@@ -3,6 +3,7 @@
  * writes it beside the clients' `ca.pem`, and the node reads it again while it runs. None of it counts at the peer port.
  */
 import * as z from 'zod';
+import { stringOf } from '../common/string-kinds.ts';
 
 export const TRUST_STORE_FILE = 'trust.json';
 /** The whole list travels in one frame, and is part of the cluster's record. */
@@ -14,7 +15,7 @@ export const MAX_REVOKED_CERTIFICATES = 1000;
  */
 export const revokedCertificateSchema = z.object({
   /** As `normalizeCertificateSerial` writes it. */
-  serial: z.string().regex(/^[0-9A-F]{1,64}$/),
+  serial: stringOf('safe').regex(/^[0-9A-F]{1,64}$/),
   /** Distinguishes the serial numbers of CAs that count from 1. null: matches any CA. */
   issuer: z.string().max(2000).nullable(),
 });

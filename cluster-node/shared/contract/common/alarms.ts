@@ -1,6 +1,7 @@
 /** What can be wrong with a running node. Code decides by an alarm's kind; its text is only shown. */
 import * as z from 'zod';
 import { systemErrorSchema } from './system-error.ts';
+import { stringOf } from './string-kinds.ts';
 
 /** What a node stops doing while an alarm of each kind is active. */
 export const stoppedByAlarm = {
@@ -61,7 +62,7 @@ export const alarmSchema = z.object({
   /** The other member that the alarm is about. */
   memberSlot: z.number().int().optional(),
   /** What is wrong and what to do. */
-  text: z.string(),
+  text: stringOf('text'),
   systemError: systemErrorSchema,
 });
 export type Alarm = z.infer<typeof alarmSchema>;

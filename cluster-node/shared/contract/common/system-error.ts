@@ -1,12 +1,13 @@
 /** An operating system error. Exits and alarms include it, so that messages and advice can be derived from it. */
 import * as z from 'zod';
+import { stringOf } from './string-kinds.ts';
 
 const fields = z.object({
   /** "EACCES" */
-  code: z.string(),
-  path: z.string().optional(),
+  code: stringOf('safe'),
+  path: stringOf('name').optional(),
   /** "10.0.0.1:2379", or the name that was looked up. */
-  address: z.string().optional(),
+  address: stringOf('address').optional(),
 });
 export type SystemError = z.infer<typeof fields>;
 export const systemErrorSchema = fields.optional().catch(undefined);

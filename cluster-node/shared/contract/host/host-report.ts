@@ -1,6 +1,7 @@
 /** What a node finds on its own host, whether or not a console is connected. */
 import * as z from 'zod';
 import { drivesSchema } from './hardware.ts';
+import { stringOf } from '../common/string-kinds.ts';
 
 export const DRIVE_POLL_INTERVAL_MS = 600_000;
 /** Allows for three missed readings. */
@@ -20,9 +21,9 @@ export const hostFindingSchema = z.object({
   part: z.enum([...hostComponents, 'unknown']).catch('unknown'),
   level: z.enum(['warn', 'bad']),
   /** Such as "array md0". */
-  subject: z.string(),
-  text: z.string(),
-  nextStep: z.string(),
+  subject: stringOf('text'),
+  text: stringOf('text'),
+  nextStep: stringOf('text'),
 });
 export type HostFinding = z.infer<typeof hostFindingSchema>;
 

@@ -3,14 +3,15 @@ import * as z from 'zod';
 import { alertDelayBounds } from './alerts.ts';
 import { caBundleSchema } from '../cluster/authorities.ts';
 import { hostAddressSchema, boundedIntSchema } from '../cluster/node-config.ts';
+import { stringOf } from '../common/string-kinds.ts';
 
 export const MAX_ALERT_RECEIVERS = 16;
 
-export const receiverNameSchema = z
-  .string()
-  .regex(/^[a-z0-9][a-z0-9-]{0,31}$/, 'a name can have up to 32 lower-case letters, digits and hyphens');
-export const mailAddressSchema = z
-  .string()
+export const receiverNameSchema = stringOf('name').regex(
+  /^[a-z0-9][a-z0-9-]{0,31}$/,
+  'a name can have up to 32 lower-case letters, digits and hyphens',
+);
+export const mailAddressSchema = stringOf('address')
   .max(254)
   .regex(/^[\w.!#$%&'*+/=?^`{|}~-]+@[A-Za-z0-9.-]+$/, 'specify an email address such as ops@example.org');
 
@@ -37,12 +38,12 @@ export const httpReceiverSchema = z.object({
   ...common,
   kind: z.enum(['alertmanager', 'webhook', 'heartbeat']),
   /** Scheme, host and port of the URL. */
-  origin: z.string(),
+  origin: stringOf('address'),
   /** A webhook's body. Absent: chosen by its address. */
   format: z.enum(webhookFormats).optional().catch(undefined),
   /** A second secret, the token, is sent as a bearer token or as the value of `header`. */
   bearer: z.boolean().optional(),
-  header: z.string().optional(),
+  header: stringOf('safe').optional(),
 });
 export type HttpReceiver = z.infer<typeof httpReceiverSchema>;
 
@@ -66,7 +67,7 @@ export type AlertReceiver = z.infer<typeof alertReceiverSchema>;
 export const alertSilenceSchema = z.object({
   untilUnixMs: z.number(),
   /** Covers only the alerts about this node and its host. Absent: all of the cluster. */
-  nodeId: z.string().optional(),
+  nodeId: stringOf('safe').optional(),
 });
 export type AlertSilence = z.infer<typeof alertSilenceSchema>;
 
@@ -76,7 +77,7 @@ export const alertSettingsSchema = z.object({
   /** How long a problem lasts before it is reported. Absent: `DEFAULT_ALERT_AFTER_MS`. */
   afterMs: boundedIntSchema(alertDelayBounds).optional(),
   /** Where a served console is reached. Absent: messages link to the desktop application. */
-  consoleUrl: z.string().optional(),
+  consoleUrl: stringOf('address').optional(),
 });
 export type AlertSettings = z.infer<typeof alertSettingsSchema>;
 

@@ -9,6 +9,7 @@ import { generationIdSchema } from '../cluster/generation.ts';
 import { historyForkSchema } from './histories.ts';
 import { logPointSchema } from './archiving.ts';
 import { encryptionKeyIdSchema, backupVerificationReportSchema } from './verification.ts';
+import { stringOf } from '../common/string-kinds.ts';
 
 /** In a node's data folder. */
 export const BACKUP_FOLDER = 'backups';
@@ -27,7 +28,7 @@ export type BackupRetention = z.infer<typeof backupRetentionSchema>;
 export const DEFAULT_BACKUP_RETENTION: BackupRetention = { hours: 24, days: 7, weeks: 4 };
 
 export const ageRecipientsSchema = z
-  .array(z.string().regex(/^age1[a-z0-9]{58,2000}$/, 'specify an age public key, which starts with "age1"'))
+  .array(stringOf('safe').regex(/^age1[a-z0-9]{58,2000}$/, 'specify an age public key, which starts with "age1"'))
   .max(16);
 
 const PLAIN_NAMES = '(/[A-Za-z0-9_][A-Za-z0-9._-]*)+';
@@ -37,8 +38,7 @@ const PORT = '(:\\d{1,5})?';
 
 export const folderDestinationSchema = z.object({
   kind: z.literal('folder'),
-  path: z
-    .string()
+  path: stringOf('name')
     .max(200)
     .regex(new RegExp(`^${PLAIN_NAMES}$`), 'specify an absolute path of letters, digits, ".", "_" and "-"'),
 });
@@ -49,15 +49,13 @@ export const S3_ENCRYPTION_ALGORITHMS = ['AES256', 'aws:kms', 'aws:kms:dsse'] as
 export const s3DestinationSchema = z.object({
   kind: z.literal('s3'),
   /** Endpoint, bucket and prefix. Without a path, the host's name must begin with the bucket. */
-  url: z
-    .string()
+  url: stringOf('address')
     .max(500)
     .regex(
       new RegExp(`^https?://(${ANY_HOST}${PORT}${PLAIN_NAMES}|${BUCKET_HOST}${PORT})$`),
       'specify https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX], with letters, digits, ".", "_" and "-"',
     ),
-  region: z
-    .string()
+  region: stringOf('safe')
     .regex(/^[A-Za-z0-9_-]{1,64}$/, 'specify a region such as eu-central-1')
     .default(DEFAULT_S3_REGION),
   accessKey: z.string().regex(/^[!-~]{1,256}$/, 'specify an access key ID'),

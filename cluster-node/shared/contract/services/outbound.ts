@@ -1,14 +1,15 @@
 /** How nodes reach services outside the cluster, and why that fails. Traffic between nodes uses none of this. */
 import * as z from 'zod';
+import { stringOf } from '../common/string-kinds.ts';
 
 export const PROXY_SECRET_NAME = 'proxy/password';
 
 export const proxySchema = z.object({
   /** Scheme, host and port. */
-  url: z.string(),
+  url: stringOf('address'),
   user: z.string().optional(),
   /** Reached directly: domains with their subdomains, addresses and networks, as in NO_PROXY. */
-  except: z.array(z.string()),
+  except: z.array(stringOf('address')),
 });
 export type ProxySettings = z.infer<typeof proxySchema>;
 

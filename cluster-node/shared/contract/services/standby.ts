@@ -1,18 +1,19 @@
 /** How a standby's nodes reach their source, and the call that promotes them. */
 import * as z from 'zod';
+import { stringOf } from '../common/string-kinds.ts';
 
 export const STANDBY_KEY_SECRET_NAME = 'standby/key';
 export const STANDBY_PASSWORD_SECRET_NAME = 'standby/password';
 
 export const standbySourceSchema = z.object({
   /** For people: a cluster's name, or etcd's first endpoint. */
-  name: z.string(),
+  name: stringOf('name'),
   /** Set if the source is a cluster of the console that has created the standby. */
-  clusterId: z.string().optional(),
+  clusterId: stringOf('safe').optional(),
   /** The id in the headers of the source's responses. The nodes follow and freeze no other cluster. */
-  etcdClusterId: z.string().regex(/^\d{1,20}$/),
+  etcdClusterId: stringOf('safe').regex(/^\d{1,20}$/),
   /** "https://host:port" or "http://host:port". */
-  endpoints: z.array(z.string()).min(1),
+  endpoints: z.array(stringOf('address')).min(1),
   /** PEM. Missing: Node.js's CAs verify the source. */
   ca: z.string().optional(),
   cert: z.string().optional(),

@@ -1,21 +1,24 @@
 /** Collects the contents of a bundle. A part that is unavailable is listed in `missing`, and the rest is collected. */
 import { type HistoryGapFiller } from '../../monitoring/recordings/gap-filler.ts';
 import { hostname } from 'node:os';
-import { isWildcardAddress } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { nodeConfigSchema } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { dataDirUnder, hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
   BUNDLE_FORMAT,
   type IncidentBundle,
+  type BundleRecords,
   type BundleRequest,
   MAX_BUNDLE_EXPLANATIONS,
 } from '../../../contract/incidents/bundle.ts';
-import type { IncidentFacts } from '../../../contract/incidents/causes.ts';
+import { clusterPlanSchema } from '../../../contract/changes/clusters.ts';
+import type { IncidentExplanation, IncidentFacts } from '../../../contract/incidents/causes.ts';
 import type { FleetSnapshot } from '../../../contract/fleet.ts';
 import { hostNetworkOf } from '../../../contract/model/host-network.ts';
 import {
   type ClusterPeriod,
+  type Incident,
   type PeriodActivity,
   isExplainableIncident,
   INCIDENT_MARGIN_MS,
@@ -37,10 +40,10 @@ import { readPeriodActivity, MAX_SEARCHED_AUDIT_ENTRIES, type IncidentDeps } fro
 import type { IncidentMonitor } from '../tracking/incident-monitor.ts';
 import { periodJournal } from '../tracking/period-journal.ts';
 import { explainOneIncident } from '../tracking/post-mortems.ts';
-import { addressReplacer, machineNamesIn } from './pure/addresses.ts';
-import { withoutCertificateName, withoutClientNames } from './pure/client-names.ts';
-import { withoutKeyNames } from './pure/key-names.ts';
-import { redactBundle } from './pure/scrub.ts';
+import { machineNamesIn } from './pure/addresses.ts';
+import { clusterAttachmentSchema, dataFolderAttachmentSchema, versionsAttachmentSchema } from './pure/attachments.ts';
+import type { Declared } from './pure/redactor.ts';
+import { redactBundleParts } from './pure/scrub.ts';
 
 const MAX_WAIT_MS = 60_000;
 /** The exit codes with which `inspect` prints a report, including a report of a damaged folder. */
@@ -66,34 +69,16 @@ export async function gatherBundle(deps: BundleDeps, request: BundleRequest): Pr
   await deps.watch.catchUp(clusterId);
   await deps.gaps.fill(clusterId, period);
   const found = await gatherIncidentFacts(deps, period);
-  const named = request.keyNames ? found : withoutKeyNames(found);
-  const facts = request.replaceAddresses ? withoutClientNames(named) : named;
   const happenings = readPeriodActivity(deps, period);
   const [figures, journal, state] = await Promise.all([
     readBundleHistory(deps, happenings, period),
     periodJournal(deps, period),
     presentState(deps, clusterId),
   ]);
-  const incidents = request.replaceAddresses ? happenings.incidents.map(withoutCertificateName) : happenings.incidents;
-  const explanations = [
-    explainIncident({ ...facts, incidents }, PLACEHOLDER_TIME_ZONE),
-    ...incidents
-      .filter(isExplainableIncident)
-      .slice(0, MAX_BUNDLE_EXPLANATIONS - 1)
-      .map((incident) => {
-        const around = periodAroundIncident(incident, toUnixMs, incidents);
-        const part = { ...around, fromUnixMs: Math.max(fromUnixMs, around.fromUnixMs) };
-        return explainOneIncident(narrowed({ ...facts, ...part }), incident);
-      }),
-  ];
-  const bundle: IncidentBundle = {
-    ...BUNDLE_FORMAT,
-    madeAtUnixMs: deps.clock(),
-    ...asked,
+  const stored: BundleRecords = {
     ...happenings,
-    incidents,
     missing: [
-      ...facts.nodes.flatMap(({ name, problem, samples }) =>
+      ...found.nodes.flatMap(({ name, problem, samples }) =>
         problem === null && samples.length > 0
           ? []
           : [`Recording of ${name}: ${problem ?? 'it has no data for this period.'}`],
@@ -101,19 +86,45 @@ export async function gatherBundle(deps: BundleDeps, request: BundleRequest): Pr
       ...[happenings, figures, journal, state].flatMap(({ missing }) => missing),
     ],
     history: figures.history,
-    faults: facts.faults,
+    faults: found.faults,
     marks: deps.marks
       .list(clusterId)
       .filter((one) => one.fromUnixMs <= toUnixMs && (one.toUnixMs ?? toUnixMs) >= fromUnixMs),
     journal: journal.entries,
-    // A bundle is read in any time zone.
-    explanations: explanations.map((one) => withLocalTimes(one, 'UTC', { suffix: ' UTC' })),
-    attachments: [
-      ...state.attachments,
-      ...facts.nodes.map((content) => ({ name: `Recording of ${content.name}`, content })),
-    ],
   };
-  return redactBundle(bundle, request.replaceAddresses ? addressReplacer(machineNames(deps, bundle)) : (text) => text);
+  const { records, facts, attachments } = redactBundleParts(
+    {
+      records: stored,
+      facts: { ...found, incidents: [] },
+      attachments: state.attachments.map(({ name, content }) => ({ name, ...content })),
+      machines: request.replaceAddresses ? machineNames(deps, happenings) : [],
+    },
+    request,
+  );
+  return {
+    ...BUNDLE_FORMAT,
+    madeAtUnixMs: deps.clock(),
+    ...asked,
+    ...records,
+    explanations: explanationsOf({ ...facts, incidents: records.incidents }, records.incidents),
+    attachments: [...attachments, ...facts.nodes.map((content) => ({ name: `Recording of ${content.name}`, content }))],
+  };
+}
+
+/** The first explains the whole period, the others its incidents. */
+function explanationsOf(facts: IncidentFacts, incidents: readonly Incident[]): IncidentExplanation[] {
+  const ofIncidents = incidents
+    .filter(isExplainableIncident)
+    .slice(0, MAX_BUNDLE_EXPLANATIONS - 1)
+    .map((incident) => {
+      const around = periodAroundIncident(incident, facts.toUnixMs, incidents);
+      const part = { ...around, fromUnixMs: Math.max(facts.fromUnixMs, around.fromUnixMs) };
+      return explainOneIncident(narrowed({ ...facts, ...part }), incident);
+    });
+  // A bundle is read in any time zone.
+  return [explainIncident(facts, PLACEHOLDER_TIME_ZONE), ...ofIncidents].map((one) =>
+    withLocalTimes(one, 'UTC', { suffix: ' UTC' }),
+  );
 }
 
 /** Drops the samples that lie outside this period and its margins. */
@@ -133,14 +144,16 @@ async function presentState(deps: BundleDeps, clusterId: string) {
   const { store, fleet } = deps;
   const cluster = store.cluster(clusterId);
   const members = store.listMembers(clusterId);
-  const wanted = new Map<string, () => Promise<unknown>>([
-    ['Versions', async () => versionsIn(fleet.snapshot(), clusterId)],
-    ['Cluster', async () => ({ ...cluster, members })],
-    ['Plan', () => previewApply(deps, cluster)],
+  const declared = (schema: Declared['schema'], read: () => unknown) => async () => ({ schema, value: await read() });
+  const wanted = new Map([
+    ['Versions', declared(versionsAttachmentSchema, () => versionsIn(fleet.snapshot(), clusterId))],
+    ['Cluster', declared(clusterAttachmentSchema, () => ({ ...cluster, members }))],
+    ['Plan', declared(clusterPlanSchema, () => previewApply(deps, cluster))],
   ]);
   for (const member of members) {
     const { configuration, inspection } = nodeFiles(deps, cluster, member);
-    wanted.set(`Configuration of ${member.name}`, configuration).set(`Data directory of ${member.name}`, inspection);
+    wanted.set(`Configuration of ${member.name}`, declared(nodeConfigSchema, configuration));
+    wanted.set(`Data directory of ${member.name}`, declared(dataFolderAttachmentSchema, inspection));
   }
   return await readBundleAttachments(wanted);
 }
@@ -160,10 +173,8 @@ function versionsIn({ engineVersion, clusters, hosts }: FleetSnapshot, clusterId
   return { engineVersion, nodes };
 }
 
-/** All names by which the fleet's machines and the operators' computers are or were known. */
-function machineNames({ store, audit }: BundleDeps, { outline, notes }: IncidentBundle): string[] {
-  const { clusterId } = outline;
-  const proxy = store.cluster(clusterId).duties?.proxy;
+/** The names by which the fleet's machines and the operators' computers are or were known, and that no field has. */
+function machineNames({ store, audit }: BundleDeps, { outline, notes }: PeriodActivity): string[] {
   const jumpHosts = (via: string | null) =>
     via === null || via === 'none'
       ? []
@@ -176,16 +187,7 @@ function machineNames({ store, audit }: BundleDeps, { outline, notes }: Incident
     ...store
       .listHosts()
       .flatMap(({ name, address, alias, via, facts }) => [name, address, alias, facts?.hostname, ...jumpHosts(via)]),
-    ...store
-      .listHosts()
-      .flatMap((host) => Object.values(hostNetworkOf(host)).filter((one) => !isWildcardAddress(one ?? ''))),
-    ...store
-      .listMembers(clusterId)
-      .flatMap((one) => [one.address, one.loggedAddress, one.loggedClientAddress, ...(one.formerAddresses ?? [])]),
-    ...store.cluster(clusterId).founders.flatMap(({ address, clientAddress }) => [address, clientAddress]),
-    ...(store.cluster(clusterId).settings?.tlsSans ?? []),
-    proxy && new URL(proxy.url).hostname,
-    ...(proxy?.except ?? []).map((one) => one.replace(/^\*?\./, '')),
+    ...store.listHosts().flatMap((host) => Object.values(hostNetworkOf(host))),
   ].flatMap((name) => name ?? []);
 }
 
@@ -193,7 +195,7 @@ function machineNames({ store, audit }: BundleDeps, { outline, notes }: Incident
  * Reads the attachments of a bundle. Bundles are exported during incidents, when a host may take minutes to respond.
  * An attachment that fails or takes too long is listed in `missing`.
  */
-export async function readBundleAttachments(wanted: ReadonlyMap<string, () => Promise<unknown>>) {
+export async function readBundleAttachments<Content>(wanted: ReadonlyMap<string, () => Promise<Content>>) {
   const late = Promise.withResolvers<never>();
   const timer = setTimeout(
     () => late.reject(new Error(`It could not be read within ${formatDuration(MAX_WAIT_MS)}.`)),

@@ -5,7 +5,7 @@ import type { NodeRecording } from '../../../contract/incidents/causes.ts';
 import { topTrafficRows, trafficTables } from '../../../shared/client-tables.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { AgentPool } from '../../hosts/agents/agents.ts';
-import { withoutKeyNames } from '../../incidents/bundles/pure/key-names.ts';
+import { redactedFacts } from '../../incidents/bundles/facts-under-test.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { type ClientListsDeps, fetchClientTraffic, fetchPrefixSizes } from './client-lists.ts';
 
@@ -131,7 +131,7 @@ test('sizes come from the next node if one cannot tell, and are unknown if none 
 test('facts for a bundle name no prefix, and still show that it is the same one', () => {
   const nodes = [recording(0, [trafficAt(1)]), recording(1, [trafficAt(2)])];
   const settings = { heartbeatMs: 50, electionTimeoutMs: 300, acts: [], faults: [] };
-  const text = JSON.stringify(withoutKeyNames({ clusterId, fromUnixMs: 0, toUnixMs: 1, nodes, ...settings }));
+  const text = JSON.stringify(redactedFacts({ clusterId, fromUnixMs: 0, toUnixMs: 1, nodes, ...settings }));
   expect(text).not.toContain('secret');
   expect(text.match(/prefix-1\//g)).toHaveLength(6);
 });

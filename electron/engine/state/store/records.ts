@@ -26,6 +26,7 @@ import {
 } from '../../../contract/model/model.ts';
 import { remedySchema } from '../../../contract/model/remedies.ts';
 import { reseedCommandSchema } from '../../../contract/model/reseed-command.ts';
+import { stringOf } from '../../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 export const hostOriginSchema = z.enum(['operator', 'lab']);
 
@@ -53,7 +54,7 @@ export type StoredHost = z.infer<typeof storedHostSchema>;
 /** The snapshot that the first members begin with. */
 export const seedSnapshotSchema = z.object({
   slot: z.number().int(),
-  sha256: z.string(),
+  sha256: stringOf('safe'),
   bytes: z.number().int(),
   /** The nodes raise the revision by this amount. */
   revisionBump: z.number().int().default(0),
@@ -65,11 +66,11 @@ export const seedSnapshotSchema = z.object({
 
 /** What a recovery built its seed from. With it, any console can tell whether a disk that returns has more. */
 const seedOriginSchema = z.object({
-  generationId: z.string(),
+  generationId: stringOf('safe'),
   /** The slots that have a value, and the ballots of these values. A chosen value has the highest possible ballot. */
   values: z.array(z.object({ from: z.number(), upTo: z.number(), ballot: z.number() })),
   /** Ids of the nodes whose hosts did not answer. */
-  away: z.array(z.string()),
+  away: z.array(stringOf('safe')),
 });
 export type SeedOrigin = z.infer<typeof seedOriginSchema>;
 
@@ -140,14 +141,14 @@ const oneOrderSchema = z.object({
   /** The generation that the restore or recovery begins. */
   generation: generationSchema,
   /** The generation ids of earlier attempts at this request. A node that was away since still has such a fence. */
-  earlierIds: z.array(z.string()).optional(),
+  earlierIds: z.array(stringOf('safe')).optional(),
   /** The nodes that the restore or recovery has stopped and fenced, or was about to. */
-  fenced: z.array(z.object({ nodeId: z.string(), didRun: z.boolean() })),
+  fenced: z.array(z.object({ nodeId: stringOf('safe'), didRun: z.boolean() })),
   /** The previous values of the fields that beginning the generation changes. */
   before: z.object({
     lifecycle: lifecycleSchema,
-    runtimeVersion: z.string(),
-    releaseVersion: z.string(),
+    runtimeVersion: stringOf('safe'),
+    releaseVersion: stringOf('safe'),
     founders: z.array(memberAddressSchema),
     generation: generationSchema.optional(),
     unmanaged: z.array(memberAddressSchema).optional(),
@@ -197,8 +198,8 @@ export const storedClusterSchema = z.object({
   createdAtUnixMs: z.number(),
   lifecycle: lifecycleSchema,
   /** Versions that the nodes run. They are also names of folders on the hosts. */
-  runtimeVersion: z.string(),
-  releaseVersion: z.string(),
+  runtimeVersion: stringOf('safe'),
+  releaseVersion: stringOf('safe'),
   heartbeatMs: z.number().int(),
   electionTimeoutMs: z.number().int(),
   /** Absent: the cluster has no settings, and keeps its whole history. */
@@ -213,9 +214,9 @@ export const storedClusterSchema = z.object({
   pendingSettings: z
     .object({
       /** Names of the settings whose waiting values came from the record. */
-      shared: z.array(z.string()),
+      shared: z.array(stringOf('safe')),
       /** Names of the settings that were saved here, and that another console has changed since. */
-      conflicts: z.array(z.string()),
+      conflicts: z.array(stringOf('safe')),
     })
     .optional(),
   /** The installation mode, which determines the folders on each host: see `hostPaths`. */

@@ -1,8 +1,12 @@
-/** Removes from a bundle what must not leave this computer. */
-import type { AuditEntry } from '../../../../contract/state/audit.ts';
-import type { IncidentBundle } from '../../../../contract/incidents/bundle.ts';
+/** Removes from a bundle's parts what must not leave this computer. */
+import * as z from 'zod';
+import { stringOf } from '../../../../../cluster-node/shared/contract/common/string-kinds.ts';
+import { type BundleRecords, bundleRecordsSchema, type IncidentBundle } from '../../../../contract/incidents/bundle.ts';
+import { type IncidentFacts, incidentFactsSchema } from '../../../../contract/incidents/causes.ts';
+import type { Incident } from '../../../../contract/incidents/incidents.ts';
 import type { JournalEntry } from '../../../../contract/monitoring/journal.ts';
-import { REDACTED, SECRET_NAME_PATTERN, withoutSecrets } from '../../../state/audit/pure/secrets.ts';
+import { withDeclaredTexts, withDeclaredTitle, withheldPhrases } from './audit-texts.ts';
+import { createRedactor, type Declared, type RedactionOptions } from './redactor.ts';
 
 /** Any program can log a secret in any form: sudo logs whole command lines. So only these programs' lines are kept. */
 const HARMLESS_PROGRAMS =
@@ -11,60 +15,72 @@ const HARMLESS_PROGRAMS =
 const QUOTES_A_COMMAND =
   /\baudit\b|command line|\brun-[\w-]+\.(service|scope)|^Start(ed|ing) (\S+ - )?(\[systemd-run\] )?\//i;
 
-/** `replace` is applied to every text, after its secrets were removed. */
-export function redactBundle(bundle: IncidentBundle, replace: (text: string) => string): IncidentBundle {
-  const journal = bundle.journal.filter(isHarmless);
-  const dropped = bundle.journal.length - journal.length;
+export interface BundleParts {
+  readonly records: BundleRecords;
+  readonly facts: IncidentFacts;
+  readonly attachments: readonly (Declared & { readonly name: string })[];
+  /** Further names of machines that sentences may mention. */
+  readonly machines: string[];
+}
+
+interface RedactedParts {
+  readonly records: BundleRecords;
+  /** Explanations that are made from these facts need no redaction of their own. */
+  readonly facts: IncidentFacts;
+  readonly attachments: IncidentBundle['attachments'];
+}
+
+export function redactBundleParts(parts: BundleParts, options: RedactionOptions): RedactedParts {
+  const acts = parts.facts.acts.map((act) => withDeclaredTitle(act, options));
+  const facts = { schema: incidentFactsSchema, value: { ...parts.facts, acts } };
+  const phrases = withheldPhrases(parts.records.actions, options);
+  const records = { schema: bundleRecordsSchema, value: shareableRecords(parts.records, options, phrases) };
+  const machines = { schema: z.array(stringOf('address')), value: parts.machines };
+  const redact = createRedactor(options, [facts, records, machines, ...parts.attachments], phrases);
+  return {
+    records: redact(records),
+    facts: redact(facts),
+    attachments: parts.attachments.map((one) => ({
+      name: redact({ schema: stringOf('name'), value: one.name }),
+      content: redact(one),
+    })),
+  };
+}
+
+function shareableRecords(
+  records: BundleRecords,
+  options: RedactionOptions,
+  phrases: ReadonlyMap<string, string>,
+): BundleRecords {
+  const journal = records.journal.filter(isHarmless);
+  const dropped = records.journal.length - journal.length;
   const notice = `Host logs: other programs may log secrets. Lines omitted: ${dropped}.`;
-  const actions = bundle.actions.map((entry) => withoutData(entry, bundle.keyNames));
-  const missing = dropped === 0 ? bundle.missing : [...bundle.missing, notice];
-  const clean = (text: string) => replace(withoutSecrets(text));
-  return mapTexts({ ...bundle, journal, actions, missing }, clean, '') as IncidentBundle;
+  return {
+    ...records,
+    journal,
+    // An event splits an operation's outcome after its first word.
+    events: records.events.map((event) => {
+      const subject = phrases.get(`${event.subject} ${event.text}`);
+      return subject === undefined ? event : { ...event, subject, text: '' };
+    }),
+    actions: records.actions.map((entry) => withDeclaredTexts(entry, options)),
+    incidents: options.replaceAddresses ? records.incidents.map(withoutCertificateName) : records.incidents,
+    missing: dropped === 0 ? records.missing : [...records.missing, notice],
+  };
 }
 
 function isHarmless({ sourceId, identifier, line }: JournalEntry): boolean {
   return sourceId.startsWith('n-') || (HARMLESS_PROGRAMS.test(identifier ?? '') && !QUOTES_A_COMMAND.test(line));
 }
 
-/** Generic titles for the kinds of audit entry whose own titles may name keys. */
-const TITLES_WITHOUT_KEYS = new Map([
-  ['keyPut', 'Write a key'],
-  ['keyDelete', 'Delete a key'],
-  ['keyRestore', 'Restore a key'],
-  ['keysImportFile', 'Import keys'],
-  ['keysUndo', 'Undo key changes'],
-  ['leaseRevoke', 'Revoke a lease'],
-]);
-
-/**
- * The outcome of a write holds the value's digest, from which a short value can be guessed. A failure's advice may name
- * keys and this computer's files. Another console's outcome may name machines that this console does not know.
- */
-function withoutData(whole: AuditEntry, keyNames: boolean): AuditEntry {
-  const outcome = whole.isOfOtherConsole ? null : whole.outcome;
-  const entry = { ...whole, outcome, nextStep: undefined, remedies: undefined };
-  const title = TITLES_WITHOUT_KEYS.get(entry.kind);
-  if (title === undefined) return entry;
-  return keyNames ? { ...entry, outcome: null } : { ...entry, title, outcome: null, why: null };
-}
-
-/** These fields hold fixed words or ids. They must not be replaced even if a host has the same name. */
-const FIXED_FIELD = /^(format|kind|level|state|result|verdict|foundIn|told|position|signature)$|Ids?$/;
-
-function mapTexts(value: unknown, clean: (text: string) => string, field: string): unknown {
-  if (typeof value === 'string')
-    return FIXED_FIELD.test(field) ? value : SECRET_NAME_PATTERN.test(field) ? REDACTED : clean(value);
-  if (typeof value !== 'object' || value === null) return value;
-  // Most of a bundle is numbers, so lists and objects without text are not copied.
-  if (field !== 'series' && !hasText(value)) return value;
-  if (Array.isArray(value)) return value.map((item) => mapTexts(item, clean, field));
-  // The keys of series contain mount points.
-  return Object.fromEntries(
-    Object.entries(value).map(([key, item]) => [field === 'series' ? clean(key) : key, mapTexts(item, clean, key)]),
-  );
-}
-
-function hasText(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return typeof value === 'string';
-  return 'series' in value || Object.values(value).some(hasText);
+/** An incident about a client's certificate has the client's name at the end of its key, and in its title and text. */
+function withoutCertificateName(incident: Incident): Incident {
+  const prefix = `certificates/${incident.clusterId}/`;
+  if (!incident.key.startsWith(prefix)) return incident;
+  return {
+    ...incident,
+    key: `${prefix}${incident.incidentId}`,
+    title: "A client's certificate needed renewal",
+    text: "This bundle does not contain the client's name.",
+  };
 }

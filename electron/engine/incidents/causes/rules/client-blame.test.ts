@@ -5,7 +5,7 @@ import {
   mergeTrafficPeriods,
   MAX_RECORDED_TRAFFIC_ROWS,
 } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
-import { withoutClientNames } from '../../bundles/pure/client-names.ts';
+import { redactedFacts } from '../../bundles/facts-under-test.ts';
 import { explainIncident } from '../explain.ts';
 import { at, calmDown, facts, named, node, slots, suffer } from '../records-under-test.ts';
 
@@ -53,7 +53,7 @@ test('refused watches are blamed on the client that holds the others, whose name
   expect(named()).toEqual(['clientHoarding']);
   expect(sentence()).toContain('leaky at 10.0.0.7 held 114,000 watches');
   expect(advised()).toEqual(['limitClient leaky at 10.0.0.7 0']);
-  expect(JSON.stringify(withoutClientNames(facts).nodes[1]?.traffic?.[0]?.holdings)).not.toContain('leaky');
+  expect(JSON.stringify(redactedFacts(facts).nodes[1]?.traffic?.[0]?.holdings)).not.toContain('leaky');
 });
 
 test.each([
@@ -151,7 +151,7 @@ test.each([
   Object.assign(node(2).traffic![0]!, { compactedCalls: 900, compactions: [{ ...client('janitor'), ...compacted }] });
   expect(named()).toEqual([cause]);
   expect(advised()).toEqual([`limitClient ${limit}`]);
-  expect(JSON.stringify(withoutClientNames(facts))).not.toContain('janitor');
+  expect(JSON.stringify(redactedFacts(facts))).not.toContain('janitor');
 });
 
 test('the busiest listed client is not blamed for the load of many unlisted clients', () => {
@@ -257,7 +257,7 @@ test('an application that floods from more addresses than are recorded is named,
   record(30, [sent('shop', 'KV/Put', { calls: { ok: 600 } }), ...pods]);
   node(2).traffic = [mergeTrafficPeriods(node(2).traffic!, MAX_RECORDED_TRAFFIC_ROWS)];
   expect(advised()).toEqual(['limitClient crawler 100']);
-  expect(JSON.stringify(withoutClientNames(facts))).not.toContain('crawler');
+  expect(JSON.stringify(redactedFacts(facts))).not.toContain('crawler');
 });
 
 test('a steady application whose address changes is not blamed', () => {
@@ -295,7 +295,7 @@ test.each([
   }
   expect(advised()).toEqual(expected);
   expect(named()).toHaveLength(expected.length);
-  expect(JSON.stringify(withoutClientNames(facts))).not.toContain('batch');
+  expect(JSON.stringify(redactedFacts(facts))).not.toContain('batch');
 });
 
 test('a client that keeps a lock for which others give up is named, but may be a primary', () => {
@@ -402,5 +402,5 @@ test.each([
   facts.acts = [{ ...act, fromUnixMs: at(30), toUnixMs: at(31) }];
   expect(advised()).toEqual(expected);
   expect(explainIncident(facts).report?.timeline.map(({ text }) => text)).toContain(`ops@desk ran "Block ${name}".`);
-  expect(JSON.stringify(withoutClientNames(facts).acts)).not.toContain(name);
+  expect(JSON.stringify(redactedFacts(facts).acts)).not.toContain(name);
 });

@@ -2,8 +2,7 @@ import { beforeEach, expect, test } from 'vitest';
 import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { ClientEventKind } from '../../../../../cluster-node/shared/contract/clients/client-events.ts';
 import { clientLockoutFailures } from '../../../../../cluster-node/shared/contract/clients/serving.ts';
-import { withoutClientNames } from '../../bundles/pure/client-names.ts';
-import { withoutKeyNames } from '../../bundles/pure/key-names.ts';
+import { redactedFacts } from '../../bundles/facts-under-test.ts';
 import { explainIncident } from '../explain.ts';
 import { at, calmDown, facts, named, node, slots, suffer } from '../records-under-test.ts';
 
@@ -60,7 +59,7 @@ test('a hiccup does not hide a stuck lock, whose names a bundle hides', () => {
   expect(report?.cause).toBe('A client kept a lock');
   expect(causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(['showClients', 'revokeLeases']);
   expect(report?.clients).toMatchObject([{ client: 'shop at 10.0.0.7', lockWaitSeconds: 20 }]);
-  expect(JSON.stringify(withoutKeyNames(withoutClientNames(facts)))).not.toMatch(/billing|shop|jobs/);
+  expect(JSON.stringify(redactedFacts(facts))).not.toMatch(/billing|shop|jobs/);
 });
 
 test('retransmissions outweigh a briefly slow disk, but are the cause only if clients suffer', () => {

@@ -1,9 +1,8 @@
 /** Removes what looks like a password, a token or a private key from a text that leaves this computer. */
 
-export const REDACTED = '[removed]';
+const REDACTED = '[removed]';
 
-export const SECRET_NAME_PATTERN =
-  /(?:password|passwd|passphrase|secret|token|authorization|(?:private|api|access)[_-]?key)/i;
+const SECRET_NAME_PATTERN = /(?:password|passwd|passphrase|secret|token|authorization|(?:private|api|access)[_-]?key)/i;
 /** "expired token: INC-4711" gives a reason. Tokens and keys never look like a ticket, but a password can. */
 const TICKET = String.raw`(?<=:\s)(?<!pass\w{2,26}\s?:\s)(?:(?:see|per|ticket)\s)*(?-i:[A-Z]{2,10})-\d{1,8}[.,;)]?(?!\S)`;
 const secretForms: readonly (readonly [RegExp, string])[] = [

@@ -1,0 +1,90 @@
+/**
+ * An audit entry's sentences name whatever its operation was about, so its kind declares what they may contain. The
+ * sentences of a kind that is not declared here are withheld.
+ */
+import { operationSchema } from '../../../../contract/model/model.ts';
+import type { AuditEntry } from '../../../../contract/state/audit.ts';
+import type { RedactionOptions } from './redactor.ts';
+
+interface Declaration {
+  /** `values`: keys, and in the outcome a value's digest, from which a short value can be guessed. */
+  readonly names: 'values' | 'keys' | 'clients' | 'services';
+  /** Stands in for the entry's own title. */
+  readonly title: string;
+}
+
+/** These kinds name more than the fleet's machines. */
+const SENSITIVE_KINDS = new Map<string, Declaration>([
+  ['keyPut', { names: 'values', title: 'Write a key' }],
+  ['keyDelete', { names: 'values', title: 'Delete a key' }],
+  ['keyRestore', { names: 'values', title: 'Restore a key' }],
+  ['keysImportFile', { names: 'values', title: 'Import keys' }],
+  ['keysUndo', { names: 'values', title: 'Undo key changes' }],
+  ['leaseRevoke', { names: 'values', title: 'Revoke a lease' }],
+  ['roleAdd', { names: 'keys', title: 'Add a role' }],
+  ['roleGrant', { names: 'keys', title: 'Grant a permission to a role' }],
+  ['roleRevoke', { names: 'keys', title: 'Revoke a permission from a role' }],
+  ['roleDelete', { names: 'clients', title: 'Delete a role' }],
+  ['userAdd', { names: 'clients', title: 'Add a user' }],
+  ['userDelete', { names: 'clients', title: 'Delete a user' }],
+  ['userPassword', { names: 'clients', title: "Change a user's password" }],
+  ['userRoles', { names: 'clients', title: "Change a user's roles" }],
+  ['certificateIssue', { names: 'clients', title: 'Issue a certificate for a user' }],
+  ['clientLimit', { names: 'clients', title: 'Change a client limit' }],
+  ['dutiesChange', { names: 'services', title: 'Change the alerts, backups or proxy' }],
+  ['alertsTest', { names: 'services', title: 'Test the alerts' }],
+]);
+
+const GAP = 'Entries before this one may be missing.';
+
+const OPERATION_KINDS = new Set<string>(operationSchema.shape.kind.options);
+/** These kinds name only the fleet's machines, unless they are listed above. */
+const MACHINE_KINDS = new Set([
+  ...OPERATION_KINDS,
+  ...'authEnable authDisable caRequest caImport caRemove clusterAdopt clusterConfigure keysExport'.split(' '),
+  ...'keysImport hostAdd hostKeyTrust hostLabel hostRemove hostWay operationStop portsUnwatch terminal'.split(' '),
+]);
+
+/** null: the entry's own sentences may be shown. */
+function substituteTitle(kind: string, { keyNames, replaceAddresses }: RedactionOptions): string | null {
+  const declared = SENSITIVE_KINDS.get(kind);
+  if (declared === undefined) return MACHINE_KINDS.has(kind) ? null : kind;
+  const isAboutKeys = declared.names === 'values' || declared.names === 'keys';
+  return (isAboutKeys ? !keyNames : replaceAddresses) ? declared.title : null;
+}
+
+/** For the summary of an audit entry that explanations use. */
+export function withDeclaredTitle<Act extends Pick<AuditEntry, 'kind' | 'title' | 'why'>>(
+  act: Act,
+  options: RedactionOptions,
+): Act {
+  const title = substituteTitle(act.kind, options);
+  return title === null ? act : { ...act, title, why: null };
+}
+
+/**
+ * A failure's advice may name keys and this computer's files. Another console's outcome may name machines that this
+ * console does not know.
+ */
+export function withDeclaredTexts(whole: AuditEntry, options: RedactionOptions): AuditEntry {
+  const entry = { ...withDeclaredTitle(whole, options), nextStep: undefined, remedies: undefined };
+  if (substituteTitle(whole.kind, options) !== null)
+    return { ...entry, outcome: null, gap: entry.gap && GAP, steps: [], commands: [] };
+  const hasOutcome = !whole.isOfOtherConsole && SENSITIVE_KINDS.get(whole.kind)?.names !== 'values';
+  return hasOutcome ? entry : { ...entry, outcome: null };
+}
+
+/** The timeline and the charts' marks quote operations. Maps each withheld sentence to its substitute. */
+export function withheldPhrases(entries: readonly AuditEntry[], options: RedactionOptions): Map<string, string> {
+  return new Map(
+    entries.flatMap(({ kind, title, outcome }): [string, string][] => {
+      const substitute = OPERATION_KINDS.has(kind) ? substituteTitle(kind, options) : null;
+      return substitute === null
+        ? []
+        : [
+            [title, substitute],
+            [outcome ?? '', `${substitute} (ended)`],
+          ];
+    }),
+  );
+}
