@@ -164,8 +164,8 @@ export type StoredReseedRequest = z.infer<typeof reseedOrderSchema>;
 /** One side of a pair. etcd has only its `etcdClusterId`. */
 const pairSideSchema = z.object({
   name: z.string(),
-  clusterId: z.string().optional(),
-  etcdClusterId: z.string().optional(),
+  clusterId: stringOf('safe').optional(),
+  etcdClusterId: stringOf('safe').optional(),
 });
 export type PairSide = z.infer<typeof pairSideSchema>;
 
@@ -184,7 +184,7 @@ export const pairStages = [
 
 const pairSchema = z.object({
   source: pairSideSchema,
-  standby: z.object({ name: z.string(), clusterId: z.string() }),
+  standby: z.object({ name: stringOf('name'), clusterId: stringOf('safe') }),
   /** When the standby got the source's data. Together with the standby's id, it identifies the pair. */
   sinceUnixMs: z.number(),
   stage: z.enum(pairStages),
