@@ -37,6 +37,7 @@ const ordersWithin = {
   keys: ['users', 'kv'],
   changes: [
     'cluster-file',
+    'pairs',
     'hosts',
     'standby',
     'clusters',

@@ -64,6 +64,7 @@ import { sshRebootParts } from './changes/hosts/maintenance/reboot-host.ts';
 import { clientListsDependenciesOf } from './monitoring/clients/client-lists.ts';
 import type { ClusterFileContract } from './changes/cluster-file/parts.ts';
 import { fetchRecentClients } from './monitoring/clients/recent-clients.ts';
+import { withPairGate } from './pair-gate.ts';
 
 type Given = 'store' | 'hosts' | 'privileges' | 'port' | 'agents' | 'history' | 'resources' | 'log' | 'clock';
 
@@ -147,7 +148,9 @@ export function composeControlPlane(outside: EngineEnvironment) {
     ),
   };
   const forgetting = { ...shared, forgetCluster: (clusterId: string) => forgetCluster(shared, clusterId) };
-  const following = withUpgradeGate(store, follower).concat(withClusterRecordSync(store, follower));
+  const following = withUpgradeGate(store, follower)
+    .concat(withClusterRecordSync(store, follower))
+    .concat(withPairGate(shared, follower));
   const ofLogins = hostHandlers({
     ...shared,
     conflictOn: (cluster) => findConflictingOperation(operations, { cluster }),

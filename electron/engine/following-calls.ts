@@ -58,31 +58,36 @@ export function subjectOfCall(path: readonly string[], input: unknown): unknown 
   return path.join('.') === 'changes.run' ? (input as { request?: unknown } | undefined)?.request : input;
 }
 
+type Store = Pick<FleetStore, 'listClusters' | 'listMembersOnHost'>;
+
+/** The clusters that a call's input names, or else those on the hosts that it names. */
+export function clusterIdsOfCall(store: Store, path: readonly string[], input: unknown): string[] {
+  const { change, on, source, ...given } = inputSchema.safeParse(subjectOfCall(path, input)).data ?? {};
+  const all = { ...source, ...change, ...on, ...given };
+  const {
+    // A backup's name has its cluster, whose encryption setting applies to the saved file.
+    cluster = BY_BACKUP_NAME.has(path.join('.')) ? parseBackupName(basename(all.from ?? ''))?.clusterId : undefined,
+    clusterId = cluster,
+    name = cluster,
+    hostId,
+    hostIds = hostId === undefined ? [] : [hostId],
+  } = all;
+  const concerned =
+    (clusterId ?? name) === undefined
+      ? hostIds.flatMap((one) => store.listMembersOnHost(one))
+      : store.listClusters().filter((one) => one.clusterId === clusterId || one.name === name);
+  return [...new Set(concerned.map((one) => one.clusterId))];
+}
+
 type Follower = Pick<ClusterRecordSyncer, 'follow' | 'followOnce' | 'whyOutdated'>;
 
-export function withClusterRecordSync(
-  store: Pick<FleetStore, 'listClusters' | 'listMembersOnHost'>,
-  follower: Follower,
-) {
+export function withClusterRecordSync(store: Store, follower: Follower) {
   return os.middleware(async ({ next, path }, input: unknown, answer) => {
-    const { change, on, source, kind = '', ...given } = inputSchema.safeParse(subjectOfCall(path, input)).data ?? {};
+    const { kind = '' } = inputSchema.safeParse(subjectOfCall(path, input)).data ?? {};
     const names = [path[0] ?? '', path.join('.'), ...(path[0] === 'changes' ? [kind] : [])];
     const isIn = (listed: ReadonlySet<string>) => names.some((one) => listed.has(one));
     if (isIn(INDEPENDENT_CALLS)) return next();
-    const all = { ...source, ...change, ...on, ...given };
-    const {
-      // A backup's name has its cluster, whose encryption setting applies to the saved file.
-      cluster = isIn(BY_BACKUP_NAME) ? parseBackupName(basename(all.from ?? ''))?.clusterId : undefined,
-      clusterId = cluster,
-      name = cluster,
-      hostId,
-      hostIds = hostId === undefined ? [] : [hostId],
-    } = all;
-    const concerned =
-      (clusterId ?? name) === undefined
-        ? hostIds.flatMap((one) => store.listMembersOnHost(one))
-        : store.listClusters().filter((one) => one.clusterId === clusterId || one.name === name);
-    const clusterIds = [...new Set(concerned.map((one) => one.clusterId))];
+    const clusterIds = clusterIdsOfCall(store, path, input);
     const isForced = isIn(EXAMINING) || !REPEATED.has(path.at(-1) ?? '');
     await Promise.all(
       clusterIds.map((one) => (isIn(REREADING_CALLS) ? follower.follow(one, { isForced }) : follower.followOnce(one))),

@@ -123,6 +123,9 @@ export class LiveFleet {
     for (const { hostId } of store.listNodes(clusterId)) if (agents.stateOf(hostId) === null) this.#attach(hostId);
     const cluster = store.getCluster(clusterId);
     for (const other of cluster ? otherClusterIdsOf(cluster) : []) this.monitor(other);
+    // A pair is stored once the standby's nodes have reported, so a source may not know of its standby yet.
+    for (const one of store.listClusters())
+      if (one.pairs === undefined && one.duties?.standby?.clusterId === clusterId) this.monitor(one.clusterId);
   }
 
   monitorAll(): void {
@@ -295,7 +298,6 @@ export class LiveFleet {
       backupDamageFoundAtUnixMs:
         cluster.duties?.backups?.store && backupDamageFoundAt(this.#options, cluster.clusterId),
       recoveryPointUnixMs: lastRecoveryPoint(store, cluster),
-      standbyName: store.listClusters().find(({ duties }) => duties?.standby?.clusterId === cluster.clusterId)?.name,
       isConsoleSlow: this.#isLate(clock()) || clock() < this.#slowUntilUnixMs,
       trends: this.#trends.get(cluster.clusterId),
       isNew: cluster.lifecycle === 'provisioning' && !this.#established.has(cluster.clusterId),

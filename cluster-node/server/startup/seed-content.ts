@@ -12,6 +12,12 @@ import { KeyValueMachine } from '../../kv/machine.ts';
 import { readSnapshotFile } from '../../storage/snapshot-file.ts';
 import { countChunkProgress } from '../telemetry/work-meter.ts';
 
+const STATE_OF_ROLE = {
+  standby: { ...NEW_STANDBY, stop: 'recovered' },
+  // The former source may have writes that the seed lacks.
+  successor: { ...NEW_STANDBY, stage: 'promoted', isLossy: true },
+} as const satisfies Record<string, StandbyState>;
+
 /** Throws an error that says what is wrong with the file. */
 export async function loadSeedMachine(
   path: string,
@@ -25,10 +31,14 @@ export async function loadSeedMachine(
 }
 
 /** Changes the machine that a seed holds into the one that a new generation begins with. */
-export function prepareSeedMachine(machine: KeyValueMachine, { revisionBump, purpose }: SeedReading): KeyValueMachine {
+export function prepareSeedMachine(
+  machine: KeyValueMachine,
+  { revisionBump, purpose, role }: SeedReading,
+): KeyValueMachine {
   if (revisionBump > 0) machine.raiseRevision(revisionBump);
   const { admin } = machine;
-  const standby = purpose === 'standby' ? NEW_STANDBY : purpose && recovered(admin.standby);
+  const standby =
+    purpose === 'standby' ? NEW_STANDBY : ((purpose && recovered(admin.standby)) ?? (role && STATE_OF_ROLE[role]));
   if (!admin.isUsed && standby === undefined) return machine;
   // Drop the alarms, addresses and token-signing keys, which belong to the members of the old cluster.
   const alarms = purpose === 'recovery' ? admin.alarms.filter((alarm) => freezeAlarmOf(alarm) !== null) : [];

@@ -91,6 +91,14 @@ test('a node whose state ends before the seed must not vote', () => {
   expect(() => [assertSeedApplied(seed, 3), assertSeedApplied(null, 0)]).not.toThrow();
 });
 
+test('a seed without a standby state gets the state of its role, so a restored cluster stays what it was', () => {
+  const stateAs = (role: 'standby' | 'successor') =>
+    prepareSeedMachine(new KeyValueMachine(), { revisionBump: 0, role }).admin;
+  expect(stateAs('standby').isClosed).toBe(true);
+  expect(stateAs('successor').isClosed).toBe(false);
+  expect(stateAs('successor').standby).toMatchObject({ stage: 'promoted', isSourceFrozen: false });
+});
+
 test("a seed keeps authentication on, but not the old members' alarms, addresses and signing keys", () => {
   const machine = new KeyValueMachine();
   const auth = { isEnabled: true, revision: 5, users: [], roles: [] };

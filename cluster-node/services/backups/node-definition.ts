@@ -9,7 +9,7 @@ import {
   lastingClientLimits,
   sharedPortsOf,
 } from '../../shared/contract/services/definition.ts';
-import { clientAddressOf } from '../../shared/contract/cluster/node-addresses.ts';
+import { clientAddressOf, clientEndpointOf } from '../../shared/contract/cluster/node-addresses.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import { EMPTY_TRUST_STORE } from '../../shared/contract/cluster/trust.ts';
 import { hostPaths } from '../../shared/contract/host/host-layout.ts';
@@ -72,6 +72,7 @@ function definitionOf({ loaded, membership: { members }, limits }: Deps): Cluste
   return {
     place: dutiesPath.startsWith(`${hostPaths('system').nodesDir}/`) ? 'system' : 'home',
     ports: sharedPortsOf(members),
+    endpoints: members.map((member) => `https://${clientEndpointOf(member)}`),
     heartbeatMs,
     electionTimeoutMs,
     settings: { ...clusterSettingsSchema.parse(config), ...(tlsSans.length > 0 && { tlsSans }) },

@@ -122,6 +122,7 @@ recovery, the nodes start immediately with their previous data.`,
     about: 'delete all nodes of a cluster and their data',
     options: {
       '--accept-loss': 'delete the data even if the last writes are missing from the archive',
+      '--accept-outage': 'destroy it even if it is the only side of a pair that serves clients',
       ...consentOptions('cluster'),
       ...auditReasonOption,
     },

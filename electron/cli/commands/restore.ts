@@ -5,6 +5,7 @@ import { revisionBumpSchema, DEFAULT_REVISION_BUMP } from '../../contract/change
 import type { RecoveryPreview } from '../../contract/changes/recovery.ts';
 import { describeRestorePoint, type RestoreSource, type OldGenerationData } from '../../contract/changes/restore.ts';
 import { recoveredNodeColumns } from '../../shared/tables.ts';
+import { readBackupManifest } from '../../engine/backups/backup-file.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../printing/rerun-command.ts';
 import {
@@ -106,7 +107,7 @@ Exit code 2 means that you did not confirm, so nothing was changed.
 
 With --hosts and the cluster's own --name, the lost cluster comes back with its settings, CAs,
 revocations, client limits, backups and alerts. Run "cluster import-keys" first, so that clients
-need only the new endpoints. A console that knows the lost cluster asks for confirmation.
+need only the new endpoints. This needs confirmation, and is refused while the cluster responds.
 Another name makes a copy, which keeps only the settings and revocations; there,
 --bump-revision 0 keeps the backup's revision and history. If such a restore is interrupted,
 "cluster create" can also resume it, and does not need the backup file.`,
@@ -157,7 +158,7 @@ Another name makes a copy, which keeps only the settings and revocations; there,
       await using _ = closingBackup(client, path);
       const { result } = await startChange(given, client, {
         request: { kind: 'clusterRestoreAsNew', ...request, path, revisionBump, login: await s3LoginOf(given) },
-        hasNoRisks: namesake === undefined,
+        hasNoRisks: namesake === undefined && (await readBackupManifest(path))?.clusterName !== name,
         previewLines: namesake && !isOnSameHosts ? [] : undefined,
         ...(pinned && { pinned }),
         notes: [],

@@ -24,7 +24,7 @@ import type { Report } from '../printing/report.ts';
 import { formatSynodCommand } from '../printing/rerun-command.ts';
 import { recoverCommandHint } from '../printing/stopped.ts';
 import { formatGrid } from '../printing/table.ts';
-import { conditionOf, notAppliedOf, quotaLine, stoppedLines } from './status-text.ts';
+import { conditionOf, notAppliedOf, pairLines, quotaLine, stoppedLines } from './status-text.ts';
 
 const QUOTA_SHOWN_FROM_RATIO = 0.5;
 
@@ -56,6 +56,7 @@ export function statusReport(cluster: ClusterView, hosts: readonly HostView[]): 
     next: first ? riskWithStep(first) : step,
     details: [
       points.map((point) => `- ${point}`),
+      pairLines(cluster),
       stoppedLines(cluster),
       quotaLine(cluster, hosts, QUOTA_SHOWN_FROM_RATIO),
       cluster.faults.filter(mayBeActiveFault).map(faultLine),

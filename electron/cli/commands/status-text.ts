@@ -159,6 +159,13 @@ function alertsLine({ alerts }: ClusterView): string[] {
   return [`alerts: to ${alerts.receivers.map(({ name }) => name).join(', ')}; firing: ${firing}`];
 }
 
+/** A standby's headline names its source, unless something is wrong. */
+export function pairLines({ pair, health }: ClusterView): string[] {
+  return pair === undefined || (pair.role === 'standby' && health.level === 'ok' && !pair.successor)
+    ? []
+    : [`pair: ${pair.text}`];
+}
+
 function verdictLines(cluster: ClusterView): string[] {
   const { name, clusterId, health, wayOut, change } = cluster;
   const { headline, detail, level, points } = health;
@@ -172,6 +179,7 @@ function verdictLines(cluster: ClusterView): string[] {
     ...(level === 'ok' && points.length === 1
       ? [`${head} ${detail}`]
       : [head, ...points.map((point) => `  - ${point}`)]),
+    ...pairLines(cluster),
     ...(wayOut && !isReportedBelow ? [`next: ${wayOut.nextStep.replaceAll('\n', ' ')}`] : []),
     ...remedyHintsFor({ remedies: [...first, ...others] })
       .filter((hint) => !below.includes(hint))

@@ -87,7 +87,7 @@ export const newClusterRequestSchema = z.object({
 /** The input type: fields with a default are optional. */
 export type NewClusterRequest = z.input<typeof newClusterRequestSchema>;
 
-const wantedSettingsSchema = clusterTimeoutsSchema.extend({ settings: settingsChangeSchema.optional() });
+export const wantedSettingsSchema = clusterTimeoutsSchema.extend({ settings: settingsChangeSchema.optional() });
 export type WantedSettings = z.infer<typeof wantedSettingsSchema>;
 
 const configureRequestSchema = wantedSettingsSchema.extend({ clusterId: clusterIdSchema, why: optionalWhySchema });

@@ -72,6 +72,8 @@ export type ProbeOutage = z.infer<typeof probeOutageSchema>;
 export const incidentFactsSchema = z.object({
   clusterId: clusterIdSchema,
   clusterName: stringOf('name').optional(),
+  /** Replaces the advice to start a node, because another cluster has replaced this one. */
+  insteadOfStart: z.object({ text: stringOf('text'), remedies: remediesSchema }).optional(),
   createdAtUnixMs: z.number().optional(),
   /** When the first certificate in the files of this console expires. */
   certificatesExpireAtUnixMs: z.number().nullable().optional(),

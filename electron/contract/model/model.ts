@@ -15,6 +15,7 @@ import { faultKindSchema, linkSchema } from '../../../cluster-node/shared/contra
 import { faultLayerSchema } from '../../../cluster-node/shared/contract/faults/fault-traffic.ts';
 import { addressSchema, addressInputSchema } from '../basics/address.ts';
 import { alertViewFields } from './alert-view.ts';
+import { pairViewSchema } from './pair-view.ts';
 import { nodeStopSchema } from './authors.ts';
 import { clusterKeysViewSchema } from './certificates.ts';
 import {
@@ -301,6 +302,8 @@ export const clusterViewSchema = z.object({
   health: healthSchema,
   /** Missing: the cluster was never a standby, or no node reports. */
   standby: standbyReportSchema.optional(),
+  /** Missing: the cluster is in no pair. */
+  pair: pairViewSchema.optional(),
   /** The keys of the incident symptoms that the health headline describes. */
   symptomKeys: z.array(z.string()).optional(),
   /** Whether clients are served. `health` includes it. */

@@ -8,7 +8,7 @@ import { activeClientLimitsIn } from '../../../cluster-node/shared/contract/clie
 import { nodeDutiesSchema } from '../../../cluster-node/shared/contract/services/duties.ts';
 import type { LiveFleetContext } from '../monitoring/live/context.ts';
 import type { ClusterStatus } from '../monitoring/status/cluster-status.ts';
-import type { StoredCluster } from '../state/store/records.ts';
+import { endpointOf, type StoredCluster } from '../state/store/records.ts';
 
 type Deps = Pick<LiveFleetContext, 'store' | 'keysOf' | 'clock'> & {
   readonly nodes: { status(clusterId: string): ClusterStatus };
@@ -23,6 +23,7 @@ export async function definitionOfCluster(deps: Deps, cluster: StoredCluster): P
   return {
     place,
     ports: sharedPortsOf(deps.store.listMembers(clusterId)),
+    endpoints: deps.store.listMembers(clusterId).map(endpointOf),
     heartbeatMs,
     electionTimeoutMs,
     settings,

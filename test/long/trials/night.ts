@@ -128,7 +128,11 @@ async function siteIsLost({ lab }: Testbed, { place, url, login, identity, since
     const hostIds = [await addLabHost(client, elsewhere.host(1), { name: 'new', user: 'root' })];
     const { path } = await client.backups.open({ from: (await newest())?.path ?? '', login, identity });
     const request = { name: 'bench', hostIds, place: 'system', peerPort: null, clientPort: null, path } as const;
-    const { clusterId, operationId } = await runChange(client, { kind: 'clusterRestoreAsNew', ...request });
+    const { clusterId, operationId } = await runChange(
+      client,
+      { kind: 'clusterRestoreAsNew', ...request },
+      { accepted: { risks: [{ kind: 'deletion', subject: 'bench' }] } },
+    );
     await succeeded(client, operationId);
     const { endpoints, tls } = await client.clusters.access({ clusterId });
     assert.ok(tls);

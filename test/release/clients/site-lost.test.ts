@@ -123,7 +123,7 @@ test('applications outlive the loss of all hosts', { timeout: 600_000 }, async (
   await site.openNewConsole();
   await site.addHosts(['db4']);
   await synod('cluster import-keys orders.keys --passphrase-stdin', 'a long passphrase');
-  await synod(`cluster restore ${backups} --at latest --name orders --hosts db4`);
+  await synod(`cluster restore ${backups} --at latest --name orders --hosts db4 --confirm orders`);
   const moved = (await access()).endpoints;
   job.kill('SIGKILL');
   startJob(moved);

@@ -45,7 +45,7 @@ export function restoreAsNew(hosts: readonly string[], path: string): Order {
       isComplete ||= seat.found?.lifecycle === 'provisioned';
       return isComplete
         ? apply.preview(seat)
-        : unseen(seat.calls, { kind: 'clusterRestoreAsNew', ...newCluster(seat, hosts), path });
+        : unseen(seat.calls, { kind: 'clusterRestoreAsNew', ...newCluster(seat, hosts), path }, CLUSTER);
     },
   };
 }

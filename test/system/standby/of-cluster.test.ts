@@ -74,12 +74,14 @@ describe.runIf(hasEtcdctl)('a standby of a cluster', { timeout: 400_000 }, () =>
     expect([await admits('orders-b', app), await admits('orders-b', leaver)]).toEqual([true, false]);
     expect(await admits('orders', app)).toBe(false);
     await awaitStatus(site, 'orders', /Serves no clients/);
-    await expect(synod('kv put app/x 1 --cluster orders')).rejects.toThrow(/a standby has\s+frozen/);
+    await expect(synod('kv put app/x 1 --cluster orders')).rejects.toThrow('orders-b has replaced orders');
     await expect(synod('standby promote orders --confirm orders')).rejects.toThrow(
       'standby create orders --of orders-b',
     );
     await expect(synod('drill run leader-alone --cluster orders --yes')).rejects.toThrow('serves no clients');
-    await expect(synod('cluster restore first.backup --into orders --confirm orders')).rejects.toThrow('has frozen');
+    await expect(synod('cluster restore first.backup --into orders --confirm orders')).rejects.toThrow(
+      'has replaced orders',
+    );
     expect(await synod('standby promote orders-b --confirm orders-b')).toContain('already promoted');
     expect(alerts).toEqual([]);
   });

@@ -78,18 +78,22 @@ export function isLaterGeneration(other: string, own: string): boolean {
   return theirs.number === ours.number ? theirs.startedAtUnixMs > ours.startedAtUnixMs : theirs.number > ours.number;
 }
 
+export const seedRoleSchema = z.enum(['standby', 'successor']);
+
 /** How a node reads its seed. */
 export interface SeedReading {
   readonly revisionBump: number;
   /** `standby`: the cluster begins to follow. `recovery`: it stays a standby, or frozen, if it was. Missing: it serves. */
   readonly purpose?: 'standby' | 'recovery' | undefined;
+  /** The cluster's role in its pair, which a backup or an empty disk does not hold. */
+  readonly role?: z.infer<typeof seedRoleSchema> | undefined;
 }
 
 export function seedReadingOf(
-  { revisionBump, isStandby }: { readonly revisionBump: number; readonly isStandby?: boolean | undefined },
+  { revisionBump, isStandby, role }: Omit<SeedReading, 'purpose'> & { readonly isStandby?: boolean | undefined },
   generation: Generation | undefined,
 ): SeedReading {
-  return { revisionBump, purpose: isStandby ? 'standby' : generation?.formerQuorum ? 'recovery' : undefined };
+  return { revisionBump, role, purpose: isStandby ? 'standby' : generation?.formerQuorum ? 'recovery' : undefined };
 }
 
 /**

@@ -3,7 +3,7 @@
  */
 import * as z from 'zod';
 import { clusterSettingsSchema } from './cluster-settings.ts';
-import { generationSchema } from './generation.ts';
+import { generationSchema, seedRoleSchema } from './generation.ts';
 import { nodeLayout } from '../host/host-layout.ts';
 import { stringOf } from '../common/string-kinds.ts';
 
@@ -77,6 +77,7 @@ export const nodeConfigSchema = z
         revisionBump: z.number().int().min(0).default(0),
         /** The seed is a snapshot of the source that the cluster follows. */
         isStandby: z.literal(true).optional(),
+        role: seedRoleSchema.optional(),
       })
       .optional(),
     /** PEM files, read again while the node runs. The peer certificate is for mutual TLS between nodes, the client one for the client API. */

@@ -16,6 +16,11 @@ export const clusterDefinitionSchema = z.object({
   place: z.enum(['home', 'system']),
   /** Missing: the members have different ports. */
   ports: z.object({ peerPort: portSchema, clientPort: portSchema }).optional(),
+  /** Where clients reach the nodes. A restore under the cluster's name looks there for signs of life. */
+  endpoints: z
+    .array(z.url({ protocol: /^https$/ }))
+    .max(100)
+    .optional(),
   heartbeatMs: boundedIntSchema(paxosTimingBounds.heartbeatMs),
   electionTimeoutMs: boundedIntSchema(paxosTimingBounds.electionTimeoutMs),
   settings: clusterSettingsSchema,

@@ -87,7 +87,7 @@ export async function planAlertSteps(
   ];
   const begin = (work: ClusterFileApplyContext) =>
     beginSubChange(work, alertSettingsChange, { order: { clusterId: clusterIdOf(work, file.name), changes } });
-  return [{ title: `Alerts: ${formatList(said)}`, isDuty: true, begin }];
+  return [{ title: `Alerts: ${formatList(said)}`, isDuty: true, changesService: true, begin }];
 }
 
 /** Identifies a receiver's server and login. A stored secret is reused only for the same destination. */

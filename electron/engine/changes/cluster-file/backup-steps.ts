@@ -43,6 +43,7 @@ export async function planBackupSettingsSteps(
   const configure: ClusterFilePlanStep = {
     title: `Configure backups: ${describeBackupSettings(after.duties.backups ?? {})}`,
     isDuty: true,
+    changesService: true,
     begin: (work) =>
       beginSubChange(work, backupSettingsChange, { order: { ...change, clusterId: clusterIdOf(work, name) } }),
   };

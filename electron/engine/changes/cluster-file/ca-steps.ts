@@ -113,6 +113,9 @@ export async function planCaSteps(
       order: { clusterId, authority: false, ca: file.ca },
     });
   return {
-    steps: [...steps, { title: `Have the intermediate CA ${file.ca} sign new certificates for the nodes`, begin }],
+    steps: [
+      ...steps,
+      { title: `Have the intermediate CA ${file.ca} sign new certificates for the nodes`, changesService: true, begin },
+    ],
   };
 }

@@ -55,6 +55,8 @@ export interface ClusterFilePlanStep extends Partial<ClusterFileStep>, PlanObjec
   readonly title: string;
   /** The step changes only duties, so it does not complete hosts that an earlier step skipped. */
   readonly isDuty?: boolean;
+  /** The step changes what a standby takes over from its source. */
+  readonly changesService?: boolean;
   /** Makes the change, and returns the operations that it has started. */
   readonly begin: (work: ClusterFileApplyContext) => Promise<readonly Operation[]>;
 }

@@ -5,7 +5,7 @@ import type { ClusterFilePlan, ClusterFileInput } from '../../../contract/change
 import { applySettingsChange } from '../../../contract/model/settings.ts';
 import { emptyLeaderSiteWarning } from '../../monitoring/status/leader-site.ts';
 import { plannedDomainTolerance, domainLossWarnings } from '../../monitoring/status/survival.ts';
-import { remediesOf } from '../../state/failures/pure/advice.ts';
+import { failureAsAdvice, refusalAndWarningFields, remediesOf } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { sha256 } from '../install/host/inspect-host.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
@@ -22,6 +22,8 @@ import { planProxySteps } from './proxy-steps.ts';
 import { type ParsedClusterFile, readClusterFile } from './read-file.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { upgradeNeedOf } from '../../state/store/upgrade-need.ts';
+import { pairObjections } from '../pairs/situation.ts';
+import { service } from '../pairs/table.ts';
 
 export interface ClusterFileFacts
   extends ClusterFilePlanDraft,
@@ -71,6 +73,7 @@ export async function observeClusterFile(
   const placing = cluster === null ? { refusals: noSite } : { warnings: noSite };
   const objections: PlanObjections[] = [
     ...met,
+    ...(cluster && steps.some(({ changesService }) => changesService) ? [serviceObjections(deps, cluster)] : []),
     ...steps,
     ...ofCluster.objections,
     ofCas,
@@ -84,6 +87,11 @@ export async function observeClusterFile(
   }));
   const { secretFiles } = files;
   return { file, clientCas, secretFiles, cluster, newHosts, steps, onHosts: ofCluster.onHosts, survival, objections };
+}
+
+function serviceObjections(deps: ClusterFilePlanContext, { clusterId }: StoredCluster): PlanObjections {
+  const { refusal, warnings } = pairObjections(deps, clusterId, service);
+  return refusalAndWarningFields(refusal ? [failureAsAdvice(refusal.failure)] : [], warnings);
 }
 
 /** Unlike the other settings, “Record changes” keeps its value if the file omits it. */

@@ -34,6 +34,7 @@ import {
 } from './parts.ts';
 import { consentOf } from '../runner/consent.ts';
 import { findSettingLockouts } from '../install/cluster/setting-lockouts.ts';
+import { changesServiceSettings } from '../pairs/table.ts';
 
 /** An engine that has just started needs this long for the first samples of a slow host. */
 const HEARD_WITHIN_MS = 15_000;
@@ -235,6 +236,7 @@ function applyStep(
   const { clusterId } = cluster;
   return {
     ...step,
+    changesService: changesServiceSettings(cluster.settings, file.settings.settings),
     async begin(work) {
       const { deps, run } = work;
       const settings = settingsChangeTo(file.settings.settings);

@@ -136,7 +136,7 @@ async function findRoute(deps: ClusterContext, request: StandbyRequest): Promise
   refuse([
     ...(hostIds.length === 0 ? [`Select the hosts of ${request.name}.`] : []),
     ...(ofConsole
-      ? await sourceClusterRefusals(deps, ofConsole, existing)
+      ? sourceClusterRefusals(deps, ofConsole, existing)
       : await certificateRefusals(login, request.clientCas)),
   ]);
   const facts = await checkSource(deps, login, hostIds);
@@ -169,18 +169,15 @@ function refuse(refusals: readonly Advice[]): void {
   if (refusals.length > 0) throw refusalError(refusalAndWarningFields(refusals, []));
 }
 
-async function sourceClusterRefusals(
-  { nodes, resources }: ClusterContext,
+function sourceClusterRefusals(
+  { resources }: ClusterContext,
   { clusterId, name, releaseVersion }: StoredCluster,
   existing: StoredCluster | undefined,
-): Promise<Advice[]> {
+): Advice[] {
   if (clusterId === existing?.clusterId) return [`${name} cannot be its own standby.`];
   if (releaseVersion !== resources.nodeBundleVersion)
     return [advice(`${name} runs Synod ${releaseVersion}. Upgrade it first.`, { kind: 'applyPlan', cluster: name })];
-  const status = await awaitHostReports(nodes, { clusterId }, (now) => isServing(now) !== null);
-  return isStandbyStage(standbyReportOf(status)?.stage)
-    ? [`${name} is itself a standby. Follow its source instead.`]
-    : [];
+  return [];
 }
 
 async function roomRefusals(

@@ -13,12 +13,10 @@ import {
   isServing,
   leaderMember,
   standbyReportOf,
-  isFrozenByStandby,
 } from '../../monitoring/status/cluster-status.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { progressTimeoutsMs } from '../../state/failures/limits.ts';
-import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import { pairsAfterReport } from '../../state/store/pure/pairs.ts';
 import { endpointOf, type StoredCluster } from '../../state/store/records.ts';
 import { LEASES_END_WARNING } from '../generations/steps/lease-words.ts';
@@ -27,6 +25,7 @@ import { CLUSTER_WIDE_STEP, type ClusterStepContext, type ProvisioningDeps } fro
 import type { Change } from '../runner/change.ts';
 import { awaitHostReports, waitForStatus } from '../runner/follow.ts';
 import { isRiskAccepted, type PlannedRisk } from '../runner/risks.ts';
+import { replacementOf } from '../../monitoring/status/pair-status.ts';
 
 const PROMOTE = { ...CLUSTER_WIDE_STEP, step: 'Freeze the source and open' };
 const ASK_AGAIN_MS = 3000;
@@ -41,7 +40,7 @@ export const promoteStandbyChange: Change<{ readonly clusterId: string }, Facts,
   name: 'promoteStandby',
   offers: (status) => {
     const { clusterId, name } = status.cluster;
-    if (!isStandbyStage(standbyReportOf(status)?.stage)) return [];
+    if (!isStandbyStage(standbyReportOf(status)?.stage) || replacementOf(status.cluster)) return [];
     const request = { kind: 'standbyPromote', clusterId } as const;
     return [
       {
@@ -75,7 +74,7 @@ export const promoteStandbyChange: Change<{ readonly clusterId: string }, Facts,
       kind: 'standbyPromote',
       title: `Promote ${name}`,
       cluster,
-      refusals: noQuorum.length === 0 ? notStandbyRefusals(status) : noQuorum,
+      refusals: noQuorum.length > 0 || report ? noQuorum : [`${name} is not a standby.`],
       warnings:
         isPending && report?.verifiedMsAgo === null
           ? [`The contents of ${name} have not been compared with ${source} yet.`]
@@ -116,13 +115,6 @@ export const promoteStandbyChange: Change<{ readonly clusterId: string }, Facts,
     };
   },
 };
-
-function notStandbyRefusals(status: ClusterStatus): Advice[] {
-  const { name } = status.cluster;
-  if (!isFrozenByStandby(status)) return standbyReportOf(status) ? [] : [`${name} is not a standby.`];
-  const wayBack = { kind: 'createStandby', cluster: name, source: status.standbyName ?? 'SUCCESSOR' } as const;
-  return [advice(`A standby has replaced ${name}. First make ${name} a standby of that cluster.`, wayBack)];
-}
 
 /** Possible only, as long as the standby follows closely. */
 function lossOf(name: string, { source, stop, lagMs, failure }: StandbyReport): PlannedRisk {

@@ -16,7 +16,6 @@ import type { ProvisioningDeps } from '../../changes/install/cluster/rollout.ts'
 import { beginMembershipChange } from '../../changes/members/members.ts';
 import type { ChangeOutcome } from '../../changes/runner/change.ts';
 import { conflictRefusals } from '../../changes/runner/conflicts.ts';
-import { isClosedToClients } from '../../monitoring/status/cluster-status.ts';
 import { prometheusUrl } from '../../monitoring/telemetry/history-answers.ts';
 import { consoleLockHolderId, localUserAtHost } from '../../state/audit/this-console.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
@@ -106,9 +105,7 @@ export class DrillService {
       },
     });
     const cluster = store.cluster(clusterId);
-    const refusals = isClosedToClients(nodes.status(clusterId))
-      ? [`${cluster.name} serves no clients, so a drill cannot measure it.`]
-      : conflictRefusals(operations, { cluster });
+    const refusals = conflictRefusals(operations, { cluster });
     return { ...preview, latencies, ...(refusals.length > 0 && { refusals }) };
   }
 

@@ -15,6 +15,7 @@ import { flightRecordsOfPeriod } from '../../monitoring/telemetry/memberships.ts
 import { operationEndTime } from '../../state/audit/pure/cluster-log.ts';
 import { subActionsOf } from './acts.ts';
 import { INCIDENT_TRAILING_MARGIN_MS, BASELINE_PERIOD_MS } from './facts.ts';
+import { insteadOfStart } from '../../monitoring/status/pair-status.ts';
 
 export interface IncidentFactsDeps extends LiveFleetContext {
   readonly incidents: { list(): Incident[] };
@@ -62,6 +63,7 @@ export async function gatherIncidentFacts(
   return {
     clusterId,
     clusterName: name,
+    insteadOfStart: insteadOfStart(store.cluster(clusterId)) ?? undefined,
     createdAtUnixMs,
     certificatesExpireAtUnixMs: dates.expireAtUnixMs(clusterId),
     keys: clusterKeysViewSchema.safeParse(dates.keysState(clusterId)).data,

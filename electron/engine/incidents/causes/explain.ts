@@ -256,6 +256,14 @@ const NO_REPAIR = advice(
 const creditedTo = (fault: NamedCause | undefined, one: NamedCause & ReportedCause): NamedCause & ReportedCause =>
   fault ? { ...one, remark: 'caused by an injected fault', advice: joinAdvice([NO_REPAIR, one.advice]) } : one;
 
+function adviceFor(
+  { nodes, insteadOfStart }: IndexedIncidentFacts,
+  diagnosis: Parameters<typeof adviceOnDiagnosis>[0],
+) {
+  const found = adviceOnDiagnosis(diagnosis, nodes);
+  return insteadOfStart && found.remedies.some(({ kind }) => kind === 'startNode') ? insteadOfStart : found;
+}
+
 function withJointAdvice(
   facts: IndexedIncidentFacts,
   reasons: readonly (NamedCause & ReportedCause)[],
@@ -267,7 +275,7 @@ function withJointAdvice(
       (other) => other.name === name && other.hasJointAdvice && other.details?.isDown === details?.isDown,
     );
     const nodes = facts.nodes.filter((node) => alike.some((other) => other.nodes.includes(node)));
-    return { ...one, advice: adviceOnDiagnosis({ name, nodes, details }, facts.nodes) };
+    return { ...one, advice: adviceFor(facts, { name, nodes, details }) };
   });
 }
 
@@ -281,7 +289,7 @@ export function findAllCauses(facts: IndexedIncidentFacts): NamedCause[] {
       );
     return all
       .filter((one) => periodsOverlap(one, facts))
-      .map((one) => ({ ...one, advice: one.advice ?? adviceOnDiagnosis(diagnosisOf(one), facts.nodes) }));
+      .map((one) => ({ ...one, advice: one.advice ?? adviceFor(facts, diagnosisOf(one)) }));
   });
 }
 

@@ -18,6 +18,7 @@ import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
 import { adviceForFinding } from './next-steps.ts';
 import { describeAlarms, describeQuorum } from './node-words.ts';
 import { healthVerdictOf } from './verdict.ts';
+import { replacementOf } from './pair-status.ts';
 
 export function healthOf(status: ClusterStatus): ClusterView['health'] {
   const verdict = healthVerdictOf(status);
@@ -40,9 +41,11 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
   for (const { client } of activeClientLimitsIn(status.members.map(({ sample }) => sample?.serving)))
     remedies.push({ kind: 'unlimitClient', cluster: status.cluster.name, client });
   const has = (...names: HealthConditionName[]) => findings.some(({ condition }) => names.includes(condition));
-  if (has('standbyStopped', 'standbyBehind')) remedies.push({ kind: 'createStandby', cluster: status.cluster.name });
-  if (has('replacedByStandby'))
-    remedies.push({ kind: 'createStandby', cluster: status.cluster.name, source: status.standbyName ?? 'SUCCESSOR' });
+  const successor = replacementOf(status.cluster)?.name;
+  if (has('standbyStopped', 'standbyBehind') || successor)
+    remedies.push({ kind: 'createStandby', cluster: status.cluster.name, ...(successor && { source: successor }) });
+  else if (has('replacedByStandby'))
+    remedies.push({ kind: 'createStandby', cluster: status.cluster.name, source: 'SUCCESSOR' });
   const isFilling = findings.some(({ condition }) => documentedKindsOf(condition).incident?.[0] === 'growth');
   const holders = findings.filter(({ condition }) => condition === 'clientHoldsMuch');
   const busy = overloadIn(findings, status);

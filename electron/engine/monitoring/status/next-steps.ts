@@ -17,6 +17,7 @@ import { isBlockingFailure } from './observed-cluster.ts';
 import { assessUnfinishedReseed, unfinishedGenerationAdvice } from './unfinished-order.ts';
 import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
 import { undoRemedies } from './undo-remedies.ts';
+import { insteadOfStart } from './pair-status.ts';
 
 /** These failures do not indicate a problem with the host's power or network. */
 const LOGIN_FAILURES: ReadonlySet<string> = new Set<FailureKind>([
@@ -33,7 +34,10 @@ const LOGIN_FAILURES: ReadonlySet<string> = new Set<FailureKind>([
 const evidenceAbout = ({ evidence }: ClusterStatus, members: readonly { readonly nodeId: string }[]) =>
   evidence.filter(({ nodeId }) => members.some((member) => member.nodeId === nodeId));
 
-function inCluster({ cluster: { name: cluster } }: ClusterStatus, found: ReturnType<typeof adviceOnDiagnosis>): Advice {
+function inCluster(status: ClusterStatus, found: ReturnType<typeof adviceOnDiagnosis>): Advice {
+  const cluster = status.cluster.name;
+  const instead = found.remedies.some(({ kind }) => kind === 'startNode') && insteadOfStart(status.cluster);
+  if (instead) return instead;
   return advice(found.text, ...found.remedies.map((one) => (one.kind === 'readRunbook' ? one : { ...one, cluster })));
 }
 

@@ -118,8 +118,6 @@ export interface ObservedCluster extends OtherConsoleActivity {
   readonly backupDamageFoundAtUnixMs?: number | undefined;
   /** Up to when the backup destination had all writes, when this console last heard of it. */
   readonly recoveryPointUnixMs?: number | undefined;
-  /** The name of a cluster of this console that follows this one, or has replaced it. */
-  readonly standbyName?: string | undefined;
   /** This console's own process has recently stalled. */
   readonly isConsoleSlow?: boolean;
   readonly trends?: IncidentTrends | undefined;

@@ -5,7 +5,7 @@ import { healthConditions } from '../../../../cluster-node/shared/judgement/judg
 import type { Diagnosis } from '../../../contract/model/diagnoses.ts';
 import type { ClusterView } from '../../../contract/model/model.ts';
 import { type Advice, joinAdvice, nextStepOf, remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
-import type { ClusterStatus } from './cluster-status.ts';
+import { type ClusterStatus, isFrozenByStandby } from './cluster-status.ts';
 import { CutLinks, membersReachingQuorum } from './links.ts';
 import { type MemberStatus, isVotingMember } from './member-status.ts';
 import { adviceForCause, adviceForFinding, causeOfCure } from './next-steps.ts';
@@ -13,6 +13,7 @@ import { possiblyActiveFaults } from './observed-cluster.ts';
 import { managedChangeOf } from './own-change.ts';
 import { healthVerdictOf } from './verdict.ts';
 import { adviceIfSiteLost } from './site-lost.ts';
+import { adviceIfReplaced } from './pair-status.ts';
 
 type Cure = keyof typeof causeOfCure;
 
@@ -54,6 +55,10 @@ export function recommendedStepOf(status: ClusterStatus, diagnoses: readonly Dia
 
 function firstRepair(status: ClusterStatus, diagnoses: readonly Diagnosis[]): Advice | null {
   const verdict = healthVerdictOf(status);
+  // No repair makes a replaced cluster useful again. Once it is frozen, its own condition says more.
+  const replaced =
+    isFrozenByStandby(status) && verdict.situation.quorum.hasQuorum ? null : adviceIfReplaced(status.cluster);
+  if (replaced !== null) return replaced;
   const back = verdict.situation.quorum.hasQuorum === false ? remedyToQuorum(status, diagnoses) : null;
   if (back !== null) return back;
   const cause = mainCauseOf(verdict);

@@ -37,6 +37,7 @@ import { hasUnrecordedMembers, describeUnmanagedMembers } from './unmanaged.ts';
 import { healthVerdictOf } from './verdict.ts';
 import { recommendedStepOf } from './recommended-step.ts';
 import { withUpgradeNeed } from './upgrade-view.ts';
+import { pairViewOf } from './pair-status.ts';
 
 /** A node is in sync if it lacks only the slots that were written within this time. */
 const IN_FLIGHT_SECONDS = 0.5;
@@ -195,10 +196,10 @@ function describeNoRecord({ hasNoRecord, runningChange, cluster, members }: Clus
 
 function verdictView(
   status: ClusterStatus,
-): Pick<ClusterView, 'health' | 'standby' | 'symptomKeys' | 'clients' | 'diagnoses' | 'wayOut' | 'change'> {
+): Pick<ClusterView, 'health' | 'standby' | 'pair' | 'symptomKeys' | 'clients' | 'diagnoses' | 'wayOut' | 'change'> {
   const [health, diagnoses, change] = [healthOf(status), diagnosesOf(status), managedChangeOf(status)];
   const wayOut = recommendedStepOf(status, diagnoses);
-  const standby = standbyReportOf(status);
+  const [standby, pair] = [standbyReportOf(status), pairViewOf(status)];
   return {
     health: {
       ...health,
@@ -206,6 +207,7 @@ function verdictView(
     },
     ...((health.shownLevel ?? health.level) !== 'ok' && { symptomKeys: symptomKeysOf(status) }),
     ...(standby && { standby }),
+    ...(pair && { pair }),
     clients: clientsViewOf(status),
     diagnoses,
     ...(wayOut && { wayOut }),

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { clusterSettingsSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { nodeDutiesSchema } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { generationSchema } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { generationSchema, seedRoleSchema } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
   clientAddressOf,
   clientEndpointOf,
@@ -60,6 +60,8 @@ export const seedSnapshotSchema = z.object({
   revisionBump: z.number().int().default(0),
   /** The seed is a snapshot of the source that the cluster follows. */
   isStandby: z.literal(true).optional(),
+  /** See `SeedReading`. */
+  role: seedRoleSchema.optional(),
   /** All first members have started with this seed. */
   isPlanted: z.boolean(),
 });

@@ -24,6 +24,7 @@ import { firstCertificateOf, type IntermediateIssuer } from '../../../state/cert
 import type { StoredCluster } from '../../../state/store/records.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 import { memberPortsAt } from '../../install/host/planned-host.ts';
+import { wasDestroyedHere } from '../../../state/store/destroyed-clusters.ts';
 
 export interface Inheritance {
   /** null: the backup has no definition, so the cluster gets the defaults. */
@@ -41,6 +42,8 @@ export interface Inheritance {
 export interface InheritedService {
   /** The lost cluster, if this console knows it. The restore then begins its next generation. */
   readonly known: StoredCluster | null;
+  /** This console has destroyed the backup's cluster. */
+  readonly wasDestroyed: boolean;
   /** Names the backup's cluster, if that is not the known one. */
   readonly otherSource: string | null;
   /** null: the CA key is not on this computer. */
@@ -76,6 +79,7 @@ export async function findInheritance(
   const source = stored ?? (manifest?.clusterName === order.name ? manifest : null);
   const service = source && {
     known,
+    wasDestroyed: wasDestroyedHere(deps.store, source.clusterId),
     otherSource:
       manifest && manifest.clusterId !== source.clusterId ? `${manifest.clusterName} (${manifest.clusterId})` : null,
     ...(await findKeys(deps, definition, source.clusterId)),

@@ -14,6 +14,7 @@ import { lastSeenOf } from '../../../monitoring/telemetry/last-seen.ts';
 import { readBackup } from '../../../backups/backup-file.ts';
 import { keysOfBackup } from '../../../backups/backup-keys.ts';
 import { AUTH_OFF_RISK } from '../../generations/restore/objections.ts';
+import { seedRoleOf } from '../../../state/store/pure/pairs.ts';
 
 /** A host that responds may have newer data than any backup. */
 export async function refusalsUnlessLost(deps: ClusterContext, known: StoredCluster): Promise<Advice[]> {
@@ -74,14 +75,22 @@ export function asNextGeneration(
     generation: generation.number,
     kind: 'restore',
     beganAtUnixMs: cluster.createdAtUnixMs,
-    seed,
+    seed: { ...seed, ...seedRoleOf(known) },
     revision,
     membersBefore: store.listMembers(clusterId).length,
     hasServed: false,
     isOnNewHosts: true,
   } as const;
   return {
-    cluster: { ...cluster, clusterId, createdAtUnixMs, generation, beginnings: [...beginnings, start] },
+    // A definition omits the former source that a successor keeps frozen.
+    cluster: {
+      ...cluster,
+      clusterId,
+      createdAtUnixMs,
+      duties: known.duties,
+      generation,
+      beginnings: [...beginnings, start],
+    },
     members: renumbered,
   };
 }

@@ -13,6 +13,7 @@ import { PROXY_SECRET_NAME } from '../../../../../cluster-node/shared/contract/s
 import { certificateSubjectOf } from '../../../state/certificates/ca-files.ts';
 import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
 import type { Inheritance, InheritedService } from './inheritance.ts';
+import { canFreezeOriginal } from './original-cluster.ts';
 
 const UNFIT = {
   leaderSite: 'The leader site is not restored, because none of the hosts is in that site.',
@@ -49,9 +50,17 @@ export function describeInheritance(inheritance: Inheritance): Advice[] {
     describeKeys(inheritance),
     ...lacking,
     ...describeMissingSecrets(name, duties, service),
-    service.known
-      ? 'The lost nodes become former members. This console stops them if their hosts return.'
-      : 'This console does not know the lost hosts. If they return, keep their nodes stopped.',
+    ...describeLostNodes(inheritance, service),
+  ];
+}
+
+function describeLostNodes(inheritance: Inheritance, { known, wasDestroyed, pair }: InheritedService): string[] {
+  if (known) return ['The lost nodes become former members. This console stops them if their hosts return.'];
+  if (wasDestroyed) return [];
+  if (canFreezeOriginal(inheritance)) return [`If the lost cluster returns, ${inheritance.request.name} freezes it.`];
+  const why = pair === null ? 'Without its CA key' : 'The backup does not name its endpoints, so';
+  return [
+    `${why}${pair === null ? ',' : ''} the lost cluster cannot be frozen. If its hosts return, keep their nodes stopped.`,
   ];
 }
 

@@ -8,7 +8,7 @@ import { readBackupManifest } from '../../../backups/backup-file.ts';
 import { saveDutySecrets } from '../../../state/certificates/duty-secrets.ts';
 import { type Advice, refusalAndWarningFields, remediesOf } from '../../../state/failures/pure/advice.ts';
 import { beginPair } from '../../../state/store/pure/pairs.ts';
-import { generationOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
+import { generationOf, type Pair, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
 import { type SourceDuty, withSource } from '../../install/cluster/duties.ts';
 import { signingRefusals } from '../../install/cluster/planned-cas.ts';
 import { refusedPlan } from '../../install/cluster/planning.ts';
@@ -28,6 +28,8 @@ import {
   storeNextGeneration,
 } from './lost-cluster.ts';
 import { describeInheritance, keepsCaFile } from './notes.ts';
+import { inspectOriginal, succeedOriginal } from './original-cluster.ts';
+import type { SeedFile } from '../../install/plan/desired.ts';
 
 const REVISIONS_PER_MS = 10;
 
@@ -52,18 +54,22 @@ export async function inspectRestore(deps: ClusterContext, order: RestoreRequest
   const namesake = deps.store.listClusters().find(({ name }) => name === order.name);
   const known =
     namesake && namesake.lifecycle !== 'destroying' && !findBegunCluster(deps, order.name) ? namesake : null;
-  const inheritance = await findInheritance(deps, order, { manifest: await readBackupManifest(order.path), known });
+  const manifest = await readBackupManifest(order.path);
+  const inheritance = await findInheritance(deps, order, { manifest, known });
   const { request, service } = inheritance;
   const nodes = { tlsSans: request.settings?.tlsSans ?? undefined, nowUnixMs: deps.clock() };
   const members = request.hostIds.map((hostId) => nodeAddressesOf(deps.hosts.get(hostId)));
+  const isOfOriginal = namesake === undefined && manifest?.clusterName === order.name;
+  const original = isOfOriginal ? await inspectOriginal(deps, manifest, inheritance) : { refusals: [], risks: [] };
   const refusals: Advice[] = [
+    ...original.refusals,
     ...(known ? await refusalsUnlessLost(deps, known) : []),
     ...(request.ca === undefined ? await signingRefusals(service?.issuer ?? null, { ...nodes, members }) : []),
   ];
   return {
     inheritance,
     refusals,
-    risks: known && refusals.length === 0 ? await lostClusterRisks(deps, known, order.path) : [],
+    risks: known && refusals.length === 0 ? await lostClusterRisks(deps, known, order.path) : original.risks,
   };
 }
 
@@ -108,7 +114,7 @@ export const restoreAsNewClusterChange: Change<RestoreOrder, NewClusterFacts | C
 
 /** Writes the seed, keys and secrets before the cluster is stored, so that any apply can finish the restore. */
 async function prepare(deps: ClusterContext, order: RestoreOrder): Promise<NewClusterFacts> {
-  const { inheritance, manifest, standby } = order;
+  const { inheritance, manifest } = order;
   const { request, service } = inheritance;
   const known = service?.known;
   const blank = observeNew(deps, await planned(deps, request, planOptionsOf(deps, inheritance)));
@@ -120,12 +126,25 @@ async function prepare(deps: ClusterContext, order: RestoreOrder): Promise<NewCl
   const { cluster, members } = known ? asNextGeneration(deps.store, fresh, { known, seed, revision }) : fresh;
   const issuer = request.ca === undefined ? (service?.issuer ?? null) : deps.cas.get(request.ca);
   if (service) await saveKeys(deps, cluster, { ...service, issuer });
-  if (standby === undefined) return { ...blank, before: cluster, wanted: cluster, members, issuer, seed };
-  const { duties, secrets } = withSource({ duties: cluster.duties ?? {}, secrets: service?.secrets ?? {} }, standby);
-  const pairs = beginPair(cluster, standby.source);
-  const following = { ...cluster, duties: { ...duties, revision: 1 }, pairs };
-  await saveDutySecrets(deps.keysOf(clusterId).dir, { duties: following.duties, secrets }, () => undefined);
-  return { ...blank, before: following, wanted: following, members, issuer, seed: { ...seed, isStandby: true } };
+  const facts = { ...blank, members, issuer };
+  const { pairs, guarded, role } = await pairingOf(deps, { cluster, members }, order);
+  const paired = pairs.length === 0 ? cluster : { ...cluster, pairs };
+  if (guarded === undefined) return { ...facts, before: paired, wanted: paired, seed };
+  const { duties, secrets } = withSource({ duties: cluster.duties ?? {}, secrets: service?.secrets ?? {} }, guarded);
+  const stored = { ...paired, duties: { ...duties, revision: 1 } };
+  await saveDutySecrets(deps.keysOf(clusterId).dir, { duties: stored.duties, secrets }, () => undefined);
+  return { ...facts, before: stored, wanted: stored, seed: { ...seed, ...role } };
+}
+
+/** `guarded`: the source that the new cluster follows or keeps frozen. A known cluster keeps the pairs that it has. */
+async function pairingOf(
+  deps: ClusterContext,
+  placed: Parameters<typeof succeedOriginal>[1],
+  { inheritance, manifest, standby }: RestoreOrder,
+): Promise<{ pairs: Pair[]; guarded?: SourceDuty; role?: Pick<SeedFile, 'isStandby' | 'role'> }> {
+  if (standby) return { pairs: beginPair(placed.cluster, standby.source), guarded: standby, role: { isStandby: true } };
+  if (inheritance.service?.known !== null || !('clusterId' in manifest)) return { pairs: [] };
+  return { ...(await succeedOriginal(deps, placed, { manifest, inheritance })), role: { role: 'successor' } };
 }
 
 /** Without its key, the old CA can no longer sign for nodes or consoles, and becomes a client CA. */

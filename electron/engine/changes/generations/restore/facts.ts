@@ -1,8 +1,6 @@
 /** Reads what a restore in place depends on: its source, the hosts that answer, and any unfinished request. */
 
-import { isStandbyStage } from '../../../../../cluster-node/shared/contract/clients/standby.ts';
 import type { KeyChangeCounts, InPlaceRestoreRequest } from '../../../../contract/changes/restore.ts';
-import { standbyReportOf, isFrozenByStandby } from '../../../monitoring/status/cluster-status.ts';
 import { blockingReseedAdvice } from '../../../monitoring/status/unfinished.ts';
 import { describeUnfinishedReseed } from '../../../monitoring/status/unfinished-order.ts';
 import { unfinishedReseed, nodesAwaitingDataRollback } from '../../../state/store/pure/reseed-states.ts';
@@ -78,9 +76,7 @@ export async function observeRestore(deps: ClusterContext, order: RestoreInput):
   const other = isAnother ? blockingReseedAdvice(deps.nodes.status(cluster.clusterId)) : null;
   const missingKey = await catchRefusal(deps.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name));
   const refusal =
-    missingKey ??
-    (source.storeSource ? null : standbyError(deps, cluster)) ??
-    (other === null ? unfinishedAbandonError(deps, cluster, found.away) : unfinishedChangeError(other));
+    missingKey ?? (other === null ? unfinishedAbandonError(deps, cluster, found.away) : unfinishedChangeError(other));
   const [compared, behind] =
     order.isPreview && refusal === null
       ? await Promise.all([
@@ -104,24 +100,6 @@ export async function observeRestore(deps: ClusterContext, order: RestoreInput):
     refusal,
     releaseVersion,
   };
-}
-
-/** A restored standby would serve clients beside its source, and a restored source beside its successor. */
-function standbyError({ nodes }: ClusterContext, { clusterId, name }: StoredCluster): FailureError | null {
-  const status = nodes.status(clusterId);
-  if (isFrozenByStandby(status))
-    return new FailureError({
-      kind: 'refused',
-      message: `A standby has frozen ${name}, and serves its clients.`,
-      nextStep: `Restore into that cluster. If it is lost for good, first disarm the alarms of ${name}.`,
-    });
-  if (!isStandbyStage(standbyReportOf(status)?.stage)) return null;
-  return new FailureError({
-    kind: 'refused',
-    message: `${name} is a standby, so only its source changes its data.`,
-    nextStep: 'Promote it first, or restore the backup as a new cluster.',
-    remedies: [{ kind: 'promoteStandby', cluster: name }, { kind: 'restoreBackup' }],
-  });
 }
 
 /**

@@ -33,6 +33,7 @@ import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts
 import { consentOf } from '../../runner/consent.ts';
 import { isRiskAccepted, type PlannedRisk } from '../../runner/risks.ts';
 import { describeOffHostBackups } from '../../../../contract/model/scheduled-backups.ts';
+import { noteDestroyed } from '../../../state/store/destroyed-clusters.ts';
 
 interface Order {
   readonly clusterId: string;
@@ -119,7 +120,10 @@ export const destroyClusterChange: Change<Order, Facts, ProvisioningDeps> = {
           id: 'forgetCluster',
           title: 'Forget the cluster and its keys',
           effect: 'none',
-          run: ({ deps }) => forgetCluster(deps, clusterId),
+          async run({ deps }) {
+            noteDestroyed(deps.store, clusterId);
+            await forgetCluster(deps, clusterId);
+          },
         },
       ],
       outcome: () =>

@@ -330,6 +330,7 @@ function nodeConfigOf(input: DesiredStateInput): NodeConfig {
         sha256: input.seed.sha256,
         ...(input.seed.revisionBump > 0 && { revisionBump: input.seed.revisionBump }),
         ...(input.seed.isStandby && { isStandby: true }),
+        ...(input.seed.role && { role: input.seed.role }),
       },
     }),
     tls: {

@@ -4,13 +4,11 @@
  * that was away cannot undo what it has missed. The functions that change pairs return only the changed ones. Pure.
  */
 import { isStandbyStage, type StandbyStage } from '../../../../../cluster-node/shared/contract/clients/standby.ts';
-import { type Pair, type PairSide, pairStages, type StoredCluster } from '../records.ts';
+import type { PairRole } from '../../../../contract/model/pair-view.ts';
+import { type GenerationStart, type Pair, type PairSide, pairStages, type StoredCluster } from '../records.ts';
 
 export type PairedCluster = Pick<StoredCluster, 'clusterId' | 'pairs'>;
 type Follower = PairedCluster & Pick<StoredCluster, 'name' | 'createdAtUnixMs' | 'beginnings' | 'duties'>;
-
-/** `frozen`: it was replaced, whether or not its nodes have heard of that. `successor`: it keeps a former source frozen. */
-export type PairRole = 'source' | 'standby' | 'successor' | 'frozen';
 
 const idOf = ({ clusterId, etcdClusterId }: PairSide) => clusterId ?? `etcd ${etcdClusterId}`;
 const keyOf = ({ standby, sinceUnixMs }: Pair) => `${sinceUnixMs} ${standby.clusterId}`;
@@ -55,11 +53,16 @@ export function servingSideOf({ clusterId, name, pairs }: PairedCluster & { name
   return undefined;
 }
 
+/** All other sides that the service has or has had. */
+export function otherSidesOf({ clusterId, pairs = [] }: PairedCluster): PairSide[] {
+  const sides = (pairsOfService(pairs, clusterId) ?? []).flatMap(({ source, standby }) => [source, standby]);
+  return [...new Map(sides.map((side) => [idOf(side), side])).values()].filter((side) => side.clusterId !== clusterId);
+}
+
 /** The other Synod clusters of the service. */
 export function otherClusterIdsOf({ clusterId, pairs = [] }: PairedCluster): string[] {
   const lasting = pairs.filter(({ stage }) => stage !== 'ended');
-  const sides = (pairsOfService(lasting, clusterId) ?? []).flatMap(({ source, standby }) => [source, standby]);
-  return [...new Set(sides.flatMap((side) => side.clusterId ?? []))].filter((id) => id !== clusterId);
+  return otherSidesOf({ clusterId, pairs: lasting }).flatMap((side) => side.clusterId ?? []);
 }
 
 /** Keeps the latest stage of each pair. Oldest pair first. */
@@ -89,11 +92,7 @@ export function beginPair(cluster: Follower, source: PairSide, stage: Pair['stag
     sinceUnixMs: followsSince(cluster),
     stage,
   };
-  return [
-    ...atStage('ended', [...pairsAs('standby', cluster, 'following'), ...pairsAs('source', cluster, ...REPLACED)]),
-    ...atStage('detached', pairsAs('standby', cluster, 'promoted')),
-    pair,
-  ];
+  return [...pairsWithoutSource(cluster), ...atStage('ended', pairsAs('source', cluster, ...REPLACED)), pair];
 }
 
 function followsSince({ beginnings, createdAtUnixMs }: Follower): number {
@@ -109,6 +108,20 @@ export function pairsAfterReport(cluster: Follower, reported: StandbyStage): Pai
   // Until its generation has served, the change to a standby can be abandoned.
   const isSettled = cluster.beginnings?.at(-1)?.hasServed ?? true;
   return source && isSettled && stage !== 'detached' ? beginPair(cluster, source, stage) : [];
+}
+
+/** The cluster no longer follows or guards any source. */
+export function pairsWithoutSource(cluster: PairedCluster): Pair[] {
+  return [
+    ...atStage('ended', pairsAs('standby', cluster, 'following')),
+    ...atStage('detached', pairsAs('standby', cluster, 'promoted')),
+  ];
+}
+
+/** What a new generation is, unless its data says so itself. */
+export function seedRoleOf(cluster: PairedCluster): Pick<GenerationStart['seed'], 'role'> {
+  if (sourceOf(cluster)) return { role: 'standby' };
+  return formerSourceOf(cluster) ? { role: 'successor' } : {};
 }
 
 /** The standbys of a destroyed source stay standbys, because only a promotion opens them. */

@@ -15,6 +15,7 @@ import {
 import type { SalvageSurvey } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import type { ReseedCommand } from '../../../../contract/model/reseed-command.ts';
 import type { GenerationStart, StoredCluster, StoredReseedRequest } from '../records.ts';
+import { seedRoleOf } from './pairs.ts';
 
 /** A `StoredCluster` fits. */
 export interface ReseededCluster extends Pick<StoredCluster, 'lifecycle'> {
@@ -22,7 +23,7 @@ export interface ReseededCluster extends Pick<StoredCluster, 'lifecycle'> {
   /** How each generation after the first began. */
   readonly beginnings?:
     | readonly (Pick<GenerationStart, 'kind' | 'beganAtUnixMs' | 'hasServed'> & {
-        readonly seed?: Pick<GenerationStart['seed'], 'slot'>;
+        readonly seed?: Pick<GenerationStart['seed'], 'slot' | 'isStandby'>;
       })[]
     | undefined;
   /** A restore or recovery that has not finished. */
@@ -102,6 +103,7 @@ export function withGenerationBegun(
   { isComplete, ...start }: NextGenerationStart,
 ): StoredCluster {
   const { unmanaged: _, ...before } = cluster;
+  const seed = start.seed.isStandby ? start.seed : { ...start.seed, ...seedRoleOf(cluster) };
   // A standby's leases are its source's, whose holders have lost nothing.
   const takenBackTo = start.seed.isStandby ? undefined : isComplete ? before.generation?.takenBackTo : start.seed.slot;
   const { formerQuorum, earlierQuorums = [] } = (isUnprovenGeneration(before) && before.generation) || {};
@@ -113,7 +115,7 @@ export function withGenerationBegun(
     ...before,
     founders: [],
     generation: { ...next, ...(takenBackTo && { takenBackTo }), ...quorums },
-    beginnings: [...(before.beginnings ?? []), { ...start, kind, generation: next.number, hasServed: false }],
+    beginnings: [...(before.beginnings ?? []), { ...start, seed, kind, generation: next.number, hasServed: false }],
   };
 }
 

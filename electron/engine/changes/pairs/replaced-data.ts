@@ -1,0 +1,57 @@
+/** What a standby holds when its source is restored or recovered, and whether promoting it would lose less. Pure. */
+import { formatLag } from '../../../../cluster-node/shared/judgement/standby-conditions.ts';
+import type { DataLossReport } from '../../../contract/changes/recovery.ts';
+import { type ClusterStatus, isServing, standbyReportOf } from '../../monitoring/status/cluster-status.ts';
+import { advice } from '../../state/failures/pure/advice.ts';
+import { type Cell, standbysIn } from './situation.ts';
+
+interface Held {
+  readonly revision: number;
+  /** The standby has every write that was acknowledged before this time. null: unknown. */
+  readonly untilUnixMs: number | null;
+}
+
+/** Whether the standby has writes that the change would lose. null: it may have. */
+type HasMore = (held: Held, source: ClusterStatus) => boolean | null;
+
+const highestRevisionOf = ({ members }: ClusterStatus) =>
+  Math.max(0, ...members.map(({ sample }) => sample?.revision ?? 0));
+
+/** A source that serves has all that its standby has, so its restore is meant to take writes back. */
+export const onRestore = (backupRevision: number | undefined) =>
+  describeStandbys('restore', ({ revision }, source) => {
+    if (isServing(source) === true) return false;
+    return backupRevision === undefined ? null : revision > backupRevision;
+  });
+
+export const onRecovery = (
+  account: Pick<DataLossReport, 'isComplete' | 'acceptedSlots' | 'knownUntilUnixMs'> | null | undefined,
+) =>
+  describeStandbys('recovery', ({ revision, untilUnixMs }, source) => {
+    const kept = highestRevisionOf(source);
+    if (!account || account.isComplete || revision <= kept) return false;
+    if (kept > 0 && account.acceptedSlots === 0 && source.members.every(({ alive }) => alive !== false)) return true;
+    return (untilUnixMs ?? Infinity) > (account.knownUntilUnixMs ?? 0) ? null : false;
+  });
+
+function describeStandbys(change: 'restore' | 'recovery', hasMore: HasMore): Cell {
+  return (situation) => ({
+    warnings: standbysIn(situation).map(({ name, status }) => {
+      const fate = `After the ${change}, it stops following and keeps its data until you create it again.`;
+      const again = { kind: 'createStandby', cluster: name } as const;
+      if (status === undefined) {
+        const text = `The standby ${name} does not respond, so it is unknown whether it has writes that the ${change} would lose. ${fate}`;
+        return advice(text, { kind: 'showStatus', cluster: name }, again);
+      }
+      const [revision, lagMs] = [highestRevisionOf(status), standbyReportOf(status)?.lagMs ?? null];
+      const holds = `The standby ${name} holds the data up to revision ${revision}${lagMs === null ? '' : `, which is ${formatLag(lagMs)} old`}.`;
+      const more = hasMore(
+        { revision, untilUnixMs: lagMs === null ? null : status.nowUnixMs - lagMs },
+        situation.status,
+      );
+      if (more === false) return advice(`${holds} ${fate}`, again);
+      const text = `${holds} It ${more ? 'has' : 'may have'} writes that the ${change} would lose, so promote it instead. ${fate}`;
+      return advice(text, { kind: 'promoteStandby', cluster: name });
+    }),
+  });
+}

@@ -1,0 +1,158 @@
+import { describe, expect, it } from 'vitest';
+import { closeStandby, idleNodeSample } from '../../../../cluster-node/shared/contract/calls/sample-under-test.ts';
+import type { ChangeKind } from '../../../contract/change-kinds.ts';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import type { ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
+import { type Change, observedExample } from '../../monitoring/status/observed-under-test.ts';
+import { clusterView } from '../../monitoring/status/views.ts';
+import { adviceText, isRisk, remediesOf } from '../../state/failures/pure/advice.ts';
+import type { Pair, StoredCluster } from '../../state/store/records.ts';
+import { pairObjections, type Row } from './situation.ts';
+import { callRows, changeRows, type PreviewFacts } from './table.ts';
+
+const side = (name: string) => ({ name, clusterId: `c-${name}` });
+const pair = (source: string, standby: string, stage: Pair['stage']): Pair => ({
+  source: side(source),
+  standby: side(standby),
+  sinceUnixMs: 1,
+  stage,
+});
+const FOLLOWING = [pair('east', 'west', 'following')];
+const PROMOTED = [pair('east', 'west', 'promoted')];
+const UP: Change = {};
+const STOPPED: Change = { sample: false, service: { state: 'stopped', pid: null } };
+const followsAt = (revision: number): Change => ({
+  sample: { revision, serving: { ...idleNodeSample.serving, standby: closeStandby } },
+});
+
+function observed(name: string, pairs: Pair[] | undefined, node: Change): ObservedCluster {
+  const example = observedExample({ voters: 1, change: { 1: node } });
+  return { ...example, cluster: { ...example.cluster, ...side(name), pairs } };
+}
+
+/** The first of `nodes` is the cluster that is written to. A cluster that is missing is unknown to the console. */
+function judge(
+  write: { kind: ChangeKind | keyof typeof callRows } & Record<string, unknown>,
+  { pairs, nodes, preview = {} }: { pairs?: Pair[]; nodes: Record<string, Change>; preview?: PreviewFacts },
+) {
+  const fleet = new Map(Object.entries(nodes).map(([name, node]) => [`c-${name}`, observed(name, pairs, node)]));
+  const [first] = fleet.values() as unknown as [ObservedCluster];
+  const row = { ...changeRows, ...callRows }[write.kind] as Row | ((...given: unknown[]) => Row);
+  const { refusal, warnings } = pairObjections(
+    {
+      store: { getCluster: (id) => (fleet.get(id)?.cluster as StoredCluster | undefined) ?? null },
+      nodes: { status: (id) => clusterStatusOf(fleet.get(id) as ObservedCluster) },
+    },
+    first.cluster.clusterId,
+    typeof row === 'function' ? row(write, first.cluster, preview) : row,
+  );
+  return {
+    refusal: refusal && `${refusal.failure.message} ${refusal.failure.nextStep}`,
+    text: warnings.map(adviceText).join(' '),
+    risks: warnings.filter(isRisk).map(({ kind }) => kind),
+    remedies: remediesOf(warnings).remedies?.map(({ kind }) => kind),
+  };
+}
+
+const WRITES = ['keys.put', 'keys.undo', 'leases.revoke', 'usersChange', 'drills.run', 'trustChange'] as const;
+const RESTORES = ['clusterRestore', 'clusterRestoreAsNew'] as const;
+
+describe.each([
+  ['up', UP],
+  ['stopped', STOPPED],
+])('with all nodes %s, the table of pairs', (_, node) => {
+  it.each([...WRITES, ...RESTORES])(
+    'refuses %s on a standby and on a frozen cluster, naming the other side',
+    (kind) => {
+      expect(judge({ kind }, { pairs: FOLLOWING, nodes: { west: node, east: node } }).refusal).toContain('east');
+      expect(judge({ kind }, { pairs: PROMOTED, nodes: { east: node, west: node } }).refusal).toContain('west');
+    },
+  );
+
+  it.each([...WRITES, ...RESTORES])('allows %s on a source and on a successor', (kind) => {
+    expect(judge({ kind }, { pairs: FOLLOWING, nodes: { east: node, west: node } }).refusal).toBeUndefined();
+    expect(judge({ kind }, { pairs: PROMOTED, nodes: { west: node, east: node } }).refusal).toBeUndefined();
+  });
+
+  it('has no objection to a restore, a recovery or a destruction of a cluster without a pair', () => {
+    for (const kind of [...RESTORES, 'clusterRecover', 'clusterDestroy'] as const)
+      expect(judge({ kind }, { nodes: { east: node } })).toEqual({ text: '', risks: [] });
+  });
+
+  it('refuses to promote a second standby beside the first, and needs a loss accepted if that is unknown here', () => {
+    const [write, pairs] = [{ kind: 'standbyPromote' } as const, [...PROMOTED, pair('east', 'north', 'following')]];
+    expect(judge(write, { pairs, nodes: { north: UP, west: node } }).refusal).toContain('west has already replaced');
+    expect(judge(write, { pairs, nodes: { north: UP } })).toMatchObject({ refusal: undefined, risks: ['loss'] });
+  });
+
+  it('needs an outage accepted to destroy the side that serves, and none to destroy the other', () => {
+    const risksOf = (pairs: Pair[], nodes: Record<string, Change>) =>
+      judge({ kind: 'clusterDestroy' }, { pairs, nodes }).risks;
+    expect(risksOf(PROMOTED, { west: UP, east: node })).toEqual(['outage']);
+    expect(risksOf(FOLLOWING, { east: UP, west: node })).toEqual(['outage']);
+    expect(risksOf(PROMOTED, { east: node, west: UP })).toEqual([]);
+    expect(risksOf(FOLLOWING, { west: node, east: UP })).toEqual([]);
+  });
+
+  it('refuses a replaced cluster as the source of its own successor', () => {
+    const write = { kind: 'standbyCreate', name: 'west' } as const;
+    expect(judge(write, { pairs: PROMOTED, nodes: { east: node, west: UP } }).refusal).toContain('cannot be a source');
+  });
+});
+
+describe('the table of pairs', () => {
+  it('leaves a standby its own placement, and a standby of etcd its whole definition', () => {
+    const configure = (settings: object, pairs = FOLLOWING) =>
+      judge({ kind: 'clusters.configure', settings }, { pairs, nodes: { west: UP } }).refusal;
+    const ofEtcd = [{ ...pair('', 'west', 'following'), source: { name: 'etcd1:2379', etcdClusterId: '7' } }];
+    expect(configure({ maxTxnOps: 500 })).toContain('Make this change to east');
+    expect([configure({ leaderSite: 'b' }), configure({ maxTxnOps: 500 }, ofEtcd)]).toEqual([undefined, undefined]);
+  });
+
+  it('allows a restore into a frozen cluster once its successor is destroyed', () => {
+    const pairs = [pair('east', 'west', 'orphaned')];
+    expect(judge({ kind: 'clusterRestore' }, { pairs, nodes: { east: UP } }).refusal).toBeUndefined();
+  });
+
+  it('advises a promotion only if the standby has writes that a recovery of its source would lose', () => {
+    const recover = (west: Change, isComplete = false) =>
+      judge(
+        { kind: 'clusterRecover' },
+        {
+          pairs: FOLLOWING,
+          nodes: { east: { sample: { revision: 900 } }, west },
+          preview: { account: { isComplete, acceptedSlots: 0, knownUntilUnixMs: null } },
+        },
+      );
+    expect(recover(followsAt(920))).toMatchObject({
+      remedies: ['promoteStandby'],
+      text: expect.stringContaining('revision 920'),
+    });
+    expect(recover(followsAt(900)).remedies).toEqual(['createStandby']);
+    expect(recover(followsAt(920), true).remedies).toEqual(['createStandby']);
+    expect(recover(STOPPED).text).toContain('it is unknown whether');
+  });
+
+  it('advises a promotion instead of restoring an older backup into a source that is down', () => {
+    const restore = (east: Change) =>
+      judge(
+        { kind: 'clusterRestore' },
+        { pairs: FOLLOWING, nodes: { east, west: followsAt(900) }, preview: { backup: { revision: 5 } } },
+      ).remedies;
+    expect([restore(STOPPED), restore(UP)]).toEqual([['promoteStandby'], ['createStandby']]);
+  });
+});
+
+describe('the status of a stopped source', () => {
+  const viewOf = (pairs: Pair[]) => clusterView(observed('east', pairs, STOPPED));
+
+  it('names its standby, and advises a start', () => {
+    expect(viewOf(FOLLOWING).pair?.text).toBe('Its standby is west.');
+    expect(JSON.stringify(viewOf(FOLLOWING))).toContain('startNode');
+  });
+
+  it('advises the way back and no start anywhere, once it was replaced', () => {
+    expect(viewOf(PROMOTED).wayOut?.remedies).toEqual([{ kind: 'createStandby', cluster: 'east', source: 'west' }]);
+    expect(JSON.stringify(viewOf(PROMOTED))).not.toMatch(/startNode|Start node/);
+  });
+});
