@@ -6,7 +6,7 @@ import { fleetStore } from '../live/fleet.ts';
 import { linkToRevokeClientLeases } from '../route/data-places.ts';
 import { navDestinationOf, opensDialog } from '../route/destinations.ts';
 import { goToRoute } from '../route/router.ts';
-import { goToNavDestination, openChangeDialog, openClientLimitDialog } from './requests.ts';
+import { goToNavDestination, openChangeDialog, openClientLimitDialog, openStandbyDialog } from './requests.ts';
 
 /** A label that ends in "…" opens a dialog. Nothing is changed before the operator agrees there. */
 export interface RemedyAction {
@@ -37,7 +37,7 @@ export function upgradeActionsOf(cluster: ClusterView): RemedyAction[] {
 }
 
 function actionOf(
-  { kind, cluster: named, node: name, host, client, command, rate, setting }: Remedy,
+  { kind, cluster: named, node: name, host, client, command, rate, setting, source }: Remedy,
   { clusterId, nodes, maintenance, leaving = [] }: Cluster,
 ): RemedyAction | undefined {
   if (kind === 'endMaintenance' && maintenance)
@@ -83,6 +83,12 @@ function actionOf(
       promoteStandby: {
         label: `Promote ${named}…`,
         run: () => openChangeDialog({ kind: 'standbyPromote', clusterId: standby.clusterId }, 'Promote'),
+      },
+    }),
+    ...(named && {
+      createStandby: {
+        label: source === undefined ? `Create ${named} again…` : 'Make it a standby…',
+        run: () => openStandbyDialog({ standby: named, source }),
       },
     }),
     healFaults: { label: 'Heal everything…', run: () => openChangeDialog({ kind: 'healAll', clusterId }) },

@@ -38,7 +38,13 @@ export type DialogRequest =
       readonly change: MembershipChange['kind'];
       readonly nodeId: string;
     }
-  | { readonly kind: FleetDialogKind; readonly hostIds?: string[] | undefined };
+  /** `pair`: the names of the clusters that are selected at first as standby and source. */
+  | { readonly kind: FleetDialogKind; readonly hostIds?: string[] | undefined; readonly pair?: ProposedPair };
+
+export interface ProposedPair {
+  readonly standby: string;
+  readonly source: string | undefined;
+}
 
 const opened = createStore<DialogRequest | null>(null);
 
@@ -68,6 +74,11 @@ let openings = 0;
 export function openClientLimitDialog(clusterId: string, client: string, rate?: number): void {
   openings += 1;
   openDialog({ kind: 'clientLimit', clusterId, client, rate, opening: openings });
+}
+
+export function openStandbyDialog(pair: ProposedPair): void {
+  goToRoute({ screen: 'fleet' });
+  openDialog({ kind: 'standby', pair });
 }
 
 export interface ClusterDialogProps {

@@ -1,7 +1,8 @@
 import { cva, type VariantProps } from 'class-variance-authority';
-import type { ComponentProps } from 'react';
+import { type ComponentProps, use } from 'react';
 import { useEngineConnected } from '../state/connection.ts';
 import { cn } from './class-names.ts';
+import { type WriteKind, WriteObstacles } from './write-obstacles.ts';
 
 const variants = cva(
   'inline-flex shrink-0 items-center justify-center gap-1.5 rounded-md border font-medium whitespace-nowrap transition-colors select-none disabled:cursor-not-allowed disabled:opacity-45',
@@ -24,7 +25,10 @@ const variants = cva(
   },
 );
 
-/** `needsEngine`: disabled while the engine does not answer. `obstacle`: disables the button, and says why. */
+/**
+ * `needsEngine`: disabled while the engine does not answer. `obstacle`: disables the button, and says why.
+ * `writes`: disabled if the cluster on the screen takes no such writes.
+ */
 export function Button({
   variant,
   size,
@@ -32,12 +36,21 @@ export function Button({
   type = 'button',
   needsEngine = false,
   obstacle,
+  writes,
   disabled,
   ...rest
 }: ComponentProps<'button'> &
-  VariantProps<typeof variants> & { needsEngine?: boolean; obstacle?: string | false | undefined }) {
+  VariantProps<typeof variants> & {
+    needsEngine?: boolean;
+    obstacle?: string | false | undefined;
+    writes?: WriteKind | undefined;
+  }) {
   const reached = useEngineConnected();
-  const why = needsEngine && !reached ? "Unavailable because the console's engine does not respond." : obstacle;
+  const closed = use(WriteObstacles);
+  const why =
+    needsEngine && !reached
+      ? "Unavailable because the console's engine does not respond."
+      : (writes && closed[writes]) || obstacle;
   return (
     <button
       type={type}

@@ -1,6 +1,7 @@
 import { Tooltip } from '@base-ui/react/tooltip';
 import type { LucideIcon } from 'lucide-react';
 import { Button } from './button.tsx';
+import type { WriteKind } from './write-obstacles.ts';
 
 /** A small button with an icon. Its label is shown on hover and focus, and read by screen readers. */
 export function IconActionButton(props: {
@@ -9,6 +10,7 @@ export function IconActionButton(props: {
   onClick: () => void;
   disabled?: boolean;
   needsEngine?: boolean;
+  writes?: WriteKind;
   className?: string | undefined;
 }) {
   const { icon: Icon, label, ...button } = props;

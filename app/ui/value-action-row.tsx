@@ -7,13 +7,14 @@ export function ValueActionRow(props: {
   verb: string;
   said: ReactNode;
   testId: string;
+  writes?: 'data';
   onClick: () => void;
 }) {
   return (
     <li className="flex items-baseline gap-3 border-line py-2 not-first:border-t">
       <h3 className="min-w-24 font-medium">{props.title}</h3>
       <div className="name min-w-0 flex-1 text-dim">{props.said}</div>
-      <Button needsEngine size="sm" data-testid={props.testId} onClick={props.onClick}>
+      <Button needsEngine writes={props.writes} size="sm" data-testid={props.testId} onClick={props.onClick}>
         {props.verb}…
       </Button>
     </li>

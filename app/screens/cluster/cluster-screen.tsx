@@ -1,5 +1,5 @@
 /** The screen of one cluster: its status and its tabs. */
-import { useEffect } from 'react';
+import { useEffect, useMemo } from 'react';
 import { type ClusterView, mayBeActiveFault } from '../../../electron/contract/model/model.ts';
 import { useCluster } from '../../live/fleet.ts';
 import { useOperations } from '../../live/operations.ts';
@@ -25,6 +25,8 @@ import { AlertsCard } from './settings/alerts-card.tsx';
 import { SettingsTab } from './settings/settings-tab.tsx';
 import { ClusterStatusHeader } from './status/status-band.tsx';
 import { ClusterUpgradeScreen } from './upgrade-screen.tsx';
+import { WriteObstacles } from '../../ui/write-obstacles.ts';
+import { writeObstaclesOf } from './status/pair-links.tsx';
 
 const sectionsOf = (tab: ClusterTab) =>
   clusterTabs.filter((each) => clusterTabNames[each][0] === clusterTabNames[tab][0]);
@@ -58,8 +60,10 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
   const linkAtTime = useLinkKeepingPeriod();
   const linkTo = (to: ClusterTab) => linkAtTime({ screen: 'cluster', clusterId, tab: to });
   const sections = sectionsOf(tab);
+  const { data, service } = writeObstaclesOf(cluster);
+  const obstacles = useMemo(() => ({ data, service }), [data, service]);
   return (
-    <>
+    <WriteObstacles value={obstacles}>
       <ClusterStatusHeader cluster={cluster}>
         <nav
           aria-label={`Screens of ${cluster.name}`}
@@ -99,6 +103,6 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
         {tab === 'access' && <AccessTab key={clusterId} cluster={cluster} />}
         {tab === 'settings' && <SettingsTab cluster={cluster} />}
       </div>
-    </>
+    </WriteObstacles>
   );
 }

@@ -96,7 +96,7 @@ export function FleetScreen() {
       {dialog === 'createCluster' && <CreateClusterDialog chosen={handed ?? []} onClose={onClose} />}
       {dialog === 'applyFile' && <ClusterFileDialog cluster={null} onClose={onClose} />}
       {dialog === 'restore' && <RestoreNewClusterDialog onClose={onClose} />}
-      {dialog === 'standby' && <CreateStandbyDialog onClose={onClose} />}
+      {request?.kind === 'standby' && <CreateStandbyDialog proposed={request.pair} onClose={onClose} />}
       {dialog === 'adopt' && <AdoptClusterDialog about={null} onClose={onClose} />}
       {dialog === 'rebootHosts' && <RebootHostsDialog onClose={onClose} />}
       {dialog === 'cas' && <CaListDialog onClose={onClose} />}

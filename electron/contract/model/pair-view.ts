@@ -1,12 +1,13 @@
 /** What a cluster is to the other clusters of its service. */
 import * as z from 'zod';
+import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 /** `frozen`: it was replaced, whether or not its nodes have heard of that. `successor`: it keeps a former source frozen. */
 const pairRoleSchema = z.enum(['source', 'standby', 'successor', 'frozen']);
 export type PairRole = z.infer<typeof pairRoleSchema>;
 
 /** etcd has no `clusterId`. A cluster with one may be unknown to this console. */
-const sideSchema = z.object({ name: z.string(), clusterId: z.string().optional() });
+const sideSchema = z.object({ name: z.string(), clusterId: stringOf('safe').optional() });
 
 export const pairViewSchema = z.object({
   /** A successor that has a standby is a `source`. */

@@ -1,7 +1,7 @@
 /** Who may use the cluster, and with what: authentication, users and roles, endpoints and certificates. */
 import { useQuery } from '@tanstack/react-query';
 import { ShieldCheck, ShieldOff } from 'lucide-react';
-import { useState } from 'react';
+import { use, useState } from 'react';
 import type { AccessState } from '../../../../electron/contract/keys/users.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { engineCalls } from '../../../state/calls.ts';
@@ -13,6 +13,7 @@ import { CertificatesCard } from './certificates-card.tsx';
 import { ClientConnectionCard, UserCertificateDialog } from './connect-card.tsx';
 import { type AccessChangeDraft, AccessChangeDialog } from './access-change-dialog.tsx';
 import { type AccessCardProps, RolesCard, UsersCard } from './user-cards.tsx';
+import { WriteObstacles } from '../../../ui/write-obstacles.ts';
 
 /** The polling interval. Polling is needed because clients can also change users and roles. */
 const AGAIN_MS = 10_000;
@@ -27,8 +28,11 @@ export function AccessTab({ cluster }: { cluster: ClusterView }) {
     engineCalls.users.get.queryOptions({ input: { clusterId, asKnownBy }, refetchInterval: refetchEvery(AGAIN_MS) }),
   );
   const state = error === null ? data : undefined;
+  const isClosed = use(WriteObstacles).data !== undefined;
   const onRequest =
-    state === undefined || asKnownBy !== null ? null : (request: AccessChangeDraft) => setOpen({ request, state });
+    state === undefined || asKnownBy !== null || isClosed
+      ? null
+      : (request: AccessChangeDraft) => setOpen({ request, state });
   return (
     <div className="grid items-start gap-3.5 min-[1100px]:grid-cols-2">
       <div className="col-span-full grid">
@@ -77,6 +81,7 @@ function Authentication({ state: { isEnabled }, onRequest }: AccessCardProps) {
         needsEngine
         size="sm"
         disabled={onRequest === null}
+        writes="data"
         data-testid="auth-switch"
         onClick={() => onRequest?.({ kind: isEnabled ? 'authDisable' : 'authEnable' })}
       >

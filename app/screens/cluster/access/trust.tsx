@@ -28,10 +28,22 @@ export function CertificateTrustPanel({ cluster }: { cluster: ClusterView }) {
     <div data-testid="trust">
       <div className="flex items-center gap-1.5 border-t border-line py-2">
         <h3 className="mr-auto font-semibold">Trust</h3>
-        <Button needsEngine size="sm" data-testid="client-ca-add" onClick={() => setRequest('addClientCa')}>
+        <Button
+          needsEngine
+          size="sm"
+          writes="service"
+          data-testid="client-ca-add"
+          onClick={() => setRequest('addClientCa')}
+        >
           Add a CA…
         </Button>
-        <Button needsEngine size="sm" data-testid="revoke-certificate" onClick={() => setRequest('revoke')}>
+        <Button
+          needsEngine
+          size="sm"
+          writes="service"
+          data-testid="revoke-certificate"
+          onClick={() => setRequest('revoke')}
+        >
           Revoke a certificate…
         </Button>
       </div>
@@ -50,7 +62,14 @@ function TrustList({
   onRequest,
 }: ClusterTrust & { onRequest: (request: TrustRequest) => void }) {
   const button = (verb: string, what: string, request: TrustRequest) => (
-    <Button needsEngine size="sm" variant="ghost" aria-label={`${verb} ${what}`} onClick={() => onRequest(request)}>
+    <Button
+      needsEngine
+      size="sm"
+      variant="ghost"
+      writes="service"
+      aria-label={`${verb} ${what}`}
+      onClick={() => onRequest(request)}
+    >
       {verb}…
     </Button>
   );

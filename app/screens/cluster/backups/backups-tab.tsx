@@ -54,6 +54,7 @@ function BackupList({ cluster }: { cluster: ClusterView }) {
                 <IconActionButton
                   icon={History}
                   needsEngine
+                  writes="data"
                   label="Restore this backup…"
                   onClick={() => setOpen({ dialog: 'restore', file })}
                 />

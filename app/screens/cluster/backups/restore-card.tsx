@@ -42,10 +42,16 @@ export function RestoreCard({ cluster }: { cluster: ClusterView }) {
       <ClusterDialogButton dialog="verifyBackup" clusterId={clusterId} data-testid="backup-check">
         Test…
       </ClusterDialogButton>
-      <ClusterDialogButton dialog="restoreInPlace" clusterId={clusterId} variant="danger" data-testid="backup-restore">
+      <ClusterDialogButton
+        writes="data"
+        dialog="restoreInPlace"
+        clusterId={clusterId}
+        variant="danger"
+        data-testid="backup-restore"
+      >
         Restore…
       </ClusterDialogButton>
-      <ClusterDialogButton dialog="restoreToTime" clusterId={clusterId} variant="danger">
+      <ClusterDialogButton writes="data" dialog="restoreToTime" clusterId={clusterId} variant="danger">
         Point in time…
       </ClusterDialogButton>
       <ClusterDialogButton

@@ -52,6 +52,7 @@ export function SetAsideDataList({ cluster }: { cluster: ClusterView }) {
           <ValueActionRow
             key={generation}
             title={`Generation ${generation}${untilUnixMs === null ? '' : `, until ${formatDateTime(untilUnixMs)}`}`}
+            writes="data"
             verb="Roll back"
             said={`${hasServed ? '' : 'This data comes from a restore that did not finish. '}${formatList(copies.map(({ host, bytes, isFormer }) => `${formatBytes(bytes)} on ${host}${isFormer ? ' (a former member)' : ''}`))}.`}
             testId={`go-back-${generation}`}

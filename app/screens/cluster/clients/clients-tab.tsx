@@ -250,6 +250,7 @@ function limitButtons({ clients = [] }: ClientReportTable, clusterId: string) {
         variant="ghost"
         size="sm"
         className="-my-1.5"
+        writes="service"
         aria-label={`Limit ${name}`}
         onClick={() => openClientLimitDialog(clusterId, name)}
       >

@@ -1,6 +1,6 @@
 /** What a cluster stores: keys, their changes and sizes, leases and locks. It is read from the whole cluster or from one node. */
 import { Download, Upload } from 'lucide-react';
-import { useState } from 'react';
+import { use, useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { dataTabViews, dataTabViewInQuery } from '../../../route/data-places.ts';
 import { goToQuery, useRouteQuery } from '../../../route/router.ts';
@@ -15,6 +15,7 @@ import { LeasesView } from './leases/leases-view.tsx';
 import { LocksView } from './leases/locks-view.tsx';
 import { ReadSourceSelect } from './no-majority.tsx';
 import { KeySizesView } from './sizes-view.tsx';
+import { WriteObstacles } from '../../../ui/write-obstacles.ts';
 
 export function DataTab({ cluster }: { cluster: ClusterView }) {
   return (
@@ -29,6 +30,7 @@ function Views({ cluster }: { cluster: ClusterView }) {
   const [shown, onShown] = useState<ShownKeys | null>(null);
   const [asKnownBy, onNode] = useState<string | null>(null);
   const [open, setOpen] = useState<'export' | 'import' | null>(null);
+  const closed = use(WriteObstacles).data;
   const source = { cluster, asKnownBy, onNode };
   const about = { clusterId: cluster.clusterId, clusterName: cluster.name };
   return (
@@ -48,12 +50,18 @@ function Views({ cluster }: { cluster: ClusterView }) {
           needsEngine
           size="sm"
           disabled={asKnownBy !== null}
+          writes="data"
           data-testid="keys-import"
           onClick={() => setOpen('import')}
         >
           <Upload aria-hidden className="size-3.5" /> Import…
         </Button>
       </div>
+      {closed && (
+        <p className="text-dim" data-testid="read-only">
+          {closed}
+        </p>
+      )}
       <ArchiveQueryStatus clusterId={cluster.clusterId} />
       {view === 'keys' && <KeysView {...source} onShown={onShown} />}
       {view === 'changes' && <KeyChangesView {...source} />}

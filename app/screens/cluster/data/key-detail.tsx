@@ -88,6 +88,7 @@ export function KeyDetail(props: {
         <Button
           needsEngine
           size="sm"
+          writes="data"
           disabled={!mayChange || isCut}
           onClick={() => shown && props.onEdit({ key: name, seen: shown })}
         >
@@ -97,6 +98,7 @@ export function KeyDetail(props: {
           needsEngine
           size="sm"
           variant="danger"
+          writes="data"
           disabled={!mayChange}
           onClick={() => shown && props.onDelete({ key: name, seen: shown })}
         >
@@ -186,6 +188,7 @@ function NotTheLatest(props: { newest: KeyVersion; mayRestore: boolean; onRestor
         needsEngine
         size="sm"
         variant="primary"
+        writes="data"
         disabled={!props.mayRestore}
         data-testid="key-restore"
         onClick={props.onRestore}

@@ -80,7 +80,14 @@ export function KeysToolbar(props: {
           if (REVISION.test(value)) props.onRevision(Number(value.replaceAll(',', '')) || null);
         }}
       />
-      <Button needsEngine className="mt-[19px]" disabled={!props.mayChange} data-testid="key-new" onClick={props.onNew}>
+      <Button
+        needsEngine
+        className="mt-[19px]"
+        writes="data"
+        disabled={!props.mayChange}
+        data-testid="key-new"
+        onClick={props.onNew}
+      >
         <Plus aria-hidden className="size-4" /> New key
       </Button>
     </div>

@@ -74,6 +74,7 @@ export function DrillForm(props: {
           needsEngine
           variant="fault"
           className="mt-5 max-w-full justify-self-end"
+          writes="data"
           data-testid="drill-run"
           obstacle={!mayRun && (seed === null || runs === null ? INCOMPLETE_FORM : UNCHECKED_DRILL)}
           onClick={() => setAsking(true)}

@@ -36,7 +36,7 @@ export function ClusterMenu({ cluster }: { cluster: ClusterView }) {
       <hr className="my-1 first:hidden [hr+&]:hidden" />
       {nodes.length > 1 && nodes.map((node) => item('Isolate', node, isolateAction(node, cluster)))}
       <hr className="my-1 first:hidden [hr+&]:hidden" />
-      {isStandbyStage(cluster.standby?.stage) && (
+      {isStandbyStage(cluster.standby?.stage) && !cluster.pair?.successor && (
         <MenuItem needsEngine onClick={() => openChangeDialog({ kind: 'standbyPromote', clusterId }, 'Promote')}>
           Promote the standby…
         </MenuItem>

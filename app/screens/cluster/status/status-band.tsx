@@ -27,6 +27,7 @@ import { hasNoFaultTolerance } from '../../../words/margin.ts';
 import { ClusterMenu } from './action-menus.tsx';
 import { LastIncidentLink, OpenIncidentLink } from './incident-links.tsx';
 import { ClusterStatusDetails } from './status-details.tsx';
+import { PairLinks } from './pair-links.tsx';
 
 const washes = { ok: 'bg-bg', unknown: 'bg-bg', warn: 'border-warn/60 bg-warnwash', bad: 'border-bad bg-badwash' };
 
@@ -91,6 +92,7 @@ export function ClusterStatusHeader({ cluster, children }: { cluster: ClusterVie
           </p>
         )}
         <div className="ml-auto flex shrink-0 items-center gap-4">
+          <PairLinks cluster={cluster} offered={isOneLine ? [] : actions} />
           {level === 'ok' && <LastIncidentLink cluster={cluster} />}
           {isOneLine && level !== 'ok' && <OpenIncidentLink cluster={cluster} isOnlyIfOpen />}
           {isOneLine && problem !== '' && details}

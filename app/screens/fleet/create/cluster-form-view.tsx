@@ -150,8 +150,11 @@ type ClusterFields = typeof blank;
 type ClusterForm = ReturnType<typeof useClusterForm>;
 
 /** The form for a new cluster, and the request that it produces. `hostIds`: selected at first. */
-export function useClusterForm(hostIds = blank.hostIds) {
-  return useForm({ ...blank, hostIds }, requestOf);
+export function useClusterForm(hostIds = blank.hostIds, problemOfName?: (name: string) => string | null) {
+  return useForm({ ...blank, hostIds }, (fields, reject) => {
+    reject('name', problemOfName?.(fields.name));
+    return requestOf(fields, reject);
+  });
 }
 
 function requestOf(fields: ClusterFields, reject: RejectField<ClusterFields>): NewClusterRequest | null {

@@ -8,6 +8,7 @@ import { useStore } from '../../../state/store.ts';
 import { SelectField, TextField } from '../../../ui/field.tsx';
 import { type RejectField, useForm } from '../../../ui/use-form.ts';
 import { ClusterFormView, useClusterForm } from './cluster-form-view.tsx';
+import type { ProposedPair } from '../../../dialogs/requests.ts';
 
 const ETCD = 'etcd';
 const blank = {
@@ -18,15 +19,26 @@ const blank = {
   password: '',
   files: {} as Partial<Record<'ca' | 'cert' | 'key', string | undefined>>,
 };
+const TAKEN = 'a cluster has this name; choose another, or select that cluster as the standby';
 const FILE_LABELS = { ca: 'CA file', cert: 'Client certificate', key: 'Its key' } as const;
 
-export function CreateStandbyDialog({ onClose }: { onClose: () => void }) {
+export function CreateStandbyDialog({
+  proposed,
+  onClose,
+}: {
+  proposed: ProposedPair | undefined;
+  onClose: () => void;
+}) {
   const clusters = useStore(fleetStore)?.clusters ?? [];
   const hosts = useHosts();
-  const source = useForm(blank, sourceOf);
-  const form = useClusterForm();
+  const byName = (name: string | undefined) => clusters.find((one) => one.name === name);
+  const proposedSource = byName(proposed?.source ?? byName(proposed?.standby)?.pair?.source?.name);
+  const source = useForm({ ...blank, source: proposedSource?.clusterId ?? ETCD }, sourceOf);
+  // The run itself takes the new name.
+  const [takenNames] = useState(() => clusters.map(({ name }) => name));
+  const form = useClusterForm(undefined, (name) => (takenNames.includes(name) ? TAKEN : null));
   /** The name of the cluster that becomes the standby. Empty: a new cluster. */
-  const [existing, setExisting] = useState('');
+  const [existing, setExisting] = useState(proposed?.standby ?? '');
   const cluster = existing === '' ? form.order : { name: existing, hostIds: [], peerPort: null, clientPort: null };
   const followed = clusters.find(({ clusterId }) => clusterId === source.values.source);
   return (

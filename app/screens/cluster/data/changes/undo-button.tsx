@@ -40,6 +40,7 @@ export function UndoRevisionButton(props: {
           needsEngine
           size="sm"
           variant={props.isPrimary ? 'primary' : 'plain'}
+          writes="data"
           disabled={onUndo === null}
           aria-label={`Undo revision ${formatCount(revision)}…`}
           onClick={() => onUndo?.(revision)}

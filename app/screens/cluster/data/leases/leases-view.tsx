@@ -114,6 +114,7 @@ function LeaseDetail({
           needsEngine
           size="sm"
           variant="danger"
+          writes="data"
           disabled={!found || asKnownBy !== null}
           onClick={() => setRevoking(true)}
         >
@@ -141,6 +142,7 @@ function LeaseDetail({
                 needsEngine
                 size="sm"
                 disabled={asKnownBy !== null}
+                writes="data"
                 onClick={() => onRevokeBy(grantorText(found))}
               >
                 Revoke all leases of this client…

@@ -118,6 +118,7 @@ function LockDetail({ cluster, asKnownBy, name }: KeyReadSource & { name: string
         variant="danger"
         className="row-span-2"
         disabled={asKnownBy !== null}
+        writes="data"
         aria-label={`Revoke lease ${one.lease}`}
         onClick={() => setRevoking(one.lease)}
       >
