@@ -15,6 +15,7 @@ import type { ClientApiBackend } from './backend/backend.ts';
 import type { IdentifiedCall } from './identity/identified-call.ts';
 import { type OnRefusedHandshake, watchHandshakes } from './identity/refused-handshakes.ts';
 import { createTlsAdmission } from './identity/tls-admission.ts';
+import { KEEP_ALIVE } from './limits/dead-connections.ts';
 import type { FairSharing } from './limits/fair-sharing.ts';
 import { type ClientServerLimits, defaultClientServerLimits } from './limits/server-limits.ts';
 import { createRequestPipeline } from './request-pipeline.ts';
@@ -49,8 +50,6 @@ export interface ClientServer {
   close(graceMs?: number): Promise<void>;
 }
 
-/** A client whose host has died sends nothing, so the kernel probes it after a minute of silence. */
-const socketOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
 /** A client that finds the kernel's queue full retries only after seconds. The kernel lowers this to net.core.somaxconn. */
 const LISTEN_BACKLOG = 65_535;
 /** Number of checks for stalled streams within `stalledMs`. */
@@ -129,7 +128,8 @@ export function createClientServer(
     onOverload: () => backend.onOverload(),
     nowMs: () => performance.now(),
   });
-  const listener = createServer({ ...socketOptions, pauseOnConnect: true }, (socket) => {
+  const listener = createServer({ noDelay: true, pauseOnConnect: true }, (socket) => {
+    socket.setKeepAlive(KEEP_ALIVE);
     meter.connections += 1;
     socket.on('close', () => (meter.connections -= 1));
     const isOverLimit = meter.connections >= listener.maxConnections;

@@ -107,6 +107,7 @@ export function createRequestPipeline(
       if (isInService(backend)) openBidiCalls.poll(hasLeader());
       else openBidiCalls.endAll();
       openConnections.closeSurplus(isBlocked);
+      void openConnections.closeDeadIfShort();
     },
     endTurnedAway: () => openBidiCalls.endTurnedAway(),
     /** Sends the clients of waiting and streaming calls to another node. */

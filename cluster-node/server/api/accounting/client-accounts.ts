@@ -73,6 +73,16 @@ export class ClientResourceAccounts {
     };
   }
 
+  /** The largest holder is refused, or is about to be. */
+  get areConnectionsShort(): boolean {
+    return this.#whole.connections.isDownToReserve;
+  }
+
+  get isAnythingShort(): boolean {
+    const { connections, bytes, lastingBytes } = this.#whole;
+    return connections.isDownToReserve || bytes.isDownToReserve || lastingBytes.isDownToReserve;
+  }
+
   /** Each call needs one call of `release`. */
   acquire(client: Client): ClientResourceAccount {
     const key = clientKey(client);

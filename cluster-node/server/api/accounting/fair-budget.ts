@@ -34,6 +34,11 @@ export class FairByteBudget implements BudgetAccount {
     return this.usedRatio > 0.75 && this.isHeavy;
   }
 
+  /** Of the whole budget: a sole holder could take no more. Until then, no holder is over its share. */
+  get isDownToReserve(): boolean {
+    return this.held > this.#multiple * (this.#capacity - this.held);
+  }
+
   /** Whether this budget holds at least half the average of its siblings, and the same is true of its parent. */
   get isHeavy(): boolean {
     const parent = this.#parent;
