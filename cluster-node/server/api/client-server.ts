@@ -133,6 +133,7 @@ export function createClientServer(
     meter.connections += 1;
     socket.on('close', () => (meter.connections -= 1));
     const isOverLimit = meter.connections >= listener.maxConnections;
+    if (!isOverLimit && pipeline.areConnectionsShort()) newcomers.closeOldestLingering('connections are short');
     if (!isOverLimit || newcomers.closeOldest('the limit on connections is reached')) return handshakes.add(socket);
     const { remoteAddress } = socket;
     socket.destroy();

@@ -95,6 +95,7 @@ export function createRequestPipeline(
   return {
     sharing,
     connectedClients: () => openConnections.size,
+    areConnectionsShort: () => accounts.areConnectionsShort,
     /** null: the client has used up its share of the connections. `onLogin`: an anonymous connection has shown a valid token. */
     connect: (socket: Socket, onLogin: () => void): CallStages<IdentifiedCall> | null => {
       const connection = openConnections.add(socket);

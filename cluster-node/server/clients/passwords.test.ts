@@ -1,13 +1,18 @@
 import { fileURLToPath } from 'node:url';
 import { hashSync } from 'bcryptjs';
 import { expect, onTestFinished, test } from 'vitest';
+import { NO_CLIENT } from '../api/limits/fair-queue.ts';
 import { ThreadedPasswordHasher } from './passwords.ts';
 
-test('a password matches only its own hash, also when an earlier check is remembered', async () => {
+function startHasher(): ThreadedPasswordHasher {
   const { argv } = process;
   process.argv = argv.with(1, fileURLToPath(new URL('./password-thread-under-test.ts', import.meta.url)));
   onTestFinished(() => void (process.argv = argv));
-  const passwords = new ThreadedPasswordHasher();
+  return new ThreadedPasswordHasher();
+}
+
+test('a password matches only its own hash, also when an earlier check is remembered', async () => {
+  const passwords = startHasher();
   const [own, other] = [hashSync('secret', 4), hashSync('other', 4)];
   const checks = [
     ['secret', own],
@@ -20,4 +25,13 @@ test('a password matches only its own hash, also when an earlier check is rememb
     expect(answers).toEqual([true, false, false, false]);
   }
   expect(await passwords.matches('new', await passwords.hash('new'))).toBe(true);
+});
+
+test('a waiting check is dropped only when all its callers have gone', async () => {
+  const passwords = startHasher();
+  const hash = hashSync('secret', 4);
+  const ask = (password: string, isGone: boolean) =>
+    passwords.matches(password, hash, { owner: NO_CLIENT, isCallerGone: () => isGone }).catch(() => 'dropped');
+  const answers = [ask('first', false), ask('abandoned', true), ask('secret', true), ask('secret', false)];
+  expect(await Promise.all(answers)).toEqual([false, 'dropped', true, true]);
 });

@@ -3,7 +3,7 @@
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
-import { NodeUnavailableError, type PasswordHasher } from '../api/backend/backend.ts';
+import { NodeUnavailableError, type PasswordCaller, type PasswordHasher } from '../api/backend/backend.ts';
 import type { PasswordHashJob } from './password-thread.ts';
 import { FairQueue, NO_CLIENT } from '../api/limits/fair-queue.ts';
 
@@ -15,43 +15,66 @@ const REMEMBERED_CHECKS = 1024;
 /** Passwords are cut to this length. That changes no result: bcrypt reads only 72 bytes, and a character takes at least one. */
 const READ_CHARACTERS = 73;
 
-type Task = PromiseWithResolvers<unknown> & { readonly job: PasswordHashJob };
+/** Beyond this many callers, a shared check is never dropped. */
+const MAX_TRACKED_CALLERS = 64;
+
+const NO_CALLER: PasswordCaller = { owner: NO_CLIENT, isCallerGone: () => false };
+
+type Task = PromiseWithResolvers<unknown> & { readonly job: PasswordHashJob; readonly callers: PasswordCaller[] };
+
+interface Check {
+  readonly isRight: Promise<boolean>;
+  /** Emptied when the check has ended. */
+  readonly callers: PasswordCaller[];
+}
 
 export class ThreadedPasswordHasher implements PasswordHasher {
   readonly #waiting = new FairQueue<Task>();
   #running: Task | undefined;
   /** Running and successful checks by a keyed digest, so that a thousand clients of one user cost one hash. */
-  readonly #checks = new Map<string, Promise<boolean>>();
+  readonly #checks = new Map<string, Check>();
   readonly #digestKey = randomBytes(32);
   #worker: Worker | null = null;
 
   async hash(password: string): Promise<string> {
-    return String(await this.#ask({ password }));
+    return String(await this.#ask({ password }, [NO_CALLER]));
   }
 
-  matches(password: string, hash: string, owner = NO_CLIENT): Promise<boolean> {
+  matches(password: string, hash: string, caller = NO_CALLER): Promise<boolean> {
     const job = { password: password.slice(0, READ_CHARACTERS), hash };
     const digest = createHmac('sha256', this.#digestKey).update(JSON.stringify(job)).digest('base64');
     const known = this.#checks.get(digest);
-    if (known !== undefined) return known;
+    if (known !== undefined) {
+      const { length } = known.callers;
+      if (length > 0)
+        known.callers[Math.min(length, MAX_TRACKED_CALLERS)] = length < MAX_TRACKED_CALLERS ? caller : NO_CALLER;
+      return known.isRight;
+    }
     if (this.#checks.size >= REMEMBERED_CHECKS) this.#checks.clear();
-    const check = this.#ask(job, owner).then((answer) => answer === true);
+    const callers = [caller];
+    const isRight = this.#ask(job, callers).then((answer) => answer === true);
     const forget = () => this.#checks.delete(digest);
-    this.#checks.set(digest, check);
-    check.then((isRight) => isRight || forget(), forget);
-    return check;
+    this.#checks.set(digest, { isRight, callers });
+    isRight.then((answer) => (answer ? callers.splice(0) : forget()), forget);
+    return isRight;
   }
 
-  async #ask(job: PasswordHashJob, owner = NO_CLIENT): Promise<unknown> {
+  async #ask(job: PasswordHashJob, callers: PasswordCaller[]): Promise<unknown> {
+    const { owner } = callers[0] ?? NO_CALLER;
     const maxWaiting = this.#waiting.has(owner) ? MAX_WAITING : MAX_WAITING_CLIENTS;
     if (this.#waiting.size >= maxWaiting) throw new NodeUnavailableError('busy', false);
-    const task = { ...Promise.withResolvers<unknown>(), job };
+    const task = { ...Promise.withResolvers<unknown>(), job, callers };
     this.#waiting.push(owner, task);
     if (this.#running === undefined) this.#runNext();
     return await task.promise;
   }
 
   #runNext(): void {
+    this.#waiting.removeIf(({ callers, reject }) => {
+      const isAbandoned = callers.every(({ isCallerGone }) => isCallerGone());
+      if (isAbandoned) reject(new NodeUnavailableError('timeout', false));
+      return isAbandoned;
+    });
     this.#running = this.#waiting.shift();
     if (this.#running !== undefined) (this.#worker ??= this.#start()).postMessage(this.#running.job);
   }

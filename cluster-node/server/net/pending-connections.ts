@@ -19,6 +19,16 @@ interface TurnedAway {
   readonly bytesRead: number;
 }
 
+interface Pending {
+  readonly socket: Socket;
+  readonly deadline: NodeJS.Timeout;
+  /** Since when it has had no deadline. */
+  waivedAtMs?: number;
+}
+
+/** A connection that has not logged in after this long is probably not about to. */
+const LINGERING_MS = 1000;
+
 export interface PendingConnectionLimiterOptions {
   readonly atMost: number;
   /** Time allowed from connecting until `admit`. */
@@ -28,7 +38,7 @@ export interface PendingConnectionLimiterOptions {
 
 export class PendingConnectionLimiter {
   readonly #options: PendingConnectionLimiterOptions;
-  readonly #waiting = new Map<string, { readonly socket: Socket; readonly deadline: NodeJS.Timeout }>();
+  readonly #waiting = new Map<string, Pending>();
   readonly #closed = new WeakSet<Socket>();
 
   constructor(server: Server, options: PendingConnectionLimiterOptions) {
@@ -43,7 +53,17 @@ export class PendingConnectionLimiter {
 
   /** The connection may stay without authenticating, but is still closed to make room. */
   waiveDeadline(connection: RemoteEnd): void {
-    clearTimeout(this.#waiting.get(nameOf(connection))?.deadline);
+    const pending = this.#waiting.get(nameOf(connection));
+    if (pending === undefined) return;
+    clearTimeout(pending.deadline);
+    pending.waivedAtMs ??= performance.now();
+  }
+
+  /** Like `closeOldest`, but spares connections that are in their handshake or have just finished it. */
+  closeOldestLingering(reason: string): void {
+    const beforeMs = performance.now() - LINGERING_MS;
+    for (const [name, { waivedAtMs = Infinity }] of this.#waiting)
+      if (waivedAtMs <= beforeMs) return this.#reject(name, 'overLimit', reason);
   }
 
   /** Closes the connection that has waited longest. False: none waits. */

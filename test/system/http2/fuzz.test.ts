@@ -183,6 +183,7 @@ test('damaged conversations do no harm', async () => {
     ),
     connection: {
       openRoom: () => new ByteAccount(budget),
+      openStreamRoom: () => new ByteAccount(budget),
       openLastingRoom: () => new ByteAccount(budget),
       timeSlices: new TimeSliceQueue(new TaskThrottle()),
       areConnectionsScarce: false,

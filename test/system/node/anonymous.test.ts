@@ -82,8 +82,9 @@ test.for([undefined, '999999.1.cm9vdA.forged'])(
     const passed = new Set<string>();
     for (const [path, { rpc }] of gatewayCalls)
       for (const way of path.startsWith('/v3/') ? (['grpc', 'json'] as const) : []) {
-        const { message } = await client.call(path.slice('/v3/'.length), {}, { way, token });
-        if (!/user name is empty|invalid auth token/.test(String(message))) passed.add(rpc.split('/').at(-1) ?? '');
+        const answer = await client.call(path.slice('/v3/'.length), { create_request: own }, { way, token });
+        if (!/user name is empty|invalid auth token/.test(String(answer['message'] ?? answer['cancel_reason'])))
+          passed.add(rpc.split('/').at(-1) ?? '');
       }
     expect([...passed].toSorted()).toEqual(OPEN);
   },
@@ -144,7 +145,8 @@ test('etcdctl needs only the CA file and a password, also after the leader is ki
 test('wrong passwords are slowed, but not the clients that are logged in or have a certificate', async () => {
   const [client, known] = [anonymous(), await clientOf(cluster, node)];
   const token = await client.login('alice', 'secret of alice');
-  const guess = () => client.call('auth/authenticate', { name: 'nobody', password: 'guess' });
+  let guesses = 0;
+  const guess = () => client.call('auth/authenticate', { name: 'nobody', password: `guess ${guesses++}` });
   for (let count = 0; count < 12; count++) await guess();
   const answers: unknown[] = [];
   const flood = Array.from({ length: 30 }, async () => answers.push((await guess())['code']));

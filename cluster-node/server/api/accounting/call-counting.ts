@@ -11,7 +11,7 @@ import { PROBE_HEADER } from '../../../shared/contract/clients/client-calls.ts';
 import type { TxnRequest } from '../../../shared/contract/etcd/rpc.ts';
 import type { GrpcMethods, IdentifiedCall } from '../identity/identified-call.ts';
 import type { CallStages } from '../transport/grpc/call-stages.ts';
-import type { ClientConnection } from './client-connection.ts';
+import { type ClientConnection, HEALTH_WATCH_PATH } from './client-connection.ts';
 
 export const LEASE_RENEWAL_METHOD = 'Lease/LeaseKeepAlive';
 /** The streaming calls that give up a lock or a leadership. */
@@ -19,8 +19,6 @@ const RELEASE_METHODS = new Set(['Lock/Unlock', 'Election/Resign']);
 /** Neither a block nor a shortage of memory stops these calls, because locks and leases depend on them. */
 export const isEssentialMethod = ({ name }: GrpcMethodMeter) =>
   name === LEASE_RENEWAL_METHOD || RELEASE_METHODS.has(name);
-/** A client's library opens this stream by itself, so it counts as a probe. */
-export const HEALTH_WATCH_PATH = '/grpc.health.v1.Health/Watch';
 /** The only method that the probe header can exclude from the counts. */
 const PROBED_METHOD = 'Cluster/MemberList';
 /** The streaming calls with many messages. All other streaming calls have one request and one, possibly slow, response. */

@@ -15,8 +15,8 @@ import { TaskThrottle, TimeSliceQueue } from './time-slices.ts';
 const EXCESSIVE_RATIO = 0.4;
 /** Fewer connections than this are never reported as excessive, however low the limit is. */
 const MIN_EXCESSIVE_CONNECTIONS = 16;
-/** What all connections without a certificate may hold before they log in. */
-const MAX_ANONYMOUS_BYTES = 16 << 20;
+/** What all requests without a certificate or token may hold. Streams have budgets of their own, so that they never keep a login out. */
+const ANONYMOUS_BYTES = { calls: 16 << 20, streams: 16 << 20, healthWatches: 8 << 20 };
 
 interface Capacities {
   readonly connections: number;
@@ -25,14 +25,21 @@ interface Capacities {
   readonly lastingBytes: number;
 }
 
-type Share = Record<keyof Capacities | 'anonymousBytes', FairByteBudget> & { readonly timeSlices: TimeSliceQueue };
+interface Share extends Record<keyof Capacities, FairByteBudget> {
+  readonly anonymousBytes: Record<keyof typeof ANONYMOUS_BYTES, FairByteBudget>;
+  readonly timeSlices: TimeSliceQueue;
+}
 
 function subShareOf({ connections, bytes, lastingBytes, anonymousBytes, timeSlices }: Share): Share {
   return {
     connections: connections.part(),
     bytes: bytes.part(),
     lastingBytes: lastingBytes.part(),
-    anonymousBytes: anonymousBytes.part(),
+    anonymousBytes: {
+      calls: anonymousBytes.calls.part(),
+      streams: anonymousBytes.streams.part(),
+      healthWatches: anonymousBytes.healthWatches.part(),
+    },
     timeSlices: new TimeSliceQueue(timeSlices),
   };
 }
@@ -68,7 +75,11 @@ export class ClientResourceAccounts {
       connections: new FairByteBudget(capacities.connections, 15),
       bytes: new FairByteBudget(capacities.bytes, 15),
       lastingBytes: new FairByteBudget(capacities.lastingBytes, 7),
-      anonymousBytes: new FairByteBudget(MAX_ANONYMOUS_BYTES, 7),
+      anonymousBytes: {
+        calls: new FairByteBudget(ANONYMOUS_BYTES.calls, 7),
+        streams: new FairByteBudget(ANONYMOUS_BYTES.streams, 7),
+        healthWatches: new FairByteBudget(ANONYMOUS_BYTES.healthWatches, 7),
+      },
       timeSlices: new TimeSliceQueue(new TaskThrottle()),
     };
   }

@@ -10,11 +10,17 @@ import { TimeSliceQueue } from './time-slices.ts';
 
 /** Share of a byte budget that long-lived streams may use; the rest is left to calls. */
 export const STREAM_BUDGET_SHARE = 0.5;
+/** A client's library opens this stream by itself, so it counts as a probe. */
+export const HEALTH_WATCH_PATH = '/grpc.health.v1.Health/Watch';
 
 /** A connection with at most this many calls counts as unused: a leaked one has usually carried a login and one request. */
 const MAX_CALLS_OF_UNUSED = 2;
 /** The budget of a connection without a certificate, for requests without a valid token. */
 const MAX_BYTES_BEFORE_LOGIN = 1 << 20;
+/** The same for streams. A library may resume a thousand watches with an old token at once, each in its own stream. */
+const MAX_STREAM_BYTES_BEFORE_LOGIN = 12 << 20;
+/** The first streams of such a connection begin in half of this, whatever other connections hold. */
+const RESERVED_STREAM_BYTES = 24 * 1024;
 
 /** The budgets for the requests of one client on one connection. */
 interface Binding {
@@ -23,6 +29,8 @@ interface Binding {
   readonly budget: BudgetAccount;
   /** The part of `budget` for memory that the client may hold indefinitely. */
   readonly lasting: BudgetAccount;
+  /** Replaces `budget` for streams without a certificate or token. */
+  readonly beforeLogin: Record<'reserved' | 'streams' | 'healthWatches', BudgetAccount> | null;
   /** Schedules the messages of the client's streaming calls. */
   readonly timeSlices: TimeSliceQueue;
 }
@@ -69,6 +77,14 @@ export class ClientConnection implements ConnectionResources {
     return new ByteAccount(this.current.budget);
   }
 
+  openStreamRoom(path: string): ByteAccount {
+    const { budget, beforeLogin } = this.current;
+    if (beforeLogin === null) return new ByteAccount(budget);
+    const reserved = new ByteAccount(beforeLogin.reserved);
+    if (reserved.has(RESERVED_STREAM_BYTES / 2)) return reserved;
+    return new ByteAccount(path === HEALTH_WATCH_PATH ? beforeLogin.healthWatches : beforeLogin.streams);
+  }
+
   openLastingRoom(): ByteAccount {
     return new ByteAccount(this.current.lasting);
   }
@@ -108,12 +124,20 @@ export class ClientConnection implements ConnectionResources {
   #bind(user: string | null): Binding {
     const account = this.#accounts.acquire({ ...this.#origin, user: user?.slice(0, MAX_CALLER_NAME_LENGTH) ?? null });
     const { bytes, anonymousBytes } = account.share;
-    const budget =
+    const beforeLogin =
       this.#isAnonymous && user === null
-        ? new ByteBudget(MAX_BYTES_BEFORE_LOGIN, anonymousBytes, bytes)
-        : new ByteBudget(this.#maxBytes, bytes);
-    const lasting = new ByteBudget(this.#maxBytes * STREAM_BUDGET_SHARE, budget, account.share.lastingBytes);
-    const binding = { account, budget, lasting, timeSlices: new TimeSliceQueue(account.share.timeSlices) };
+        ? {
+            reserved: new ByteBudget(RESERVED_STREAM_BYTES, bytes),
+            streams: new ByteBudget(MAX_STREAM_BYTES_BEFORE_LOGIN, anonymousBytes.streams, bytes),
+            healthWatches: new ByteBudget(MAX_BYTES_BEFORE_LOGIN, anonymousBytes.healthWatches, bytes),
+          }
+        : null;
+    const budget = beforeLogin
+      ? new ByteBudget(MAX_BYTES_BEFORE_LOGIN, anonymousBytes.calls, bytes)
+      : new ByteBudget(this.#maxBytes, bytes);
+    const { lastingBytes, timeSlices } = account.share;
+    const lasting = new ByteBudget(this.#maxBytes * STREAM_BUDGET_SHARE, beforeLogin?.streams ?? budget, lastingBytes);
+    const binding = { account, budget, lasting, beforeLogin, timeSlices: new TimeSliceQueue(timeSlices) };
     this.#bindings.set(user, binding);
     return binding;
   }

@@ -51,7 +51,13 @@ export interface SnapshotSource {
 /** Hashes with bcrypt. Both methods reject with NodeUnavailableError while too many calls are queued. */
 export interface PasswordHasher {
   hash(password: string): Promise<string>;
-  matches(password: string, hash: string, owner?: KeyedClient): Promise<boolean>;
+  matches(password: string, hash: string, caller?: PasswordCaller): Promise<boolean>;
+}
+
+export interface PasswordCaller {
+  readonly owner: KeyedClient;
+  /** A check whose callers have all gone is dropped, and rejects. */
+  readonly isCallerGone: () => boolean;
 }
 
 /**

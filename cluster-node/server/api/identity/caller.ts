@@ -172,7 +172,7 @@ export class ApiCaller {
       this.#login ??= tokens.read(this.#token);
       return this.#login !== null && tokens.isStillValid(this.#login) ? this.#login.user : null;
     }
-    if (this.isAnonymous) return null;
+    if (this.isAnonymous) return auth.isEnabled ? '' : null;
     // If the certificate names no known user, return an empty name: the resulting error, "user name is empty", makes client
     // libraries log in.
     const name = commonName();

@@ -2,8 +2,6 @@
  * etcdserverpb.Auth: users, roles and logins. The node that receives a password hashes it, so no password reaches the
  * log.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import pLimit from 'p-limit';
 import type { AuthChange } from '../../../../kv/admin/admin-change.ts';
 import type { AuthStore } from '../../../../kv/admin/auth-store.ts';
 import { etcdPermission, storedPermissionOf } from '../../../../kv/admin/etcd-auth.ts';
@@ -19,11 +17,13 @@ import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.
 import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
 import { type Decoder, unaryMethod, methodsOf } from '../basics/unary-method.ts';
 import { proposeAdminChange } from './propose-admin-change.ts';
-import { AddressThrottle } from '../../limits/address-throttle.ts';
+import { LoginQueue } from '../../limits/login-queue.ts';
 import type { ClientServerLimits } from '../../limits/server-limits.ts';
 
 /** bcrypt ignores any further bytes. */
 const MAX_PASSWORD_BYTES = 72;
+/** No name and password are this long. A few such logins could wait in all the memory that other logins need. */
+const MAX_QUEUED_LOGIN_BYTES = 4096;
 /** Up to cost 15. Each step doubles the time for which one login holds up the others. */
 const BCRYPT_HASH = /^\$2[aby]\$(0[4-9]|1[0-5])\$[./A-Za-z0-9]{53}$/;
 
@@ -44,38 +44,30 @@ export function authMethods(
 function login(backend: ClientApiBackend, tokens: AuthTokens): UnaryMethod {
   const headers = new EtcdResponseHeaders(backend);
   const codecs = { request: pb.AuthenticateRequest, response: pb.AuthenticateResponse };
-  // Only failures are charged. Then a right password waits too, or its quick answer would give it away.
-  const throttle = new AddressThrottle({ intervalMs: 500, burst: 10, nowMs: () => performance.now() });
-  const verifiedHashOf = async ({ name, password }: pb.AuthenticateRequest, { counted }: GrpcCall) => {
-    const hash = name === CONSOLE_USER ? undefined : backend.machine.admin.auth.users.get(name)?.passwordHash;
-    if (hash === null) throwEtcdError(authErrors.noPasswordUser);
-    const owner = { key: counted.who.key, client: { ...counted.who.client, user: name } };
-    if (hash === undefined || !(await backend.passwords.matches(password, hash, owner).catch(rethrowAsGrpcError)))
-      throwEtcdError(authErrors.failed);
-    return hash;
-  };
-  // One at a time, so that guesses which arrive together are not all tried before the first has failed.
-  const inOrder = pLimit(1);
-  const throttledHashOf = async (request: pb.AuthenticateRequest, call: GrpcCall) => {
-    const { address } = call.counted.who.client;
-    const { waitMs, mayTry } = throttle.queue(address);
-    if (waitMs > 0) await sleep(waitMs, null, { ref: false });
-    return await inOrder(async () => {
-      if (!mayTry || (waitMs === 0 && throttle.waitMs(address) > 0)) throwEtcdError(etcdErrors.tooManyRequests);
-      return await verifiedHashOf(request, call).catch((error: unknown) => {
-        throttle.charge(address);
-        throw error;
-      });
-    });
-  };
-  return unaryMethod(codecs, async (request, call) => {
-    const { timeoutMs, caller } = call;
+  const queue = new LoginQueue(() => performance.now());
+  return unaryMethod(codecs, async ({ name, password }, { timeoutMs, caller, counted, requestBytes }) => {
     await backend.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
-    if (!backend.machine.admin.auth.isEnabled) throwEtcdError(etcdErrors.authNotEnabled);
+    const { auth } = backend.machine.admin;
+    if (!auth.isEnabled) throwEtcdError(etcdErrors.authNotEnabled);
+    const hash = name === CONSOLE_USER ? undefined : auth.users.get(name)?.passwordHash;
+    const { key, client } = counted.who;
+    const owner = { key, client: { ...client, user: name } };
+    const isCallerGone = () => !counted.counts;
+    const isRight = async () =>
+      typeof hash === 'string' &&
+      (await backend.passwords.matches(password, hash, { owner, isCallerGone }).catch(rethrowAsGrpcError));
+    const checkInQueue = async () => {
+      if (requestBytes > MAX_QUEUED_LOGIN_BYTES) return false;
+      const user = hash === undefined ? null : name;
+      const credentials = JSON.stringify([name, password, hash]);
+      const outcome = await queue.check({ address: client.address, user, credentials, isCallerGone, isRight });
+      return outcome === 'unchecked' ? throwEtcdError(etcdErrors.tooManyRequests) : outcome === 'right';
+    };
     // etcd's library logs in again for each new stream, which must not wait for a flood from its address.
-    const isThrottled = caller.isAnonymous && caller.loggedInUser() !== request.name;
-    const hash = await (isThrottled ? throttledHashOf : verifiedHashOf)(request, call);
-    const token = await tokens.issue(request.name, hash).catch(rethrowAsGrpcError);
+    const isQueued = caller.isAnonymous && caller.loggedInUser() !== name;
+    if (!(await (isQueued ? checkInQueue() : isRight())) || !hash)
+      throwEtcdError(hash === null ? authErrors.noPasswordUser : authErrors.failed);
+    const token = await tokens.issue(name, hash).catch(rethrowAsGrpcError);
     return { header: headers.now(), token };
   });
 }
@@ -93,8 +85,10 @@ function changes(backend: ClientApiBackend, { isCertificateOptional }: Certifica
     });
   return {
     AuthEnable: change(pb.AuthEnableRequest, () => ({ verb: 'auth enable' })),
-    AuthDisable: change(pb.AuthDisableRequest, () =>
-      isCertificateOptional ? throwEtcdError(authErrors.certificatesOptional) : { verb: 'auth disable' },
+    AuthDisable: change(pb.AuthDisableRequest, (_, { caller }) =>
+      isCertificateOptional
+        ? throwEtcdError(caller.denial(rootOnly) ?? authErrors.certificatesOptional)
+        : { verb: 'auth disable' },
     ),
     UserAdd: change(pb.AuthUserAddRequest, async (request, call) => {
       const passwordHash = request.options?.noPassword ? null : await hashOf(backend, request, call);

@@ -6,7 +6,7 @@ import {
   HealthCheckResponse,
   HealthCheckResponse_ServingStatus as Status,
 } from '../../../../shared/contract/etcd/health.ts';
-import { HEALTH_WATCH_PATH } from '../../accounting/call-counting.ts';
+import { HEALTH_WATCH_PATH } from '../../accounting/client-connection.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
 import type { BidiMethod, UnaryMethod } from '../../identity/identified-call.ts';
 import { throwEtcdError } from '../../transport/grpc/errors.ts';

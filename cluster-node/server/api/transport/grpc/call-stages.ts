@@ -23,6 +23,8 @@ export interface CallStages<C extends CallContext> extends GrpcMethodsOf<C> {
 export interface ConnectionResources {
   /** For memory that a call holds while a request is in progress. */
   openRoom(): CallMemory;
+  /** The same for a bidirectional call of this method. */
+  openStreamRoom(path: string): CallMemory;
   /** For memory that the client may hold indefinitely. */
   openLastingRoom(): CallMemory;
   readonly timeSlices: TaskScheduler;

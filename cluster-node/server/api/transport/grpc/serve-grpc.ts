@@ -77,7 +77,7 @@ export function serveGrpc<C extends CallContext>(
   const refusal = stages.refusalOf(headers, path, caller);
   if (refusal) return endWithStatus(stream, counted, refusal);
   const { connection, openBidiCalls, maxMessageBytes } = stages;
-  const room = connection.openRoom();
+  const room = bidiMethod ? connection.openStreamRoom(path) : connection.openRoom();
   const hasRoom = bidiMethod
     ? openBidiCalls.admits(counted, room) && room.take(BIDI_CALL_BYTES)
     : room.take(STREAM_BYTES);
