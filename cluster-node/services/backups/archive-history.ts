@@ -96,7 +96,8 @@ export async function findArchiveResumePoints(port: ArchiveHistoryDeps, sinceUni
       historyId: point.historyId ?? port.generationId,
       checksum: comparePointsWithLog([point], log) === 'same' ? point.checksum : undefined,
     };
-  return { backup: withChecksumIfOwn(archived.backup), log: withChecksumIfOwn(archived.log) };
+  const earlier = archived.earlier?.filter((point) => comparePointsWithLog([point], log) === 'same');
+  return { backup: withChecksumIfOwn(archived.backup), log: withChecksumIfOwn(archived.log), earlier };
 }
 
 /**

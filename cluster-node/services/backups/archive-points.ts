@@ -95,9 +95,23 @@ export async function findArchiveExtent(store: BackupStorage, order: Order): Pro
     readError,
     backup: note && logPointOfBackup(note),
     log: last ? pointOf(last) : start,
+    earlier: note && !last && !start ? await pointsBefore(store, note) : undefined,
     fork,
     points: points.sort((a, b) => a.slot - b.slot || compareLogPoints(a, b)),
   };
+}
+
+/** The last backups of the history before this one, oldest first. An unreadable one is left out. */
+async function pointsBefore(store: BackupStorage, note: BackupMetadata): Promise<LogPoint[]> {
+  const there = backupsWithMetadata(await store.names(), note.clusterId).filter(
+    ({ isThere, createdAtUnixMs }) => isThere && createdAtUnixMs < note.createdAtUnixMs,
+  );
+  const points: LogPoint[] = [];
+  for (const { name } of backupsNewestFirst(there, Infinity).slice(0, NOTES_TRIED)) {
+    const earlier = await readBackupMetadata(store, name).catch(() => null);
+    if (earlier && earlier.generationId === note.generationId) points.unshift(logPointOfBackup(earlier));
+  }
+  return points;
 }
 
 /** The backups and segments of all the generation's histories, up to a slot. */

@@ -223,7 +223,7 @@ export class LogArchiver {
     await this.#port.send(after, cut, after !== before.log);
     this.#failure = null;
     const misses = after === before.log && cut === now ? 0 : before.misses;
-    return { ...before, log: { ...cut, historyId: after.historyId }, misses };
+    return { ...before, log: { ...cut, historyId: after.historyId }, earlier: undefined, misses };
   }
 
   /** Updates the archiving problem. Its condition stays the same until it ends, so that one outage raises one alert. */

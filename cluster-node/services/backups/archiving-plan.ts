@@ -37,14 +37,17 @@ export function latestRestorablePoint({ backup, log }: ArchiveHeads): LogPoint |
 }
 
 /**
- * The next segment starts at the last segment's end or, if no node still has the log from there, at the backup. null:
- * neither is possible.
+ * The next segment starts at the last segment's end or, if no node still has the log from there, at the oldest backup
+ * that a node's log continues. null: neither is possible.
  */
-export function nextSegmentStart({ backup, log }: ArchiveHeads, archivers: readonly ArchiverPeer[]): LogPoint | null {
+export function nextSegmentStart(
+  { backup, log, earlier = [] }: ArchiveHeads,
+  archivers: readonly ArchiverPeer[],
+): LogPoint | null {
   if (backup === null) return null;
   const holders = archivers.some(({ isAble }) => isAble) ? archivers.filter(({ isAble }) => isAble) : archivers;
   const isHeld = (point: LogPoint | null) => point !== null && holders.some((one) => one.firstSlot <= point.slot + 1);
-  return [log, backup].find(isHeld) ?? null;
+  return [log, ...earlier, backup].find(isHeld) ?? null;
 }
 
 /** Followers are preferred to the leader, which is busier. Nodes whose attempts failed come last, in rotation. */

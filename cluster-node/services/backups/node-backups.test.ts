@@ -98,6 +98,24 @@ test('a node sends an encrypted backup, and keeps the log after it until that is
   expect(reader.end()).toMatchObject({ firstSlot: 6, revision: 8, checksum: checksumAt(8) });
 });
 
+test('the archived log begins at the first backup, also if a second one reaches the destination first', async () => {
+  const path = temporaryDisk();
+  const { node, backups } = startNode({
+    duties: { revision: 1, backups: { store: { kind: 'folder', path } } },
+    secrets: {},
+  });
+  const sent = () => globSync('*.backup.json', { cwd: path }).length;
+  for (const [at, slot] of [5, 8].entries()) {
+    node.slot = slot;
+    await backups.test({ testId: `t${at}`, timeoutMs: 0 });
+    await until('the backup', () => backups.report().sent?.revision === slot, 120_000);
+  }
+  expect(sent()).toBe(2);
+  const segments = () => globSync('*/**', { cwd: path }).flatMap((name) => parseArchivedSegmentName(name) ?? []);
+  const first = await until('a segment', () => (backups.schedule(), segments()[0]), 120_000);
+  expect(first).toMatchObject({ firstSlot: 6, lastSlot: 8 });
+});
+
 test('a node that cannot read its duties keeps its whole log, and takes no backup, which might be unencrypted', async () => {
   const { node, backups, dataDir } = startNode(null);
   const result = await backups.test({ testId: 't', timeoutMs: 60_000 });

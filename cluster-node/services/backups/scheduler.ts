@@ -197,6 +197,9 @@ export class BackupScheduler {
     this.#backups = await port.held();
     await this.#makeRoom(0);
     const policy = port.policy();
+    // New settings may have fixed the cause, and the archived log cannot begin without a backup.
+    if (policy.revision !== this.#sent.revision)
+      for (const [task, { text }] of this.#failures) this.#failures.set(task, { text, retryAtMs: 0 });
     let survey = await this.#survey(policy);
     if (survey.holdings.some(({ revision }) => revision > policy.revision)) return this.#pollMs;
     for (const task of backupTasks) {

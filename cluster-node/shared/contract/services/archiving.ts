@@ -16,7 +16,12 @@ export type LogPoint = z.infer<typeof logPointSchema>;
 /**
  * One history at a destination: its newest backup, and the end of the segments that lead to or continue that backup.
  */
-export const archiveHeadsSchema = z.object({ backup: logPointSchema.nullable(), log: logPointSchema.nullable() });
+export const archiveHeadsSchema = z.object({
+  backup: logPointSchema.nullable(),
+  log: logPointSchema.nullable(),
+  /** While there is no segment: the backups before the newest, oldest first. The archived log may begin at one of them. */
+  earlier: z.array(logPointSchema).optional(),
+});
 export type ArchiveHeads = z.infer<typeof archiveHeadsSchema>;
 
 const archivingProgressSchema = archiveHeadsSchema.extend({

@@ -24,9 +24,12 @@ import { encrypterFor } from '../../backups/age.ts';
 import { hostBackupLocation } from '../../backups/places.ts';
 import { listBackupsPerLocation } from '../../backups/scheduled.ts';
 import { type DutiesFacts, observeDuties, planDuties, type WantedDuties } from '../install/cluster/duties.ts';
+import { createFirstBackupSteps } from '../install/cluster/first-backup.ts';
 import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import { SANDBOX_HIDDEN_FOLDERS } from '../install/plan/unit.ts';
 import type { Change } from '../runner/change.ts';
+
+const NOT_SENT_YET = 'No backup with these settings has reached the destination yet. To check them, test the backups.';
 
 function badInput(message: string, nextStep: string): FailureError {
   return new FailureError({ kind: 'badInput', message, nextStep: `${nextStep} Nothing was changed.` });
@@ -53,21 +56,32 @@ export const backupSettingsChange: Change<BackupSettingsChange & { clusterId: st
     const storeBefore = facts.present.duties.backups?.store;
     const left = storeBefore && formatBackupDestination(storeBefore);
     const changes = describeBackupChanges(facts.present.duties.backups ?? {}, wanted);
-    return planDuties(facts, {
+    const first = createFirstBackupSteps();
+    const plan = planDuties(facts, {
       title: titleWithChanges(`Change the backup settings of ${name}`, changes),
       edit: (present) => withBackupSettings(present, wanted),
       outcome: ({ duties: { backups = {} } }) =>
         [
           `Backups of ${name} are ${describeBackupSettings(backups)}.`,
           ...(facts.warnings ?? []),
+          ...(first.isMissing() && !facts.warnings?.length ? [NOT_SENT_YET] : []),
           ...(left !== undefined && left !== (backups.store && formatBackupDestination(backups.store))
             ? [`Files already sent to ${left} stay there, but are no longer listed or deleted.`]
             : []),
           ...(lastApplied.settings?.backupEveryMs === undefined ? [`No backups are taken until you ${missing}.`] : []),
         ].join(' '),
     });
+    const after = withBackupSettings(facts.present, wanted).duties.backups;
+    if (!needsFirstBackup(facts.present.duties.backups, after)) return plan;
+    return { ...plan, steps: [first.before, ...plan.steps, first.after] };
   },
 };
+
+function needsFirstBackup(before: BackupSettings = {}, after: BackupSettings = {}): boolean {
+  const targetOf = ({ store, recipients = [] }: BackupSettings) =>
+    [store && formatBackupDestination(store), ...new Set(recipients.toSorted())].join();
+  return after.store !== undefined && targetOf(after) !== targetOf(before);
+}
 
 /** Such as "keep: 12h,5d -> 7d". Credentials are left out. */
 function describeBackupChanges(before: BackupSettings, { keep, recipients, store }: BackupSettingsChange): string[] {

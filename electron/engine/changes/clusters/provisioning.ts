@@ -24,6 +24,7 @@ import {
   reportUnreachableHosts,
 } from '../install/cluster/hosts-away.ts';
 import { checkPendingSettings, settingRisks } from '../install/cluster/new-settings.ts';
+import { awaitFirstBackupStep } from '../install/cluster/first-backup.ts';
 import * as phase from '../install/cluster/phases.ts';
 import { findStoredPlan, planStoredCluster, refusedPlan, withThisBuildVersions } from '../install/cluster/planning.ts';
 import {
@@ -143,7 +144,7 @@ export function planApply(options: ClusterApplyOptions, facts: ClusterApplyFacts
     phase.awaitQuorum,
     { ...removeLeftoverMembers, says: describeLeftoverMembers(leftovers).remove },
     { ...phase.testWriteStep, says: 'check that a leader has a quorum, and that every node reads a test write' },
-    ...(facts.isNew ? [] : endWithoutSomeHosts),
+    ...(facts.isNew ? [awaitFirstBackupStep] : endWithoutSomeHosts),
     phase.recordUnmanagedMembersStep,
     markProvisioned,
   ]);

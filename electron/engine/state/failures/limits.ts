@@ -6,6 +6,8 @@ export const progressTimeoutsMs = {
   reports: 5000,
   /** For an election or a hand-over, and the samples that show it. */
   election: 10_000,
+  /** For the first backup to reach a destination. */
+  firstBackup: 10_000,
   /** For a node to use new files, or to work after its start. */
   start: 20_000,
   /** For a new cluster or configuration to agree, which may take several elections. */

@@ -28,6 +28,7 @@ import {
 } from '../steps/phases.ts';
 import { bumpSeedRevision } from '../steps/revision.ts';
 import { fenceOutdatedNode } from '../steps/fence-outdated.ts';
+import { awaitFirstBackupStep } from '../../install/cluster/first-backup.ts';
 import { withThisBuildVersions } from '../../install/cluster/planning.ts';
 import {
   type ClusterStep,
@@ -164,6 +165,7 @@ function workOn(survivors: readonly SurveyedNode[], steps: readonly RolloutStep[
 function lastSteps(replaced: number): ClusterStep[] {
   return [
     { id: 'stopFormerMembers', title: 'Stop the former members whose hosts respond', run: stopFormer },
+    awaitFirstBackupStep,
     setClusterLifecycleStep('provisioned'),
     {
       id: 'deleteSavedMemory',

@@ -20,6 +20,7 @@ import {
 } from '../steps/phases.ts';
 import { bumpSeedRevision } from '../steps/revision.ts';
 import { reseedPlanDefaults } from '../steps/stored-order.ts';
+import { awaitFirstBackupStep } from '../../install/cluster/first-backup.ts';
 import { readClusterRecordStep } from '../../install/cluster/phases.ts';
 import { withThisBuildVersions } from '../../install/cluster/planning.ts';
 import {
@@ -154,6 +155,7 @@ function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted
         ? `Start ${nodes} as a standby.`
         : `Start ${nodes} at a revision ${revisionBump.toLocaleString('en-US')} above the highest so far, so that watchers resynchronize.`,
     }),
+    awaitFirstBackupStep,
     setClusterLifecycleStep('provisioned'),
   ]);
 }
@@ -161,7 +163,12 @@ function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted
 /** Resuming keeps the writes that the nodes have acknowledged since the restore was interrupted. */
 function continuing(facts: RestoreFacts) {
   const says = `Set the old data aside and start ${startedNodes(facts)} with ${facts.source.name}, on the hosts where this has not been done yet.`;
-  const steps = [readClusterRecordStep, ...continueGenerationSteps(says), setClusterLifecycleStep('provisioned')];
+  const steps = [
+    readClusterRecordStep,
+    ...continueGenerationSteps(says),
+    awaitFirstBackupStep,
+    setClusterLifecycleStep('provisioned'),
+  ];
   return createRolloutSteps(steps, ({ deps, cluster }) => ({ cluster: withThisBuildVersions(deps, cluster) }));
 }
 
