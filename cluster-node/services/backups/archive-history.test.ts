@@ -3,7 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { type BackupMetadata, backupName } from '../../shared/contract/services/backups.ts';
+import {
+  type BackupMetadata,
+  backupName,
+  type ParsedBackupName,
+  parseBackupName,
+} from '../../shared/contract/services/backups.ts';
 import { withHistoryIds } from '../../shared/migrations/backup-files.ts';
 import { restorableRangesOf } from '../../shared/contract/services/periods.ts';
 import { archivedSegmentName } from '../../shared/contract/services/segments.ts';
@@ -20,7 +25,7 @@ import {
 import { findArchiveExtent } from './archive-points.ts';
 import { checkBackupChain } from './check-chain.ts';
 import { FolderBackupStorage } from './folder-store.ts';
-import { withoutForkBackups, pruneSegmentReceipts, putArchivedSegment } from './segment-jobs.ts';
+import { withoutNeededBackups, pruneSegmentReceipts, putArchivedSegment } from './segment-jobs.ts';
 import { listArchivedSegments } from './read-many.ts';
 import { S3BackupStorage } from './s3-store.ts';
 import { S3_LOGIN, StrictS3 } from './s3-under-test.ts';
@@ -350,9 +355,9 @@ it.for([
 
 it('keeps a backup whose note cannot be read, because it may begin a history', async () => {
   const node = await forked();
-  failReads(node, { code: 'EIO', times: Infinity });
-  const [first, older] = node.disk.notes as [BackupMetadata, BackupMetadata];
-  expect(await withoutForkBackups(node.store, { backups: [first, older], expired: new Set([first.name]) })).toEqual(
+  const [{ name }, older] = node.disk.notes as [BackupMetadata, BackupMetadata];
+  const first = parseBackupName(name) as ParsedBackupName;
+  expect(await withoutNeededBackups(node.store, { backups: [first, older], expired: new Set([first.name]) })).toEqual(
     new Set(),
   );
 });
@@ -390,8 +395,19 @@ it('keeps the backups on both sides of a fork for as long as an older backup is 
   const backups = (await listValidBackups(node.store, CLUSTER)).sort((a, b) => a.createdAtUnixMs - b.createdAtUnixMs);
   const names = backups.map(({ name }) => name);
   const deleted = async (expired: string[]) => [
-    ...(await withoutForkBackups(node.store, { backups, expired: new Set(expired) })),
+    ...(await withoutNeededBackups(node.store, { backups, expired: new Set(expired) })),
   ];
   expect(await deleted(names.slice(1, 5))).toEqual([names[1], names[4]]);
   expect(await deleted(names.slice(0, 5))).toEqual(names.slice(0, 5));
+});
+
+it('offers the earlier backups of its own log as the start of an archive that has no segment yet', async () => {
+  const node = new Node(await directory());
+  for (let count = 0; count < 3; count++) await node.write(2).backUp();
+  const earlier = async () => (await findArchiveResumePoints(node, 0)).earlier?.map(({ slot }) => slot);
+  expect(await earlier()).toEqual([2, 4]);
+  node.firstKnownSlot = 3;
+  expect(await earlier()).toEqual([4]);
+  await node.write(1).archive();
+  expect(await earlier()).toBeUndefined();
 });

@@ -30,21 +30,13 @@ import { BACKUP_END_MAGIC, BACKUP_MAGIC, encodeBackupManifest } from '../../shar
 import { findArchiveExtent } from './archive-points.ts';
 import { checkBackupChain } from './check-chain.ts';
 import { requestPeerBackupData, writeAndWait } from './exchange.ts';
-import { FolderBackupStorage, parsePartialBackupName } from './folder-store.ts';
+import { FolderBackupStorage } from './folder-store.ts';
 import { splitOffFirstLine, readToEndMarker } from './job-input.ts';
-import { withoutForkBackups, pruneArchivedSegments, pruneSegmentReceipts, putArchivedSegment } from './segment-jobs.ts';
+import { putArchivedSegment } from './segment-jobs.ts';
 import { listArchivedSegments, streamBackupFiles } from './read-many.ts';
 import { encryptionKeyIdOf } from './receipts.ts';
-import { expiredBackups } from './retention.ts';
-import {
-  type ByteChunks,
-  listBackupMetadata,
-  backupsWithMetadata,
-  pruneBackups,
-  putBackup,
-  type BackupStorage,
-  verifyStoredBackup,
-} from './store.ts';
+import { sendBackups } from './send-backups.ts';
+import { type ByteChunks, listBackupMetadata, putBackup, type BackupStorage, verifyStoredBackup } from './store.ts';
 
 const STALLED_MS = 90_000;
 const NICENESS = 10;
@@ -134,8 +126,11 @@ export async function carryOutBackupJob(
         requestPeerBackupData(peer, tls, { name: note.name }),
       );
     }
-    case 'send':
-      return send(job, await toWrite(job), output);
+    case 'send': {
+      const source = new FolderBackupStorage(job.folder);
+      const reason = await sendBackups(await toWrite(job), { ...job, source, nowUnixMs: Date.now() });
+      return reason === null ? undefined : writeAndWait(output, Buffer.from(reason));
+    }
     case 'sendPiece': {
       const { piece, recipients, sentBy, link } = job;
       const [store, isEncrypted] = [await toWrite(job), recipients.length > 0];
@@ -237,43 +232,4 @@ async function encrypted(bytes: AsyncIterable<Uint8Array>, recipients: readonly 
   const encrypter = new (await import('age-encryption')).Encrypter();
   for (const recipient of recipients) encrypter.addRecipient(recipient);
   return encrypter.encrypt(ReadableStream.from(bytes));
-}
-
-/** Prunes only after the newest backup has arrived, and only what a node of this cluster has put there. */
-async function send(
-  { folder, clusterId, notes, keep }: BackupJobOf<'send'>,
-  store: BackupStorage,
-  output: NodeJS.WritableStream,
-): Promise<void> {
-  const names = await store.names();
-  const noted = backupsWithMetadata(names, clusterId);
-  const there = noted.filter(({ isThere }) => isThere);
-  const unwanted = expiredBackups([...there, ...notes], keep, Date.now());
-  const missing = notes.filter(({ name }) => !unwanted.has(name) && !there.some((one) => one.name === name));
-  const sent: BackupMetadata[] = [];
-  for (const note of missing) {
-    try {
-      await putBackup(store, note, new FolderBackupStorage(folder).read(note.name));
-      sent.push(note);
-    } catch (error) {
-      // An older backup may be damaged here, and is tried again with the next backup.
-      if (note === notes[0]) throw error;
-    }
-  }
-  const backups = [...there, ...sent];
-  const expired = await withoutForkBackups(store, { backups, expired: expiredBackups(backups, keep, Date.now()) });
-  const isGone = ({ name, isThere }: (typeof noted)[number]) => !isThere && !sent.some((one) => one.name === name);
-  const unfinished = names.filter((name) => {
-    const backup = parsePartialBackupName(name);
-    return backup?.clusterId === clusterId && backup.name !== notes[0]?.name;
-  });
-  const old = noted.filter((one) => expired.has(one.name) || isGone(one)).map(({ name }) => name);
-  const kept = backups.filter(({ name }) => !expired.has(name)).sort((a, b) => a.createdAtUnixMs - b.createdAtUnixMs);
-  // Another node may still be verifying the segments after the previous backup.
-  const [oldest, previous] = [kept[0], kept.at(-2)];
-  const reason =
-    (await pruneBackups(store, [...old, ...unfinished])) ??
-    (oldest ? await pruneArchivedSegments(store, oldest) : null) ??
-    (oldest && previous ? await pruneSegmentReceipts(store, { oldest, previous }) : null);
-  if (reason !== null) await writeAndWait(output, Buffer.from(reason));
 }

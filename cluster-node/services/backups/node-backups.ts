@@ -345,12 +345,14 @@ export class NodeBackups {
     };
   }
 
-  async #take({ recipients = [] }: BackupPolicy): Promise<BackupMetadata> {
+  async #take({ recipients = [], revision }: BackupPolicy): Promise<BackupMetadata> {
     const { loaded, logger } = this.#deps;
     const { clusterId, clusterName } = loaded.config;
     const own = await this.#own.prepared();
     const named = { clusterId, clusterName, createdAtUnixMs: Date.now(), isEncrypted: recipients.length > 0 };
     const definition = this.#deps.definition.read();
+    const brokenUnixMs = this.#verification.verifier?.backupWantedAfterUnixMs ?? 0;
+    const isRepair = brokenUnixMs > 0 && brokenUnixMs >= this.#keeper.sentUnixMs(revision);
     const source = await this.#deps.snapshot();
     try {
       const place = { revision: source.revision, slot: source.slot, generationId: generationIdOf(loaded.config) };
@@ -363,6 +365,7 @@ export class NodeBackups {
         ...backupMetadataSchema.parse(JSON.parse(printed)),
         checksum: source.checksum,
         revocations: definition?.revoked.length || undefined,
+        ...(isRepair && { isRepair }),
       };
       await writeBackupMetadata(this.#own.store, note);
       logger.info({ backup: note.name, revision: note.revision, bytes: note.fileBytes }, 'took a backup');

@@ -12,6 +12,7 @@ const SKEW_MS = 300_000;
 interface Dated {
   readonly name: string;
   readonly createdAtUnixMs: number;
+  readonly generationId?: string | undefined;
 }
 
 /** Each backup once, newest first, without those that a wrong clock has dated in the future. */
@@ -25,6 +26,8 @@ export function backupsNewestFirst<T extends Dated>(backups: readonly T[], nowUn
  * Returns the names of the backups to delete. Keeps the newest three, and the first of each hour, day and week (UTC).
  * Hours count back from the newest backup, and days and weeks count only if they have a backup, so a period without
  * backups deletes nothing. The current hour, day and week do not count, so four weeks reach back at least 28 days.
+ * Within the last day, each generation keeps its own newest three: every restore takes a backup, which must not displace
+ * the backups among which the operator is still searching.
  * Omitting backups from the list never makes another backup expire.
  */
 export function expiredBackups(backups: readonly Dated[], keep: BackupRetention, nowUnixMs: number): Set<string> {
@@ -40,6 +43,11 @@ export function expiredBackups(backups: readonly Dated[], keep: BackupRetention,
     ...firstOfEach(DAY_MS).slice(0, withCurrent(keep.days)),
     ...firstOfEach(7 * DAY_MS, WEEK_SHIFT_MS).slice(0, withCurrent(keep.weeks)),
   ];
-  const kept = new Set([...sorted.slice(0, NEWEST_KEPT), ...firsts.map(([, one]) => one)]);
+  const ofLastDay = sorted.filter(
+    ({ createdAtUnixMs }) => createdAtUnixMs > (sorted[0]?.createdAtUnixMs ?? 0) - DAY_MS,
+  );
+  const generations = Map.groupBy(ofLastDay, ({ generationId }) => generationId).values();
+  const newest = [sorted, ...generations].flatMap((some) => some.slice(0, NEWEST_KEPT));
+  const kept = new Set([...newest, ...firsts.map(([, one]) => one)]);
   return new Set(sorted.filter((one) => !kept.has(one)).map(({ name }) => name));
 }

@@ -173,6 +173,37 @@ it('is not misled by a long pause or a backup from the future', () => {
   expect(expiredBackups([...backups, at(900 * DAY)], keep, START + 2 * DAY)).toEqual(expired);
 });
 
+it('keeps the newest three of each generation for a day, so that restores displace no earlier backup', () => {
+  const at = (minute: number, generationId: string) => ({
+    name: String(minute),
+    createdAtUnixMs: START + minute * MINUTE,
+    generationId,
+  });
+  const keep = { hours: 0, days: 0, weeks: 0 };
+  const backups = [
+    ...[0, 10, 20, 30].map((minute) => at(minute, 'first')),
+    at(31, 'try'),
+    at(32, 'undo'),
+    at(33, 'last'),
+  ];
+  expect(expiredBackups(backups, keep, START + HOUR)).toEqual(new Set(['0']));
+  const nextDay = [1500, 1510, 1520].map((minute) => at(minute, 'last'));
+  expect(expiredBackups([...backups, ...nextDay], keep, START + 2 * DAY).size).toBe(backups.length);
+});
+
+it('sends a backup at once when new settings have fixed the destination', async () => {
+  const site = await new Site(6 * HOUR).start(...VOTERS);
+  site.isStoreUp = false;
+  await site.pass(20 * MINUTE);
+  for (let round = 0; round < 6; round++) {
+    [site.isStoreUp, site.store] = [round % 2 === 1, []];
+    for (const host of site.hosts) host.revision += 1;
+    for (const { keeper } of site.hosts) keeper?.hurry();
+    await site.pass(1000, 1000);
+    expect(site.store).toHaveLength(round % 2);
+  }
+});
+
 it('takes one more backup if the log asks for it, also in a new cluster', async () => {
   const site = await new Site(6 * HOUR).start(...VOTERS);
   const ask = async (wantedAfterUnixMs: number) => {

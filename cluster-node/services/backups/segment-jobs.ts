@@ -1,8 +1,8 @@
 /** The jobs that write and prune archived segments at a backup destination. */
 import { crc32 } from 'node:zlib';
 import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
-import type { ParsedBackupName } from '../../shared/contract/services/backups.ts';
-import { beginsHistory, conflictingSegments } from '../../shared/contract/services/histories.ts';
+import type { BackupMetadata, ParsedBackupName } from '../../shared/contract/services/backups.ts';
+import { conflictingSegments, generationOfBackup } from '../../shared/contract/services/histories.ts';
 import {
   isUnverifiedSegment,
   type NamedArchivedSegment,
@@ -11,7 +11,9 @@ import {
   parseArchivedSegmentName,
 } from '../../shared/contract/services/segments.ts';
 import { type SegmentReceipt, segmentReceiptName, withSegmentChecksums } from '../../shared/formats/receipt-name.ts';
+import { withHistoryIds } from '../../shared/migrations/backup-files.ts';
 import { finalFileNameOf } from './folder-store.ts';
+import { neededBackups } from './needed-backups.ts';
 import { listSegmentReceipts } from './receipts.ts';
 import { backupsNewestFirst } from './retention.ts';
 import { type ByteChunks, type BackupStorage, readBackupMetadata } from './store.ts';
@@ -19,8 +21,6 @@ import { type ByteChunks, type BackupStorage, readBackupMetadata } from './store
 /** Segments and backups are dated by different clocks. */
 export const MAX_ARCHIVE_CLOCK_SKEW_MS = 600_000;
 const REMOVED_AT_ONCE = 16;
-/** A destination that deletes nothing collects thousands of expired backups, and must not use up the job's time. */
-const READ_NOTES_MS = 10_000;
 /** Segments that remain after this time are pruned after the next backup. */
 export const MAX_SEGMENT_PRUNING_MS = 120_000;
 
@@ -77,31 +77,37 @@ export function segmentOfFileName(name: string): NamedArchivedSegment | null {
 }
 
 /**
- * Removes the backups on both sides of a fork from `expired`, as long as an older backup is kept. The new history's
- * segments need that history's first backup. Without an archived log, the last backup before the fork is all that
- * remains of the discarded history.
+ * Removes from `expired` the backups that keep a point since the oldest retained backup restorable. `backups` has all of
+ * one cluster's backups at the destination, with their metadata if it could be read.
  */
-export async function withoutForkBackups(
+export async function withoutNeededBackups(
   store: BackupStorage,
-  { expired, backups }: { expired: ReadonlySet<string>; backups: readonly ParsedBackupName[] },
+  { expired, backups }: { expired: ReadonlySet<string>; backups: readonly (BackupMetadata | ParsedBackupName)[] },
 ): Promise<Set<string>> {
   const sorted = backupsNewestFirst(backups, Infinity);
-  const untilMs = performance.now() + READ_NOTES_MS;
-  const mayBeginHistory = async (backup: ParsedBackupName | undefined) => {
-    if (backup === undefined) return false;
-    if (performance.now() > untilMs) return true;
-    return readBackupMetadata(store, backup.name).then(
-      (note) => note !== null && beginsHistory(note),
-      () => true,
-    );
-  };
-  const rest = new Set(expired);
-  const oldestKept = sorted.findLastIndex(({ name }) => !expired.has(name));
-  for (const [at, backup] of sorted.entries()) {
-    if (at > oldestKept || !expired.has(backup.name)) continue;
-    if ((await mayBeginHistory(backup)) || (await mayBeginHistory(sorted[at - 1]))) rest.delete(backup.name);
-  }
-  return rest;
+  const oldest = sorted.findLast(({ name }) => !expired.has(name));
+  if (oldest === undefined || expired.size === 0) return new Set(expired);
+  const { clusterId, createdAtUnixMs: sinceUnixMs } = oldest;
+  const notes = sorted.filter((one) => 'revision' in one);
+  // The archive may have years of segments, so list only those that can lead to an expired backup.
+  const starts = [...Map.groupBy(notes, generationOfBackup).values()].flatMap((own) => {
+    const at = own.findLastIndex(({ name }) => expired.has(name));
+    return at === -1 ? [] : ((own[at + 1] ?? own[at])?.createdAtUnixMs ?? []);
+  });
+  const fromUnixMs = Math.max(0, Math.min(...starts) - MAX_ARCHIVE_CLOCK_SKEW_MS);
+  const pieces = starts.length === 0 ? [] : await listSegmentsAfter(store, clusterId, fromUnixMs);
+  const needed = neededBackups(withHistoryIds({ backups: notes, pieces }), { expired, sinceUnixMs });
+  // Without its metadata, any backup may be a base.
+  for (const one of sorted) if (!('revision' in one) && one.createdAtUnixMs > sinceUnixMs) needed.add(one.name);
+  return new Set([...expired].filter((name) => !needed.has(name)));
+}
+
+async function listSegmentsAfter(store: BackupStorage, clusterId: string, unixMs: number) {
+  const names = await store.namesIn(archivedSegmentFolderOf(clusterId), {
+    after: segmentNamePrefix(clusterId, unixMs),
+  });
+  const segments = names.flatMap((name) => parseArchivedSegmentName(name) ?? []);
+  return withSegmentChecksums(segments, await listSegmentReceipts(store, clusterId, unixMs));
 }
 
 /** Deletes the segments that lie entirely before the oldest retained backup. Returns the failure's reason, or null. */

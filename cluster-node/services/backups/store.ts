@@ -159,16 +159,27 @@ export async function listBackupMetadata(
   return [...notes, ...[...failures].map(([unread, { message }]) => ({ unread, reason: message }))];
 }
 
-/** `known`: metadata that need not be read again. `failures`: collects the errors, instead of rejecting. */
+interface ListingOptions {
+  /** Metadata that need not be read again. */
+  readonly known?: readonly BackupMetadata[];
+  /** Collects the errors, instead of rejecting. */
+  readonly failures?: Map<string, Error>;
+  /** The older backups that are not read within this time are left out. */
+  readonly withinMs?: number;
+}
+
 export async function listValidBackups(
   store: BackupStorage,
   clusterId: string | null,
-  { known = [], failures }: { known?: readonly BackupMetadata[]; failures?: Map<string, Error> } = {},
+  { known = [], failures, withinMs = Infinity }: ListingOptions = {},
 ): Promise<BackupMetadata[]> {
-  const waiting = backupsWithMetadata(await store.names(), clusterId).filter(({ isThere }) => isThere);
+  const waiting = backupsWithMetadata(await store.names(), clusterId)
+    .filter(({ isThere }) => isThere)
+    .sort((a, b) => a.createdAtUnixMs - b.createdAtUnixMs);
+  const untilMs = performance.now() + withinMs;
   const notes: BackupMetadata[] = [];
   const work = async () => {
-    for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
+    for (let next = waiting.pop(); next !== undefined && performance.now() < untilMs; next = waiting.pop()) {
       const { name } = next;
       try {
         const note = known.find((one) => one.name === name) ?? (await readBackupMetadata(store, name));

@@ -154,6 +154,8 @@ export const backupMetadataSchema = z.object({
   keyId: encryptionKeyIdSchema.optional(),
   /** The number of revocations in the backup's definition. Missing: none, or not recorded. */
   revocations: z.number().int().optional(),
+  /** The nodes took the backup because the destination's files before it had failed their verification. */
+  isRepair: z.literal(true).optional(),
   /** Only at the destination: the member slot of the node that has sent it there. */
   sentBy: z.number().int().optional(),
   snapshotBytes: z.number().int().min(1),
