@@ -65,6 +65,7 @@ import { clientListsDependenciesOf } from './monitoring/clients/client-lists.ts'
 import type { ClusterFileContract } from './changes/cluster-file/parts.ts';
 import { fetchRecentClients } from './monitoring/clients/recent-clients.ts';
 import { withPairGate } from './pair-gate.ts';
+import { awaitHostReports } from './changes/runner/follow.ts';
 
 type Given = 'store' | 'hosts' | 'privileges' | 'port' | 'agents' | 'history' | 'resources' | 'log' | 'clock';
 
@@ -115,7 +116,14 @@ export function composeControlPlane(outside: EngineEnvironment) {
     nodes: { agents, observations, leaders, clock, status: (clusterId) => clusterStatusOf(observed(clusterId)) },
     uploader: new ProgramUploader({ resources, runtimes: new HostRuntimes(resources) }),
     seeds: new SeedSnapshots({ store, clustersDir }),
-    recentClientsOf: (clusterId) => fetchRecentClients(clientListsDependenciesOf(shared), clusterId),
+    async recentClientsOf(clusterId) {
+      // An engine that has just started cannot ask the nodes yet.
+      fleet.monitor(clusterId);
+      await awaitHostReports(shared.nodes, { clusterId }, (status) =>
+        status.members.every(({ fresh, hostId }) => fresh || status.hosts.get(hostId)?.failure),
+      );
+      return fetchRecentClients(clientListsDependenciesOf(shared), clusterId);
+    },
   });
   const auditCopies = new AuditLogReplicator(shared);
   const health = new HostHealthMonitor(shared);

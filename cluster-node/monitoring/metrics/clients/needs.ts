@@ -40,7 +40,7 @@ class RecentPeak {
 
 class Entry {
   readonly client: Client;
-  /** By method. A watch may be idle for days, so a prefix stays as long as its client. */
+  /** The key is the method. A watch may be idle for days, so a prefix stays as long as its client. */
   readonly prefixes = new Map<string, Set<string | null>>();
   readonly requestBytes = new RecentPeak();
   readonly txnOps = new RecentPeak();

@@ -21,7 +21,7 @@ export type ServedClient = z.infer<typeof servedClientSchema>;
 
 const certificateInUseSchema = z.object({
   name: z.string(),
-  /** Of the latest connection. */
+  /** The address of its latest connection. */
   address: z.string(),
   isConnected: z.boolean(),
   /** From the client's certificate up to its client CA, if it has one. `fingerprint` is the SHA-256 in hex. */

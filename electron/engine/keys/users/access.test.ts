@@ -60,6 +60,12 @@ async function addUser(user: string, permissions: Permission[]): Promise<void> {
   await make({ kind: 'userAdd', user, hasPassword: false, roles: [user] });
 }
 
+/** The port has no TLS, so the node cannot recognize the console's certificate. */
+async function enableAsRoot(): Promise<void> {
+  await make(enable);
+  vi.spyOn(node.machine.admin, 'denial').mockReturnValue(null);
+}
+
 it('reads back each kind of permission as it was given', async () => {
   const permissions: Permission[] = [
     below('', 'read'),
@@ -168,7 +174,7 @@ it.each<[string, number, AccessChange, RecentClient[]]>([
   await make({ kind: 'roleAdd', role: 'app', permissions });
   await make({ kind: 'userAdd', user: 'app', hasPassword: true, roles: ['app'] }, 'a-secret');
   await make({ kind: 'userAdd', user: 'admin', hasPassword: false, roles: ['root'] });
-  await make(enable);
+  await enableAsRoot();
   recent = recentClients(clients);
   const { risks = [] } = await preview(change);
   const outcome = await make(change, passwordFor(change), []).then(
@@ -182,7 +188,7 @@ it.each<[string, number, AccessChange, RecentClient[]]>([
 
 it('while not all clients are known, only a change that takes access away is a lockout', async () => {
   await addUser('app', [below('app/', 'read')]);
-  await make(enable);
+  await enableAsRoot();
   recent = recentClients([], { isComplete: false });
   expect((await preview(deleteApp)).risks).toMatchObject([{ kind: 'lockout' }]);
   expect(

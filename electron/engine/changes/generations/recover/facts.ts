@@ -24,7 +24,7 @@ export interface RecoveryFacts extends SurvivingData, PortProbeResults {
   readonly missingKey?: FailureError | null;
   /** Why this console's record is out of date. Only a preview asks: a run finds that when it takes the lock. */
   readonly behind?: Advice | null;
-  /** Of the saved settings, which the recovered nodes get. */
+  /** The lockouts of the saved settings, which the recovered nodes get. */
   readonly lockouts?: readonly Risk[];
   /** The release that this console installs. */
   readonly releaseVersion: string;

@@ -49,9 +49,9 @@ export interface RestoreFacts {
   readonly whyUncounted?: string;
   /** Whether authentication is on. null: unknown. */
   readonly auth: Readonly<Record<'now' | 'after', boolean | null>>;
-  /** Of the restored users and roles. Only a preview reads them. */
+  /** The lockouts of the restored users and roles. Only a preview reads them. */
   readonly accessLockouts?: readonly Risk[];
-  /** Of the saved settings, which the restored nodes get. */
+  /** The lockouts of the saved settings, which the restored nodes get. */
   readonly settingLockouts?: readonly Risk[];
   /** The release that this console installs. */
   readonly releaseVersion: string;
