@@ -60,7 +60,7 @@ import { startServingGate } from './start-gate.ts';
 import { startMaintenanceLock } from './start-maintenance-lock.ts';
 import { startFlightRecording } from './start-recording.ts';
 import { startFairSharing } from './start-sharing.ts';
-import { startStandby } from './start-standby.ts';
+import { serviceSummaryOf, startStandby } from './start-standby.ts';
 
 const HANDOVER_ON_STOP_MS = 1000;
 const CLIENT_GRACE_MS = 500;
@@ -265,10 +265,16 @@ export class SynodNode {
       handover: this.#handover,
       placement: this.#placement,
       revoked: () => loaded.certificates.revoked,
+      service: { limits: () => this.#clients.sharing.limits.orders(), summary: () => serviceSummaryOf(parts) },
       isLeaseHeld: (id) => this.#standby.holdsLease(id),
       metricSources: () => ({ host: parts.host, serving: this.#serving.report(), loaded }),
     });
-    this.#standby = startStandby(parts, { port: this.#port, loop: this.#loop, revocations });
+    this.#standby = startStandby(parts, {
+      port: this.#port,
+      loop: this.#loop,
+      revocations,
+      limit: (orders) => this.#sharing.merge(orders),
+    });
     this.#clients = createClientServer(this.#port, loaded.clientTls, clientServerLimitsOf(config));
     this.#descriptors = new FileDescriptorMonitor(this.#clients.listener, alarms);
     this.#sharing = startFairSharing(parts, { sharing: this.#clients.sharing, loop: this.#loop, links: this.#links });
@@ -300,14 +306,8 @@ export class SynodNode {
     });
     this.#alerts = new NodeAlerts({ ...parts, glance, links: this.#links, clients: this.#clients });
     const { limits } = this.#clients.sharing;
-    this.#backups = startBackups(parts, {
-      port: this.#port,
-      loop: this.#loop,
-      links: this.#links,
-      gate,
-      filter,
-      limits,
-    });
+    const running = { port: this.#port, loop: this.#loop, links: this.#links, standby: this.#standby };
+    this.#backups = startBackups(parts, { ...running, gate, filter, limits });
     parts.diskEvents.on('durable', (upTo, tookMs) => {
       this.#parts.meters.onSync(tookMs);
       this.#health.onSync(tookMs);

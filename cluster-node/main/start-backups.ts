@@ -8,6 +8,7 @@ import type { PeerLinks } from '../server/loop/peer-links.ts';
 import type { LinkFaultFilter } from '../server/peer/link-filter.ts';
 import { NodeBackups } from '../services/backups/node-backups.ts';
 import type { ArchiverLogSource } from '../services/backups/node-archiving.ts';
+import type { NodeStandby } from '../services/standby/node-standby.ts';
 import { generationIdOf } from '../shared/contract/cluster/generation.ts';
 import { isNoSpaceError } from '../storage/errors.ts';
 import type { NodeComponents } from './node-parts.ts';
@@ -23,6 +24,7 @@ interface Running {
   readonly loop: Pick<CoreLoop, 'status'>;
   readonly filter: LinkFaultFilter;
   readonly limits: Pick<ClientLimits, 'active'>;
+  readonly standby: Pick<NodeStandby, 'serviceMonitor'>;
 }
 
 /** null: the cluster takes no scheduled backups. */
@@ -45,6 +47,7 @@ export function startBackups(parts: NodeComponents, running: Running): NodeBacku
     ...parts,
     everyMs,
     definition: createDefinitionSource({ ...parts, limits: running.limits }),
+    sourceService: () => running.standby.serviceMonitor,
     log: loaded.config.recordChanges ? logSourceOf(parts, running) : null,
     standing: () => {
       const { role, believedLeader, quorumConnected } = loop.status();

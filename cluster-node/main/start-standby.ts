@@ -5,9 +5,17 @@ import { waitUntilApplied } from '../server/api/services/basics/wait-until-appli
 import type { NodeClientApiBackend } from '../server/clients/client-port.ts';
 import type { CoreLoop } from '../server/loop/core-loop.ts';
 import type { CertificateRevocations } from '../server/members/revocations.ts';
+import type { FairSharingExchange } from '../server/clients/sharing-exchange.ts';
+import { nodeDefinitionOf } from '../services/backups/node-definition.ts';
 import { NodeStandby } from '../services/standby/node-standby.ts';
+import { serviceFindingsSchema } from '../services/standby/service-monitor.ts';
 import type { StandbyNodeAccess } from '../services/standby/source.ts';
+import type { ServiceSummary } from '../shared/contract/clients/service-summary.ts';
 import { encodeAuthor } from '../shared/contract/clients/stamp.ts';
+import { clientAddressOf } from '../shared/contract/cluster/node-addresses.ts';
+import { servicePartsOf } from '../shared/contract/services/service.ts';
+import { SOURCE_SERVICE_FILE } from '../storage/notes.ts';
+import { jsonCodec, StateFile } from '../storage/state-file.ts';
 import type { NodeComponents } from './node-parts.ts';
 
 const PROPOSAL_MS = 7000;
@@ -16,9 +24,29 @@ interface Running {
   readonly port: NodeClientApiBackend;
   readonly loop: Pick<CoreLoop, 'status'>;
   readonly revocations: Pick<CertificateRevocations, 'add'>;
+  readonly limit: FairSharingExchange['merge'];
 }
 
-export function startStandby({ loaded, duties, logger }: NodeComponents, { port, loop, revocations }: Running) {
+/** null: the node cannot read its duties. */
+export function serviceSummaryOf(parts: NodeComponents): ServiceSummary | null {
+  const { loaded, duties } = parts;
+  if (duties.areUnknown) return null;
+  const {
+    settings: { tlsSans = [], ...settings },
+    ...definition
+  } = nodeDefinitionOf(parts);
+  const texts = servicePartsOf({ ...definition, settings, duties: duties.file?.duties }, duties.file?.secrets ?? {});
+  return {
+    clusterId: loaded.config.clusterId,
+    dutiesRevision: duties.revision,
+    digests: Object.fromEntries(Object.entries(texts).map(([part, text]) => [part, hash('sha256', text)])),
+    tlsSans,
+    endpoints: definition.endpoints ?? [],
+  };
+}
+
+export function startStandby(parts: NodeComponents, { port, loop, revocations, limit }: Running) {
+  const { loaded, duties, logger } = parts;
   const nodeFor = (source: string): StandbyNodeAccess => {
     const by = { author: encodeAuthor({ address: source, certificate: 'source', user: null }), isPatient: false };
     return {
@@ -36,6 +64,7 @@ export function startStandby({ loaded, duties, logger }: NodeComponents, { port,
         await waitUntilApplied(port, PROPOSAL_MS);
       },
       revoke: (certificates) => void revocations.add(certificates),
+      limit,
     };
   };
   const standby = new NodeStandby({
@@ -43,6 +72,11 @@ export function startStandby({ loaded, duties, logger }: NodeComponents, { port,
     machine: () => port.machine,
     leads: () => loop.status().role === 'leader',
     scratchPath: join(loaded.dataDir, 'source-snapshot.part'),
+    service: {
+      own: () => serviceSummaryOf(parts),
+      ownAddress: clientAddressOf(loaded.self),
+      file: new StateFile(join(loaded.dataDir, SOURCE_SERVICE_FILE), jsonCodec(serviceFindingsSchema), logger),
+    },
     logger,
   });
   duties.follow((file) => standby.onDuties(file));

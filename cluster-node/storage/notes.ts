@@ -6,6 +6,8 @@ import * as z from 'zod';
 export const REACHED_CLIENT_PORTS_FILE = 'watched.json';
 /** The revoked certificates. Written once a peer reports a revocation that the node's own files lack. */
 export const REVOKED_CERTIFICATES_FILE = 'revoked.json';
+/** What a standby's node has last found out about its source's service. */
+export const SOURCE_SERVICE_FILE = 'source-service.json';
 /** Who granted the leases of the newest snapshot. */
 export const LEASE_GRANTORS_FILE = 'lease-grantors';
 export const QUARANTINE_FILE = 'quarantine.json';

@@ -30,6 +30,7 @@ import { membershipCalls } from './changes/members/members.ts';
 import { type ChangeCalls, callsOf } from './changes/runner/change-calls.ts';
 import { standbyCreationCalls } from './changes/standby/create-standby.ts';
 import { promoteStandbyChange } from './changes/standby/promote-standby.ts';
+import { withStandbyUpdates } from './changes/standby/update-standby.ts';
 import { type AccessChangeDeps, accessChangeCalls } from './keys/users/access.ts';
 
 export type ChangeDeps = ActionContext & ClusterFileDeps & RebootDeps & AccessChangeDeps;
@@ -45,7 +46,10 @@ const actionCalls = { ...callsOf(actionChange), preview: previewAction };
 
 const changeKinds: { readonly [Kind in Exclude<ChangeKind, Action['kind']>]: CallsOf<Kind> } = {
   clusterCreate: clusterCreationCalls,
-  clusterApply: clusterApplyCalls,
+  clusterApply: {
+    ...clusterApplyCalls,
+    preview: async (deps, order) => withStandbyUpdates(deps, await clusterApplyCalls.preview(deps, order)),
+  },
   clusterFileApply: { ...callsOf(applyClusterFileChange), preview: previewClusterFile },
   clusterRestart: callsOf(rollingRestartChange),
   clusterDestroy: callsOf(destroyClusterChange),

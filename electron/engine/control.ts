@@ -60,6 +60,7 @@ import { BackgroundWork } from './state/operations/background.ts';
 import { withUpgradeGate } from './upgrade-gate.ts';
 import { type ChangeDeps, changeHandlers } from './change-kinds.ts';
 import { caHandlers } from './changes/certificates/ca-calls.ts';
+import { updateStandbysAfter } from './changes/standby/update-standby.ts';
 import { sshRebootParts } from './changes/hosts/maintenance/reboot-host.ts';
 import { clientListsDependenciesOf } from './monitoring/clients/client-lists.ts';
 import type { ClusterFileContract } from './changes/cluster-file/parts.ts';
@@ -124,6 +125,8 @@ export function composeControlPlane(outside: EngineEnvironment) {
       );
       return fetchRecentClients(clientListsDependenciesOf(shared), clusterId);
     },
+    followRecord: (clusterId): Promise<boolean> => follower.follow(clusterId, { isForced: true }),
+    updateStandbys: (work, change) => updateStandbysAfter({ ...work, deps: shared }, change),
   });
   const auditCopies = new AuditLogReplicator(shared);
   const health = new HostHealthMonitor(shared);

@@ -85,6 +85,7 @@ export interface NodeApiBackendDeps {
   /** Without the saved ages, periodic compaction starts over at each restart. */
   readonly revisionAges?: RevisionAgeStore;
   readonly revoked?: () => readonly RevokedCertificate[];
+  readonly service?: ClientApiBackend['service'];
   /** Whether a former source may still renew a lease whose time is up here. */
   readonly isLeaseHeld?: (id: bigint) => boolean;
   /** What only the metrics need. */
@@ -212,6 +213,10 @@ export class NodeClientApiBackend implements ClientApiBackend {
   get takenBackTo(): Slot {
     const { standby } = this.machine.admin;
     return Math.max(this.#deps.config.generation?.takenBackTo ?? 0, standby?.isLossy ? standby.openedAt : 0);
+  }
+
+  get service(): ClientApiBackend['service'] {
+    return this.#deps.service;
   }
 
   get revoked(): readonly RevokedCertificate[] {

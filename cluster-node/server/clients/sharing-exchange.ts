@@ -67,9 +67,13 @@ export class FairSharingExchange {
   }
 
   onReport(member: number, report: FairSharingReport): void {
-    const { sharing } = this.#deps;
-    if (sharing.limits.merge(report.orders)) void this.#onChanged();
-    sharing.onPeerReport(member, report);
+    this.merge(report.orders);
+    this.#deps.sharing.onPeerReport(member, report);
+  }
+
+  /** Takes the newer limits of a peer, or of a standby's source. */
+  merge(orders: FairSharingReport['orders']): void {
+    if (this.#deps.sharing.limits.merge(orders)) void this.#onChanged();
   }
 
   onSync(tookMs: number): void {

@@ -21,6 +21,10 @@ export class DutiesFileMonitor {
     this.#logger = logger;
   }
 
+  get file(): DutiesFile | null {
+    return this.#file;
+  }
+
   /** 0: the node has no duties. */
   get revision(): number {
     return this.#file?.duties.revision ?? 0;

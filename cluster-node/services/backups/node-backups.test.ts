@@ -23,13 +23,17 @@ import { ArchivedSegmentReader } from '../../shared/formats/segment-format.ts';
 import { entry } from '../../storage/storage-under-test.ts';
 import { ARCHIVE_INTERVAL_MS } from './archiving-plan.ts';
 import { fetchBackupInventory } from './exchange.ts';
-import { NodeBackups } from './node-backups.ts';
+import { NodeBackups, type NodeBackupsDeps } from './node-backups.ts';
 
 const CLUSTER = 'c-test0001';
 const checksumAt = (slot: number) => 101 * slot;
 
 /** `file` null: the duties cannot be read. */
-function startNode(file: DutiesFile | null, peers: readonly MemberAddress[] = []) {
+function startNode(
+  file: DutiesFile | null,
+  peers: readonly MemberAddress[] = [],
+  source: ReturnType<NodeBackupsDeps['sourceService']> = null,
+) {
   const program = process.argv.splice(1, 1, join(import.meta.dirname, '../../../test/fixtures/backup-job.ts'));
   const dataDir = temporaryDisk();
   const node = { slot: 5, keptFrom: null as number | null, aheadMs: 0 };
@@ -40,6 +44,7 @@ function startNode(file: DutiesFile | null, peers: readonly MemberAddress[] = []
     everyMs: 3_600_000,
     definition: { read: () => undefined, follow: () => undefined },
     duties: { follow: (listener) => listener(file), loaded: Promise.resolve(), areUnknown: file === null },
+    sourceService: () => source,
     logger: pino({ enabled: false }),
     standing: () => ({ leads: true, hasQuorum: true, voters: [1] }),
     peers: () => peers,
@@ -114,6 +119,30 @@ test('the archived log begins at the first backup, also if a second one reaches 
   const segments = () => globSync('*/**', { cwd: path }).flatMap((name) => parseArchivedSegmentName(name) ?? []);
   const first = await until('a segment', () => (backups.schedule(), segments()[0]), 120_000);
   expect(first).toMatchObject({ firstSlot: 6, lastSlot: 8 });
+});
+
+test("a standby's node asks its source before each write, and sends nothing once the source has other settings", async () => {
+  const path = temporaryDisk();
+  const asked = { isSame: true, refused: 0 };
+  const source = {
+    isConfirmed: true,
+    confirm: async () => (asked.isSame ? undefined : Promise.reject(new Error(`refusal ${++asked.refused}`))),
+  };
+  const duties = { revision: 1, backups: { store: { kind: 'folder' as const, path } } };
+  const { node, backups } = startNode({ duties, secrets: {} }, [], source);
+  const files = () => globSync(['*.backup', '*/**'], { cwd: path }).toSorted();
+  await until('the backup is found at the destination', () => (backups.schedule(), node.keptFrom === 6), 120_000);
+  await until(
+    'the first segment',
+    () => (backups.schedule(), (backups.report().log?.version ?? 0) > 0 && files().some(parseArchivedSegmentName)),
+    120_000,
+  );
+  const before = files();
+  asked.isSame = false;
+  Object.assign(node, { slot: 8, aheadMs: ARCHIVE_INTERVAL_MS });
+  await until('a segment is refused', () => (backups.schedule(), asked.refused > 0), 120_000);
+  expect(await backups.test({ testId: 't', timeoutMs: 60_000 })).toMatchObject({ state: 'failed' });
+  expect(files()).toEqual(before);
 });
 
 test('a node that cannot read its duties keeps its whole log, and takes no backup, which might be unencrypted', async () => {

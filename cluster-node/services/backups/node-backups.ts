@@ -51,6 +51,7 @@ import type { LogArchiver } from './archiver.ts';
 import { removeBackup, writeBackupMetadata } from './store.ts';
 import { describeHistoryFork } from './verification-problems.ts';
 import type { ClusterDefinition } from '../../shared/contract/services/definition.ts';
+import type { ServiceMonitor } from '../standby/service-monitor.ts';
 
 export interface DefinitionSource {
   readonly read: () => ClusterDefinition | undefined;
@@ -69,6 +70,8 @@ export interface NodeBackupsDeps {
   readonly everyMs: number;
   readonly definition: DefinitionSource;
   readonly duties: Pick<DutiesFileMonitor, 'follow' | 'loaded' | 'areUnknown'>;
+  /** A standby writes to the destination only with the settings that its source has. null: the cluster is no standby. */
+  readonly sourceService: () => Pick<ServiceMonitor, 'isConfirmed' | 'confirm'> | null;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
   readonly standing: BackupSchedulerDeps['standing'];
   /** The other members that this node is connected to. */
@@ -95,6 +98,7 @@ export class NodeBackups {
   readonly #archiver: LogArchiver | null;
   readonly #verification: NodeBackupVerification;
   #isOpen = false;
+  #wasPaused = false;
   readonly #closed = new AbortController();
   #dutiesChanged = new AbortController();
   #wantedAfterUnixMs: number | null = null;
@@ -121,7 +125,7 @@ export class NodeBackups {
       self: loaded.self,
       nowUnixMs: () => Date.now(),
       nowMs: () => performance.now(),
-      policy: () => this.#policy(),
+      policy: () => ({ ...this.#policy(), ...(this.#isPaused && { store: undefined }) }),
       standing,
       askOthers: async (lastAtUnixMs) => {
         const voters = deps.peers().filter(({ memberSlot }) => standing().voters.includes(memberSlot));
@@ -245,6 +249,8 @@ export class NodeBackups {
   }
 
   async #takeAndVerify(): Promise<AdminResult<'testBackup'>> {
+    const { store, revision } = this.#policy();
+    if (store !== undefined) await this.#deps.sourceService()?.confirm(revision);
     const note = await this.#keeper.takeNow();
     const { problems, verifiedBy, notice } = await this.#verification.test();
     const failed = problems.find(({ kind }) => kind !== 'ownDisk');
@@ -269,7 +275,9 @@ export class NodeBackups {
     if (!this.#isOpen || this.#closed.signal.aborted) return;
     void this.#archiver?.tick();
     const { verifier } = this.#verification;
-    this.#verification.tick();
+    if (!this.#isPaused) this.#verification.tick();
+    if (this.#wasPaused && !this.#isPaused) this.#keeper.hurry();
+    this.#wasPaused = this.#isPaused;
     // With a destination, even a new cluster takes its first backup at once.
     const wanted =
       verifier && this.#deps.standing().hasQuorum
@@ -280,10 +288,16 @@ export class NodeBackups {
     void this.#keeper.tick();
   }
 
+  /** The standby's own conditions say why, so a pause is no backup problem. */
+  get #isPaused(): boolean {
+    return this.#deps.sourceService()?.isConfirmed === false;
+  }
+
   #archiverOn(log: ArchiverLogSource, onFailure: (text: string) => void): LogArchiver {
     const { loaded, peers, stateBytes } = this.#deps;
     return createArchiver({
       ...log,
+      standing: () => ({ ...log.standing(), ...(this.#isPaused && { isAble: false }) }),
       history: this.#history,
       self: loaded.self,
       onFailure,
@@ -297,10 +311,11 @@ export class NodeBackups {
       sentUnixMs: () => this.#keeper.sentUnixMs(this.#duties?.duties.revision ?? 0),
       spareBytes: async () => (await this.#own.disk()).spareBytes - stateBytes(),
       prepare: async (bytes) => {
-        const [store, { recipients = [] }] = [this.#destination(), this.#policy()];
+        const [store, { recipients = [], revision }] = [this.#destination(), this.#policy()];
         const { verifier } = this.#verification;
         const { timeoutMs, signal: closed } = this.#limits(bytes / NETWORK_BYTES_PER_MS);
         const signal = AbortSignal.any([closed, this.#dutiesChanged.signal]);
+        await this.#deps.sourceService()?.confirm(revision);
         return {
           job: { store, recipients, ...(await this.#own.prepared()) },
           limits: { timeoutMs, signal },
@@ -392,6 +407,7 @@ export class NodeBackups {
     const { clusterId } = this.#deps.loaded.config;
     const placed = await assignBackupHistories(this.#history, notes);
     const signed = placed.map((note) => ({ ...note, sentBy: this.#deps.loaded.self.memberSlot }));
+    await this.#deps.sourceService()?.confirm(revision);
     const sent = await sendToBackupDestination(
       { kind: 'send', ...(await this.#own.prepared()), clusterId, notes: signed, store: reached, keep },
       this.#limits(

@@ -44,7 +44,11 @@ export function createDefinitionSource(deps: Deps): DefinitionSource {
     ]);
   };
   return {
-    read: () => ({ ...definitionOf(deps), duties: current }),
+    read: () => ({
+      ...nodeDefinitionOf(deps),
+      clientLimits: lastingClientLimits(deps.limits.active(), Date.now()),
+      duties: current,
+    }),
     follow(listener) {
       listener(loaded.writtenAtUnixMs);
       void duties.loaded.then(() => {
@@ -60,7 +64,11 @@ export function createDefinitionSource(deps: Deps): DefinitionSource {
   };
 }
 
-function definitionOf({ loaded, membership: { members }, limits }: Deps): ClusterDefinition {
+/** Without the duties and the limits on clients. */
+export function nodeDefinitionOf({
+  loaded,
+  membership: { members },
+}: Pick<Deps, 'loaded' | 'membership'>): Omit<ClusterDefinition, 'clientLimits'> {
   const { config, self, peerTls, clientTls, dutiesPath } = loaded;
   const { heartbeatMs, electionTimeoutMs } = config;
   const { roots, clientCas, revoked } = clientTls?.trust ?? EMPTY_TRUST_STORE;
@@ -80,7 +88,6 @@ function definitionOf({ loaded, membership: { members }, limits }: Deps): Cluste
     ...(root && { issuer: [...new Set([...chain, root].map(String))] }),
     clientCas,
     revoked,
-    clientLimits: lastingClientLimits(limits.active(), Date.now()),
   };
 }
 

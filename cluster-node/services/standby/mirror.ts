@@ -1,4 +1,4 @@
-/** Copies what a watch does not report: leases, users, revocations and the compaction. */
+/** Copies what a watch does not report: leases, users, revocations, limits on clients and the compaction. */
 import { UNKNOWN_LEASE_SECONDS } from '../../kv/standby.ts';
 import { formatLeaseId } from '../../shared/contract/clients/inspection.ts';
 import type { StandbyDeps } from './source.ts';
@@ -13,7 +13,9 @@ export async function mirrorAccess(deps: StandbyDeps, editor: StandbyEditor, opt
   const { signers: _, ...known } = node.machine.admin.auth.content();
   const auth = await source.changedUsers(known, options);
   if (auth !== null) await editor.change({ auth });
-  node.revoke((await source.synodFacts())?.revoked ?? []);
+  const { revoked = [], limits = [] } = (await source.synodFacts()) ?? {};
+  node.revoke(revoked);
+  node.limit(limits);
   await mirrorLeases(deps, editor);
 }
 

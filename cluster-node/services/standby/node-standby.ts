@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from 'pino';
 import type { StandbyState } from '../../kv/admin/standby-state.ts';
-import type { StandbyReport } from '../../shared/contract/clients/standby.ts';
+import { isStandbyStage, type StandbyReport } from '../../shared/contract/clients/standby.ts';
 import type { DutiesFile } from '../../shared/contract/services/duties.ts';
 import {
   type PromotionOrder,
@@ -12,7 +12,9 @@ import {
   STANDBY_KEY_SECRET_NAME,
   STANDBY_PASSWORD_SECRET_NAME,
 } from '../../shared/contract/services/standby.ts';
+import { createServiceAsker } from './ask-for-service.ts';
 import { createEtcdSource } from './etcd-source.ts';
+import { ServiceMonitor, type ServiceMonitorDeps } from './service-monitor.ts';
 import { SourceClient } from './source-client.ts';
 import type { StandbyClock, StandbyNodeAccess } from './source.ts';
 import { StandbyLeader } from './standby-leader.ts';
@@ -32,6 +34,7 @@ export interface NodeStandbyDeps {
   readonly machine: () => StandbyNodeAccess['machine'];
   readonly leads: () => boolean;
   readonly scratchPath: string;
+  readonly service: Pick<ServiceMonitorDeps, 'own' | 'ownAddress' | 'file'>;
   readonly logger: Logger;
 }
 
@@ -40,6 +43,8 @@ export class NodeStandby {
   #duty: ReturnType<typeof dutyOf> = null;
   #timer: NodeJS.Timeout | undefined;
   #term: { readonly leader: StandbyLeader; readonly end: AbortController } | null = null;
+  /** null: the source is no Synod cluster. */
+  #service: { readonly monitor: ServiceMonitor; readonly end: AbortController } | null = null;
   #promotion: { readonly requestId: string; readonly result: Promise<PromotionResult> } | null = null;
 
   constructor(deps: NodeStandbyDeps) {
@@ -52,10 +57,18 @@ export class NodeStandby {
     this.close();
     this.#duty = duty;
     if (duty !== null) this.#timer = setInterval(() => this.#poll(), POLL_MS).unref();
+    if (duty?.source.clusterId !== undefined) this.#monitorService(duty);
+  }
+
+  /** null: the cluster owns its service. */
+  get serviceMonitor(): ServiceMonitor | null {
+    return this.#service && isStandbyStage(this.#deps.machine().admin.standby?.stage) ? this.#service.monitor : null;
   }
 
   close(): void {
     clearInterval(this.#timer);
+    this.#service?.end.abort();
+    this.#service = null;
     this.#endTerm();
   }
 
@@ -75,6 +88,7 @@ export class NodeStandby {
       failure: leader?.failure ?? null,
       isSourceFrozen: state.isSourceFrozen,
       isFirstHand: leader !== undefined,
+      service: this.serviceMonitor?.report(),
     };
   }
 
@@ -105,11 +119,21 @@ export class NodeStandby {
     const end = new AbortController();
     const { signal } = end;
     setMaxListeners(0, signal);
-    const access = createEtcdSource(new SourceClient(source, secrets, signal), scratchPath);
+    const endpoints = () => this.#service?.monitor.endpoints ?? source.endpoints;
+    const access = createEtcdSource(new SourceClient({ ...source, endpoints }, secrets, signal), scratchPath);
     const leader = new StandbyLeader({ source: access, node: nodeFor(source.name), clock, signal }, (task, error) =>
       logger.warn({ task, source: source.name }, `standby: ${error.message}`),
     );
     this.#term = { leader, end };
+  }
+
+  #monitorService({ source, secrets }: NonNullable<ReturnType<typeof dutyOf>>): void {
+    const end = new AbortController();
+    setMaxListeners(0, end.signal);
+    const ask = createServiceAsker(source, secrets, end.signal);
+    const monitor = new ServiceMonitor({ ...this.#deps.service, ...clock, endpoints: source.endpoints, ask });
+    this.#service = { monitor, end };
+    void monitor.run(() => this.serviceMonitor !== null, end.signal);
   }
 
   #hasWork(state: StandbyState | null): boolean {
@@ -124,8 +148,9 @@ export class NodeStandby {
 }
 
 function dutyOf(file: DutiesFile | null) {
-  const source = file?.duties.standby;
-  if (source === undefined) return null;
+  if (file?.duties.standby === undefined) return null;
+  // Only consoles use the number, and a new duty interrupts the following.
+  const { recordSequence: _, ...source } = file.duties.standby;
   const isOwn = ([name]: [string, string]) => name === STANDBY_KEY_SECRET_NAME || name === STANDBY_PASSWORD_SECRET_NAME;
-  return { source, secrets: Object.fromEntries(Object.entries(file?.secrets ?? {}).filter(isOwn)) };
+  return { source, secrets: Object.fromEntries(Object.entries(file.secrets).filter(isOwn)) };
 }

@@ -20,14 +20,17 @@ export const REVISION_REQUEST = pb.RangeRequest.encode(
 
 export const hasGrpcCode = (error: unknown, code: number) => error instanceof SourceCallError && error.code === code;
 
+/** The endpoints change with the source's members. */
+type Source = Omit<StandbySource, 'endpoints'> & { readonly endpoints: () => readonly string[] };
+
 export class SourceClient {
-  readonly #source: StandbySource;
+  readonly #source: Source;
   readonly #secrets: DutySecrets;
   readonly #signal: AbortSignal;
   #connecting: Promise<SourceConnection> | null = null;
 
   /** The signal closes the client. */
-  constructor(source: StandbySource, secrets: DutySecrets, signal: AbortSignal) {
+  constructor(source: Source, secrets: DutySecrets, signal: AbortSignal) {
     this.#source = source;
     this.#secrets = secrets;
     this.#signal = signal;
@@ -62,7 +65,7 @@ export class SourceClient {
 
   /** Takes the first member that proves to have a leader. */
   async #connectToAny(): Promise<SourceConnection> {
-    const attempts = this.#source.endpoints.map((endpoint) => this.#connect(endpoint));
+    const attempts = this.#source.endpoints().map((endpoint) => this.#connect(endpoint));
     const first = await Promise.any(attempts).catch(({ errors }: { errors: Error[] }) => {
       setTimeout(() => (this.#connecting = null), RETRY_MS);
       throw new SourceCallError(errors.map(({ message }) => message).join('; '), null);

@@ -19,8 +19,8 @@ export class SourceCallError extends Error {
   override readonly name = 'SourceCallError';
   /** gRPC status code. null: the source sent none. */
   readonly code: number | null;
-  constructor(message: string, code: number | null) {
-    super(message);
+  constructor(message: string, code: number | null, options?: ErrorOptions) {
+    super(message, options);
     this.code = code;
   }
 }
@@ -58,10 +58,11 @@ export class SourceConnection {
     const timeout = startConnectTimeout(session.socket, SILENCE_MS, () =>
       session.destroy(new Error('no connection in time')),
     );
-    await Promise.race([once(session, 'remoteSettings'), once(session, 'close')]).catch(() => undefined);
+    const opened = Promise.race([once(session, 'remoteSettings'), once(session, 'close')]);
+    const cause = await opened.catch((error: unknown) => error);
     timeout.stop();
     if (signal.aborted) close();
-    if (!connection.isOpen) throw new SourceCallError(`${endpoint}: ${connection.#failure}`, null);
+    if (!connection.isOpen) throw new SourceCallError(`${endpoint}: ${connection.#failure}`, null, { cause });
     // A watch that waits for the standby's log must leave room for the other calls.
     session.setLocalWindowSize(4 * STREAM_WINDOW_BYTES);
     return connection;

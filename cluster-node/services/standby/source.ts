@@ -3,6 +3,7 @@ import type { AuthData } from '../../kv/admin/admin-change.ts';
 import type { KvOperation } from '../../kv/command.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import type { StandbyOutcome } from '../../kv/standby.ts';
+import type { AgedClientLimits } from '../../shared/contract/clients/client-limits.ts';
 import type { StandbyStop } from '../../shared/contract/clients/standby.ts';
 import type { RevokedCertificate } from '../../shared/contract/cluster/trust.ts';
 import type { KeyValue } from '../../shared/contract/etcd/kv.ts';
@@ -26,7 +27,11 @@ export interface SourceAccess {
   corruptAlarms(): Promise<bigint[]>;
   setCorruptAlarm(memberId: bigint, isActive: boolean): Promise<void>;
   /** null: the source is not a Synod cluster. */
-  synodFacts(): Promise<{ readonly isStandby: boolean; readonly revoked: readonly RevokedCertificate[] } | null>;
+  synodFacts(): Promise<{
+    readonly isStandby: boolean;
+    readonly revoked: readonly RevokedCertificate[];
+    readonly limits?: AgedClientLimits | undefined;
+  } | null>;
 }
 
 export interface StandbyNodeAccess {
@@ -39,6 +44,7 @@ export interface StandbyNodeAccess {
   /** Resolves when the machine has applied everything that was decided before the call. */
   catchUp(): Promise<void>;
   revoke(certificates: readonly RevokedCertificate[]): void;
+  limit(limits: AgedClientLimits): void;
 }
 
 export interface StandbyClock {

@@ -59,6 +59,7 @@ const table: Readonly<Partial<Record<HealthConditionName, DocumentedKinds>>> = {
   quotaNearlyFull: { incident: ['alarm', 'warn'] },
   diskFilling: { incident: ['growth', 'warn'] },
   standbyStopped: { incident: ['standby', 'bad'] },
+  standbyOutdated: { incident: ['standby', 'warn'] },
   standbyBehind: { incident: ['standby', 'warn'] },
   clientsImpaired: { incident: ['clientsImpaired', 'warn'] },
   clientsFail: { diagnosis: ['clientsFail', 'warn'] },

@@ -119,6 +119,10 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
   frozenByStandby: [[serving({ freeze: 'frozen' }), {}, {}], 'bad Frozen for the promotion of a standby.'],
   replacedByStandby: [[serving({ freeze: 'replaced' }), {}, {}], 'warn Serves no clients.'],
   standbyStopped: [following({ stop: 'compacted' }), 'warn Fine, but the cluster has stopped following its source.'],
+  standbyOutdated: [
+    following({ service: { isCompared: true, outdated: ['backups'], outdatedMs: 60_000 } }),
+    'warn Fine, but the cluster is an out-of-date standby.',
+  ],
   standbyBehind: [following({ lagMs: 60_000 }), 'warn Fine, but the cluster is falling behind its source.'],
   sourceNotFrozen: [following({ stage: 'promoted' }), 'ok Fine.'],
   diskFull: [third(under('diskFull', false)), 'warn Fine, but node-3 has a full disk.'],

@@ -1,5 +1,12 @@
 /** The conditions of a standby, and of a cluster that a standby has frozen. */
-import { isStandbyStage, type StandbyReport, standbyReportIn, type StandbyStop } from '../contract/clients/standby.ts';
+import { formatServiceParts } from '../contract/clients/service-summary.ts';
+import {
+  isStandbyStage,
+  outdatedServiceIn,
+  type StandbyReport,
+  standbyReportIn,
+  type StandbyStop,
+} from '../contract/clients/standby.ts';
 import { formatDuration, roundDuration } from '../contract/common/wording.ts';
 import { clusterHealthRule, type ClusterSituation, type HealthCondition, tenselessOccurrence } from './condition.ts';
 
@@ -17,6 +24,11 @@ export const STANDBY_STOP_TEXTS: Readonly<Record<StandbyStop, string>> = {
 
 const reportOf = ({ nodes }: Pick<ClusterSituation, 'nodes'>) =>
   standbyReportIn(nodes.map(({ report }) => report?.serving));
+const outdatedOf = ({ nodes }: Pick<ClusterSituation, 'nodes'>, forMs?: number) =>
+  outdatedServiceIn(
+    nodes.map(({ report }) => report?.serving),
+    forMs,
+  );
 const isFrozen = ({ nodes }: ClusterSituation, how: 'frozen' | 'replaced') =>
   nodes.some(({ report }) => report?.serving.freeze === how);
 
@@ -32,7 +44,13 @@ export function describeStandby(situation: Pick<ClusterSituation, 'nodes'>): [st
     verifiedMsAgo === null
       ? 'not verified yet'
       : `verified ${formatDuration(roundDuration(Math.max(1000, verifiedMsAgo)))} ago`;
-  return [`Standby of ${source}, ${lagMs === null ? 'catching up' : `${formatLag(lagMs)} behind`}`, `Contents ${ago}.`];
+  const outdated = outdatedOf(situation);
+  const unknown = report.service?.isCompared === false ? ' Settings not compared yet.' : '';
+  const service = outdated.length > 0 ? ` Out of date: ${formatServiceParts(outdated)}.` : unknown;
+  return [
+    `Standby of ${source}, ${lagMs === null ? 'catching up' : `${formatLag(lagMs)} behind`}`,
+    `Contents ${ago}.${service}`,
+  ];
 }
 
 function following(find: (report: StandbyReport) => string | false | null): HealthCondition['rule'] {
@@ -80,6 +98,20 @@ export const standbyConditions = {
     says: ['has stopped following its source', 'had stopped following its source'],
     advice: () =>
       "If the source's data is right, create the standby again, which sets its present data aside. Otherwise promote it, and accept the loss.",
+    runbook: 'site-lost',
+  },
+  standbyOutdated: {
+    rule: clusterHealthRule((now) => {
+      // A console changes the source first, and its standby a few seconds later.
+      const parts = outdatedOf(now, STANDBY_BEHIND_AFTER_MS);
+      if (parts.length === 0) return null;
+      return tenselessOccurrence(
+        `The standby lacks changes to the ${formatServiceParts(parts)} of ${reportOf(now)?.source}. It writes nothing to the backup destination until it has them.`,
+      );
+    }),
+    health: 'warn',
+    says: ['is an out-of-date standby', 'was an out-of-date standby'],
+    advice: () => "Apply the standby's plan, on a console that has both clusters and their CA key.",
     runbook: 'site-lost',
   },
   standbyBehind: {

@@ -70,6 +70,7 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
     about: 'freeze the source, and let the standby serve clients in its place',
     options: {
       '--accept-loss': 'promote even if the source is lost, or the standby has stopped following',
+      '--refuse-clients': 'promote even if the standby cannot get the latest CAs or settings of its source',
       ...consentOptions('name'),
       ...auditReasonOption,
     },

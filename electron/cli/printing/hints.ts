@@ -147,6 +147,10 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
     source === undefined ? 'To create the standby again' : 'To make it a standby',
     ['standby', 'create', cluster, ...optionToArgv('--of', source)],
   ],
+  promoteOutdatedStandby: ({ cluster }) => [
+    'To promote it as it is',
+    ['standby', 'promote', cluster, '--refuse-clients'],
+  ],
   promoteStandby: ({ cluster }) => ['To promote it', ['standby', 'promote', cluster]],
   adoptCluster: ({ host, cluster, authority }) => [
     'To adopt the cluster',

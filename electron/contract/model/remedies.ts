@@ -51,6 +51,7 @@ export const remedySchema = z.object({
     'recoverCluster',
     'createStandby',
     'promoteStandby',
+    'promoteOutdatedStandby',
     'adoptCluster',
     'exportKeys',
     'importKeys',

@@ -137,6 +137,7 @@ const examples: Record<HealthConditionName, Example> = {
   frozenByStandby: { nodes: all(serving({ freeze: 'frozen' })), gaps: { record: LASTS } },
   replacedByStandby: { nodes: all(serving({ freeze: 'replaced' })), gaps: { record: LASTS } },
   standbyStopped: following({ stop: 'compacted' }),
+  standbyOutdated: following({ service: { isCompared: true, outdated: ['backups'], outdatedMs: 60_000 } }),
   standbyBehind: following({ lagMs: 60_000 }),
   sourceNotFrozen: following({ stage: 'promoted' }),
   diskFull: under('diskFull'),

@@ -117,6 +117,7 @@ export class StandbyWorld {
         return result.response.outcome;
       },
       catchUp: () => this.#send(() => undefined, { isOpen, delayMs: delayMs() }),
+      limit: () => undefined,
       revoke: () => undefined,
     };
   }

@@ -115,10 +115,10 @@ export class Site {
     return this.useConsole(join(this.dir, `state-${++this.#consoles}`));
   }
 
-  async useConsole(stateDir: string): Promise<void> {
+  async useConsole(stateDir: string, dist = lightDist): Promise<void> {
     await this.closeConsole();
     this.#env['SYNOD_STATE'] = stateDir;
-    await this.startConsole();
+    await this.startConsole(dist);
   }
 
   /** `dist`: the build that console and command line run from. */

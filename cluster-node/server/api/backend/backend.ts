@@ -15,6 +15,8 @@ import type { WatchRegistry } from '../../../kv/watches.ts';
 import type { ClientMeter } from '../../../monitoring/metrics/clients/client-meter.ts';
 import type { KeyedClient } from '../../../monitoring/metrics/clients/counted-call.ts';
 import type { UnavailableReason } from '../../../monitoring/recorder/tally.ts';
+import type { AgedClientLimits } from '../../../shared/contract/clients/client-limits.ts';
+import type { ServiceSummary } from '../../../shared/contract/clients/service-summary.ts';
 import type { RevokedCertificate } from '../../../shared/contract/cluster/trust.ts';
 
 /** The wait for a leader ends this long before the deadline, so that the client learns that nothing has happened. */
@@ -114,6 +116,8 @@ export interface ClientApiBackend {
   readonly watches: WatchRegistry;
   readonly passwords: PasswordHasher;
   readonly revoked: readonly RevokedCertificate[];
+  /** For the cluster's standbys. `summary` null: the node cannot read its duties. */
+  readonly service?: { limits(): AgedClientLimits; summary(): ServiceSummary | null } | undefined;
   /** The release that the member ran when it last connected to this node; null if it never has. */
   releaseOf(member: MemberSlot): PeerRelease | null;
   /** The minimum duration of a lease. */

@@ -120,6 +120,10 @@ export class ApiCaller {
     return this.#connection.isAnonymous === true;
   }
 
+  get isConsole(): boolean {
+    return this.#connection.commonName() === CONSOLE_USER;
+  }
+
   /** The cluster is a standby or frozen, and then answers only consoles and its own standbys. */
   get isTurnedAway(): boolean {
     const { backend, commonName, isStandby } = this.#connection;

@@ -6,6 +6,7 @@
 import * as z from 'zod';
 import { revokedCertificateSchema } from '../cluster/trust.ts';
 import { clientSchema } from './client-calls.ts';
+import { agedClientLimitsSchema } from './client-limits.ts';
 import {
   writeActivityBucketSchema,
   keyChangeFilterSchema,
@@ -14,6 +15,7 @@ import {
 } from './key-changes.ts';
 import { keySelectionSchema } from './key-selection.ts';
 import { revisionSpansSchema } from './revision-spans.ts';
+import { serviceSummarySchema } from './service-summary.ts';
 import { revisionAuthorSchema, revisionStampSchema } from './stamp.ts';
 
 export const leaseIdSchema = z.string().regex(/^[0-9a-f]{16}$/, 'specify a lease ID of 16 hex digits');
@@ -301,8 +303,14 @@ export const inspectionCalls = {
   },
   /** What a standby of this cluster cannot learn from etcd's API. `auth` has the users as a snapshot stores them. */
   ForStandby: {
-    request: reading.extend({ withUsers: z.boolean() }),
-    answer: z.object({ isStandby: z.boolean(), revoked: z.array(revokedCertificateSchema), auth: z.unknown() }),
+    request: reading.extend({ withUsers: z.boolean(), withService: z.boolean().optional() }),
+    answer: z.object({
+      isStandby: z.boolean(),
+      revoked: z.array(revokedCertificateSchema),
+      auth: z.unknown(),
+      limits: agedClientLimitsSchema.optional(),
+      service: serviceSummarySchema.optional(),
+    }),
   },
 } as const;
 

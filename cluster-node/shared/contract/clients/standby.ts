@@ -1,5 +1,6 @@
 /** What a standby and its source report, and how a standby freezes its source. See docs/internals/adr/0035-standby.md. */
 import * as z from 'zod';
+import { servicePartSchema } from './service-summary.ts';
 
 /** A standby's calls carry this header. A frozen Synod cluster answers them, although it refuses all clients. */
 export const STANDBY_HEADER = 'synod-standby';
@@ -28,6 +29,10 @@ export const standbyReportSchema = z.object({
   isSourceFrozen: z.boolean(),
   /** Only the leader talks to the source. The other nodes know what it has logged, which is a few seconds old. */
   isFirstHand: z.boolean(),
+  /** How this node's service compares with the source's. Missing: the node follows no Synod cluster. */
+  service: z
+    .object({ isCompared: z.boolean(), outdated: z.array(servicePartSchema.catch('settings')), outdatedMs: z.number() })
+    .optional(),
 });
 export type StandbyReport = z.infer<typeof standbyReportSchema>;
 
@@ -43,6 +48,13 @@ export function standbyReportIn(reports: Reports): StandbyReport | undefined {
   const all = reports.flatMap((report) => report?.standby ?? []);
   const newestFirst = all.toSorted((a, b) => (a.lagMs ?? Number.MAX_VALUE) - (b.lagMs ?? Number.MAX_VALUE));
   return newestFirst.find(({ isFirstHand }) => isFirstHand) ?? newestFirst[0];
+}
+
+/** The parts of the source's service that any node of a standby has lacked for at least `forMs`. */
+export function outdatedServiceIn(reports: Reports, forMs = 0) {
+  const services = reports.flatMap((report) => report?.standby?.service ?? []);
+  const parts = new Set(services.flatMap(({ outdated, outdatedMs }) => (outdatedMs >= forMs ? outdated : [])));
+  return servicePartSchema.options.filter((part) => parts.has(part));
 }
 
 /** The cluster refuses clients on purpose: it is a standby, or a standby has frozen it. */

@@ -18,6 +18,8 @@ export const standbySourceSchema = z.object({
   ca: z.string().optional(),
   cert: z.string().optional(),
   user: z.string().optional(),
+  /** The number of the source's record when a console last copied from it. A console with an older record copies nothing. */
+  recordSequence: z.number().optional(),
 });
 export type StandbySource = z.infer<typeof standbySourceSchema>;
 

@@ -1,7 +1,6 @@
 import { implement } from '@orpc/server';
 import { type ClusterTrust, caCalls } from '../../../contract/changes/cas.ts';
 import { certificateSubjectOf } from '../../state/certificates/ca-files.ts';
-import { listClientCertificates } from '../../state/certificates/client-files.ts';
 import { EMPTY_CLIENT_TRUST } from '../../state/certificates/client-trust.ts';
 import { firstCertificateOf, issuerViewOf } from '../../state/certificates/issuer.ts';
 import { certificateExpiry, certificateFingerprint } from '../../state/certificates/validity.ts';
@@ -31,11 +30,10 @@ export function caHandlers(deps: ProvisioningDeps) {
   });
 }
 
-async function trustOf({ cas, store, keysOf, clock }: ProvisioningDeps, clusterId: string): Promise<ClusterTrust> {
+async function trustOf({ cas, store, keysOf }: ProvisioningDeps, clusterId: string): Promise<ClusterTrust> {
   const { clientCas, revoked } = store.cluster(clusterId).trust ?? EMPTY_CLIENT_TRUST;
   const keys = keysOf(clusterId);
   const issuer = await keys.issuers.last();
-  const { certificates: authorities } = await keys.authorityHere();
   return {
     ca: issuer && {
       ...issuerViewOf(issuer),
@@ -48,7 +46,7 @@ async function trustOf({ cas, store, keysOf, clock }: ProvisioningDeps, clusterI
       untilUnixMs: certificateExpiry(certificate),
       certificate,
     })),
-    issued: await listClientCertificates(keys.dir, { authorities, revoked, nowUnixMs: clock() }),
+    issued: await keys.issuedCertificates(revoked),
     revoked,
   };
 }

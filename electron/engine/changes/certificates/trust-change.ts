@@ -4,7 +4,7 @@
  */
 
 import type { TrustChange, TrustChangeRequest } from '../../../contract/changes/cas.ts';
-import { deleteRevokedCertificates, listClientCertificates } from '../../state/certificates/client-files.ts';
+import { deleteRevokedCertificates } from '../../state/certificates/client-files.ts';
 import {
   EMPTY_CLIENT_TRUST,
   planClientTrustChange,
@@ -114,7 +114,7 @@ async function meaningOf(deps: ClusterContext, cluster: StoredCluster, change: T
   const keys = deps.keysOf(cluster.clusterId);
   const { certificates: authorities } = await keys.authorityHere();
   const [before, nowUnixMs] = [cluster.trust ?? EMPTY_CLIENT_TRUST, deps.clock()];
-  const issued = await listClientCertificates(keys.dir, { authorities, revoked: before.revoked, nowUnixMs });
+  const issued = await keys.issuedCertificates(before.revoked);
   return planClientTrustChange(change, { cluster: cluster.name, before, authorities, issued, nowUnixMs });
 }
 

@@ -15,8 +15,11 @@ import { refuseWhileLocked } from '../sharing/record/shared-record.ts';
 import type { ChangeOutcome } from '../runner/change.ts';
 import { markChangesAbandoned } from '../runner/progress.ts';
 import { runChangeInOperation } from '../runner/runner.ts';
+import type { ChangeRunnerContext } from '../runner/change.ts';
 
-export function createProvisioningDeps(deps: ApplyContext): ProvisioningDeps {
+export function createProvisioningDeps(
+  deps: ApplyContext & Pick<ProvisioningDeps, 'followRecord'> & Pick<ChangeRunnerContext, 'updateStandbys'>,
+): ProvisioningDeps {
   return {
     ...deps,
     newClaim: (request, at) => new ExclusiveClusterAccess(deps, request, at),

@@ -4,7 +4,7 @@ import { type ChangeRunnerContext, type ChangeStepContext } from './change.ts';
 
 /** Shows a sub-operation's progress in a row of its parent until it ends. Stopping the parent stops it too. */
 export async function awaitSubOperation(
-  { deps: { operations }, run }: ChangeStepContext<ChangeRunnerContext, null>,
+  { deps: { operations }, run }: Pick<ChangeStepContext<ChangeRunnerContext>, 'deps' | 'run'>,
   { operationId }: Operation,
   report: StepProgressReporter,
 ): Promise<Operation> {

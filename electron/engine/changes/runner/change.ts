@@ -58,7 +58,7 @@ export interface Change<Order, Facts, Context extends ChangeRunnerContext, Clust
 /** A context without the means to change a host: changing scripts, agents, root's shell and the lock. */
 export type ReadOnlyChangeContext<Context> = Omit<
   Context,
-  'port' | 'nodes' | 'agents' | 'privileges' | 'ledger' | 'newClaim' | 'newLock'
+  'port' | 'nodes' | 'agents' | 'privileges' | 'ledger' | 'newClaim' | 'newLock' | 'updateStandbys'
 > & {
   readonly port: HostReader;
   readonly nodes: NodeReader;
@@ -165,6 +165,8 @@ export interface ChangeCaller {
   readonly askedBy?: string | undefined;
   /** That operation's lock, if the change is a part of it. */
   readonly outer?: ChangeSequenceLock | undefined;
+  /** The change brings a standby up to date with its source. */
+  readonly isFollowing?: boolean;
 }
 
 /** What steps work with. */
@@ -226,6 +228,8 @@ export interface ClusterLockContext {
   readonly outer?: ChangeSequenceLock | undefined;
 }
 
+export type FinishedChange = Pick<AnyChangePlan, 'kind'> & Pick<ChangeCaller, 'outer'>;
+
 export interface ChangeRunnerContext {
   readonly store: FleetStore;
   readonly operations: OperationManager;
@@ -239,4 +243,6 @@ export interface ChangeRunnerContext {
   readonly newLock: (title: string, at: ClusterLockContext) => ChangeSequenceLock;
   /** Throws FailureError `lockedByOther`. */
   readonly refuseWhileHeld: (cluster: StoredCluster) => Promise<void>;
+  /** Brings standbys up to date after a change has released its lock. Returns sentences for its outcome. */
+  readonly updateStandbys?: (work: ChangeStepContext<ChangeRunnerContext>, change: FinishedChange) => Promise<string[]>;
 }

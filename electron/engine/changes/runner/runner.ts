@@ -30,7 +30,7 @@ import type {
   ChangeRunnerContext,
   ChangeStepContext,
 } from './change.ts';
-import { stepResultOf } from './outcomes.ts';
+import { joinChangeOutcomes, stepResultOf } from './outcomes.ts';
 import { markChangeFinished, markChangesInterrupted, withoutDoneSteps } from './progress.ts';
 import { runChangeSteps, takesLock } from './run-steps.ts';
 
@@ -113,6 +113,10 @@ function underLock(
     const asPart = { askedBy: operationId, outer: claim.shared, why, risks };
     const work = { deps, cluster, claim, run: claim.run, log, consent, accepted: risks, asPart };
     const checkPuts = checkPutsAfterChange(deps, admitted);
+    const updateStandbys = async () =>
+      cluster && takesLock(lock) && !job.request.isFollowing
+        ? ((await deps.updateStandbys?.({ ...work, cluster, run }, { kind: admitted.kind, outer })) ?? [])
+        : [];
     try {
       if (planLater) await runChangeSteps(work, { name, plan: admitted });
       const planned = planLater ? await planWithin(work, job) : { plan: admitted as AnyChangePlan, consent };
@@ -127,11 +131,13 @@ function underLock(
       // This must come last, because from here on the same command counts as a new request.
       if (typeof outcome === 'string') markChangeFinished(deps.store, planned.plan);
       if (stoppedPuts) throw stoppedPuts;
-      return outcome;
+      return joinChangeOutcomes([outcome, ...(await updateStandbys())]);
     } catch (error) {
       const cause = claim.loss ?? error;
       if (cluster && takesLock(lock)) markChangesInterrupted(deps.store, cluster.clusterId);
       await claim.fail(failureOf(cause).message, isAbort(cause));
+      // The change is in effect on the hosts that it has reached.
+      if (failureOf(cause).kind === 'hostsLeft') await updateStandbys().catch(() => undefined);
       throw cause;
     }
   });

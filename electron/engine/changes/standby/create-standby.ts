@@ -2,7 +2,9 @@
 import { isStandbyStage } from '../../../../cluster-node/shared/contract/clients/standby.ts';
 import { maxDatabaseBytes } from '../../../../cluster-node/shared/contract/cluster/store-memory.ts';
 import { formatBytes, formatDistinctByteSizes } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { withServiceSettings } from '../../../../cluster-node/shared/contract/services/service.ts';
 import type { StandbyRequest } from '../../../contract/changes/standby.ts';
+import { applySettingsChange, describeSettingChanges } from '../../../contract/model/settings.ts';
 import { readBackup } from '../../backups/backup-file.ts';
 import { isServing, standbyReportOf, isClosedToClients } from '../../monitoring/status/cluster-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -151,11 +153,12 @@ async function findRoute(deps: ClusterContext, request: StandbyRequest): Promise
     refuse(await roomRefusals(deps, facts, { hostIds, quotaBytes: settings?.quotaBytes }));
     return { kind: 'reseed', clusterId, facts, isClosed };
   }
+  if (ofConsole) refuse(ownServiceRefusals(request, ofConsole));
   const fitted = ofConsole
     ? {
         request,
         notes: [
-          `${request.name} gets the settings, CAs, revocations, backup destination and alert receivers of ${ofConsole.name}.`,
+          `${request.name} gets the settings, CAs, revocations, backup destination and alert receivers of ${ofConsole.name}, and their later changes.`,
         ],
       }
     : fitToSource(request, facts, request.ca === undefined ? null : deps.cas.get(request.ca));
@@ -167,6 +170,19 @@ async function findRoute(deps: ClusterContext, request: StandbyRequest): Promise
 
 function refuse(refusals: readonly Advice[]): void {
   if (refusals.length > 0) throw refusalError(refusalAndWarningFields(refusals, []));
+}
+
+/** The next change of the source would undo whatever the request gives the standby of its own. */
+function ownServiceRefusals({ settings, ca, clientCas = [] }: StandbyRequest, source: StoredCluster): Advice[] {
+  const applied = source.lastApplied ?? source;
+  const wanted = withServiceSettings(applied.settings, applySettingsChange(applied.settings, settings));
+  const own = [
+    ...describeSettingChanges(applied, { ...applied, settings: wanted }),
+    ...(ca === undefined ? [] : ['an intermediate CA']),
+    ...(clientCas.length === 0 ? [] : ['client CAs']),
+  ];
+  const text = `A standby has the settings and CAs of its source, so it cannot have its own (${own.join(', ')}). Leave that out, and change ${source.name} instead.`;
+  return own.length === 0 ? [] : [text];
 }
 
 function sourceClusterRefusals(

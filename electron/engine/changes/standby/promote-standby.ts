@@ -22,10 +22,12 @@ import { endpointOf, type StoredCluster } from '../../state/store/records.ts';
 import { LEASES_END_WARNING } from '../generations/steps/lease-words.ts';
 import { changePairsStep } from '../install/cluster/change-pairs.ts';
 import { CLUSTER_WIDE_STEP, type ClusterStepContext, type ProvisioningDeps } from '../install/cluster/rollout.ts';
-import type { Change } from '../runner/change.ts';
+import type { Change, ChangePlan } from '../runner/change.ts';
 import { awaitHostReports, waitForStatus } from '../runner/follow.ts';
 import { isRiskAccepted, type PlannedRisk } from '../runner/risks.ts';
 import { replacementOf } from '../../monitoring/status/pair-status.ts';
+import type { ServiceGap } from './service-gap.ts';
+import { findGapBeforePromotion, withServiceUpdate } from './update-before-promotion.ts';
 
 const PROMOTE = { ...CLUSTER_WIDE_STEP, step: 'Freeze the source and open' };
 const ASK_AGAIN_MS = 3000;
@@ -34,6 +36,7 @@ interface Facts {
   readonly cluster: StoredCluster;
   readonly status: ClusterStatus;
   readonly endpoints: readonly string[];
+  readonly gap: ServiceGap | null;
 }
 
 export const promoteStandbyChange: Change<{ readonly clusterId: string }, Facts, ProvisioningDeps> = {
@@ -53,15 +56,17 @@ export const promoteStandbyChange: Change<{ readonly clusterId: string }, Facts,
       },
     ];
   },
-  async observe({ store, nodes }, { clusterId }) {
+  async observe(deps, { clusterId }) {
+    const { store, nodes } = deps;
     const status = await awaitHostReports(
       nodes,
       { clusterId },
       (now) => isServing(now) !== null && standbyReportOf(now)?.isFirstHand !== false,
     );
-    return { cluster: store.cluster(clusterId), status, endpoints: store.listMembers(clusterId).map(endpointOf) };
+    const gap = await findGapBeforePromotion(deps, status);
+    return { gap, cluster: store.cluster(clusterId), status, endpoints: store.listMembers(clusterId).map(endpointOf) };
   },
-  plan(_, { cluster, status, endpoints }) {
+  plan(_, { cluster, status, endpoints, gap }) {
     const { name } = cluster;
     const report = standbyReportOf(status);
     const source = report?.source ?? 'the source';
@@ -70,7 +75,7 @@ export const promoteStandbyChange: Change<{ readonly clusterId: string }, Facts,
     const noQuorum = isServing(status) ? [] : [`${name} has no quorum.`, ...nextStepsOf(status)];
     const text = `This freezes ${source}, and ${name} serves its clients at ${formatList(endpoints)}.`;
     let outcome: Awaited<ReturnType<typeof promote>> = null;
-    return {
+    const plan: ChangePlan<ProvisioningDeps> = {
       kind: 'standbyPromote',
       title: `Promote ${name}`,
       cluster,
@@ -113,6 +118,7 @@ export const promoteStandbyChange: Change<{ readonly clusterId: string }, Facts,
           outcome: `It is unknown whether ${name} was promoted, because it has no leader that responds. Its next leader finishes the promotion or thaws ${source}. Check its status, and promote it again.`,
         },
     };
+    return withServiceUpdate(plan, { status, gap });
   },
 };
 

@@ -14,6 +14,7 @@ import type { EtcdEndpoint } from '../../hosts/etcd/open-session.ts';
 import { badCaError, readCertificates, readCertificatesAndKeys } from '../../state/certificates/ca-files.ts';
 import { loadDuties } from '../../state/certificates/duty-secrets.ts';
 import { FailureError } from '../../state/failures/failure.ts';
+import { knownClusterRecord } from '../../state/store/known-records.ts';
 import { endpointOf, type StoredCluster } from '../../state/store/records.ts';
 import type { SourceDuty } from '../install/cluster/duties.ts';
 import type { ClusterContext } from '../install/host/context.ts';
@@ -53,7 +54,8 @@ export async function sourceLoginOf(
 async function loginAsConsole({ store, keysOf }: ClusterContext, { clusterId, name }: StoredCluster) {
   await keysOf(clusterId).refuseWithoutKey(name);
   const endpoints = store.listMembers(clusterId).map(endpointOf);
-  return { name, clusterId, endpoints, ...(await keysOf(clusterId).consoleTls()) };
+  const recordSequence = knownClusterRecord(store, clusterId)?.sequence ?? 0;
+  return { name, clusterId, endpoints, recordSequence, ...(await keysOf(clusterId).consoleTls()) };
 }
 
 async function loginFromFiles(source: Extract<StandbySourceRequest, { kind: 'etcd' }>): Promise<SourceLogin> {

@@ -41,6 +41,7 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
   for (const { client } of activeClientLimitsIn(status.members.map(({ sample }) => sample?.serving)))
     remedies.push({ kind: 'unlimitClient', cluster: status.cluster.name, client });
   const has = (...names: HealthConditionName[]) => findings.some(({ condition }) => names.includes(condition));
+  if (has('standbyOutdated')) remedies.push({ kind: 'applyPlan', cluster: status.cluster.name });
   const successor = replacementOf(status.cluster)?.name;
   if (has('standbyStopped', 'standbyBehind') || successor)
     remedies.push({ kind: 'createStandby', cluster: status.cluster.name, ...(successor && { source: successor }) });

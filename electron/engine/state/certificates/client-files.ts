@@ -59,12 +59,20 @@ export async function renewClientCertificates(
 }
 
 export async function replaceClientKeyPair(dir: string, path: PairPath, pair: KeyPair): Promise<void> {
-  const before = await readAt(path);
-  if (before !== null) {
-    await mkdir(join(dir, REPLACED), { recursive: true, mode: 0o700 });
-    await writeDurably(join(dir, REPLACED, `${before.serialNumber}.pem`), before.toString());
-  }
+  await keepAsReplaced(dir, path);
   await saveKeyPair(path.folder, path.name, pair);
+}
+
+/** Copies the clients' certificates, without their keys, to another cluster's folder. */
+export async function keepClientCertificates(from: string, to: string): Promise<void> {
+  for (const path of await allPathsIn(from)) await keepAsReplaced(to, path);
+}
+
+async function keepAsReplaced(dir: string, path: PairPath): Promise<void> {
+  const found = await readAt(path);
+  if (found === null) return;
+  await mkdir(join(dir, REPLACED), { recursive: true, mode: 0o700 });
+  await writeDurably(join(dir, REPLACED, `${found.serialNumber}.pem`), found.toString());
 }
 
 export interface IssuedClientCertificate extends IssuedCertificate {
@@ -72,20 +80,26 @@ export interface IssuedClientCertificate extends IssuedCertificate {
   readonly isLatest: boolean;
 }
 
-/** The certificates of this folder that the nodes admit now, by name, the newest first. */
+/** The certificates of this folder and of the `others` that the nodes admit now, by name, the newest first. */
 export async function listClientCertificates(
   dir: string,
-  at: { authorities: readonly string[]; revoked: readonly RevokedCertificate[]; nowUnixMs: number },
+  at: {
+    authorities: readonly string[];
+    revoked: readonly RevokedCertificate[];
+    others: readonly string[];
+    nowUnixMs: number;
+  },
 ): Promise<IssuedClientCertificate[]> {
-  const replaced = join(dir, REPLACED);
+  const [paths, latest] = [await Promise.all([...at.others, dir].map(allPathsIn)), await pathsIn(dir)];
+  const isLatest = ({ folder }: PairPath) => latest.some((one) => one.folder === folder);
   const bySerial = new Map<string, IssuedClientCertificate>();
-  for (const path of [...(await pathsOf(replaced)), ...(await pathsIn(dir))]) {
+  for (const path of paths.flat()) {
     const found = await readAt(path);
     if (found === null || isCertificateRevoked(at.revoked, found)) continue;
     const [certificate, serial] = [found.toString(), normalizeCertificateSerial(found.serialNumber)];
     const [name, untilUnixMs] = [commonNameOf(certificate) ?? '', certificateExpiry(certificate)];
     if (untilUnixMs > at.nowUnixMs && at.authorities.some((one) => isSignedBy(certificate, one)))
-      bySerial.set(serial, { certificate, serial, name, untilUnixMs, isLatest: path.folder !== replaced });
+      bySerial.set(serial, { certificate, serial, name, untilUnixMs, isLatest: isLatest(path) });
   }
   return [...bySerial.values()].sort(
     (a, b) => a.name.localeCompare(b.name) || Number(b.isLatest) - Number(a.isLatest) || b.untilUnixMs - a.untilUnixMs,
@@ -107,6 +121,10 @@ export function commonNameOf(certificate: string): string | null {
 
 async function pathsIn(dir: string): Promise<PairPath[]> {
   return [{ folder: dir, name: OPERATOR_KEY_PAIR_NAME }, ...(await pathsOf(join(dir, USER_CERTIFICATES_FOLDER)))];
+}
+
+async function allPathsIn(dir: string): Promise<PairPath[]> {
+  return [...(await pathsOf(join(dir, REPLACED))), ...(await pathsIn(dir))];
 }
 
 async function pathsOf(folder: string): Promise<PairPath[]> {

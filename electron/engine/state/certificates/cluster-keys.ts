@@ -7,10 +7,11 @@
  * `ca.pem` has all authorities that the nodes trust, here and on the hosts in the order in which they were brought in.
  * `ca.key` belongs to one of them, or is missing after an adoption.
  */
-import { readFile, rm } from 'node:fs/promises';
+import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
+import type { RevokedCertificate } from '../../../../cluster-node/shared/contract/cluster/trust.ts';
 import { writeDurably } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';
@@ -22,6 +23,8 @@ import {
   userLeafRequest,
 } from './certificates.ts';
 import {
+  keepClientCertificates,
+  listClientCertificates,
   OPERATOR_KEY_PAIR_NAME,
   renewClientCertificates,
   replaceClientKeyPair,
@@ -91,12 +94,14 @@ export class ClusterTlsKeys {
   readonly dir: string;
   readonly rotation: KeyRotation;
   readonly issuers: ClusterIssuers;
+  readonly #options: ClusterKeysOptions;
   readonly #clusterId: string;
   readonly #clock: () => number;
   readonly #stored: NonNullable<ClusterKeysOptions['stored']>;
 
   constructor(options: ClusterKeysOptions) {
     this.dir = join(options.clustersDir, options.clusterId);
+    this.#options = options;
     this.#clusterId = options.clusterId;
     this.#clock = options.clock;
     this.#stored = options.stored ?? (() => null);
@@ -311,7 +316,31 @@ export class ClusterTlsKeys {
     return { ...this.access(), cert: join(folder, `${user}.pem`), key: join(folder, `${user}.key`) };
   }
 
+  /** The other folders that have one of these CAs, as the sides of a pair do. They cannot issue certificates for nodes. */
+  async relatives(authorities?: readonly string[]): Promise<ClusterTlsKeys[]> {
+    const { clustersDir, clock, cas } = this.#options;
+    const wanted = authorities ?? (await loadCaCertificates([this.dir]));
+    const names = await readdir(clustersDir).catch(() => []);
+    const found: ClusterTlsKeys[] = [];
+    for (const clusterId of names.filter((name) => name.startsWith('c-') && name !== this.#clusterId).toSorted()) {
+      // Another cluster's damaged folder must not concern this cluster.
+      const trusted = await loadCaCertificates([join(clustersDir, clusterId)]).catch(() => []);
+      if (trusted.some((one) => wanted.includes(one)))
+        found.push(new ClusterTlsKeys({ clustersDir, clusterId, clock, ...(cas && { cas }) }));
+    }
+    return found;
+  }
+
+  /** The client certificates of this console that the nodes admit, for whichever cluster of the CA they were issued. */
+  async issuedCertificates(revoked: readonly RevokedCertificate[]) {
+    const { certificates: authorities } = await this.authorityHere();
+    const others = (await this.relatives()).map(({ dir }) => dir);
+    return listClientCertificates(this.dir, { authorities, revoked, others, nowUnixMs: this.#clock() });
+  }
+
   async remove(): Promise<void> {
+    // The clients keep their certificates, which the CA's other clusters may have to revoke.
+    for (const { dir } of await this.relatives().catch(() => [])) await keepClientCertificates(this.dir, dir);
     await rm(this.dir, { recursive: true, force: true });
   }
 

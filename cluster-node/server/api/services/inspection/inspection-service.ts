@@ -16,6 +16,7 @@ import {
 import { isStandbyStage } from '../../../../shared/contract/clients/standby.ts';
 import { leaseClients } from '../../accounting/lease-clients.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
+import type { ApiCaller } from '../../identity/caller.ts';
 import type { UnaryMethod } from '../../identity/identified-call.ts';
 import { rethrowAsGrpcError, tooManyRequestsError } from '../../transport/grpc/errors.ts';
 import { decodeJsonRequest } from '../basics/unary-method.ts';
@@ -47,12 +48,13 @@ export function inspectionMethods(backend: ClientApiBackend): [string, UnaryMeth
     answerTo: (
       backend: ClientApiBackend,
       request: Request,
+      caller: ApiCaller,
     ) => WorkSteps<InspectionAnswer<Name>> | InspectionAnswer<Name>,
   ): [string, UnaryMethod] {
     const answer: UnaryMethod = async (bytes, call) => {
       const request = decodeJsonRequest(schema, bytes);
       if (!request.serializable) await backend.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
-      const work = answerTo(backend, request);
+      const work = answerTo(backend, request, call.caller);
       const encoded = Buffer.from(
         JSON.stringify(Symbol.iterator in work ? await runTimeSliced(work, backend, call.timeoutMs) : work),
       );
@@ -77,11 +79,7 @@ export function inspectionMethods(backend: ClientApiBackend): [string, UnaryMeth
     method('Locks', inspectionCalls.Locks.request, listLocks),
     method('LeaseClients', inspectionCalls.LeaseClients.request, leaseClients),
     method('Access', inspectionCalls.Access.request, accessOf),
-    method('ForStandby', inspectionCalls.ForStandby.request, ({ machine: { admin }, revoked }, { withUsers }) => ({
-      isStandby: isStandbyStage(admin.standby?.stage),
-      revoked: [...revoked],
-      auth: withUsers ? admin.auth.content() : null,
-    })),
+    method('ForStandby', inspectionCalls.ForStandby.request, factsForStandby),
   ];
 }
 
@@ -98,6 +96,20 @@ export async function runTimeSliced<Result>(
     if (step.done) return step.value;
     await nextIteration();
   }
+}
+
+function factsForStandby(
+  { machine: { admin }, revoked, service }: ClientApiBackend,
+  { withUsers, withService }: InspectionRequest<'ForStandby'>,
+  caller: ApiCaller,
+): InspectionAnswer<'ForStandby'> {
+  return {
+    isStandby: isStandbyStage(admin.standby?.stage),
+    revoked: [...revoked],
+    auth: withUsers ? admin.auth.content() : null,
+    limits: service?.limits(),
+    service: (withService && caller.isConsole && service?.summary()) || undefined,
+  };
 }
 
 function accessOf({ machine }: ClientApiBackend): InspectionAnswer<'Access'> {

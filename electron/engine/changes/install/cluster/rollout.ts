@@ -21,6 +21,8 @@ export interface ProvisioningDeps extends ApplyContext {
   readonly newClaim: (request: ClusterLockRequest, at: ClusterLockContext) => ExclusiveClusterAccess;
   readonly newLock: ChangeRunnerContext['newLock'];
   readonly refuseWhileHeld: ChangeRunnerContext['refuseWhileHeld'];
+  /** Updates this console's copy of a cluster from its hosts. false: none has answered. Never throws. */
+  readonly followRecord: (clusterId: string) => Promise<boolean>;
 }
 
 export type ClusterStepContext = ChangeStepContext<ProvisioningDeps>;

@@ -59,6 +59,8 @@ async function inspect(
   const members = record.members.map((member) =>
     memberView(store, member, { found, record, unreached: unreached.map(({ host }) => host.hostId) }),
   );
+  const relatives = await deps.keysOf(clusterId).relatives(trusted);
+  const authorities = [here, ...(await Promise.all(relatives.map((keys) => keys.authorityHere())))];
   const view: ClusterAdoption = {
     clusterId,
     name: record.cluster.name,
@@ -67,7 +69,7 @@ async function inspect(
     digest,
     authority,
     isAuthorityKnown: search.isAuthorityKnown,
-    hasKey: here.pair !== null && trusted.includes(here.pair.certificate),
+    hasKey: authorities.some(({ pair }) => pair !== null && trusted.includes(pair.certificate)),
     standing: store.getCluster(clusterId) === null ? 'new' : isKnown ? 'same' : 'behind',
     lastOperation: { title, who, startedAtUnixMs, result },
     members,

@@ -2,6 +2,7 @@
 import { mkdir } from 'node:fs/promises';
 import type { ClusterAdoption, AdoptionRequest } from '../../../../contract/changes/adoption.ts';
 import { noAuthorityKeyError } from '../../../state/certificates/cluster-keys.ts';
+import { noteKeyCopied, takeKeysFromRelatives } from '../../../state/certificates/shared-authority.ts';
 import { certificateFingerprint } from '../../../state/certificates/validity.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import type { ApplyContext, ClusterContext } from '../../install/host/context.ts';
@@ -56,7 +57,7 @@ export async function recordCaKeyExport(
 ): Promise<void> {
   const keys = deps.keysOf(deps.store.cluster(clusterId).clusterId);
   const { pair } = await keys.authorityHere();
-  if (pair !== null && certificateFingerprint(pair.certificate) === authority) await keys.noteCopied(pair);
+  if (pair !== null && certificateFingerprint(pair.certificate) === authority) await noteKeyCopied(keys, pair);
 }
 
 /** Throws FailureError `badKeyFile`, `wrongPassphrase`, `otherAuthority`. */
@@ -65,7 +66,11 @@ async function keepSealedKeys(
   { sealed, passphrase }: { sealed: string; passphrase: string },
 ) {
   const { clusterId, name, pair, issuer } = await decryptCaKeyFile(sealed, passphrase);
-  const keys = keysOf(clusterId);
+  const named = keysOf(clusterId);
+  const relatives = await named.relatives([pair.certificate]);
+  const { certificates: known } = await named.authorityHere();
+  // This console may have missed the new CA of a lost cluster, and have adopted it with that cluster's standby.
+  const keys = (known.length > 0 && !known.includes(pair.certificate) && relatives[0]) || named;
   const here = await keys.authorityHere();
   const authority = certificateFingerprint(pair.certificate);
   // The local CA key may be the only copy, so only the key of the succeeding CA may replace it.
@@ -81,7 +86,12 @@ async function keepSealedKeys(
   await mkdir(keys.dir, { recursive: true, mode: 0o700 });
   if (kept === null) await keys.keepKey(pair);
   if (issuer) await keys.issuers.import(issuer, { isFirst: here.certificates.length === 0 });
-  await keys.noteCopied(pair);
   await keys.ensure();
+  for (const other of relatives) {
+    await takeKeysFromRelatives(other);
+    if ((await other.authorityHere()).pair !== null) await other.ensure();
+  }
+  await keys.noteCopied(pair);
+  await noteKeyCopied(keys, pair);
   return { clusterId, name, authority };
 }

@@ -4,6 +4,7 @@ import type { DutiesFile } from '../../../../../cluster-node/shared/contract/ser
 import { attachHostAgent } from '../../../hosts/agents/host-agent.ts';
 import { deleteRevokedCertificates } from '../../../state/certificates/client-files.ts';
 import { loadDuties, saveDutySecrets } from '../../../state/certificates/duty-secrets.ts';
+import { takeKeysFromRelatives } from '../../../state/certificates/shared-authority.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import {
   saveKnownClusterRecord,
@@ -65,6 +66,7 @@ export async function importClusterRecord(
   const nodes = nodesIn(search);
   await mkdir(keys.dir, { recursive: true, mode: 0o700 });
   await saveAuthorities(keys, search.trusted, record.issuer);
+  await takeKeysFromRelatives(keys);
   await saveNodeKeys(keys.dir, nodes);
   await deleteRevokedCertificates(keys.dir, record.cluster.trust?.revoked ?? []);
   if (known?.digest !== digest) await keys.noteLeftOut(record.progress.leftOut);

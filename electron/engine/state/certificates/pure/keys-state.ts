@@ -4,6 +4,7 @@ import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { type ClusterKeysView } from '../../../../contract/model/certificates.ts';
 import { type Advice, advice } from '../../failures/pure/advice.ts';
+import { type PairedCluster, sourceOf } from '../../store/pure/pairs.ts';
 
 /** The authority that the cluster has after a replacement is abandoned. */
 export type AuthorityAfterAbandon = 'sameAuthority' | 'oldAuthority' | 'newAuthority';
@@ -22,7 +23,7 @@ export interface ClusterTlsKeysState extends ClusterKeysView {
 }
 
 interface Observed {
-  readonly cluster: { readonly name: string };
+  readonly cluster: { readonly name: string } & Partial<PairedCluster>;
   readonly keys?: ClusterTlsKeysState | null;
   readonly members: readonly { readonly nodeId: string; readonly name: string; readonly fresh: boolean }[];
 }
@@ -62,9 +63,11 @@ export function describeNewerCa(cluster: string, host: string | undefined): Advi
   );
 }
 
-export function unfinishedRotationAdvice({ cluster: { name: cluster }, keys, members }: Observed): Advice[] {
+export function unfinishedRotationAdvice({ cluster: { name: cluster, ...paired }, keys, members }: Observed): Advice[] {
   if (!keys) return [];
-  const { replacement } = keys;
+  // A standby's CAs follow its source's, so the rotation is finished there.
+  const isOfSource = keys.replacement !== 'interrupted' && sourceOf({ clusterId: '', ...paired }) !== undefined;
+  const replacement = isOfSource ? null : keys.replacement;
   if (replacement === 'superseded') return [supersededCaAdvice(cluster)];
   const missing = members.filter(({ nodeId }) => keys.leftOut.includes(nodeId));
   const silent = missing.filter(({ fresh }) => !fresh);

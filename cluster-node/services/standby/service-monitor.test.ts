@@ -1,0 +1,86 @@
+import { expect, test } from 'vitest';
+import type { ServiceSummary } from '../../shared/contract/clients/service-summary.ts';
+import { type ServiceAnswer, ServiceMonitor, type ServiceMonitorDeps } from './service-monitor.ts';
+
+const summary = (digests: ServiceSummary['digests'] = {}, more: Partial<ServiceSummary> = {}): ServiceSummary => ({
+  clusterId: 'c-source01',
+  dutiesRevision: 1,
+  digests: { authorities: 'a', clientCas: 'a', settings: 'a', alerts: 'a', backups: 'a', ...digests },
+  tlsSans: [],
+  endpoints: ['https://db1:2379'],
+  ...more,
+});
+
+function standbyNode() {
+  let stored: ReturnType<ServiceMonitorDeps['file']['readSync']> = null;
+  const world = { own: summary(), answers: [summary()] as ServiceAnswer[], asked: [] as readonly string[] };
+  const start = () =>
+    new ServiceMonitor({
+      own: () => world.own,
+      ownAddress: 'db4',
+      endpoints: ['https://db1:2379'],
+      ask: async (endpoints) => ((world.asked = endpoints), world.answers),
+      file: { readSync: () => stored, write: async (findings) => void (stored = findings) },
+      nowMs: () => 0,
+    });
+  return { world, start, monitor: start() };
+}
+
+test('a node refuses a write to the destination if the source has changed since the last comparison, or is silent', async () => {
+  const { world, monitor } = standbyNode();
+  await monitor.confirm(1);
+  await expect(monitor.confirm(0), 'a job with older duties').rejects.toThrow('cannot confirm');
+  world.answers = [null];
+  await expect(monitor.confirm(1)).rejects.toThrow('cannot confirm');
+  world.answers = [summary({ backups: 'b' })];
+  await expect(monitor.confirm(1)).rejects.toThrow('backup settings');
+  expect(monitor.isConfirmed).toBe(false);
+});
+
+test('nodes of the source that have missed a change do not count, even if they are the most', async () => {
+  const { world, monitor } = standbyNode();
+  world.answers = [summary(), summary({ backups: 'b' }, { dutiesRevision: 2 }), summary()];
+  await monitor.compare();
+  expect(monitor.report().outdated).toEqual(['backups']);
+  world.answers = [summary({ clientCas: 'old' }), summary(), summary()];
+  await monitor.compare();
+  expect(monitor.report().outdated).toEqual([]);
+});
+
+test('a restarted node whose source is lost stays out of date until it has what the source had', async () => {
+  const { world, monitor, start } = standbyNode();
+  world.answers = [summary({ alerts: 'c' })];
+  await monitor.compare();
+  world.answers = [null];
+  const restarted = start();
+  await restarted.compare();
+  world.own = summary({ alerts: 'b' });
+  expect(restarted.report().outdated).toEqual(['alerts']);
+  world.own = summary({ alerts: 'c', settings: 'copied later' });
+  expect(restarted.report().outdated).toEqual([]);
+});
+
+test("a node that cannot verify the source's certificate lacks its CA, until a console changes the node's CA", async () => {
+  const { world, monitor } = standbyNode();
+  world.answers = ['untrusted', null];
+  await monitor.compare();
+  expect(monitor.report().outdated).toEqual(['authorities']);
+  world.own = summary({ authorities: 'b' });
+  expect(monitor.report().outdated).toEqual([]);
+});
+
+test("a node lacks a name of the source's certificates, unless that is its own address", async () => {
+  const { world, monitor } = standbyNode();
+  world.answers = [summary({}, { tlsSans: ['db4'] })];
+  expect(await monitor.compare()).not.toBeNull();
+  world.answers = [summary({}, { tlsSans: ['lb'] })];
+  expect([await monitor.compare(), monitor.report().outdated]).toEqual([null, ['settings']]);
+});
+
+test("a restarted node asks the source's present members, although its duties name only former members", async () => {
+  const { world, monitor, start } = standbyNode();
+  world.answers = [summary({}, { endpoints: ['https://db2:2379'] })];
+  await monitor.compare();
+  await start().compare();
+  expect(world.asked).toContain('https://db2:2379');
+});
