@@ -179,6 +179,11 @@ export class Site {
     return this.#env['SYNOD_STATE'] ?? '';
   }
 
+  /** What the running console has logged. */
+  get consoleLog(): string {
+    return this.#console?.said() ?? '';
+  }
+
   get homes(): string[] {
     return this.#lab?.hosts.map(({ home }) => home) ?? [];
   }

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { describe, expect } from 'vitest';
 import { runChange } from '../../../../../electron/contract/change-kinds.ts';
 import type { AlertChange } from '../../../../../electron/contract/changes/alerts.ts';
@@ -13,6 +14,7 @@ import {
 import { OPERATION_LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/sharing/record/lock-file.ts';
 import { printed } from '../../../../fixtures/engine/printed.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
+import { backupPathOf } from '../../../../simulation/fleet/stories/follow-advice.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
 import { expectNothingToApply, saying, story } from '../../../../simulation/fleet/stories/story.ts';
 
@@ -275,6 +277,19 @@ describe('a console stays behind, and changes nothing', () => {
     stage.powerOn(4);
     await bob.adopt();
     expect((await current(bob)).unfinished).toEqual([]);
+  });
+
+  story('but encrypts a backup to the keys that the other console has set', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage, [1, 2, 3]);
+    await ann.done(replace(ann, 3, 4));
+    const { clusterId } = ann;
+    const recipients = [await identityToRecipient(await generateX25519Identity())];
+    await ann.done(ann.run({ kind: 'backupSettings', clusterId, recipients }));
+    const path = backupPathOf(stage);
+    await bob.done(bob.calls.backups.take({ clusterId, path, force: false, why: null }));
+    expect((await current(bob)).backups.settings.recipients).toBeUndefined();
+    expect(readFileSync(path, 'latin1')).toMatch(/^age-encryption\.org/);
+    await bob.adopt();
   });
 
   story('and every call about the cluster says so', async (ann, stage) => {
