@@ -17,7 +17,7 @@ export interface Declared<Value = unknown> {
   readonly value: Value;
 }
 
-export type Redact = <Value>(part: Declared<Value>) => Value;
+type Redact = <Value>(part: Declared<Value>) => Value;
 
 /** These name no application or machine, and explanations depend on them. */
 const FIXED_NAMES = new Set(['', OTHER_CLIENTS_ADDRESS, CONSOLE_USER, 'root']);

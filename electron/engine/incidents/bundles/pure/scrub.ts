@@ -15,7 +15,7 @@ const HARMLESS_PROGRAMS =
 const QUOTES_A_COMMAND =
   /\baudit\b|command line|\brun-[\w-]+\.(service|scope)|^Start(ed|ing) (\S+ - )?(\[systemd-run\] )?\//i;
 
-export interface BundleParts {
+interface BundleParts {
   readonly records: BundleRecords;
   readonly facts: IncidentFacts;
   readonly attachments: readonly (Declared & { readonly name: string })[];
