@@ -53,7 +53,7 @@ interface DutiesEdit {
   readonly title: string;
   /** Pure. Throws FailureError to refuse. */
   readonly edit: (present: WantedDuties) => WantedDuties;
-  /** The first sentences of the outcome. */
+  /** The first sentences of the outcome. It is called after the steps. */
   readonly outcome: (edited: WantedDuties) => string;
 }
 
@@ -84,7 +84,7 @@ export async function observeDuties(deps: ClusterContext, clusterId: string): Pr
 /** Throws what `edit` throws. */
 export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesEdit): ChangePlan<ProvisioningDeps> {
   const { cluster, nodes, present } = facts;
-  const done = outcome(edit(present));
+  const edited = edit(present);
   const to: FileRecipients = { all: nodes, leftOut: new Map() };
   const stored = { text: '', revision: 0 };
   const deliver = deliverFiles({
@@ -123,6 +123,7 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
       ),
     ],
     outcome() {
+      const done = outcome(edited);
       const names = formatList(nodes.filter((one) => to.leftOut.has(one)).map(({ member }) => member.name));
       return names === ''
         ? done
