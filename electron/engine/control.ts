@@ -120,10 +120,10 @@ export function composeControlPlane(outside: EngineEnvironment) {
     async recentClientsOf(clusterId) {
       // An engine that has just started cannot ask the nodes yet.
       fleet.monitor(clusterId);
-      await awaitHostReports(shared.nodes, { clusterId }, (status) =>
-        status.members.every(({ fresh, hostId }) => fresh || status.hosts.get(hostId)?.failure),
+      const status = await awaitHostReports(shared.nodes, { clusterId }, ({ members, hosts: seen }) =>
+        members.every(({ fresh, hostId }) => fresh || seen.get(hostId)?.failure),
       );
-      return fetchRecentClients(clientListsDependenciesOf(shared), clusterId);
+      return fetchRecentClients(clientListsDependenciesOf(shared), status);
     },
     followRecord: (clusterId): Promise<boolean> => follower.follow(clusterId, { isForced: true }),
     updateStandbys: (work, change) => updateStandbysAfter({ ...work, deps: shared }, change),

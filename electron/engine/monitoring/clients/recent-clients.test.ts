@@ -17,8 +17,8 @@ function lists(changed: Partial<ClientTraffic>): ClientTraffic {
   return { atUnixMs: NOW, spanMs: 5000, clients: [], methods: [], prefixes: [], slowest: [], largest: [], ...changed };
 }
 const needs: ClientNeeds = { spanMs: 60_000, clients: [], isCut: false, certificates: [], metricsClient: null };
-const of = (changed: Partial<NodeClients>) =>
-  recentClientsOf([{ nodeId: 'n-1', needs: null, lastMinute: null, recorded: null, notKnown: [], ...changed }], NOW);
+const unread = { nodeId: 'n-1', isWorking: false, needs: null, lastMinute: null, recorded: null, notKnown: [] };
+const of = (changed: Partial<NodeClients>) => recentClientsOf([{ ...unread, ...changed }], NOW);
 
 it('the flight record supplies the clients from before the start of a node, and no later ones', () => {
   const recorded = [lists({ atUnixMs: NOW - 70_000, clients: [row('job')] }), lists({ clients: [row('health')] })];
@@ -39,4 +39,10 @@ it('the clients are not all known if the lists are full, or if nothing can be re
   const lastMinute = lists({ clients: Array.from({ length: 20 }, (_, at) => row(`user-${at}`)) });
   const found = [of({ lastMinute }), of({}), of({ needs, lastMinute })];
   expect(found.map(({ isComplete }) => isComplete)).toEqual([false, false, true]);
+});
+
+it('a node that cannot be read leaves the clients incomplete only if it works', () => {
+  const read = { ...unread, nodeId: 'n-2', isWorking: true, needs };
+  const found = [true, false].map((isWorking) => recentClientsOf([{ ...unread, isWorking }, read], NOW));
+  expect(found.map(({ isComplete }) => isComplete)).toEqual([false, true]);
 });

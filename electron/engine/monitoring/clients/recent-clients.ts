@@ -22,6 +22,7 @@ import {
 } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { formatList, pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { StoredMember } from '../../state/store/records.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
 import { type ClientListsDeps, lastMinute, recorded } from './client-lists.ts';
 
 /** A node that hangs must not hold up a change. */
@@ -66,6 +67,8 @@ export interface RecentClients {
 /** What one node knows. null: it could not be read. */
 export interface NodeClients {
   readonly nodeId: string;
+  /** It serves clients, by its own report or by its peers' reports. */
+  readonly isWorking: boolean;
   readonly needs: ClientNeeds | null;
   readonly lastMinute: ClientTraffic | null;
   readonly recorded: readonly ClientTraffic[] | null;
@@ -73,7 +76,9 @@ export interface NodeClients {
 }
 
 /** Throws FailureError `notFound`. */
-export async function fetchRecentClients(deps: ClientListsDeps, clusterId: string): Promise<RecentClients> {
+export async function fetchRecentClients(deps: ClientListsDeps, status: ClusterStatus): Promise<RecentClients> {
+  const { clusterId } = status.cluster;
+  const working = new Set([...status.working, ...status.vouchedFor]);
   const members = deps.store.listMembers(deps.store.cluster(clusterId).clusterId);
   const toUnixMs = deps.clock();
   const [records, live] = await Promise.all([
@@ -82,19 +87,30 @@ export async function fetchRecentClients(deps: ClientListsDeps, clusterId: strin
   ]);
   const recordOf = (name: string) => records.find((one) => one.name === name)?.traffic ?? null;
   return recentClientsOf(
-    live.map(({ name, ...node }) => ({ ...node, recorded: recordOf(name) })),
+    live.map(({ name, memberSlot, ...node }) => ({
+      ...node,
+      isWorking: working.has(memberSlot),
+      recorded: recordOf(name),
+    })),
     toUnixMs,
   );
 }
 
 async function askNode(deps: ClientListsDeps, member: StoredMember) {
-  const { name, hostId, nodeId } = member;
+  const { name, hostId, nodeId, memberSlot } = member;
   const asked = deps.agents.call(hostId, 'clientNeeds', { nodeId }).catch(() => null);
   const [needs, { traffic, notKnown }] = await Promise.all([
     Promise.race([asked, sleep(PATIENCE_MS, null, { ref: false })]),
     lastMinute(deps, member),
   ]);
-  return { name, nodeId, needs, lastMinute: traffic?.[0] ?? null, notKnown: needs === null ? notKnown : [] };
+  return {
+    name,
+    nodeId,
+    memberSlot,
+    needs,
+    lastMinute: traffic?.[0] ?? null,
+    notKnown: needs === null ? notKnown : [],
+  };
 }
 
 /** Pure. */
@@ -103,6 +119,8 @@ export function recentClientsOf(nodes: readonly NodeClients[], nowUnixMs: number
   const told = running.flatMap(({ needs }) => needs ?? []);
   const isTold = told.length > 0 && told.length === running.length;
   const isCut = running.some(({ needs, lastMinute: lists }) => needs?.isCut ?? (lists !== null && isFull(lists)));
+  // A client stays with one node, so the others know nothing about the clients of a node that the console cannot reach.
+  const isAnyUnread = nodes.some((node) => node.isWorking && !running.includes(node));
   const lists = nodes.map(({ recorded: all, lastMinute: last }) => ({ all: all ?? [], last: last ? [last] : [] }));
   const callsIn = (periods: readonly ClientTraffic[]) =>
     Map.groupBy(
@@ -139,7 +157,7 @@ export function recentClientsOf(nodes: readonly NodeClients[], nowUnixMs: number
     certificates: isTold ? told.flatMap(({ certificates }) => certificates) : null,
     metricsClients: isTold ? [...new Set(told.flatMap(({ metricsClient }) => metricsClient ?? []))] : null,
     runningNodeIds: running.map(({ nodeId }) => nodeId),
-    isComplete: !isCut && (running.length > 0 || nodes.some((node) => node.recorded !== null)),
+    isComplete: !isCut && !isAnyUnread && (running.length > 0 || nodes.some((node) => node.recorded !== null)),
     doubts: [
       ...nodes.flatMap(({ notKnown }) => notKnown).map((text) => `The list of clients may be incomplete: ${text}`),
       ...(isCut ? ['The nodes list only some of their clients, so there may be more.'] : []),
