@@ -5,6 +5,7 @@ import { app, BrowserWindow, clipboard, dialog, type MessageBoxOptions, shell } 
 import { WINDOW_LATE_AFTER_MS } from '../cli/window/electron-line.ts';
 import { loadEngineResources } from '../cli/starting/resources.ts';
 import { desktopConventions } from '../engine/state/computer/system.ts';
+import { LINK_VALIDITY } from '../shared/browser-session.ts';
 import { quitNow } from './quitting.ts';
 
 /** A switch of the application: the user has chosen the browser. */
@@ -69,7 +70,7 @@ async function offerAddress(address: string): Promise<void> {
   const { response } = await dialog.showMessageBox({
     type: 'info',
     title: 'Synod',
-    message: 'Open this address in a browser. It works only once.',
+    message: `Open this address in a browser. ${LINK_VALIDITY}`,
     detail: address,
     // Copying is not enough, because Wayland may deny clipboard access to a program without a window.
     buttons: ['Open in the default browser', 'Copy address', 'Close'],

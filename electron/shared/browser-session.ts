@@ -6,6 +6,8 @@
 /** The query parameter of a link to the console. */
 export const LINK_TOKEN_PARAMETER = 'token';
 export const LINK_LIFETIME_MINUTES = 15;
+/** Follows a sentence that offers a link. */
+export const LINK_VALIDITY = `It works only once, within ${LINK_LIFETIME_MINUTES} minutes.`;
 
 /**
  * A POST with a link's token as its query, or with a session's secret, returns the session's secret. A refusal returns the

@@ -26,6 +26,7 @@ import { splitLines } from '../printing/lines.ts';
 import { openAppWindow } from '../window/open-window.ts';
 import { print, printJson } from '../printing/output.ts';
 import { waitForInterrupt, wasSignalled } from '../starting/signals.ts';
+import { LINK_VALIDITY } from '../../shared/browser-session.ts';
 import { DemoCluster } from './endpoints.ts';
 import { runDemoScenario } from './exercise.ts';
 import { abandonedDemoFolders, type DemoFolder, createDemoFolder, removeDemoFolder } from './place.ts';
@@ -160,7 +161,7 @@ const HOW_THE_WINDOW_ENDS =
 /** Prints the address and waits until Ctrl-C. */
 async function showAddress(url: string, options: DemoOptions): Promise<void> {
   if (!options.json) print(url);
-  printNote(`Open this address in a browser. It works only once. ${HOW_IT_ENDS}`);
+  printNote(`Open this address in a browser. ${LINK_VALIDITY} ${HOW_IT_ENDS}`);
   await waitForInterrupt();
 }
 
@@ -170,7 +171,7 @@ async function showWindow(place: DemoFolder, opened: Opened, newUrl: () => strin
   const electron = await openElectronWindow(place.stateDir, distDir, {
     onDrawn: () => printNote(HOW_THE_WINDOW_ENDS),
     offerBrowser: () =>
-      printNote(`To use a browser instead, open this address. It works only once: ${newUrl()}`, HOW_IT_ENDS),
+      printNote(`To use a browser instead, open this address: ${newUrl()}`, LINK_VALIDITY, HOW_IT_ENDS),
   });
   if (electron !== null) {
     opened.hold(() => electron.close());

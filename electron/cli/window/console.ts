@@ -24,6 +24,7 @@ import { openAppWindow } from './open-window.ts';
 import { waitForInterrupt } from '../starting/signals.ts';
 import { resolveStateDir } from '../starting/state-dir.ts';
 import { becomeOwnerOfStateDir } from '../starting/state-owner.ts';
+import { LINK_VALIDITY } from '../../shared/browser-session.ts';
 
 interface RunningConsole {
   readonly server: ConsoleServer;
@@ -112,7 +113,7 @@ async function runConsole(stateDir: string, port: number): Promise<RunningConsol
   return { server, failed, close };
 }
 
-const HOW_TO_OPEN = 'Open this address in a browser. It works only once. Ctrl-C stops the console, not the clusters.';
+const HOW_TO_OPEN = `Open this address in a browser. ${LINK_VALIDITY} Ctrl-C stops the console, not the clusters.`;
 
 /** Prints the address and serves the console until Ctrl-C. */
 export async function serveConsoleUntilInterrupted(options: GlobalOptions, port: number): Promise<void> {
@@ -182,7 +183,7 @@ export async function showIncidentBundle(
   window?.close();
   if (obstacle !== null) {
     onAddress(server.newUrl());
-    printNote(`${obstacle} Open this address in a browser. It works only once. To quit, press Ctrl-C.`.trim());
+    printNote(`${obstacle} Open this address in a browser. ${LINK_VALIDITY} To quit, press Ctrl-C.`.trim());
     await stopped;
   }
   await server.close();
