@@ -30,6 +30,9 @@ const etcdSchema = z.object({
   /** The JSON gateway writes it as text. */
   lease: z.union([z.number(), z.string().regex(/^-?\d{1,19}$/)]).optional(),
 });
+const revisionSchema = z.object({
+  mod_revision: z.coerce.number('only the files of etcdctl say when a key was changed'),
+});
 const consulSchema = z.object({
   // Without this mark, a handwritten list whose values happen to be valid base64 would be decoded.
   flags: z.number('a list of keys must come from "consul kv export", which writes this number'),
@@ -41,6 +44,8 @@ function parsed<T>(schema: z.ZodType<T>, entry: unknown, refuse: Refuse): T {
   const { data, error } = schema.safeParse(entry);
   return error ? refuse(error.issues.map(({ path, message }) => [...path, message].join(': ')).join('; ')) : data;
 }
+
+export const modRevisionOf = (entry: unknown, refuse: Refuse) => parsed(revisionSchema, entry, refuse).mod_revision;
 
 function checkUnicode(text: string, refuse: Refuse): void {
   if (!text.isWellFormed()) refuse('it contains an unpaired Unicode surrogate');

@@ -172,3 +172,12 @@ it('refuses a large file that was cut off without reading it', async () => {
   const read = async () => Buffer.from('{"key":"YQ');
   await expect(validateKeyFile({ size: 200e6, read })).rejects.toThrow('does not end like JSON');
 });
+
+it("reads only the keys of etcdctl's file that changed after a revision, and refuses that for other files", async () => {
+  const kvs = [4, 5, 6].map((revision) => ({ key: btoa(`k${revision}`), value: '', mod_revision: revision }));
+  const source = { ...sourceOf(JSON.stringify({ header: {}, kvs, count: 3 })), changedAfter: 5 };
+  const read: string[] = [];
+  for await (const pairs of readKeyFilePairs(source)) read.push(...pairs.map(({ key }) => key));
+  expect(read).toEqual(['k6']);
+  await expect(validateKeyFile({ ...sourceOf(text), changedAfter: 5 })).rejects.toThrow('only the files of etcdctl');
+});

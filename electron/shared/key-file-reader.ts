@@ -4,7 +4,7 @@ import { formatDistinctByteSizes, pluralize } from '../../cluster-node/shared/co
 import type { KeyValuePair } from '../contract/keys/key-file.ts';
 import { decodeTextChunks, encodingProblem, type FileSource } from '../contract/basics/text-file.ts';
 import { JsonError, JsonReader } from './json-reader.ts';
-import { isKeyTooLongToName, keyEntryFormats, keyPairOf } from './key-file-entries.ts';
+import { isKeyTooLongToName, keyEntryFormats, keyPairOf, modRevisionOf } from './key-file-entries.ts';
 
 export const KEY_FILE_FORMAT = 'synod-keys';
 export const MAX_KEY_FILE_BYTES = 256 * 2 ** 20;
@@ -34,14 +34,19 @@ interface KeyFileFindings {
   mayLackValues: boolean;
 }
 
+interface KeyFileSource extends FileSource {
+  /** Leaves out the keys that were not changed after this revision. Only the files of etcdctl have revisions. */
+  readonly changedAfter?: number | undefined;
+}
+
 export interface ValidatedKeyFile extends Readonly<KeyFileFindings> {
-  readonly source: FileSource;
+  readonly source: KeyFileSource;
   /** The number of keys that had a lease. */
   readonly leased: number;
 }
 
 /** Reads the whole file, and keeps eight bytes per key to find duplicates. Throws KeyFileError. */
-export async function validateKeyFile(source: FileSource): Promise<ValidatedKeyFile> {
+export async function validateKeyFile(source: KeyFileSource): Promise<ValidatedKeyFile> {
   if (source.size > MAX_KEY_FILE_BYTES) {
     const [size, limit] = formatDistinctByteSizes(source.size, MAX_KEY_FILE_BYTES);
     throw new KeyFileError(`The file is ${size}, and the limit is ${limit}. Export smaller prefixes.`);
@@ -67,7 +72,7 @@ export async function validateKeyFile(source: FileSource): Promise<ValidatedKeyF
   return { source, leased, ...findings };
 }
 
-async function refuseDuplicates(source: FileSource, suspects: ReadonlySet<number>): Promise<void> {
+async function refuseDuplicates(source: KeyFileSource, suspects: ReadonlySet<number>): Promise<void> {
   const seen = new Set<string>();
   for await (const pairs of readKeyFilePairs(source))
     for (const { key } of pairs) {
@@ -99,7 +104,7 @@ const notAnExport = () =>
 
 /** Yields the pairs of one block at a time, and fills in `findings` at the end. Throws KeyFileError. */
 export async function* readKeyFilePairs(
-  source: FileSource,
+  source: KeyFileSource,
   findings: KeyFileFindings = { warnings: [], mayLackValues: false },
 ): AsyncGenerator<KeyValuePair[], void> {
   const json = new JsonReader(readableBlocks(source), MAX_ENTRY_LENGTH);
@@ -120,13 +125,14 @@ export async function* readKeyFilePairs(
         continue;
       }
       if (members.has('keys') || members.has('kvs') || ((await json.peek()) ?? '[') !== '[') throw notAnExport();
-      let pairs: KeyValuePair[] = [];
+      let itemsRead = 0;
       const refuse = (why: string) => {
-        const place = `${isList ? '' : ` of "${String(name)}"`}, on line ${json.lineOfItem(pairs.length)}`;
+        const place = `${isList ? '' : ` of "${String(name)}"`}, on line ${json.lineOfItem(itemsRead)}`;
         throw new KeyFileError(`Entry ${entry}${place}, is not valid: ${why}.`);
       };
       for (let hasEntry = await json.enter('['); hasEntry; hasEntry = await json.next(']')) {
-        pairs = [];
+        const pairs: KeyValuePair[] = [];
+        itemsRead = 0;
         for (const item of await json.items()) {
           entry++;
           const pair = keyPairOf(item, format, refuse);
@@ -136,7 +142,8 @@ export async function* readKeyFilePairs(
             longKeys++;
           }
           hasValues ||= pair.value !== '';
-          pairs.push(pair);
+          if (source.changedAfter === undefined || modRevisionOf(item, refuse) > source.changedAfter) pairs.push(pair);
+          itemsRead++;
         }
         yield pairs;
       }

@@ -24,7 +24,7 @@ import { fetchStoredCluster } from '../parsing/find.ts';
 import { showProgress } from '../running/progress.ts';
 import { openLargeInput } from '../parsing/large-input.ts';
 import { resolveLocalPath } from '../starting/local-path.ts';
-import { previewedChangeOptions } from '../parsing/options.ts';
+import { integerParser, previewedChangeOptions } from '../parsing/options.ts';
 import { saveOutputFile } from '../running/output-file.ts';
 import { clearProgressLines, isTerminal, printRawData, showProgressLines } from '../printing/output.ts';
 import { wasInterrupted } from '../starting/signals.ts';
@@ -36,7 +36,13 @@ import {
   resolveKvReadTarget,
 } from './data.ts';
 
+const parseChangedAfter = integerParser(1, Number.MAX_SAFE_INTEGER);
+
 const importOptions = {
+  '--changed-after <revision>': {
+    about: 'from a file of etcdctl, import only the keys that were last changed after this revision',
+    parse: parseChangedAfter,
+  },
   '--overwrite': 'overwrite existing keys that have a different value',
   '--leased': 'also import keys that had a lease; the imported keys will never expire',
   ...previewedChangeOptions,
@@ -45,7 +51,14 @@ const importOptions = {
 export const keyFileCommands = [
   defineCommand('kv export [prefix]', {
     about: 'export keys and their values as JSON',
-    options: { ...kvReadOptions, '--out <file>': 'output file to create, readable only by you (default: stdout)' },
+    options: {
+      ...kvReadOptions,
+      '--changed-after <revision>': {
+        about: 'export only the keys that were last changed after this revision',
+        parse: parseChangedAfter,
+      },
+      '--out <file>': 'output file to create, readable only by you (default: stdout)',
+    },
     prepare({ out, json }) {
       const path = out === undefined ? null : resolveLocalPath(out);
       if (path !== null && existsSync(path)) throw new UsageError(`${path} already exists. Choose another name`);
@@ -54,7 +67,12 @@ export const keyFileCommands = [
     },
     async run(given, client, path) {
       const { name: cluster } = await fetchStoredCluster(client, given.cluster);
-      const order = { ...(await resolveKvReadTarget(client, given)), cluster, prefix: parseKvKey(given.prefix ?? '') };
+      const order = {
+        ...(await resolveKvReadTarget(client, given)),
+        cluster,
+        prefix: parseKvKey(given.prefix ?? ''),
+        changedAfter: given.changedAfter,
+      };
       const parts = exportKeyChunks((page) => readClusterWithAdvice(client, client.keys.export, page), order);
       if (path !== null) {
         const { keys, revision } = await save(withBatchProgress(parts, exportProgress), path);
@@ -69,12 +87,12 @@ export const keyFileCommands = [
     about:
       'preview and import keys from a file of "kv export", "etcdctl get -w json" or "consul kv export"; never deletes keys and is safe to repeat',
     options: importOptions,
-    async prepare({ file }) {
+    async prepare({ file, changedAfter }) {
       reduceFullGcs();
       const input = await openLargeInput(resolveLocalPath(file), MAX_KEY_FILE_BYTES);
       const stopTelling = showProgress(() => ['  validating the file']);
       try {
-        return { input, file: await validateKeyFile(input) };
+        return { input, file: await validateKeyFile({ ...input, changedAfter }) };
       } catch (error) {
         await input[Symbol.asyncDispose]();
         throw error instanceof KeyFileError ? new KeyFileError(`${file}: ${error.message}`, error.nextStep) : error;

@@ -25,6 +25,8 @@ export type KeyValuePair = z.infer<typeof keyValuePairSchema>;
 const exportRequestSchema = kvReadRequestSchema.extend({
   prefix: keyPrefixSchema,
   from: keyCursorSchema,
+  /** Only the keys that were last changed after this revision. */
+  changedAfter: revisionSchema.optional(),
   /** The wanted size of the page. */
   pageBytes: z.number().int().min(1).max(MAX_INSPECTION_PAGE_BYTES).optional(),
 });
@@ -32,7 +34,7 @@ export type KeyExportRequest = z.infer<typeof exportRequestSchema>;
 const exportPageSchema = kvReadResultSchema.extend({
   pairs: z.array(keyValuePairSchema),
   next: keyCursorSchema,
-  /** The number of keys on all pages. Present only on the first page. */
+  /** The number of keys on all pages. Present only on the first page, and not with `changedAfter`. */
   total: z.number().int().min(0).optional(),
 });
 export type KeyExportPage = z.infer<typeof exportPageSchema>;

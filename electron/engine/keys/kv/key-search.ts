@@ -57,13 +57,16 @@ async function exportPage(nodesFor: NodeSelector, asked: KeyExportRequest): Prom
     const found = await client.inspect('Find', { ...all, revision, pageBytes: asked.pageBytes });
     return { ...found, total: counted === null ? undefined : Number(counted.count) };
   });
-  const pairs = page.found.map(({ key, value, lease }) => ({ key: rawKeyToText(key), value, lease }));
+  const { changedAfter } = asked;
+  const pairs = page.found
+    .filter(({ modRevision }) => modRevision > (changedAfter ?? 0))
+    .map(({ key, value, lease }) => ({ key: rawKeyToText(key), value, lease }));
   return {
     ...answeringNodeFields(member),
     revision: page.revision,
     pairs,
     next: encodeKeyCursor(page.next),
-    total: page.total,
+    total: changedAfter === undefined ? page.total : undefined,
   };
 }
 
