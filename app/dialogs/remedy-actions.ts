@@ -3,7 +3,7 @@ import type { ClusterView } from '../../electron/contract/model/model.ts';
 import type { Remedy } from '../../electron/contract/model/remedies.ts';
 import { settingTexts } from '../../electron/contract/model/settings.ts';
 import { fleetStore } from '../live/fleet.ts';
-import { linkToRevokeClientLeases } from '../route/data-places.ts';
+import { linkToKeyChanges, linkToRevokeClientLeases } from '../route/data-places.ts';
 import { navDestinationOf, opensDialog } from '../route/destinations.ts';
 import { goToRoute } from '../route/router.ts';
 import { goToNavDestination, openChangeDialog, openClientLimitDialog, openStandbyDialog } from './requests.ts';
@@ -63,6 +63,7 @@ function actionOf(
   };
   // A lost cluster's advice names its standby.
   const standby = kind === 'promoteStandby' && fleetStore.get()?.clusters.find((one) => one.name === named);
+  const formerSource = kind === 'exportWrites' && fleetStore.get()?.clusters.find((one) => one.name === named);
   const ofCluster: Partial<Record<Remedy['kind'], RemedyAction | undefined>> = {
     ...(command && { continueChange: toContinue[command.kind] }),
     ...(client && {
@@ -91,8 +92,19 @@ function actionOf(
         run: () => openStandbyDialog({ standby: named, source }),
       },
     }),
+    ...(formerSource && {
+      exportWrites: {
+        label: `Changes in ${named}`,
+        run: () => location.assign(linkToKeyChanges(formerSource.clusterId)),
+      },
+    }),
     healFaults: { label: 'Heal everything…', run: () => openChangeDialog({ kind: 'healAll', clusterId }) },
     disarmAlarms: { label: 'Disarm the alarm…', run: () => openChangeDialog({ kind: 'alarmsDisarm', clusterId }) },
+    thawCluster: { label: 'Thaw the cluster…', run: () => openChangeDialog({ kind: 'alarmsDisarm', clusterId }) },
+    detachSource: {
+      label: 'Detach the former source…',
+      run: () => openChangeDialog({ kind: 'standbyDetach', clusterId }, 'Detach'),
+    },
     abandonChange: { label: 'Abandon the change…', run: () => openChangeDialog({ kind: 'abandon', clusterId }) },
     destroyCluster: {
       label: 'Destroy the cluster…',

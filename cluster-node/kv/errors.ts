@@ -60,6 +60,10 @@ export const etcdErrors = {
   /** Specific to Synod. Only a console gets this far. */
   standby: failure(grpcCode.failedPrecondition, 'a standby accepts no changes until it is promoted'),
   frozen: failure(grpcCode.failedPrecondition, 'a standby has frozen this cluster, and serves its clients'),
+  notThawed: failure(
+    grpcCode.failedPrecondition,
+    'this alarm is the freeze of a standby, which only that standby or a console of Synod can change',
+  ),
   tooManyRequests: failure(grpcCode.resourceExhausted, 'too many requests'),
   authNotEnabled: failure(grpcCode.failedPrecondition, 'authentication is not enabled'),
   notLeader: failure(grpcCode.failedPrecondition, 'not leader'),

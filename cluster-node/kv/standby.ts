@@ -28,7 +28,10 @@ const HEAD_BYTES = 16;
 
 interface Entry {
   readonly store: MvccStore;
-  readonly admin: { readonly standby: StandbyState | null; changeStandby(change: StandbyChange, slot: Slot): void };
+  readonly admin: {
+    readonly standby: StandbyState | null;
+    changeStandby(change: StandbyChange, slot: Slot, revision: number): void;
+  };
   readonly slot: Slot;
 }
 
@@ -74,7 +77,7 @@ export function applyStandbyChange(change: StandbyChange, { store, admin, slot }
   }
   for (const id of endedLeases.map(parseLeaseId)) if (store.leases.get(id)?.keys.size === 0) store.leases.remove(id);
   if (compactTo > store.compactedUpTo && compactTo <= store.revision) store.compact(compactTo);
+  admin.changeStandby(change, slot, store.revision);
   if (revisionBump !== undefined) store.raiseRevision(revisionBump);
-  admin.changeStandby(change, slot);
   return 'applied';
 }

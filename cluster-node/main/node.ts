@@ -170,6 +170,7 @@ export class SynodNode {
         else if ('memory' in call) this.#voterMemory.hear(from, call.memory);
         else if ('leaseAges' in call || 'leaseGrace' in call) this.#port.leases.hear(call);
         else if ('grantors' in call) this.#port.grantors.hear(from, call.grantors);
+        else if ('formerSource' in call) this.#standby.hear(call.formerSource);
         else if ('unixMs' in call) this.#port.stamper.hear(from, call.unixMs);
         else if ('shipping' in call || 'verification' in call) this.#backups?.hear(from, call);
         else this.#placement.onCall(from, call);
@@ -272,6 +273,7 @@ export class SynodNode {
     this.#standby = startStandby(parts, {
       port: this.#port,
       loop: this.#loop,
+      links: this.#links,
       revocations,
       limit: (orders) => this.#sharing.merge(orders),
     });
@@ -284,6 +286,7 @@ export class SynodNode {
       limits: this.#clients.sharing.limits,
       admin: () => this.#state.machine.admin,
       standby: () => this.#standby.report(),
+      standbyCalledAtMs: () => this.#port.standbyCalledAtMs,
     });
     this.#sampler = startFlightRecording(parts, { boot: this.#boot, port: this.#port }, () => ({
       core: this.#loop.status(),

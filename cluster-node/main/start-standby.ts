@@ -4,17 +4,19 @@ import { join } from 'node:path';
 import { waitUntilApplied } from '../server/api/services/basics/wait-until-applied.ts';
 import type { NodeClientApiBackend } from '../server/clients/client-port.ts';
 import type { CoreLoop } from '../server/loop/core-loop.ts';
+import type { PeerLinks } from '../server/loop/peer-links.ts';
 import type { CertificateRevocations } from '../server/members/revocations.ts';
 import type { FairSharingExchange } from '../server/clients/sharing-exchange.ts';
 import { nodeDefinitionOf } from '../services/backups/node-definition.ts';
 import { NodeStandby } from '../services/standby/node-standby.ts';
 import { serviceFindingsSchema } from '../services/standby/service-monitor.ts';
 import type { StandbyNodeAccess } from '../services/standby/source.ts';
+import { formerSourceNoteSchema } from '../shared/contract/clients/former-source.ts';
 import type { ServiceSummary } from '../shared/contract/clients/service-summary.ts';
 import { encodeAuthor } from '../shared/contract/clients/stamp.ts';
 import { clientAddressOf } from '../shared/contract/cluster/node-addresses.ts';
 import { servicePartsOf } from '../shared/contract/services/service.ts';
-import { SOURCE_SERVICE_FILE } from '../storage/notes.ts';
+import { FORMER_SOURCE_FILE, SOURCE_SERVICE_FILE } from '../storage/notes.ts';
 import { jsonCodec, StateFile } from '../storage/state-file.ts';
 import type { NodeComponents } from './node-parts.ts';
 
@@ -23,6 +25,7 @@ const PROPOSAL_MS = 7000;
 interface Running {
   readonly port: NodeClientApiBackend;
   readonly loop: Pick<CoreLoop, 'status'>;
+  readonly links: Pick<PeerLinks, 'sendCall'>;
   readonly revocations: Pick<CertificateRevocations, 'add'>;
   readonly limit: FairSharingExchange['merge'];
 }
@@ -45,8 +48,8 @@ export function serviceSummaryOf(parts: NodeComponents): ServiceSummary | null {
   };
 }
 
-export function startStandby(parts: NodeComponents, { port, loop, revocations, limit }: Running) {
-  const { loaded, duties, logger } = parts;
+export function startStandby(parts: NodeComponents, { port, loop, links, revocations, limit }: Running) {
+  const { loaded, duties, membership, logger } = parts;
   const nodeFor = (source: string): StandbyNodeAccess => {
     const by = { author: encodeAuthor({ address: source, certificate: 'source', user: null }), isPatient: false };
     return {
@@ -76,6 +79,10 @@ export function startStandby(parts: NodeComponents, { port, loop, revocations, l
       own: () => serviceSummaryOf(parts),
       ownAddress: clientAddressOf(loaded.self),
       file: new StateFile(join(loaded.dataDir, SOURCE_SERVICE_FILE), jsonCodec(serviceFindingsSchema), logger),
+    },
+    noteFile: new StateFile(join(loaded.dataDir, FORMER_SOURCE_FILE), jsonCodec(formerSourceNoteSchema), logger),
+    tellPeers(formerSource) {
+      for (const to of membership.slots) if (to !== loaded.self.memberSlot) links.sendCall(to, { formerSource });
     },
     logger,
   });

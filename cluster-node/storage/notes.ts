@@ -8,6 +8,8 @@ export const REACHED_CLIENT_PORTS_FILE = 'watched.json';
 export const REVOKED_CERTIFICATES_FILE = 'revoked.json';
 /** What a standby's node has last found out about its source's service. */
 export const SOURCE_SERVICE_FILE = 'source-service.json';
+/** What a successor has found out about its former source. */
+export const FORMER_SOURCE_FILE = 'former-source.json';
 /** Who granted the leases of the newest snapshot. */
 export const LEASE_GRANTORS_FILE = 'lease-grantors';
 export const QUARANTINE_FILE = 'quarantine.json';

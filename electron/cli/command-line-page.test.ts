@@ -23,6 +23,7 @@ const EXPLAINED_IN: Readonly<Record<string, string>> = {
   'cluster abandon': 'How Synod changes a cluster',
   'standby create': 'Standby clusters',
   'standby promote': 'Standby clusters',
+  'standby detach': 'Standby clusters',
   'backup verify': 'Backups',
   'ca import': 'Certificates',
 };

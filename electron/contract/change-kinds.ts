@@ -43,6 +43,7 @@ export const changeRequestSchema = z.discriminatedUnion('kind', [
   request('clusterRecover', recoveryRequestSchema),
   request('standbyCreate', standbyRequestSchema),
   request('standbyPromote', ofCluster),
+  request('standbyDetach', ofCluster),
   request('setAsideDelete', deleteSetAsideSchema),
   request('certificatesRotate', certificateRotationRequestSchema.extend(ofCluster.shape)),
   request('trustChange', trustChangeRequestSchema),

@@ -24,11 +24,12 @@ import { hostChangeCalls } from './changes/hosts/address/host-change.ts';
 import { hostFixCalls } from './changes/hosts/checks/fix.ts';
 import { endMaintenance, enterMaintenance } from './changes/hosts/maintenance/maintenance.ts';
 import { type RebootDeps, rebootChange } from './changes/hosts/maintenance/reboot.ts';
-import { destroyClusterChange } from './changes/install/cluster/removal.ts';
 import { rollingRestartChange } from './changes/install/cluster/restart.ts';
 import { membershipCalls } from './changes/members/members.ts';
 import { type ChangeCalls, callsOf } from './changes/runner/change-calls.ts';
 import { standbyCreationCalls } from './changes/standby/create-standby.ts';
+import { destroySideChange } from './changes/standby/destroy-side.ts';
+import { detachSourceChange } from './changes/standby/detach-source.ts';
 import { promoteStandbyChange } from './changes/standby/promote-standby.ts';
 import { withStandbyUpdates } from './changes/standby/update-standby.ts';
 import { type AccessChangeDeps, accessChangeCalls } from './keys/users/access.ts';
@@ -52,13 +53,14 @@ const changeKinds: { readonly [Kind in Exclude<ChangeKind, Action['kind']>]: Cal
   },
   clusterFileApply: { ...callsOf(applyClusterFileChange), preview: previewClusterFile },
   clusterRestart: callsOf(rollingRestartChange),
-  clusterDestroy: callsOf(destroyClusterChange),
+  clusterDestroy: callsOf(destroySideChange),
   membersChange: membershipCalls,
   clusterRestore: restoreInPlaceCalls,
   clusterRestoreAsNew: restoreAsNewCalls,
   clusterRecover: recoveryCalls,
   standbyCreate: standbyCreationCalls,
   standbyPromote: callsOf(promoteStandbyChange),
+  standbyDetach: callsOf(detachSourceChange),
   setAsideDelete: callsOf(deleteOldGenerationsChange),
   certificatesRotate: callsOf(certificateRotationChange),
   trustChange: callsOf(trustChange),

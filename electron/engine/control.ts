@@ -20,6 +20,7 @@ import { HostRuntimes } from './changes/install/host/runtimes.ts';
 import { SeedSnapshots } from './changes/install/host/seeds.ts';
 import { ProgramUploader } from './changes/install/host/program-uploader.ts';
 import { LogArchives, createLogArchiveDeps } from './keys/kv/archive/archives.ts';
+import { recordThaw } from './changes/standby/record-thaw.ts';
 import { disarmAlarms } from './keys/kv/disarm.ts';
 import { createNodeSelector } from './keys/kv/nodes-to-ask.ts';
 import { previewHostRemoval } from './changes/hosts/maintenance/host-removal.ts';
@@ -148,7 +149,8 @@ export function composeControlPlane(outside: EngineEnvironment) {
     ...sshRebootParts(shared),
     faults,
     abandon: (clusterId, given, run) => abandonChanges(shared, { clusterId, given }, run),
-    disarm: async (clusterId) => disarmAlarms(await data.nodesFor({ clusterId })),
+    disarm: async (clusterId, options) => disarmAlarms(await data.nodesFor({ clusterId }), options),
+    recordThaw: (clusterId, run) => recordThaw(shared, clusterId, run),
     previewAbandonment: (clusterId) => previewAbandonGeneration(store.cluster(clusterId)),
     hostChanges: pLimit(1),
     closedPathsTo: (...to) => blockedPathsTo(shared, ...to),

@@ -18,6 +18,7 @@ import {
   type OtherConsoleActivity,
   type IncidentTrends,
 } from './monitoring/status/observed-cluster.ts';
+import { successorEvidenceOf } from './monitoring/status/successor.ts';
 import { clusterView, type HostObservation, hostView } from './monitoring/status/views.ts';
 import { saveMemberships } from './monitoring/telemetry/memberships.ts';
 import { followPairStages } from './monitoring/telemetry/pair-stages.ts';
@@ -305,7 +306,11 @@ export class LiveFleet {
       keys: dates.keysState(cluster.clusterId),
       leaving,
     };
-    return { ...observed, leaderSinceUnixMs: this.#leaderSince(observed) };
+    const successor = successorEvidenceOf(observed, (clusterId) => {
+      const other = store.getCluster(clusterId);
+      return other && clusterStatusOf(this.#observedOf(other));
+    });
+    return { ...observed, successor, leaderSinceUnixMs: this.#leaderSince(observed) };
   }
 
   #leaderSince(observed: ObservedCluster): number | null {

@@ -5,6 +5,7 @@
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
 import {
   AFTER_PROMOTION,
+  DETACHED_FREEZE,
   type Freeze,
   type FreezeAlarm,
   isStandbyStage,
@@ -34,6 +35,7 @@ export class AdminState {
   #isUsed = false;
   #standby: StandbyState | null = null;
   #freeze: Freeze | null = null;
+  #promotedAtRevision: number | null = null;
 
   constructor(leases: Pick<LeaseTable, 'get'>) {
     this.#leases = leases;
@@ -56,9 +58,20 @@ export class AdminState {
   get standby(): StandbyState | null {
     return this.#standby;
   }
+  /** The last revision of the source that the promotion included. No snapshot has it, so it is null after one is loaded. */
+  get promotedAtRevision(): number | null {
+    return this.#promotedAtRevision;
+  }
   /** null: no standby has frozen this cluster. */
   get freeze(): Freeze | null {
     return this.#freeze;
+  }
+  /** A successor has replaced this cluster, and keeps calling it until it is detached. */
+  get awaitsSuccessor(): boolean {
+    return (
+      this.#freeze === 'replaced' &&
+      !this.#alarms.some((alarm) => freezeAlarmOf(alarm)?.standby === DETACHED_FREEZE.standby)
+    );
   }
   /** The cluster serves no clients, because it is a standby or a standby has frozen it. */
   get isClosed(): boolean {
@@ -82,7 +95,8 @@ export class AdminState {
     this.#standby = content.standby ?? null;
   }
 
-  changeStandby({ set, auth }: StandbyChange, slot: Slot): void {
+  changeStandby({ set, auth }: StandbyChange, slot: Slot, revision: number): void {
+    if (set?.stage === 'promoted') this.#promotedAtRevision = revision;
     const before = this.#standby as StandbyState;
     const openedAt = set?.stage === 'promoted' ? slot : before.openedAt;
     this.#standby = Object.assign({ ...before }, set, { version: before.version + 1, openedAt });

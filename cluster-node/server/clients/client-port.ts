@@ -101,6 +101,8 @@ export class NodeClientApiBackend implements ClientApiBackend {
   readonly stamper: RevisionStamper;
   readonly grantors = new LeaseGrantorExchange(this, (to, grantors) => this.#deps.links.sendCall(to, { grantors }));
   isStopping = false;
+  /** Monotonic. Before the first call, the start of this node. */
+  standbyCalledAtMs = performance.now();
   readonly #deps: NodeApiBackendDeps;
   readonly #periodic = new PeriodicTasks();
   readonly #caughtUp: CaughtUpMonitor;
@@ -322,6 +324,10 @@ export class NodeClientApiBackend implements ClientApiBackend {
   readBarrier(timeoutMs: number, by?: Pick<Requester, 'isPatient'>): Promise<void> {
     const refusal = this.#refusal();
     return refusal ? Promise.reject(refusal) : this.#deps.pending.read(timeoutMs, leaderWaitMs(timeoutMs, by));
+  }
+
+  onStandbyCall(): void {
+    this.standbyCalledAtMs = performance.now();
   }
 
   onLocalRead(): void {

@@ -34,7 +34,9 @@ export interface ServingMonitorDeps {
   readonly status: () => PaxosCoreStatus;
   readonly limits: Pick<ClientLimits, 'report'>;
   readonly meters: Pick<NodeMeters, 'tally'>;
-  readonly admin: () => Pick<AdminState, 'isClosed' | 'freeze'>;
+  readonly admin: () => Pick<AdminState, 'isClosed' | 'freeze' | 'awaitsSuccessor'>;
+  /** Monotonic. */
+  readonly standbyCalledAtMs: () => number;
   readonly standby: () => StandbyReport | undefined;
 }
 
@@ -80,7 +82,7 @@ export class ServingMonitor {
   }
 
   report(): ClientServiceReport {
-    const { isClosed, freeze } = this.#deps.admin();
+    const { isClosed, freeze, awaitsSuccessor } = this.#deps.admin();
     const standby = this.#deps.standby();
     const role = { ...(standby && { standby }), ...(freeze && { freeze }) };
     if (!isClosed) return { ...this.#reportOnClients(), ...role };
@@ -93,6 +95,7 @@ export class ServingMonitor {
       refusesPuts: this.#refusesPuts(),
       stalledMs,
       ...role,
+      ...(awaitsSuccessor && { successorSilentMs: Math.round(performance.now() - this.#deps.standbyCalledAtMs()) }),
     };
   }
 

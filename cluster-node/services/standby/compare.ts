@@ -5,6 +5,7 @@ import { NO_VERSION } from '../../kv/versions.ts';
 import type { KeyValue } from '../../shared/contract/etcd/kv.ts';
 import { type StandbyDeps, StandbyStopError } from './source.ts';
 
+const SAMPLED_KEYS = 5;
 const PAGE_KEYS = 1000;
 const PAGE_BYTES = 1 << 20;
 /** After each page, the comparison rests this many times as long as the page took, to spare the source. */
@@ -29,6 +30,19 @@ export async function compareKeys({ source, node, clock, signal }: StandbyDeps):
     await clock.sleep(REST_FACTOR * (clock.nowMs() - beganAtMs));
   }
   return true;
+}
+
+/**
+ * Whether the source has one of the oldest keys that were copied from it. An etcd that was restored from a backup has,
+ * and a new etcd with the same peer URLs and token, and therefore the same id, has not.
+ */
+export async function hasCopiedKeys({ source, node }: StandbyDeps, copiedUpTo: number): Promise<boolean> {
+  const oldest = pageOf(node.machine, ZERO, node.machine.revision)
+    .pairs.filter(({ createRevision }) => createRevision <= copiedUpTo)
+    .toSorted((a, b) => Number(a.createRevision - b.createRevision))
+    .slice(0, SAMPLED_KEYS);
+  const theirs = await Promise.all(oldest.map(({ key }) => source.range({ key, keysOnly: true })));
+  return oldest.some(({ createRevision }, at) => theirs[at]?.[0]?.createRevision === createRevision);
 }
 
 /** The pairs are copies. `next`: the first key after them; null: there is none. */

@@ -71,6 +71,17 @@ export function createEtcdSource(client: SourceClient, scratchPath: string): Sou
     },
     corruptAlarms: async () => (await alarm(GET, 0n)).map(({ memberID }) => memberID),
     setCorruptAlarm: async (memberId, isActive) => void (await alarm(isActive ? ACTIVATE : DEACTIVATE, memberId)),
+    async acceptsChanges() {
+      // No lease has this id.
+      const request = pb.LeaseRevokeRequest.encode({ ID: 0n }).finish();
+      try {
+        await client.unary('/etcdserverpb.Lease/LeaseRevoke', request);
+      } catch (error) {
+        if (hasGrpcCode(error, grpcCode.dataLoss)) return false;
+        if (!hasGrpcCode(error, grpcCode.notFound)) throw error;
+      }
+      return true;
+    },
     synodFacts: () => askSynod(false),
   };
 }

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from 'pino';
 import type { StandbyState } from '../../kv/admin/standby-state.ts';
+import type { FormerSourceNote } from '../../shared/contract/clients/former-source.ts';
 import { isStandbyStage, type StandbyReport } from '../../shared/contract/clients/standby.ts';
 import type { DutiesFile } from '../../shared/contract/services/duties.ts';
 import {
@@ -12,14 +13,18 @@ import {
   STANDBY_KEY_SECRET_NAME,
   STANDBY_PASSWORD_SECRET_NAME,
 } from '../../shared/contract/services/standby.ts';
+import type { StateFile } from '../../storage/state-file.ts';
 import { createServiceAsker } from './ask-for-service.ts';
 import { createEtcdSource } from './etcd-source.ts';
+import { FormerSourceNotes } from './former-source-notes.ts';
 import { ServiceMonitor, type ServiceMonitorDeps } from './service-monitor.ts';
 import { SourceClient } from './source-client.ts';
 import type { StandbyClock, StandbyNodeAccess } from './source.ts';
 import { StandbyLeader } from './standby-leader.ts';
 
 const POLL_MS = 200;
+/** For the peers that were away when the note last changed. */
+const REPEAT_NOTE_MS = 2000;
 const RUNNING: PromotionResult = { state: 'running' };
 
 const clock: StandbyClock = {
@@ -35,12 +40,17 @@ export interface NodeStandbyDeps {
   readonly leads: () => boolean;
   readonly scratchPath: string;
   readonly service: Pick<ServiceMonitorDeps, 'own' | 'ownAddress' | 'file'>;
+  readonly noteFile: Pick<StateFile<FormerSourceNote>, 'readSync' | 'write'>;
+  readonly tellPeers: (note: FormerSourceNote) => void;
   readonly logger: Logger;
 }
 
 export class NodeStandby {
   readonly #deps: NodeStandbyDeps;
+  readonly #notes: FormerSourceNotes;
+  #repeatedAtMs = -Infinity;
   #duty: ReturnType<typeof dutyOf> = null;
+  #isDetached = false;
   #timer: NodeJS.Timeout | undefined;
   #term: { readonly leader: StandbyLeader; readonly end: AbortController } | null = null;
   /** null: the source is no Synod cluster. */
@@ -49,10 +59,23 @@ export class NodeStandby {
 
   constructor(deps: NodeStandbyDeps) {
     this.#deps = deps;
+    this.#notes = new FormerSourceNotes({
+      admin: () => deps.machine().admin,
+      stored: deps.noteFile.readSync(),
+      onChange(note) {
+        void deps.noteFile.write(note);
+        deps.tellPeers(note);
+      },
+    });
+  }
+
+  hear(note: FormerSourceNote): void {
+    this.#notes.hear(note);
   }
 
   onDuties(file: DutiesFile | null): void {
     const duty = dutyOf(file);
+    this.#isDetached = file !== null && duty === null;
     if (isDeepStrictEqual(duty, this.#duty)) return;
     this.close();
     this.#duty = duty;
@@ -81,12 +104,14 @@ export class NodeStandby {
     const since = (unixMs: number | null) => (unixMs === null ? null : Math.max(0, clock.nowUnixMs() - unixMs));
     return {
       source: this.#duty?.source.name ?? 'its source',
-      stage: state.stage,
+      stage: state.stage === 'promoted' && this.#isDetached ? 'released' : state.stage,
       lagMs: since(syncedAtUnixMs),
       verifiedMsAgo: since(verifiedAtUnixMs),
       stop,
       failure: leader?.failure ?? null,
       isSourceFrozen: state.isSourceFrozen,
+      ...(this.#duty !== null && this.#duty.source.clusterId === undefined && { isOfEtcd: true }),
+      formerSource: this.#notes.current()?.found,
       isFirstHand: leader !== undefined,
       service: this.serviceMonitor?.report(),
     };
@@ -113,6 +138,7 @@ export class NodeStandby {
 
   #poll(): void {
     const { nodeFor, machine, leads, scratchPath, logger } = this.#deps;
+    this.#repeatNote();
     if (this.#duty === null || !this.#hasWork(machine().admin.standby) || !leads()) return this.#endTerm();
     if (this.#term !== null) return;
     const { source, secrets } = this.#duty;
@@ -121,8 +147,9 @@ export class NodeStandby {
     setMaxListeners(0, signal);
     const endpoints = () => this.#service?.monitor.endpoints ?? source.endpoints;
     const access = createEtcdSource(new SourceClient({ ...source, endpoints }, secrets, signal), scratchPath);
-    const leader = new StandbyLeader({ source: access, node: nodeFor(source.name), clock, signal }, (task, error) =>
-      logger.warn({ task, source: source.name }, `standby: ${error.message}`),
+    const leader = new StandbyLeader(
+      { source: access, node: nodeFor(source.name), notes: this.#notes, clock, signal },
+      (task, error) => logger.warn({ task, source: source.name }, `standby: ${error.message}`),
     );
     this.#term = { leader, end };
   }
@@ -134,6 +161,13 @@ export class NodeStandby {
     const monitor = new ServiceMonitor({ ...this.#deps.service, ...clock, endpoints: source.endpoints, ask });
     this.#service = { monitor, end };
     void monitor.run(() => this.serviceMonitor !== null, end.signal);
+  }
+
+  #repeatNote(): void {
+    const note = this.#notes.current();
+    if (note === null || clock.nowMs() - this.#repeatedAtMs < REPEAT_NOTE_MS) return;
+    this.#repeatedAtMs = clock.nowMs();
+    this.#deps.tellPeers(note);
   }
 
   #hasWork(state: StandbyState | null): boolean {

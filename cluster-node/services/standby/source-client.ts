@@ -10,7 +10,12 @@ import {
 import { SourceCallError, SourceConnection } from './source-connection.ts';
 
 /** Answers that are no fault of the connection. After any other error, the next call connects and logs in again. */
-const ORDINARY = new Set<number | null>([grpcCode.outOfRange, grpcCode.unimplemented, grpcCode.notFound]);
+const ORDINARY = new Set<number | null>([
+  grpcCode.outOfRange,
+  grpcCode.unimplemented,
+  grpcCode.notFound,
+  grpcCode.dataLoss,
+]);
 /** A failed attempt to connect is the result of all calls for this long, so that wrong passwords do not flood the source. */
 const RETRY_MS = 500;
 

@@ -1,21 +1,30 @@
 /**
- * After a promotion, keeps the former source frozen. A frozen etcd still renews leases, so a client that has stayed there
- * may believe that it holds a lock. Its lease must therefore not expire here for as long as it lasts there.
+ * After a promotion, keeps the former source frozen. Anybody with root's rights can thaw etcd, so the source is judged by
+ * its revision: each new one is a write that this cluster lacks.
+ *
+ * A frozen etcd still renews leases, so a client that has stayed there may believe that it holds a lock. Its lease must
+ * therefore not expire here for as long as it lasts there.
  */
-import { AFTER_PROMOTION, freezeMemberId } from '../../shared/contract/clients/standby.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { type FormerSource, formerSourceAt, uncountedSourceAt } from '../../shared/contract/clients/former-source.ts';
+import { AFTER_PROMOTION, freezeMemberId, parseFreezeAlarm } from '../../shared/contract/clients/standby.ts';
+import { hasCopiedKeys } from './compare.ts';
 import type { StandbyDeps } from './source.ts';
 import type { StandbyEditor } from './state-editor.ts';
 
 const MAX_QUESTIONS = 256;
+/** etcd logs a warning for each change that it refuses. */
+const TRY_CHANGE_EVERY_MS = 3000;
 
 export class SourceGuard {
   readonly #deps: StandbyDeps;
   /** The leases that are due here: whether the source has ended them. false: its answer is awaited. */
   readonly #hasEnded = new Map<bigint, boolean>();
   #openQuestions = 0;
-  /** `refusesClients`: the source is a frozen Synod cluster, which renews nothing. */
+  /** `refusesClients`: the source is a frozen Synod cluster or a wiped etcd, which renew nothing. */
   #source: 'silent' | 'answers' | 'refusesClients' = 'answers';
   #silentSinceMs = 0;
+  #refusedAtMs = -Infinity;
 
   constructor(deps: StandbyDeps) {
     this.#deps = deps;
@@ -23,22 +32,75 @@ export class SourceGuard {
 
   /** Call it every second or so. */
   async keepFrozen(editor: StandbyEditor): Promise<void> {
-    const { source, node, clock } = this.#deps;
+    const { node, clock, notes } = this.#deps;
     for (const id of this.#hasEnded.keys()) if (node.machine.leases.get(id) === undefined) this.#hasEnded.delete(id);
     // A cluster that is itself replaced must leave its successor alone, which may be its former source.
     if (node.machine.admin.freeze === 'replaced') return editor.change({ set: { stage: 'released' } });
     if (node.machine.admin.freeze === 'frozen') return;
-    try {
-      const facts = await source.synodFacts();
-      if (facts?.isStandby) return await editor.change({ set: { stage: 'released' } });
-      const freeze = freezeMemberId({ standby: node.freezeId, attempt: AFTER_PROMOTION });
-      if (!(await source.corruptAlarms()).includes(freeze)) await source.setCorruptAlarm(freeze, true);
-      this.#source = facts === null ? 'answers' : 'refusesClients';
-    } catch (error) {
+    const watched = await this.#watch(editor.state).catch((error: unknown) => {
       if (this.#source === 'answers') [this.#source, this.#silentSinceMs] = ['silent', clock.nowMs()];
       throw error;
+    });
+    if (watched === 'standby') return editor.change({ set: { stage: 'released' } });
+    const isSourceFrozen = watched === 'frozen';
+    // Unlike the count, this survives a recovery.
+    const stop = editor.state.stop ?? (notes.current()?.found.lackedWrites ? 'differs' : null);
+    if (isSourceFrozen !== editor.state.isSourceFrozen || stop !== editor.state.stop)
+      await editor.change({ set: { isSourceFrozen, stop } });
+    if (watched instanceof Error) throw watched;
+  }
+
+  /** Rejects if the source does not respond. Returns an error if the source was found thawed, and could not be frozen. */
+  async #watch(state: StandbyEditor['state']): Promise<'standby' | 'wiped' | 'frozen' | Error> {
+    const { source, node, notes } = this.#deps;
+    const facts = await source.synodFacts();
+    if (facts?.isStandby) return 'standby';
+    const isEtcd = facts === null;
+    const before = notes.current();
+    const [alarms, revision] = await Promise.all([source.corruptAlarms(), source.revision()]);
+    const known = before?.found ?? uncountedSourceAt(revision, { mayLackMore: state.isLossy || state.stop !== null });
+    const note = (found: FormerSource) => isDeepStrictEqual(found, before?.found) || notes.update(before, found);
+    const mayBeWiped = isEtcd && (known.isWiped || revision < known.foundAt) && !alarms.some(parseFreezeAlarm);
+    if (mayBeWiped && !(await hasCopiedKeys(this.#deps, known.copiedUpTo))) {
+      note({ ...known, isWiped: true });
+      this.#source = 'refusesClients';
+      return 'wiped';
     }
-    if (!editor.state.isSourceFrozen) await editor.change({ set: { isSourceFrozen: true } });
+    const freeze = freezeMemberId({ standby: node.freezeId, attempt: AFTER_PROMOTION });
+    const isListed = alarms.includes(freeze);
+    note(formerSourceAt(known, revision, { wasFrozen: isListed && state.isSourceFrozen }));
+    const isIgnored = isEtcd && alarms.length > 0 && (await this.#ignoresAlarms(revision !== known.foundAt));
+    this.#source = 'answers';
+    if (isIgnored || !isListed) {
+      const failure = await this.#freeze(freeze, isIgnored ? alarms : []).catch((error: Error) => error);
+      // The alarm of the promotion itself may still hold.
+      if (failure && !isIgnored && alarms.some(parseFreezeAlarm)) throw failure;
+      if (failure) return failure;
+    }
+    if (!isEtcd) this.#source = 'refusesClients';
+    return 'frozen';
+  }
+
+  /** etcd 3.4 and 3.5 stop refusing changes whenever NOSPACE is raised or cleared, although CORRUPT stays listed. */
+  async #ignoresAlarms(hasMoved: boolean): Promise<boolean> {
+    const { source, clock } = this.#deps;
+    if (!hasMoved && clock.nowMs() - this.#refusedAtMs < TRY_CHANGE_EVERY_MS) return false;
+    const accepts = await source.acceptsChanges();
+    this.#refusedAtMs = accepts ? -Infinity : clock.nowMs();
+    return accepts;
+  }
+
+  /** Only the first CORRUPT alarm takes effect in etcd, so those that it ignores must go, and come back after the freeze. */
+  async #freeze(freeze: bigint, ignored: readonly bigint[]): Promise<void> {
+    const { source, notes } = this.#deps;
+    await Promise.all(ignored.map((id) => source.setCorruptAlarm(id, false)));
+    await source.setCorruptAlarm(freeze, true);
+    await Promise.all(ignored.map((id) => source.setCorruptAlarm(id, true)));
+    // Count the writes that came in before the alarm.
+    const before = notes.current();
+    const revision = await source.revision();
+    if (before !== null && revision > before.found.foundAt)
+      notes.update(before, formerSourceAt(before.found, revision, { wasFrozen: false }));
   }
 
   /** Whether a lease whose time is up here must stay. Ask again shortly. */

@@ -8,6 +8,7 @@ import type { StandbyStop } from '../../shared/contract/clients/standby.ts';
 import type { RevokedCertificate } from '../../shared/contract/cluster/trust.ts';
 import type { KeyValue } from '../../shared/contract/etcd/kv.ts';
 import type { RangeRequest, WatchResponse } from '../../shared/contract/etcd/rpc.ts';
+import type { FormerSourceNotes } from './former-source-notes.ts';
 
 /** Every call has a timeout, and rejects with an error that names the endpoint and the cause. */
 export interface SourceAccess {
@@ -26,6 +27,8 @@ export interface SourceAccess {
   /** The members that have a CORRUPT alarm. */
   corruptAlarms(): Promise<bigint[]>;
   setCorruptAlarm(memberId: bigint, isActive: boolean): Promise<void>;
+  /** Tries a change that can have no effect. etcd may accept changes although it lists a CORRUPT alarm. */
+  acceptsChanges(): Promise<boolean>;
   /** null: the source is not a Synod cluster. */
   synodFacts(): Promise<{
     readonly isStandby: boolean;
@@ -58,6 +61,7 @@ export interface StandbyDeps {
   readonly source: SourceAccess;
   readonly node: StandbyNodeAccess;
   readonly clock: StandbyClock;
+  readonly notes: FormerSourceNotes;
   /** Aborts when the node no longer leads. */
   readonly signal: AbortSignal;
 }

@@ -4,6 +4,7 @@
  */
 import type { DetectorVerdicts, RepeatedCrashes, ResourceShortage } from '../contract/calls/sample.ts';
 import type { ConsoleProbePath } from '../contract/clients/client-service.ts';
+import type { FormerSource } from '../contract/clients/former-source.ts';
 import type { ClientServiceReport } from '../contract/clients/serving.ts';
 import type { CapacitySettings } from '../contract/cluster/cluster-settings.ts';
 import type { NetworkPathProblem, PeerRefusal } from '../contract/cluster/link-problems.ts';
@@ -105,6 +106,14 @@ export interface OngoingClusterChange {
   readonly nodeId?: string;
 }
 
+/** What a console knows of the cluster that has replaced a frozen one. */
+export interface SuccessorEvidence {
+  readonly name: string;
+  readonly state: 'serves' | 'destroyed' | 'unknown';
+  /** What it has found out about the frozen cluster. */
+  readonly found?: FormerSource | undefined;
+}
+
 /** Optional fields are known to some observers only. */
 export interface HealthEvidence {
   readonly cluster: { readonly clusterId: string; readonly name: string };
@@ -127,6 +136,7 @@ export interface HealthEvidence {
   readonly faults?: readonly (InjectedFault & { readonly name: string })[];
   /** Names of former members that may still run. */
   readonly formerMembers?: readonly string[];
+  readonly successor?: SuccessorEvidence | undefined;
   readonly change?: OngoingClusterChange | null;
   /** The cluster is not meant to serve yet, or any more. */
   readonly phase?: 'installing' | 'halfInstalled' | 'starting' | 'removing' | undefined;

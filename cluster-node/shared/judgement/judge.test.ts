@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { closeStandby } from '../contract/calls/sample-under-test.ts';
+import { closeStandby, unchangedSource } from '../contract/calls/sample-under-test.ts';
 import type { StandbyReport } from '../contract/clients/standby.ts';
 import { isLinkRefusal, type LinkProblem, linkProblemSchema } from '../contract/cluster/link-problems.ts';
 import type { AlarmKind } from '../contract/common/alarms.ts';
@@ -117,7 +117,19 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
     'unknown The state is unknown: this console sees too few nodes.',
   ],
   frozenByStandby: [[serving({ freeze: 'frozen' }), {}, {}], 'bad Frozen for the promotion of a standby.'],
+  successorMissing: [
+    [serving({ freeze: 'replaced', successorSilentMs: 30_000 }), 'stopped', serving({ successorSilentMs: 40_000 })],
+    'bad Frozen, and no successor serves its clients.',
+  ],
   replacedByStandby: [[serving({ freeze: 'replaced' }), {}, {}], 'warn Serves no clients.'],
+  sourceHasWrites: [
+    following({ stage: 'promoted', formerSource: { ...unchangedSource, foundAt: 25, lackedWrites: 20 } }),
+    'warn Fine, but the cluster lacks writes of its former source.',
+  ],
+  sourceWiped: [
+    following({ stage: 'promoted', formerSource: { ...unchangedSource, isWiped: true } }),
+    'warn Fine, but the cluster finds another etcd in place of its former source.',
+  ],
   standbyStopped: [following({ stop: 'compacted' }), 'warn Fine, but the cluster has stopped following its source.'],
   standbyOutdated: [
     following({ service: { isCompared: true, outdated: ['backups'], outdatedMs: 60_000 } }),
@@ -125,6 +137,7 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
   ],
   standbyBehind: [following({ lagMs: 60_000 }), 'warn Fine, but the cluster is falling behind its source.'],
   sourceNotFrozen: [following({ stage: 'promoted' }), 'ok Fine.'],
+  sourceWatched: [following({ stage: 'promoted', isSourceFrozen: true, isOfEtcd: true }), 'ok Fine.'],
   diskFull: [third(under('diskFull', false)), 'warn Fine, but node-3 has a full disk.'],
   alarmStopsVotes: [third(under('logDiffers', false)), 'warn Fine, but node-3 cannot vote.'],
   alarmStopsPuts: [third(full), 'warn Some puts are refused: node-3 has reached the quota.'],
@@ -271,6 +284,18 @@ it.each(healthConditionNames)('%s', (condition) => {
   const { health } = healthConditions[condition];
   const { incident } = documentedKindsOf(condition);
   expect(health === 'bad').toBe(incident !== undefined && isOutage({ kind: incident[0] }));
+});
+
+it('calls a replaced cluster an outage only if its successor is destroyed, or silent at every node', () => {
+  const silent = serving({ freeze: 'replaced', successorSilentMs: 60_000 });
+  const called = serving({ freeze: 'replaced', successorSilentMs: 500 });
+  const detached = serving({ freeze: 'replaced' });
+  const isOrphan = (nodes: Node[], state?: 'serves' | 'destroyed') =>
+    conditionsOf(nodes, state && { successor: { name: 'second', state } }).includes('successorMissing');
+  expect([isOrphan([silent, silent, silent]), isOrphan([called], 'destroyed')]).toEqual([true, true]);
+  expect(isOrphan([silent, called, silent])).toBe(false);
+  expect(isOrphan([silent, 'unreachable', silent])).toBe(false);
+  expect([isOrphan([detached]), isOrphan([silent], 'serves')]).toEqual([false, false]);
 });
 
 it('finds nothing just short of each limit', () => {

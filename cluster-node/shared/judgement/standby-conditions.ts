@@ -1,4 +1,5 @@
 /** The conditions of a standby, and of a cluster that a standby has frozen. */
+import type { FormerSource } from '../contract/clients/former-source.ts';
 import { formatServiceParts } from '../contract/clients/service-summary.ts';
 import {
   isStandbyStage,
@@ -7,11 +8,15 @@ import {
   standbyReportIn,
   type StandbyStop,
 } from '../contract/clients/standby.ts';
-import { formatDuration, roundDuration } from '../contract/common/wording.ts';
+import { formatDuration, pluralize, roundDuration } from '../contract/common/wording.ts';
 import { clusterHealthRule, type ClusterSituation, type HealthCondition, tenselessOccurrence } from './condition.ts';
+import { mayWorkByAbsenceReason } from './evidence.ts';
 
 /** Well above what a failover on either side costs. */
 export const STANDBY_BEHIND_AFTER_MS = 10_000;
+
+/** A successor calls its former source twice a second. */
+const SUCCESSOR_SILENT_AFTER_MS = 30_000;
 
 export const STANDBY_STOP_TEXTS: Readonly<Record<StandbyStop, string>> = {
   compacted: 'The source has compacted revisions that the standby lacks.',
@@ -62,6 +67,36 @@ function following(find: (report: StandbyReport) => string | false | null): Heal
   });
 }
 
+function promoted(find: (report: StandbyReport) => string | false | null | undefined): HealthCondition['rule'] {
+  return clusterHealthRule((now) => {
+    const report = reportOf(now);
+    const text = report?.stage === 'promoted' && find(report);
+    return text ? tenselessOccurrence(text) : null;
+  });
+}
+
+/** A sentence about the writes that only a former source has. null: it has none. */
+export function describeLackedWrites(found: FormerSource, source: string, successor: string): string | null {
+  const { lackedWrites, mayLackMore, copiedUpTo, foundAt } = found;
+  if (lackedWrites === 0) return mayLackMore ? `${source} may have writes that ${successor} lacks.` : null;
+  const count = `${mayLackMore ? 'at least ' : ''}${pluralize(lackedWrites, 'write')}`;
+  const revisions = copiedUpTo + 1 === foundAt ? `revision ${foundAt}` : `revisions ${copiedUpTo + 1} to ${foundAt}`;
+  return `${source} has ${count} that ${successor} lacks, in ${revisions}.`;
+}
+
+/** Why a replaced cluster has no successor. null: it has one, or nothing is known against that. */
+function missingSuccessorOf({ successor, nodes }: ClusterSituation): string | null {
+  if (successor?.state === 'serves') return null;
+  if (successor?.state === 'destroyed') return `Its successor ${successor.name} was destroyed.`;
+  // The successor calls only one node, which may be one that does not report.
+  const isSilent = nodes.every(({ report, absence }) =>
+    report
+      ? (report.serving.successorSilentMs ?? 0) >= SUCCESSOR_SILENT_AFTER_MS
+      : absence !== null && !mayWorkByAbsenceReason[absence],
+  );
+  return isSilent ? `Its successor${successor ? ` ${successor.name}` : ''} no longer calls it, and may be lost.` : null;
+}
+
 const failureOf = ({ failure }: StandbyReport) => (failure === null ? '' : ` The last attempt failed: ${failure}.`);
 
 export const frozenConditions = {
@@ -76,15 +111,31 @@ export const frozenConditions = {
     says: ['is frozen by a standby', 'was frozen by a standby'],
     headline: 'Frozen for the promotion of a standby',
     advice: () =>
-      "Check the standby's status. It finishes or thaws this cluster as soon as it has a quorum and reaches it.",
-    runbook: 'site-lost',
+      "Check the standby's status. It finishes or thaws this cluster as soon as it has a quorum and reaches it. If the standby is gone for good, disarm the alarms of this cluster.",
+    runbook: 'clients-not-served',
+  },
+  successorMissing: {
+    rule: clusterHealthRule((now) => {
+      const why = isFrozen(now, 'replaced') && missingSuccessorOf(now);
+      return why ? tenselessOccurrence(`This cluster is frozen, and refuses all clients. ${why}`) : null;
+    }),
+    health: 'bad',
+    says: ['is frozen, and has no successor', 'was frozen, and had no successor'],
+    headline: 'Frozen, and no successor serves its clients',
+    advice: () =>
+      'Bring the successor back, or restore its backup. If it is gone for good, disarm the alarms of this cluster, which then serves without the writes that the successor took. If another cluster serves the clients, destroy this one or make it a standby.',
+    runbook: 'clients-not-served',
   },
   replacedByStandby: {
-    rule: clusterHealthRule(
-      (now) =>
-        isFrozen(now, 'replaced') &&
-        tenselessOccurrence('Its standby was promoted. Make this cluster a standby of its successor, or destroy it.'),
-    ),
+    rule: clusterHealthRule((now) => {
+      if (!isFrozen(now, 'replaced') || missingSuccessorOf(now) !== null) return null;
+      const { cluster, successor } = now;
+      const lacked = successor?.found && describeLackedWrites(successor.found, cluster.name, successor.name);
+      const first = lacked ? ` ${lacked} Export them first.` : '';
+      return tenselessOccurrence(
+        `Its standby was promoted. Make this cluster a standby of its successor, or destroy it.${first}`,
+      );
+    }),
     health: 'warn',
     says: ['was replaced by its standby', 'was replaced by its standby'],
     headline: 'Serves no clients',
@@ -92,6 +143,29 @@ export const frozenConditions = {
 } as const satisfies Record<string, HealthCondition>;
 
 export const standbyConditions = {
+  sourceHasWrites: {
+    rule: promoted(({ source, formerSource: found, isSourceFrozen }) => {
+      if (!found?.lackedWrites || found.isWiped) return null;
+      const lacked = describeLackedWrites(found, `The former source ${source}`, 'this cluster');
+      return `${lacked} ${isSourceFrozen ? 'It is frozen now.' : 'It is not frozen, and may accept more.'}`;
+    }),
+    health: 'warn',
+    says: ['lacks writes of its former source', 'lacked writes of its former source'],
+    advice: () =>
+      'Export those writes, and import the ones that you need. Move the clients that still use the former source. Then stop it and detach it, or make it a standby.',
+    runbook: 'clients-not-served',
+  },
+  sourceWiped: {
+    rule: promoted(
+      ({ source, formerSource }) =>
+        formerSource?.isWiped &&
+        `An etcd without the former source's data answers at ${source}. This cluster does not freeze it.`,
+    ),
+    health: 'warn',
+    says: ['finds another etcd in place of its former source', 'found another etcd in place of its former source'],
+    advice: () => 'Make sure that no client or load balancer of this cluster uses that etcd. Then detach it.',
+    runbook: 'clients-not-served',
+  },
   standbyStopped: {
     rule: following(({ stop }) => stop && `${STANDBY_STOP_TEXTS[stop]} The standby keeps its data.`),
     health: 'warn',
@@ -127,14 +201,28 @@ export const standbyConditions = {
     runbook: 'site-lost',
   },
   sourceNotFrozen: {
-    rule: clusterHealthRule((now) => {
-      const report = reportOf(now);
-      if (report?.stage !== 'promoted' || report.isSourceFrozen) return null;
-      return tenselessOccurrence(
-        `The former source ${report.source} is not frozen yet. This cluster freezes it as soon as it responds.`,
-      );
-    }),
+    rule: promoted(
+      ({ source, isSourceFrozen, formerSource }) =>
+        !isSourceFrozen &&
+        !formerSource?.isWiped &&
+        `The former source ${source} is not frozen yet. This cluster freezes it as soon as it responds.`,
+    ),
     health: 'note',
     says: ['has not frozen its former source', 'had not frozen its former source'],
+  },
+  sourceWatched: {
+    rule: promoted(({ source, isSourceFrozen, isOfEtcd, failure, formerSource: found }) => {
+      if (!isSourceFrozen || found?.lackedWrites) return null;
+      const subject = `The former source ${source}`;
+      const sentences = [
+        found && describeLackedWrites(found, subject, 'this cluster'),
+        failure === null
+          ? isOfEtcd && `${subject} is frozen, but etcd can thaw. Stop it once its clients have moved.`
+          : `${subject} does not respond. If it is gone for good, detach it.`,
+      ];
+      return sentences.filter(Boolean).join(' ');
+    }),
+    health: 'note',
+    says: ['watches its former source', 'watched its former source'],
   },
 } as const satisfies Record<string, HealthCondition>;

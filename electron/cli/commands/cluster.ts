@@ -74,7 +74,10 @@ export const clusterCommands = [
   defineCommand('cluster disarm <cluster>', {
     about:
       'clear the NOSPACE and CORRUPT alarms that a client raised through the etcd API; alarms that Synod raised clear automatically when their cause is resolved',
-    options: { '--accept-loss': 'also thaw a cluster that a standby has frozen', ...auditReasonOption },
+    options: {
+      '--accept-loss': 'also thaw a frozen cluster whose standby or successor is gone for good',
+      ...auditReasonOption,
+    },
     async run(given, client) {
       const { clusterId } = await awaitObservedCluster(client, given.cluster);
       await makeAndPrintChange(given, client, { request: { kind: 'alarmsDisarm', clusterId } });

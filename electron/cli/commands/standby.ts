@@ -1,4 +1,4 @@
-/** Creates and promotes a standby, which follows etcd or another cluster. */
+/** Creates, promotes and detaches a standby, which follows etcd or another cluster. */
 import { parseEtcdEndpoint, type StandbySourceRequest } from '../../contract/changes/standby.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { checkOptionsMatchCluster, loadClusterRequest, newClusterOptions } from '../parsing/cluster-options.ts';
@@ -29,6 +29,7 @@ export const standbyCommands = [
       '--of <cluster>': 'follow this cluster, and take over its settings, certificates, backups and alerts',
       ...etcdOptions,
       ...newClusterOptions,
+      '--accept-loss': 'set the data of a former source aside even if it has writes that its successor lacks',
       ...outageOption,
       ...consentOptions('name'),
       ...auditReasonOption,
@@ -85,6 +86,23 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
       const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
       checkConfirmedName(given, name);
       await makeAndPrintChange(given, client, { request: { kind: 'standbyPromote', clusterId } });
+    },
+  }),
+  defineCommand('standby detach <cluster>', {
+    about: "end a promoted standby's watch over its former source, and revoke and delete its credentials for it",
+    options: {
+      '--accept-loss': 'detach even if the former source is not frozen, so that it can accept writes if it returns',
+      ...consentOptions('name'),
+      ...auditReasonOption,
+    },
+    notes: `
+The former source stays frozen, but nothing freezes it again or notices its writes.
+Synod cannot revoke a certificate or password of etcd, and only deletes its own copies.
+To remove a standby that was not promoted, use "cluster destroy".`,
+    async run(given, client) {
+      const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
+      checkConfirmedName(given, name);
+      await makeAndPrintChange(given, client, { request: { kind: 'standbyDetach', clusterId } });
     },
   }),
 ];

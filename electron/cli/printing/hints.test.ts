@@ -124,3 +124,10 @@ it.each([
     `To undo it: synod kv undo --cluster c ${options}`,
   ]);
 });
+
+it("exports an etcd's keys with etcdctl, and quotes its endpoints", () => {
+  const remedies: Remedy[] = [{ kind: 'exportWrites', endpoints: ['http://[::1]:2379', 'http://b:2379'] }];
+  expect(remedyHintsFor({ remedies }, [])).toEqual([
+    "To export its keys, with your login for etcd: etcdctl --endpoints 'http://[::1]:2379,http://b:2379' get '' --prefix -w json > writes.json",
+  ]);
+});

@@ -5,6 +5,7 @@ import type { Failure } from '../../contract/model/model.ts';
 import type { Remedy } from '../../contract/model/remedies.ts';
 import type { ReseedCommand } from '../../contract/model/reseed-command.ts';
 import { settingTexts } from '../../contract/model/settings.ts';
+import { shellQuote } from '../../engine/hosts/ssh/basics/shell-command.ts';
 import {
   formatRerunCommand,
   argvWithLastArgument,
@@ -13,8 +14,8 @@ import {
   optionToArgv,
 } from './rerun-command.ts';
 
-/** A short lead, then either the words of a command, or options that are added to the typed command. */
-type Hint = readonly [lead: string, command: string[] | OptionOverrides];
+/** A short lead, then the words of a command, options that are added to the typed command, or another program's line. */
+type Hint = readonly [lead: string, command: string[] | OptionOverrides | string];
 
 /** A remedy with placeholders for the names that it lacks. */
 type Names = Remedy & Readonly<Record<'cluster' | 'node' | 'host', string>>;
@@ -38,6 +39,9 @@ function toRaise({ cluster, setting = 'quotaBytes', value }: Names): string[] {
 }
 
 const NO_CLUSTER = 'CLUSTER';
+const WRITES_FILE = 'writes.json';
+
+const changedAfter = (revision: number | undefined) => optionToArgv('--changed-after', revision?.toString());
 
 /**
  * For a cluster's backup destination, advises `backup configure`. For any other destination, adds the options to the
@@ -152,6 +156,22 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
     ['standby', 'promote', cluster, '--refuse-clients'],
   ],
   promoteStandby: ({ cluster }) => ['To promote it', ['standby', 'promote', cluster]],
+  detachSource: ({ cluster }) => ['To end the watch over the former source', ['standby', 'detach', cluster]],
+  exportWrites: ({ cluster, endpoints, revision }) =>
+    endpoints
+      ? [
+          'To export its keys, with your login for etcd',
+          `etcdctl --endpoints ${shellQuote(endpoints.join())} get '' --prefix -w json > ${WRITES_FILE}`,
+        ]
+      : [
+          'To export the writes',
+          ['kv', 'export', '--cluster', cluster, ...changedAfter(revision), '--out', WRITES_FILE],
+        ],
+  importWrites: ({ cluster, revision }) => [
+    'To review and import them',
+    ['kv', 'import', WRITES_FILE, '--cluster', cluster, ...changedAfter(revision)],
+  ],
+  thawCluster: ({ cluster }) => ['If the successor is gone for good', ['cluster', 'disarm', cluster, '--accept-loss']],
   adoptCluster: ({ host, cluster, authority }) => [
     'To adopt the cluster',
     [
@@ -248,6 +268,7 @@ const byFailure: Readonly<Partial<Record<Failure['kind'], Hint>>> = {
 };
 
 function lineOf([lead, command]: Hint, typed?: readonly string[]): string {
+  if (typeof command === 'string') return `${lead}: ${command}`;
   return `${lead}: ${Array.isArray(command) ? formatSynodCommand(command, typed) : formatRerunCommand(command, typed)}`;
 }
 

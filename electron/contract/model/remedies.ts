@@ -52,6 +52,10 @@ export const remedySchema = z.object({
     'createStandby',
     'promoteStandby',
     'promoteOutdatedStandby',
+    'detachSource',
+    'exportWrites',
+    'importWrites',
+    'thawCluster',
     'adoptCluster',
     'exportKeys',
     'importKeys',
@@ -95,6 +99,8 @@ export const remedySchema = z.object({
   /** The cluster that a standby is to follow. Missing: its present source. */
   source: stringOf('name').optional(),
   hosts: z.array(stringOf('name')).readonly().optional(),
+  /** The endpoints of an etcd whose keys are to be exported. */
+  endpoints: z.array(stringOf('address')).readonly().optional(),
   /** Fingerprint of a certificate authority. */
   authority: stringOf('safe').optional(),
   /** The name of an intermediate. */
@@ -105,7 +111,7 @@ export const remedySchema = z.object({
   folder: stringOf('name').optional(),
   /** A generation that is set aside. */
   generation: z.number().int().optional(),
-  /** A revision that can be restored or undone. */
+  /** A revision that can be restored or undone, or after which writes are to be copied. */
   revision: z.number().int().optional(),
   /** The deletions to undo, if they span several revisions. `client` is their author. */
   prefix: stringOf('key').optional(),

@@ -3,7 +3,11 @@
  * send alerts. All three get the same trouble, as the nodes' samples. Each gap has its reason.
  */
 import { expect, it } from 'vitest';
-import { hourlyBackups, closeStandby } from '../../../cluster-node/shared/contract/calls/sample-under-test.ts';
+import {
+  hourlyBackups,
+  closeStandby,
+  unchangedSource,
+} from '../../../cluster-node/shared/contract/calls/sample-under-test.ts';
 import { healthEvidenceFromVitals } from '../../../cluster-node/services/alerts/findings.ts';
 import { nodeVitalsOf } from '../../../cluster-node/services/alerts/report.ts';
 import type { StandbyReport } from '../../../cluster-node/shared/contract/clients/standby.ts';
@@ -135,7 +139,14 @@ const examples: Record<HealthConditionName, Example> = {
   consoleSlow: { nodes: all(unheard), known: () => ({ isConsoleSlow: true }), gaps: ofConsole },
   silence: { nodes: all(unheard) },
   frozenByStandby: { nodes: all(serving({ freeze: 'frozen' })), gaps: { record: LASTS } },
+  successorMissing: { nodes: all(serving({ freeze: 'replaced', successorSilentMs: 30_000 })), gaps: { record: LASTS } },
   replacedByStandby: { nodes: all(serving({ freeze: 'replaced' })), gaps: { record: LASTS } },
+  sourceHasWrites: following({
+    stage: 'promoted',
+    formerSource: { ...unchangedSource, foundAt: 25, lackedWrites: 20 },
+  }),
+  sourceWiped: following({ stage: 'promoted', formerSource: { ...unchangedSource, isWiped: true } }),
+  sourceWatched: following({ stage: 'promoted', isSourceFrozen: true, isOfEtcd: true }),
   standbyStopped: following({ stop: 'compacted' }),
   standbyOutdated: following({ service: { isCompared: true, outdated: ['backups'], outdatedMs: 60_000 } }),
   standbyBehind: following({ lagMs: 60_000 }),

@@ -94,6 +94,7 @@ export const CHANGES = {
   clientUnlimit: NO_LIMITS,
   standbyCreate: NO_STANDBY,
   standbyPromote: NO_STANDBY,
+  standbyDetach: NO_STANDBY,
   hostFix: 'a fix runs shell commands as root, and simulated hosts have no shell',
   nodeStart: {
     'a start of a stopped node': {

@@ -13,6 +13,7 @@ export type StandbyInvariant =
   | 'one side writes'
   | 'one holder'
   | 'revisions go on'
+  | 'lacked writes are counted'
   | 'settles';
 
 const ALL_KEYS = RangeRequest.create({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
@@ -33,8 +34,11 @@ export class StandbyChecker {
   opened: { readonly atMs: number; readonly isLossy: boolean } | null = null;
   /** An operator has accepted a loss. */
   mayLose = false;
+  /** Something besides the standby has thawed the source after the promotion. */
+  wasThawed = false;
   readonly #world: StandbyWorld;
   #checkedRevision = 0;
+  #copiedUpTo = 0;
 
   constructor(world: StandbyWorld) {
     this.#world = world;
@@ -43,6 +47,7 @@ export class StandbyChecker {
   /** Call it after every event. */
   check(): void {
     const { machine, etcd, time } = this.#world;
+    if (this.opened === null && machine.admin.isClosed) this.#copiedUpTo = machine.revision;
     if (this.opened === null && !machine.admin.isClosed) {
       this.opened = { atMs: time.nowMs, isLossy: machine.admin.standby?.isLossy === true && this.mayLose };
       this.#world.count(this.opened.isLossy ? 'promotion with a loss' : 'planned promotion');
@@ -50,7 +55,7 @@ export class StandbyChecker {
       else this.#checkHandOver();
     }
     if (this.opened === null) this.#checkFollowing();
-    else if (!this.opened.isLossy) this.#checkFrozen();
+    else if (!this.opened.isLossy && !this.wasThawed) this.#checkFrozen();
   }
 
   /** Call it long after the last fault. */
@@ -58,14 +63,28 @@ export class StandbyChecker {
     const { machine, etcd } = this.#world;
     const isWritable = etcd.acceptsWrites;
     demand('settles', isWritable === (this.opened === null), isWritable ? 'both sides write' : 'neither side writes');
-    if (this.opened !== null) return;
+    if (this.opened !== null) return this.#checkCount();
     const hasStopped = machine.admin.standby?.stop !== null;
     if (hasStopped) this.#world.count('stop');
     demand('settles', hasStopped || machine.revision === etcd.revision, 'the standby is behind, and has not stopped');
   }
 
+  #checkCount(): void {
+    const { etcd, notes } = this.#world;
+    const lacked = etcd.revision - this.#copiedUpTo;
+    if (lacked > 0) this.#world.count(this.wasThawed ? 'writes after a thaw' : 'writes lost in a disaster');
+    const { lackedWrites, copiedUpTo, foundAt, mayLackMore } = notes.current()?.found ?? {};
+    const said = [lackedWrites, copiedUpTo, foundAt, mayLackMore];
+    const isTrue = isDeepStrictEqual(said, [lacked, this.#copiedUpTo, etcd.revision, false]);
+    demand(
+      'lacked writes are counted',
+      isTrue,
+      `it lacks ${lacked} after ${this.#copiedUpTo}, and says ${said.join()}`,
+    );
+  }
+
   #checkFrozen(): void {
-    demand('one side writes', this.#world.etcd.alarms.size > 0, 'the source is not frozen');
+    demand('one side writes', this.#world.etcd.refusesChanges, 'the source is not frozen');
   }
 
   #checkFollowing(): void {

@@ -41,7 +41,9 @@ export const STANDBY_CONTROLS: Record<string, StandbyControl> = {
   },
   'takes its own revision for that of the source': {
     invariant: 'true lag',
-    source: (_, { machine }) => ({ revision: async () => machine.revision }),
+    source: (source, { machine }) => ({
+      revision: async () => (machine.admin.isClosed ? machine.revision : source.revision()),
+    }),
   },
   'compares with the wrong keys': {
     invariant: 'stops for a reason',
@@ -66,6 +68,13 @@ export const STANDBY_CONTROLS: Record<string, StandbyControl> = {
     decides: editing(() => ({ revisionBump: undefined })),
   },
   'never thaws the source': { invariant: 'settles', source: omittingAlarms((_, isActive) => !isActive) },
+  'believes the list of alarms': { invariant: 'settles', source: () => ({ acceptsChanges: async () => false }) },
+  "does not read its former source's revision": {
+    invariant: 'lacked writes are counted',
+    source: (source, { machine }) => ({
+      revision: async () => machine.admin.promotedAtRevision ?? source.revision(),
+    }),
+  },
   'does not freeze a source that returns': {
     invariant: 'settles',
     source: omittingAlarms((id) => parseFreezeAlarm(id)?.attempt === AFTER_PROMOTION),

@@ -13,7 +13,10 @@ export class ModelEtcd {
     keys: new Map(),
   }));
   readonly leases = new Map<bigint, { readonly ttl: number; endsAtMs: number }>();
+  /** The CORRUPT alarms that etcd lists. */
   readonly alarms = new Set<bigint>();
+  /** Whether those alarms are in effect. */
+  refusesChanges = false;
   auth: AuthData = { isEnabled: false, revision: 1, users: [], roles: [] };
   compactedUpTo = 0;
   isUp = true;
@@ -29,7 +32,33 @@ export class ModelEtcd {
   }
 
   get acceptsWrites(): boolean {
-    return this.isUp && this.alarms.size === 0;
+    return this.isUp && !this.refusesChanges;
+  }
+
+  /** Only the first alarm and the end of the last one have an effect. */
+  setAlarm(id: bigint, isActive: boolean): void {
+    const hadAlarms = this.alarms.size > 0;
+    if (isActive) this.alarms.add(id);
+    else this.alarms.delete(id);
+    if (hadAlarms !== this.alarms.size > 0) this.refusesChanges = !hadAlarms;
+  }
+
+  /** `etcdctl alarm disarm` */
+  disarm(): void {
+    for (const id of this.alarms) this.setAlarm(id, false);
+  }
+
+  /** In etcd 3.4 and 3.5, a NOSPACE alarm that comes and goes leaves the CORRUPT alarms listed, and without effect. */
+  fillUpAndFreeSpace(): void {
+    this.refusesChanges = false;
+  }
+
+  /** A new, empty etcd with the same id takes its place. */
+  wipe(): void {
+    this.history.length = 2;
+    this.compactedUpTo = 0;
+    this.leases.clear();
+    this.disarm();
   }
 
   /** Sorted by key. */
@@ -89,6 +118,7 @@ export class ModelEtcd {
   /** Every lease gets its full time again. */
   restart(): void {
     this.isUp = true;
+    this.refusesChanges = this.alarms.size > 0;
     for (const lease of this.leases.values()) lease.endsAtMs = this.#nowMs() + lease.ttl * 1000;
   }
 }

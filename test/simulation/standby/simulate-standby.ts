@@ -1,4 +1,7 @@
-/** A standby follows a busy source and is promoted, while leaders and the source crash and the sites are cut apart. */
+/**
+ * A standby follows a busy source and is promoted, while leaders and the source crash and the sites are cut apart. In
+ * some stories, the former source is then thawed.
+ */
 import { Violation } from '../../../cluster-node/programs/simulator/violation.ts';
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { StoryOutcome } from '../stories.ts';
@@ -50,6 +53,7 @@ class Story {
     this.#every(700, () => this.#holdLock());
     this.#every(this.#random.pick([2000, 8000, 60_000]), () => this.#fail());
     this.#every(this.#random.pick([5000, 15_000]), () => this.#promote());
+    this.#planThaws(world.time.stream(2));
     this.#every(300, () => this.#expireLeases(), STORY_MS + SETTLING_MS / 2);
     await world.runUntil(STORY_MS + SETTLING_MS, () => this.#checker.check());
     this.#checker.checkSettled();
@@ -94,7 +98,7 @@ class Story {
       if (time.nowMs < Math.max(opened.atMs, term.beganAtMs) + ttl * 1000) continue;
       if (!this.#control.ignoresGuard && term.leader.guard.holdsLease(id)) continue;
       // Nothing can protect a client that still reaches a source which the standby cannot reach.
-      const isProtected = !opened.isLossy && this.#cutEndsAtMs < opened.atMs;
+      const isProtected = !opened.isLossy && !this.#checker.wasThawed && this.#cutEndsAtMs < opened.atMs;
       const isHeld = id === this.#holder.lease && this.#holder.untilMs > time.nowMs;
       demand('one holder', !(isProtected && isHeld), `lease ${id} ends while its holder renews it`);
       this.world.decide({ kind: 'leaseRevoke', request: { ID: id } });
@@ -111,6 +115,19 @@ class Story {
       .promote({ requestId: `${world.time.nowMs}`, bumpIfLossy: acceptsLoss ? 1_000_000 : null })
       .then(({ state }) => world.count(`order ${state}`));
     if (this.#random.chance(0.7)) world.time.after(this.#random.gap(this.#random.pick([40, 400])), () => this.#fail());
+  }
+
+  #planThaws(random: Random): void {
+    for (let left = random.pick([0, 0, 2, 5]); left > 0; left--) {
+      const [how, isWithFault] = [random.pick(['disarm', 'fillUpAndFreeSpace'] as const), random.chance(0.3)];
+      this.world.time.after(random.between(0, STORY_MS), () => {
+        if (this.#checker.opened === null || !this.world.etcd.isUp) return;
+        this.world.count(how);
+        this.world.etcd[how]();
+        this.#checker.wasThawed = true;
+        if (isWithFault) this.#fail();
+      });
+    }
   }
 
   #fail(): void {

@@ -9,6 +9,7 @@ import type { KvOperationResult } from '../../../cluster-node/kv/execute.ts';
 import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
 import { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import { prepareSeedMachine } from '../../../cluster-node/server/startup/seed-content.ts';
+import { FormerSourceNotes } from '../../../cluster-node/services/standby/former-source-notes.ts';
 import type { SourceAccess, StandbyNodeAccess } from '../../../cluster-node/services/standby/source.ts';
 import { StandbyLeader } from '../../../cluster-node/services/standby/standby-leader.ts';
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
@@ -30,6 +31,8 @@ export class StandbyWorld {
   readonly time: VirtualTimeScheduler;
   readonly etcd = new ModelEtcd(() => this.time.nowMs);
   readonly machine = prepareSeedMachine(new KeyValueMachine(), { revisionBump: 0, purpose: 'standby' });
+  /** Shared by all leaders, like the machine. Replace it to lose the notes of all nodes. */
+  notes = new FormerSourceNotes({ admin: () => this.machine.admin, stored: null, onChange: () => undefined });
   readonly seen: Record<string, number> = {};
   /** null: the standby has no leader. */
   term: Term | null = null;
@@ -81,6 +84,7 @@ export class StandbyWorld {
     const deps = {
       source: { ...source, ...this.#control.source?.(source, this) },
       node: this.#nodeFor(signal),
+      notes: this.notes,
       clock: { nowMs, nowUnixMs: () => nowMs() + 1e12, sleep: (ms: number) => this.sleep(ms) },
       signal,
     };
@@ -143,8 +147,12 @@ export class StandbyWorld {
           yield { ...WatchResponse.create(), events };
         }
       },
-      range: ({ revision, countOnly }) =>
-        call(() => (Number(revision) < etcd.compactedUpTo ? null : countOnly ? [] : etcd.keysAt(Number(revision)))),
+      range: ({ key = Buffer.of(), rangeEnd, revision, countOnly }) =>
+        call(() => {
+          const at = Number(revision ?? etcd.revision);
+          if (at < etcd.compactedUpTo) return null;
+          return countOnly ? [] : etcd.keysAt(at).filter((one) => rangeEnd ?? Buffer.compare(one.key, key) === 0);
+        }),
       leaseIds: () => call(() => [...etcd.leases.keys()]),
       lease: (id) =>
         call(() => {
@@ -153,7 +161,8 @@ export class StandbyWorld {
         }),
       changedUsers: (known) => call(() => (isDeepStrictEqual(known, etcd.auth) ? null : etcd.auth)),
       corruptAlarms: () => call(() => [...etcd.alarms]),
-      setCorruptAlarm: (id, isActive) => call(() => void (isActive ? etcd.alarms.add(id) : etcd.alarms.delete(id))),
+      setCorruptAlarm: (id, isActive) => call(() => etcd.setAlarm(id, isActive)),
+      acceptsChanges: () => call(() => !etcd.refusesChanges),
       synodFacts: () => call(() => null),
     };
   }

@@ -146,7 +146,9 @@ describe.runIf(hasEtcd && hasEtcdctl)('a standby of etcd', { timeout: 400_000 },
     await lease.put('app/lock').value('stayer').exec();
     await source.etcdctl('put app/last 1');
 
-    expect(await follow('Promote it')).toMatch(/serves clients after a pause of \d+ ms, and no write was lost/);
+    expect(await follow('Promote it')).toMatch(
+      /serves clients after a pause of \d+ ms, and no write was lost.* Next, stop etcd/,
+    );
     expect(await acceptsWrites(source.etcdctl)).toBe(false);
     expect(await contentsOf(standby)).toBe(await contentsOf(source.etcdctl));
     expect(await contentsOf(standby, '--rev 4')).toBe(await contentsOf(source.etcdctl, '--rev 4'));

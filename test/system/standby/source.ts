@@ -96,3 +96,11 @@ export async function metricOf(endpoint: string, port: number, name: string): Pr
 }
 
 export const REVISION = 'etcd_debugging_mvcc_current_revision';
+
+/** The commands that the status advises, in its order. */
+export async function advisedCommandsOf(site: Site, cluster: string): Promise<string[]> {
+  const { said } = await site.run(`synod status ${cluster}`);
+  return [
+    ...new Set(Array.from(said.matchAll(/^ *(?:To|If) [^:]+: ((?:synod|etcdctl) .*)$/gm), ([, line = '']) => line)),
+  ];
+}

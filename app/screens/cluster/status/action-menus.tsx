@@ -41,6 +41,11 @@ export function ClusterMenu({ cluster }: { cluster: ClusterView }) {
           Promote the standby…
         </MenuItem>
       )}
+      {cluster.standby?.stage === 'promoted' && (
+        <MenuItem needsEngine onClick={() => openChangeDialog({ kind: 'standbyDetach', clusterId }, 'Detach')}>
+          Detach the former source…
+        </MenuItem>
+      )}
       <MenuItem onClick={() => openedRunbook.set('no-quorum')}>Runbooks…</MenuItem>
       <MenuItem needsEngine danger onClick={() => openChangeDialog({ kind: 'clusterDestroy', clusterId }, 'Destroy')}>
         Destroy the cluster…

@@ -145,6 +145,8 @@ export interface ClientApiBackend {
   readBarrier(timeoutMs: number, by?: Pick<Requester, 'isPatient'>): Promise<void>;
   /** A client reads without `readBarrier`, so this node should learn of decisions without delay. */
   onLocalRead(): void;
+  /** A standby or the successor of this cluster has called. */
+  onStandbyCall(): void;
   /** A crowd of clients waits to connect, so holders of leases may be unable to renew them. */
   onOverload(): void;
   status(): {

@@ -17,7 +17,7 @@ import {
   OPERATOR_HEADER,
   CHANGE_REASON_HEADER,
 } from '../../../shared/contract/clients/stamp.ts';
-import { STANDBY_HEADER } from '../../../shared/contract/clients/standby.ts';
+import { AFTER_PROMOTION, type FreezeAlarm, STANDBY_HEADER } from '../../../shared/contract/clients/standby.ts';
 import { lastCommonName } from '../../../shared/contract/cluster/trust.ts';
 import { remoteAddressOf } from '../../net/address.ts';
 import { presentedChainOf } from '../../net/current-tls.ts';
@@ -62,12 +62,12 @@ export function createCallerResolver(
   return (headers) => {
     const token = headers.get('token') ?? headers.get('authorization');
     const isPatient = !hasRequireLeaderHeader(headers) && !headers.has(FAIL_FAST_HEADER) && !headers.has(PROBE_HEADER);
+    const own = headers.has(STANDBY_HEADER) ? { ...connection, isStandby: true } : connection;
     if (certificate === CONSOLE_USER && !token) {
       const authorOf = () => encodeAuthor({ address, certificate, user: null, ...namedIn(headers) });
-      return new ApiCaller({ ...connection, authorOf }, null, isPatient);
+      return new ApiCaller({ ...own, authorOf }, null, isPatient);
     }
-    if (!token && isPatient) return usual;
-    const own = headers.has(STANDBY_HEADER) ? { ...connection, isStandby: true } : connection;
+    if (!token && isPatient && own === connection) return usual;
     // Some clients send the header twice. As in etcd, the first counts.
     return new ApiCaller(own, token ? token.replace(/^Bearer |,.*/g, '') : null, isPatient);
   };
@@ -128,6 +128,12 @@ export class ApiCaller {
   get isTurnedAway(): boolean {
     const { backend, commonName, isStandby } = this.#connection;
     return backend.machine.admin.isClosed && !isStandby && commonName() !== CONSOLE_USER;
+  }
+
+  /** A standby ends only the freeze of an attempt that it has given up. After a promotion, that takes a console. */
+  mayChangeFreeze({ attempt }: FreezeAlarm, { thaws }: { readonly thaws: boolean }): boolean {
+    const { commonName, isStandby = false } = this.#connection;
+    return isStandby && (!thaws || attempt !== AFTER_PROMOTION || commonName() === CONSOLE_USER);
   }
 
   /** The token comes from a node that had applied more of the log than this one has. */

@@ -1,4 +1,5 @@
 /** The sample of a node that has just started alone. Tests override the fields that matter to them. */
+import { uncountedSourceAt } from '../clients/former-source.ts';
 import type { StandbyReport } from '../clients/standby.ts';
 import { summarizeBackupSettings } from '../services/backups.ts';
 import type { NodeSample } from './sample.ts';
@@ -83,3 +84,5 @@ export const closeStandby: StandbyReport = {
   isSourceFrozen: false,
   isFirstHand: true,
 };
+
+export const unchangedSource = uncountedSourceAt(5, { mayLackMore: false });

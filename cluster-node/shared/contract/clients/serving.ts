@@ -133,6 +133,8 @@ export const clientServiceReportSchema = z.object({
   standby: standbyReportSchema.optional(),
   /** Missing: no standby has frozen the cluster. A flight record omits it. */
   freeze: freezeSchema.optional(),
+  /** Time since the successor of this replaced cluster last called this node. Missing: no call is expected. */
+  successorSilentMs: z.number().min(0).optional(),
 });
 export type ClientServiceReport = z.infer<typeof clientServiceReportSchema>;
 

@@ -1,8 +1,12 @@
 /** What a standby and its source report, and how a standby freezes its source. See docs/internals/adr/0035-standby.md. */
 import * as z from 'zod';
+import { formerSourceSchema } from './former-source.ts';
 import { servicePartSchema } from './service-summary.ts';
 
-/** A standby's calls carry this header. A frozen Synod cluster answers them, although it refuses all clients. */
+/**
+ * A standby's calls carry this header. A frozen Synod cluster answers them, although it refuses all clients. No call
+ * without it can freeze or thaw a Synod cluster.
+ */
 export const STANDBY_HEADER = 'synod-standby';
 
 /** Why a standby has stopped following for good. It keeps its data. */
@@ -27,6 +31,10 @@ export const standbyReportSchema = z.object({
   /** The last failure of a call to the source, until a call succeeds. */
   failure: z.string().nullable(),
   isSourceFrozen: z.boolean(),
+  /** The source was given by its endpoints. Missing: it is a cluster of the console. */
+  isOfEtcd: z.literal(true).optional(),
+  /** Missing: the standby was not promoted, or the node knows nothing of the source's data. */
+  formerSource: formerSourceSchema.optional(),
   /** Only the leader talks to the source. The other nodes know what it has logged, which is a few seconds old. */
   isFirstHand: z.boolean(),
   /** How this node's service compares with the source's. Missing: the node follows no Synod cluster. */
@@ -73,6 +81,8 @@ export interface FreezeAlarm {
 
 /** The attempt with which a standby freezes its source after the promotion. */
 export const AFTER_PROMOTION = 0;
+/** The freeze that a console adds when it detaches the successor, which then no longer calls the source. */
+export const DETACHED_FREEZE: FreezeAlarm = { standby: 0, attempt: AFTER_PROMOTION };
 const FREEZE_MARK = 0x53594en;
 
 export function freezeMemberId({ standby, attempt }: FreezeAlarm): bigint {

@@ -14,6 +14,7 @@ import type { UnfinishedWork } from '../../monitoring/status/unfinished.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { ChangeOutcome, ChangeStep } from '../runner/change.ts';
 import type { ConflictScope } from '../runner/conflicts.ts';
+import type { AcceptedRisks } from '../runner/risks.ts';
 import type { ConsequenceDraft } from './draft.ts';
 import type { FaultAccess } from './fault-port.ts';
 
@@ -29,7 +30,11 @@ export interface ActionDeps {
   /** The steps that abandoning the cluster's restore or recovery would run. */
   readonly previewAbandonment: (clusterId: string) => readonly string[];
   /** Ends the activated alarms, and returns their names. `kv` implements this. */
-  readonly disarm: (clusterId: string) => Promise<readonly string[]>;
+  readonly disarm: (clusterId: string, options: { readonly thaws: boolean }) => Promise<readonly string[]>;
+  /** Records that a replaced cluster serves again. `standby/` implements this. */
+  readonly recordThaw: (clusterId: string, run: OperationRun) => Promise<void>;
+  /** The risks that the operator has accepted. Missing: none. */
+  readonly accepted?: AcceptedRisks;
 }
 
 export type ActionOf<K extends Action['kind']> = Extract<Action, { kind: K }>;

@@ -122,7 +122,7 @@ export function runActionInDrill(
 }
 
 /** Records an action's requests to the hosts' agents in its audit log entry. */
-function auditedPort({ deps, log }: ChangeStepContext<ActionDeps & ChangeRunnerContext>): ActionDeps {
+function auditedPort({ deps, log, accepted }: ChangeStepContext<ActionDeps & ChangeRunnerContext>): ActionDeps {
   const { nodes, faults, store } = deps;
   const call: AgentPool['call'] = (hostId, name, params) => {
     const send = () => nodes.agents.call(hostId, name, params);
@@ -130,5 +130,5 @@ function auditedPort({ deps, log }: ChangeStepContext<ActionDeps & ChangeRunnerC
     return log.record(store.getHost(hostId)?.name ?? hostId, `agent: ${name} ${params.nodeId}`, send);
   };
   const agents = { call, stateOf: (hostId: string) => faults.agents.stateOf(hostId) };
-  return { ...deps, nodes: { ...nodes, agents }, faults: { ...faults, agents } };
+  return { ...deps, accepted, nodes: { ...nodes, agents }, faults: { ...faults, agents } };
 }

@@ -149,6 +149,7 @@ describe('faults', () => {
           abandon: unused,
           previewAbandonment: () => [],
           disarm: unused,
+          recordThaw: unused,
         },
         run,
         { action, consent: consentOf(nodes.status(), { outage: true }) },

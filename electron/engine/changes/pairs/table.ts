@@ -113,6 +113,8 @@ export const changeRows: { readonly [Kind in ChangeKind]: RowOf<Extract<ParsedCh
     name === cluster.name
       ? { ...placement, source: rules.strandsStandbys, successor: rules.endsGuard }
       : { ...placement, standby: rules.refuseAsSource, frozen: rules.refuseAsSource },
+  // Its plan refuses a cluster that has no former source.
+  standbyDetach: placement,
   standbyPromote: { ...placement, standby: rules.refuseSecondSuccessor, frozen: rules.refusePromotion },
 };
 

@@ -28,6 +28,7 @@ import { checkSource, type SourceFacts } from './check-source.ts';
 import { withSourceSnapshot } from './copy-source.ts';
 import { reseedStandbyChange, updateSourceChange } from './existing-standby.ts';
 import { certificateRefusals, fitToSource } from './fit-source.ts';
+import { lackedWritesWarnings } from './lacked-writes.ts';
 import { sourceLoginOf } from './source-login.ts';
 
 /** The same change with a title, and the step that waits for the standby. */
@@ -49,6 +50,7 @@ type Route =
       readonly clusterId: string;
       readonly facts: SourceFacts;
       readonly isClosed: boolean;
+      readonly lacked: readonly Advice[];
     }
   | {
       readonly kind: 'new';
@@ -149,9 +151,10 @@ async function findRoute(deps: ClusterContext, request: StandbyRequest): Promise
     const isClosed = isClosedToClients(status);
     const follows =
       isStandbyStage(stage) && stop === null && duties?.standby?.etcdClusterId === facts.source.etcdClusterId;
-    if (follows && unfinishedReseed(existing) === null) return { kind: 'update', clusterId, facts, isClosed };
+    if (follows && unfinishedReseed(existing) === null)
+      return { kind: 'update', clusterId, facts, isClosed, lacked: [] };
     refuse(await roomRefusals(deps, facts, { hostIds, quotaBytes: settings?.quotaBytes }));
-    return { kind: 'reseed', clusterId, facts, isClosed };
+    return { kind: 'reseed', clusterId, facts, isClosed, lacked: lackedWritesWarnings(status, facts.source.name) };
   }
   if (ofConsole) refuse(ownServiceRefusals(request, ofConsole));
   const fitted = ofConsole

@@ -1,4 +1,5 @@
 /** Makes an existing cluster follow a source: with new credentials, or from a new snapshot while its data is set aside. */
+import type { Advice } from '../../state/failures/pure/advice.ts';
 import { generationOf } from '../../state/store/records.ts';
 import { observeRestore, type RestoreFacts } from '../generations/restore/facts.ts';
 import { restoreChange } from '../generations/restore/restore.ts';
@@ -22,6 +23,8 @@ interface Order {
   readonly facts: SourceFacts;
   /** The cluster is known to serve no clients, as a standby or a frozen source. */
   readonly isClosed: boolean;
+  /** About the writes that only this cluster has. */
+  readonly lacked: readonly Advice[];
 }
 
 export const updateSourceChange: Change<Order, DutiesFacts, ProvisioningDeps> = {
@@ -46,7 +49,10 @@ export const reseedStandbyChange: Change<Order, RestoreFacts, ProvisioningDeps> 
     const text = `The data of ${name} is replaced by that of ${order.facts.source.name}. Its own data is set aside.`;
     const outage = { kind: 'outage', text: `${name} serves no clients from then on.` } as const;
     const risks = [{ kind: 'deletion', subject: name, text } as const, ...(order.isClosed ? [] : [outage])];
-    return endingAsStandby({ ...plan, risks }, ' Its previous data is set aside on the hosts.');
+    return endingAsStandby(
+      { ...plan, risks, warnings: [...order.lacked, ...(plan.warnings ?? [])] },
+      ' Its previous data is set aside on the hosts.',
+    );
   },
 };
 

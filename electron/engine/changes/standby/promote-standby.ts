@@ -163,12 +163,16 @@ async function promote(work: ClusterStepContext, { source, acceptsLoss }: { sour
     { clusterId, signal: run.signal },
     (now) => !isStandbyStage(standbyReportOf(now)?.stage),
   );
-  run.recommend([{ kind: 'showAccess', cluster: name }]);
+  const isOfEtcd = cluster.duties?.standby?.clusterId === undefined;
+  const detach = isOfEtcd ? [{ kind: 'detachSource', cluster: name } as const] : [];
+  run.recommend([{ kind: 'showAccess', cluster: name }, ...detach]);
   if (!isStandbyStage(before?.stage)) return `${name} was already promoted.`;
   const pause = result.frozenMs === null ? '' : ` after a pause of ${Math.round(result.frozenMs)} ms`;
-  return result.isComplete
+  const stopEtcd = ` Next, stop etcd: it can thaw, and some releases check no permissions while they are frozen. Then detach ${name}.`;
+  const outcome = result.isComplete
     ? `${name} serves clients${pause}, and no write was lost. ${source} stays frozen.`
     : `${name} serves clients, with data that was ${before?.lagMs == null ? 'of unknown age' : `${formatLag(before.lagMs)} old`}. It freezes ${source} as soon as that responds. Restart the clients that hold leases.`;
+  return isOfEtcd ? outcome + stopEtcd : outcome;
 }
 
 /** null: no leader has answered for a long time. */

@@ -69,6 +69,7 @@ export class DrillService {
       abandon: noStepOfDrills,
       previewAbandonment: noStepOfDrills,
       disarm: noStepOfDrills,
+      recordThaw: noStepOfDrills,
     };
     options.background.onStop(() => this.#finish());
   }

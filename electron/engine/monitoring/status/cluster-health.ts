@@ -15,6 +15,7 @@ import type { Remedy } from '../../../contract/model/remedies.ts';
 import { remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import { clientsViewOf, remediesForClients } from './clients-view.ts';
 import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
+import { freezeRemediesOf } from './freeze-remedies.ts';
 import { adviceForFinding } from './next-steps.ts';
 import { describeAlarms, describeQuorum } from './node-words.ts';
 import { healthVerdictOf } from './verdict.ts';
@@ -42,6 +43,7 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
     remedies.push({ kind: 'unlimitClient', cluster: status.cluster.name, client });
   const has = (...names: HealthConditionName[]) => findings.some(({ condition }) => names.includes(condition));
   if (has('standbyOutdated')) remedies.push({ kind: 'applyPlan', cluster: status.cluster.name });
+  remedies.push(...findings.flatMap(({ condition }) => freezeRemediesOf(condition, status)));
   const successor = replacementOf(status.cluster)?.name;
   if (has('standbyStopped', 'standbyBehind') || successor)
     remedies.push({ kind: 'createStandby', cluster: status.cluster.name, ...(successor && { source: successor }) });

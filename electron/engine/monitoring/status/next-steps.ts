@@ -9,8 +9,9 @@ import { adviceOnFinding, type HealthFinding } from '../../../../cluster-node/sh
 import { causeSignOfAlarm } from '../../../../cluster-node/shared/judgement/node-conditions.ts';
 import type { FailureKind } from '../../../contract/model/failure-kinds.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';
-import { type Advice, advice, adviceText, joinAdvice } from '../../state/failures/pure/advice.ts';
+import { type Advice, advice, adviceText, joinAdvice, remediesOf } from '../../state/failures/pure/advice.ts';
 import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
+import { freezeRemediesOf } from './freeze-remedies.ts';
 import { hasLostMajority, isMissingVoter } from './lost-quorum.ts';
 import type { MemberStatus } from './member-status.ts';
 import { isBlockingFailure } from './observed-cluster.ts';
@@ -47,7 +48,9 @@ export function adviceForFinding(
   members: readonly MemberStatus[],
   status: ClusterStatus,
 ): Advice {
-  return inCluster(status, adviceOnFinding(finding, evidenceAbout(status, members), status.evidence));
+  const general = inCluster(status, adviceOnFinding(finding, evidenceAbout(status, members), status.evidence));
+  const ofFreeze = freezeRemediesOf(finding.condition, status);
+  return advice(adviceText(general), ...ofFreeze, ...(remediesOf([general]).remedies ?? []));
 }
 
 /** The catalog's advice for these members. */

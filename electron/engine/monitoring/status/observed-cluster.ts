@@ -3,6 +3,7 @@
  * folder: health, views and consequences are pure functions of it. Observations older than `MAX_OBSERVATION_AGE_MS` do
  * not count as current, so that state is unknown.
  */
+import type { SuccessorEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { ConsoleProbePath } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 import type { NodeAddresses } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
@@ -118,6 +119,8 @@ export interface ObservedCluster extends OtherConsoleActivity {
   readonly backupDamageFoundAtUnixMs?: number | undefined;
   /** Up to when the backup destination had all writes, when this console last heard of it. */
   readonly recoveryPointUnixMs?: number | undefined;
+  /** Missing: no cluster that this console knows has replaced this one. */
+  readonly successor?: SuccessorEvidence | undefined;
   /** This console's own process has recently stalled. */
   readonly isConsoleSlow?: boolean;
   readonly trends?: IncidentTrends | undefined;

@@ -46,6 +46,7 @@ function evidenceOf(status: ClusterStatus): HealthEvidence {
     formerMembers: leaving
       .filter(({ former, nodeId }) => former?.hasStoodDown === false && !fenced.has(nodeId))
       .map(({ name }) => name),
+    successor: status.successor,
     change: managedChangeOf(status),
     phase: phaseOf(status),
   };

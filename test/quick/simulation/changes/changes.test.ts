@@ -37,7 +37,16 @@ test('the table has every kind of change that the contract has', () => {
 
 test('the simulator runs every kind but the faults, the client limits, the fix of a host and standbys', () => {
   const notRun = Object.entries(CHANGES).flatMap(([kind, entry]) => (typeof entry === 'string' ? kind : []));
-  const others = ['heal', 'healAll', 'clientLimit', 'clientUnlimit', 'hostFix', 'standbyCreate', 'standbyPromote'];
+  const others = [
+    'heal',
+    'healAll',
+    'clientLimit',
+    'clientUnlimit',
+    'hostFix',
+    'standbyCreate',
+    'standbyPromote',
+    'standbyDetach',
+  ];
   expect(notRun.sort()).toEqual([...faultKinds, ...others].sort());
 });
 

@@ -14,6 +14,10 @@ it('follows and promotes a standby through crashes and partitions', { timeout: 1
       'promotion with a loss',
       'order failed',
       'expiry after the promotion',
+      'disarm',
+      'fillUpAndFreeSpace',
+      'writes after a thaw',
+      'writes lost in a disaster',
     ]),
   );
 });
@@ -51,7 +55,7 @@ describe('a standby that has verified its keys', () => {
 
   it('stops when another standby replaces the source', async () => {
     const { world, pass } = await following();
-    world.etcd.alarms.add(freezeMemberId({ standby: 8, attempt: AFTER_PROMOTION }));
+    world.etcd.setAlarm(freezeMemberId({ standby: 8, attempt: AFTER_PROMOTION }), true);
     await pass(8000);
     expect(world.machine.admin.standby?.stop).toBe('replaced');
   });

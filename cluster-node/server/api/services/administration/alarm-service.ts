@@ -1,8 +1,9 @@
 /**
  * etcdserverpb.Maintenance/Alarm. An alarm that a client activates is replicated and stays until a client deactivates it. A node's own
- * alarm ends with its cause and cannot be deactivated.
+ * alarm ends with its cause and cannot be deactivated. A standby's freeze is listed as an alarm, but no etcd client can change it.
  */
-import { grpcCode } from '../../../../kv/errors.ts';
+import { etcdErrors, grpcCode } from '../../../../kv/errors.ts';
+import { parseFreezeAlarm } from '../../../../shared/contract/clients/standby.ts';
 import * as pb from '../../../../shared/contract/etcd/rpc.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
 import type { GrpcCall, UnaryMethod } from '../../identity/identified-call.ts';
@@ -44,6 +45,9 @@ async function change(
   if (alarm === NONE) return [];
   if ((action !== ACTIVATE && action !== DEACTIVATE) || (alarm !== NOSPACE && alarm !== CORRUPT))
     throwEtcdError({ code: grpcCode.invalidArgument, message: 'unknown alarm or action' });
+  const freeze = alarm === CORRUPT ? parseFreezeAlarm(memberID) : null;
+  if (freeze !== null && !call.caller.mayChangeFreeze(freeze, { thaws: action === DEACTIVATE }))
+    throwEtcdError(etcdErrors.notThawed);
   const verb = action === ACTIVATE ? 'alarm activate' : 'alarm disarm';
   const hasChanged = await proposeAdminChange(
     backend,

@@ -99,10 +99,17 @@ export async function runTimeSliced<Result>(
 }
 
 function factsForStandby(
-  { machine: { admin }, revoked, service }: ClientApiBackend,
+  backend: ClientApiBackend,
   { withUsers, withService }: InspectionRequest<'ForStandby'>,
   caller: ApiCaller,
 ): InspectionAnswer<'ForStandby'> {
+  const {
+    machine: { admin },
+    revoked,
+    service,
+  } = backend;
+  // Other standbys keep asking a replaced cluster for its service, which must not hide its successor's silence.
+  if (!withService) backend.onStandbyCall();
   return {
     isStandby: isStandbyStage(admin.standby?.stage),
     revoked: [...revoked],

@@ -62,10 +62,15 @@ export interface SourceDuty {
   readonly secrets: DutySecrets;
 }
 
-/** The duties of a standby of this source. */
-export function withSource({ duties, secrets }: WantedDuties, added: SourceDuty): WantedDuties {
+export function withoutSource({ duties: { standby: _source, ...duties }, secrets }: WantedDuties): WantedDuties {
   const { [STANDBY_KEY_SECRET_NAME]: _key, [STANDBY_PASSWORD_SECRET_NAME]: _password, ...others } = secrets;
-  return { duties: { ...duties, standby: added.source }, secrets: { ...others, ...added.secrets } };
+  return { duties, secrets: others };
+}
+
+/** The duties of a standby of this source. */
+export function withSource(present: WantedDuties, added: SourceDuty): WantedDuties {
+  const { duties, secrets } = withoutSource(present);
+  return { duties: { ...duties, standby: added.source }, secrets: { ...secrets, ...added.secrets } };
 }
 
 /** Returns the duties with their secrets. null: the cluster has no duties. */

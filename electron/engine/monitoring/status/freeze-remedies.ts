@@ -1,0 +1,40 @@
+/** The remedies for a former source, in its own status and in its successor's. Pure. */
+import type { FormerSource } from '../../../../cluster-node/shared/contract/clients/former-source.ts';
+import type { StandbySource } from '../../../../cluster-node/shared/contract/services/standby.ts';
+import type { HealthConditionName } from '../../../../cluster-node/shared/judgement/judge.ts';
+import type { Remedy } from '../../../contract/model/remedies.ts';
+import { type ClusterStatus, standbyReportOf } from './cluster-status.ts';
+
+type Source = Pick<StandbySource, 'name' | 'clusterId'> & Partial<Pick<StandbySource, 'endpoints'>>;
+
+/** Exports the writes that only the source has, and imports them. `found` undefined: nothing is known of them. */
+export function lackedWritesRemedies(found: FormerSource | undefined, source: Source, successor: string): Remedy[] {
+  if (found?.lackedWrites === 0 && !found.mayLackMore) return [];
+  const changed = found && !found.mayLackMore && { revision: found.copiedUpTo };
+  // etcdctl cannot select keys by their revision, so the import does.
+  return source.clusterId === undefined
+    ? [
+        { kind: 'exportWrites', endpoints: source.endpoints },
+        { kind: 'importWrites', cluster: successor, ...changed },
+      ]
+    : [
+        { kind: 'exportWrites', cluster: source.name, ...changed },
+        { kind: 'importWrites', cluster: successor },
+      ];
+}
+
+export function freezeRemediesOf(condition: HealthConditionName, status: ClusterStatus): Remedy[] {
+  const { cluster, successor } = status;
+  const { name, duties } = cluster;
+  const { formerSource: found, failure = null } = standbyReportOf(status) ?? {};
+  const lacked = found && duties?.standby ? lackedWritesRemedies(found, duties.standby, name) : [];
+  const detach = { kind: 'detachSource', cluster: name } as const;
+  const byCondition: Partial<Record<HealthConditionName, Remedy[]>> = {
+    successorMissing: [{ kind: 'thawCluster', cluster: name }],
+    replacedByStandby: successor?.found ? lackedWritesRemedies(successor.found, cluster, successor.name) : [],
+    sourceHasWrites: [...lacked, detach],
+    sourceWiped: [detach],
+    sourceWatched: [...lacked, ...(failure === null ? [] : [detach])],
+  };
+  return byCondition[condition] ?? [];
+}

@@ -1,0 +1,75 @@
+import { describe, expect, it } from 'vitest';
+import { FormerSourceNotes } from '../../../../cluster-node/services/standby/former-source-notes.ts';
+import { StandbyWorld } from '../../../simulation/standby/world.ts';
+
+/** A standby that was promoted at revision 4. */
+async function promoted() {
+  const world = new StandbyWorld(1, {});
+  const pass = (ms: number) => world.runUntil(world.time.nowMs + ms, () => undefined);
+  const write = (...keys: string[]) => keys.forEach((key) => world.etcd.write([[key, '']]));
+  world.elect();
+  write('a', 'b', 'c');
+  await pass(5000);
+  void world.term?.leader.promote({ requestId: 'one', bumpIfLossy: null });
+  await pass(5000);
+  expect(world.notes.current()?.found).toMatchObject({ copiedUpTo: 4, foundAt: 4, lackedWrites: 0 });
+  /** As after a recovery, or an upgrade from a release that kept no notes. */
+  const loseNotes = () => {
+    const admin = () => ({ standby: world.machine.admin.standby, promotedAtRevision: null });
+    world.term?.end.abort();
+    world.notes = new FormerSourceNotes({ admin, stored: null, onChange: () => undefined });
+    world.elect();
+  };
+  return { world, etcd: world.etcd, pass, write, loseNotes, found: () => world.notes.current()?.found };
+}
+
+describe('a successor', () => {
+  it('freezes an etcd anew that ignores its alarms, before any write, and keeps the alarms of others', async () => {
+    const { etcd, pass, found } = await promoted();
+    etcd.setAlarm(99n, true);
+    etcd.fillUpAndFreeSpace();
+    await pass(5000);
+    expect([etcd.acceptsWrites, etcd.alarms.has(99n), found()?.lackedWrites]).toEqual([false, true, 0]);
+  });
+
+  it('leaves a new, empty etcd alone, also once that has passed the old revision', async () => {
+    const { etcd, pass, write, found } = await promoted();
+    etcd.wipe();
+    await pass(2000);
+    write('x', 'y', 'z', 'a', 'b');
+    await pass(5000);
+    expect(etcd.acceptsWrites).toBe(true);
+    expect(found()).toMatchObject({ isWiped: true, lackedWrites: 0 });
+  });
+
+  it('freezes an etcd that first returns empty, once it is restored from an older backup', async () => {
+    const { etcd, pass, found } = await promoted();
+    const backup = etcd.history.slice(2, 4);
+    etcd.wipe();
+    await pass(2000);
+    etcd.history.push(...backup);
+    await pass(2000);
+    expect(etcd.acceptsWrites).toBe(false);
+    expect(found()).toMatchObject({ isWiped: false, foundAt: 3, mayLackMore: true });
+  });
+
+  it('counts from the present revision if it has no notes of a promotion without loss', async () => {
+    const { etcd, pass, write, found, loseNotes } = await promoted();
+    loseNotes();
+    await pass(2000);
+    etcd.disarm();
+    write('late');
+    await pass(2000);
+    expect(found()).toMatchObject({ copiedUpTo: 4, lackedWrites: 1, mayLackMore: false });
+  });
+
+  it('still says that writes may be lacking after all nodes have lost their count', async () => {
+    const { etcd, pass, write, found, loseNotes } = await promoted();
+    etcd.disarm();
+    write('late');
+    await pass(2000);
+    loseNotes();
+    await pass(2000);
+    expect(found()).toMatchObject({ lackedWrites: 0, mayLackMore: true });
+  });
+});
