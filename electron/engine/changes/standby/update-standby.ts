@@ -40,6 +40,7 @@ const RISKS_FOR_CLIENTS = (['interruption', 'outage', 'consequence', 'lockout'] 
 /** The standbys that a change of this cluster concerns, which may include the cluster itself. Contacts no host. */
 function concernedStandbys({ store }: ProvisioningDeps, clusterId: string, kind: Operation['kind']): StoredCluster[] {
   return store.listClusters().filter((one) => {
+    if (one.lifecycle === 'destroying') return false;
     const sourceId = one.duties?.standby?.clusterId;
     // A standby gets its pair when its nodes first report.
     if (sourceId === undefined || (one.pairs !== undefined && sourceOf(one) === undefined)) return false;
