@@ -10,7 +10,8 @@ import { EMPTY_CLIENT_TRUST } from '../../state/certificates/client-trust.ts';
 import { noAuthorityKeyError } from '../../state/certificates/cluster-keys.ts';
 import { checkChainGoCompatibility } from '../../state/certificates/go-rules.ts';
 import { chainExpiry, type IntermediateIssuer, hasSameRootCa, whyCannotSign } from '../../state/certificates/issuer.ts';
-import { clientFacingHostNames, activeTlsSans } from '../../state/certificates/names.ts';
+import { clientFacingHostNames } from '../../state/certificates/names.ts';
+import { activeTlsSans } from '../../state/store/pure/pending-settings.ts';
 import {
   type KeyRotationFacts,
   nextKeyRotationRound,

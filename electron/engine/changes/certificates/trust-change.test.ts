@@ -14,7 +14,7 @@ const meaning = {
 const revocation: TrustChange = { kind: 'revokeSerial', serial: 'AB' };
 
 function planOf(change: TrustChange, given: Partial<Parameters<typeof trustChange.plan>[1]> = {}) {
-  const facts = { cluster, nodes: [], meaning, authority: 'here', ...given } as const;
+  const facts = { cluster, nodes: [], meaning, authority: 'here', lockouts: [], ...given } as const;
   return trustChange.plan({ clusterId: cluster.clusterId, change }, facts);
 }
 

@@ -41,7 +41,7 @@ import type { IncidentMonitor } from '../tracking/incident-monitor.ts';
 import { periodJournal } from '../tracking/period-journal.ts';
 import { explainOneIncident } from '../tracking/post-mortems.ts';
 import { machineNamesIn } from './pure/addresses.ts';
-import { clusterAttachmentSchema, dataFolderAttachmentSchema, versionsAttachmentSchema } from './pure/attachments.ts';
+import { clusterAttachmentSchema, dataFolderAttachmentSchema, versionsAttachmentSchema } from './attachment-schemas.ts';
 import type { Declared } from './pure/redactor.ts';
 import { redactBundleParts } from './pure/scrub.ts';
 
@@ -54,7 +54,7 @@ const SECONDS_A_QUESTION = 540;
 const MAX_DETAILED_MS = 2 * 3_600_000;
 const COARSE_ROWS = 18;
 
-export interface BundleDeps extends IncidentDeps, Pick<ClusterContext, 'uploader' | 'seeds'> {
+export interface BundleDeps extends IncidentDeps, Pick<ClusterContext, 'uploader' | 'seeds' | 'recentClientsOf'> {
   readonly watch: IncidentMonitor;
   readonly gaps: Pick<HistoryGapFiller, 'fill'>;
   readonly fleet: { snapshot(): FleetSnapshot };

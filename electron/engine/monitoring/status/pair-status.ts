@@ -12,7 +12,8 @@ import {
   sourceOf,
   standbysOf,
 } from '../../state/store/pure/pairs.ts';
-import { type PairSide, pairStages } from '../../state/store/records.ts';
+import { pairStages } from '../../state/store/pure/pair-stages.ts';
+import type { PairSide } from '../../state/store/records.ts';
 import { type ClusterStatus, isFrozenByStandby, standbyReportOf } from './cluster-status.ts';
 
 type Named = PairedCluster & { readonly name: string };

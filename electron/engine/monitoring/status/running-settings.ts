@@ -1,7 +1,7 @@
 /** The timeouts and settings that the nodes report to run with. Pure. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type ConfiguredSettings, changedSettingNames, describeSetting } from '../../../contract/model/settings.ts';
-import { activeTlsSans } from '../../state/certificates/names.ts';
+import { activeTlsSans } from '../../state/store/pure/pending-settings.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { type ClusterStatus, leaderMember } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';

@@ -2,7 +2,7 @@
 import { formerSourceAt } from '../../../../cluster-node/shared/contract/clients/former-source.ts';
 import type { SuccessorEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { pairRoleOf, pairsAs, servingSideOf } from '../../state/store/pure/pairs.ts';
-import { pairStages } from '../../state/store/records.ts';
+import { pairStages } from '../../state/store/pure/pair-stages.ts';
 import { type ClusterStatus, isClosedToClients, isServing, standbyReportOf } from './cluster-status.ts';
 import type { ObservedCluster } from './observed-cluster.ts';
 

@@ -43,7 +43,7 @@ import {
 } from './key-files.ts';
 import { updateTlsKeyMetadata, readTlsKeyMetadata } from './key-notes.ts';
 import { canRevertRotation, KeyRotation, type CaRotation } from './key-rotation.ts';
-import { activeTlsSans } from './names.ts';
+import { activeTlsSans } from '../store/pure/pending-settings.ts';
 import type { KeyRotationFacts } from './next-round.ts';
 import {
   ensureNodeTlsKeys,

@@ -4,7 +4,7 @@ import {
   clientAddressOf,
   type NodeAddresses,
 } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import type { StoredCluster, StoredMember } from '../store/records.ts';
+import type { StoredMember } from '../store/records.ts';
 import { clientApiLeafRequest, isIssuedFor, type LeafCertificateRequest, peerLeafRequest } from './certificates.ts';
 
 /** `tlsSans`: the cluster's further names. */
@@ -25,18 +25,6 @@ export function clientFacingHostNames(
   tlsSans: readonly string[],
 ): string[] {
   return [...new Set([clientAddressOf(member), ...(member.formerAddresses ?? []), ...tlsSans])];
-}
-
-/**
- * The additional names to issue certificates with. Newly configured names take effect when an apply begins. After an
- * unfinished change, clients may use the old or the new names.
- */
-export function activeTlsSans(
-  cluster: Pick<StoredCluster, 'lifecycle' | 'settings' | 'lastApplied'>,
-): readonly string[] {
-  const [saved = [], applied = []] = [cluster, cluster.lastApplied ?? cluster].map(({ settings }) => settings?.tlsSans);
-  if (cluster.lifecycle === 'incomplete') return [...new Set([...saved, ...applied])];
-  return cluster.lifecycle === 'provisioned' ? applied : saved;
 }
 
 /** Matches loopback names. A certificate from the cluster's own CA is acceptable with or without them. */

@@ -26,6 +26,7 @@ import {
 } from '../../../contract/model/model.ts';
 import { remedySchema } from '../../../contract/model/remedies.ts';
 import { reseedCommandSchema } from '../../../contract/model/reseed-command.ts';
+import { pairStages } from './pure/pair-stages.ts';
 import { stringOf } from '../../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 export const hostOriginSchema = z.enum(['operator', 'lab']);
@@ -170,19 +171,6 @@ const pairSideSchema = z.object({
   etcdClusterId: stringOf('safe').optional(),
 });
 export type PairSide = z.infer<typeof pairSideSchema>;
-
-/** In order: a pair's stage never goes back. */
-export const pairStages = [
-  'following',
-  /** The standby is the successor: it serves the clients, and keeps the source frozen. */
-  'promoted',
-  /** The successor no longer contacts the source, which stays frozen. */
-  'detached',
-  /** The successor was destroyed, and the source stays frozen. */
-  'orphaned',
-  /** The two sides no longer concern each other. The pair is kept so that an older copy cannot bring it back. */
-  'ended',
-] as const;
 
 const pairSchema = z.object({
   source: pairSideSchema,

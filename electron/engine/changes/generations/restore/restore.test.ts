@@ -21,7 +21,8 @@ const source: ResolvedRestoreSource = {
   ageMs: 1,
   backup,
   warnings: [],
-  keys: () => Promise.resolve({ keys: new Map(), isAuthEnabled: false }),
+  keys: () =>
+    Promise.resolve({ keys: new Map(), isAuthEnabled: false, access: { isEnabled: false, users: [], roles: [] } }),
   makeSeed: () => Promise.resolve({ seed, revision: 7 }),
 };
 const facts: RestoreFacts = {

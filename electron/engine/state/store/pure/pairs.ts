@@ -5,7 +5,8 @@
  */
 import { isStandbyStage, type StandbyStage } from '../../../../../cluster-node/shared/contract/clients/standby.ts';
 import type { PairRole } from '../../../../contract/model/pair-view.ts';
-import { type GenerationStart, type Pair, type PairSide, pairStages, type StoredCluster } from '../records.ts';
+import type { GenerationStart, Pair, PairSide, StoredCluster } from '../records.ts';
+import { pairStages } from './pair-stages.ts';
 
 export type PairedCluster = Pick<StoredCluster, 'clusterId' | 'pairs'>;
 type Follower = PairedCluster & Pick<StoredCluster, 'name' | 'createdAtUnixMs' | 'beginnings' | 'duties'>;

@@ -75,3 +75,15 @@ export function describeSettingsConflict(cluster: WithSettings): string | null {
   const say = (configured: ConfiguredSettings) => formatList(names.map((name) => describeSetting(name, configured)));
   return `Settings conflict: this console saved ${say(cluster)}, but another console has changed that since, and the last applied value is ${say(lastApplied)}. Apply the plan to use this console's value, or abandon the change to discard it.`;
 }
+
+/**
+ * The additional names to issue certificates with. Newly configured names take effect when an apply begins. After an
+ * unfinished change, clients may use the old or the new names.
+ */
+export function activeTlsSans(
+  cluster: Pick<StoredCluster, 'lifecycle' | 'settings' | 'lastApplied'>,
+): readonly string[] {
+  const [saved = [], applied = []] = [cluster, cluster.lastApplied ?? cluster].map(({ settings }) => settings?.tlsSans);
+  if (cluster.lifecycle === 'incomplete') return [...new Set([...saved, ...applied])];
+  return cluster.lifecycle === 'provisioned' ? applied : saved;
+}

@@ -1,7 +1,7 @@
 /** Declares the strings of the attachments that have no schema of their own. Numbers need no declaration. */
 import * as z from 'zod';
-import { stringOf } from '../../../../../cluster-node/shared/contract/common/string-kinds.ts';
-import { storedClusterSchema, storedMemberSchema } from '../../../state/store/records.ts';
+import { stringOf } from '../../../../cluster-node/shared/contract/common/string-kinds.ts';
+import { storedClusterSchema, storedMemberSchema } from '../../state/store/records.ts';
 
 const [safe, name, text] = [stringOf('safe'), stringOf('name'), stringOf('text')];
 
