@@ -76,6 +76,8 @@ export class MeteredCall {
   startedAtMs: number;
   /** The prefix of the keys that the call is about now. */
   prefix: string | null = null;
+  /** The call has the token of a login with a password. */
+  hasToken = false;
   /** The call is now sending watch events, so its client counts as served. */
   isDelivering = false;
   /** The call changes keys. A transaction counts as a write until it is known to be read-only. */

@@ -4,9 +4,10 @@ import { RECENT_CLIENT_MS } from '../../../shared/contract/clients/needs.ts';
 import { ClientNeedsTracker, MAX_REMEMBERED_CLIENTS } from './needs.ts';
 
 const clientOf = (user: string) => ({ address: '10.0.0.7', certificate: null, user });
-function put(user: string, changed: { prefix?: string; receivedBytes?: number } = {}) {
+function put(user: string, changed: Partial<Parameters<ClientNeedsTracker['served']>[0]> = {}) {
   const who = { key: clientKey(clientOf(user)), client: clientOf(user) };
-  return { who, method: { name: 'KV/Put' }, prefix: 'app/', isWrite: true, receivedBytes: 9, txnOps: 0, ...changed };
+  const figures = { receivedBytes: 9, txnOps: 0 };
+  return { who, method: { name: 'KV/Put' }, prefix: 'app/', isWrite: true, hasToken: false, ...figures, ...changed };
 }
 
 it('a client is forgotten after an hour, unless it is still connected', () => {
@@ -38,4 +39,38 @@ it('too many prefixes count as any key, and too many clients mark the list as cu
     17,
     '',
   ]);
+});
+
+it('a client has logged in until it has called for an hour without a token', () => {
+  const holdings = ['watcher', 'moved'].map((user) => ({
+    ...clientOf(user),
+    connections: 1,
+    watches: 1,
+    leases: 0,
+    bufferedBytes: 0,
+  }));
+  const tracker = new ClientNeedsTracker(0, () => holdings);
+  for (const user of ['watcher', 'moved']) tracker.served(put(user, { hasToken: true }), 0);
+  const loginsAt = (atMs: number) => {
+    for (const user of ['moved', 'never']) tracker.served(put(user), atMs);
+    return tracker.read(atMs).clients.flatMap(({ client, hasLoggedIn }) => (hasLoggedIn ? client.user : []));
+  };
+  expect([loginsAt(RECENT_CLIENT_MS - 1), loginsAt(RECENT_CLIENT_MS)]).toEqual([['watcher', 'moved'], ['watcher']]);
+});
+
+it('too many prefixes in one folder count as that folder', () => {
+  const tracker = new ClientNeedsTracker(0, () => []);
+  for (let count = 0; count < 100; count++) tracker.served(put('app', { prefix: `/registry/${count}/` }), 0);
+  expect(
+    tracker
+      .read(0)
+      .clients[0]?.uses.slice(15)
+      .map(({ prefix }) => prefix),
+  ).toEqual(['/registry/15/', '/registry/']);
+});
+
+it('a transaction that only reads counts as a range', () => {
+  const tracker = new ClientNeedsTracker(0, () => []);
+  for (const isWrite of [false, true]) tracker.served(put('app', { method: { name: 'KV/Txn' }, isWrite }), 0);
+  expect(tracker.read(0).clients[0]?.uses.map(({ method }) => method)).toEqual(['KV/Range', 'KV/Txn']);
 });

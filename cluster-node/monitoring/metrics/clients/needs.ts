@@ -5,11 +5,11 @@ import type { ClientResourceUse } from '../../../shared/contract/clients/resourc
 import type { MeteredCall } from './counted-call.ts';
 
 export const MAX_REMEMBERED_CLIENTS = 4096;
-/** For each client and method. Further prefixes count as the empty prefix, which stands for any key. */
+/** For each client and method. Further prefixes count as the folder that they share. */
 const MAX_PREFIXES = 16;
 const PRUNE_EVERY_MS = 60_000;
 
-type ServedCall = Pick<MeteredCall, 'who' | 'prefix' | 'isWrite' | 'receivedBytes' | 'txnOps'> & {
+type ServedCall = Pick<MeteredCall, 'who' | 'prefix' | 'isWrite' | 'receivedBytes' | 'txnOps' | 'hasToken'> & {
   readonly method: { readonly name: string };
 };
 
@@ -38,13 +38,32 @@ class RecentPeak {
   }
 }
 
+class UsedPrefixes {
+  readonly #listed = new Set<string | null>();
+  /** The folder of all prefixes that are not listed. */
+  #rest: string | null = null;
+
+  add(prefix: string | null): void {
+    if (this.#listed.has(prefix)) return;
+    if (prefix === null || this.#listed.size < MAX_PREFIXES) return void this.#listed.add(prefix);
+    let rest = this.#rest ?? prefix;
+    while (!prefix.startsWith(rest)) rest = rest.slice(0, rest.slice(0, -1).lastIndexOf('/') + 1);
+    this.#rest = rest;
+  }
+
+  read(): (string | null)[] {
+    return this.#rest === null ? [...this.#listed] : [...this.#listed, this.#rest];
+  }
+}
+
 class Entry {
   readonly client: Client;
   /** The key is the method. A watch may be idle for days, so a prefix stays as long as its client. */
-  readonly prefixes = new Map<string, Set<string | null>>();
+  readonly prefixes = new Map<string, UsedPrefixes>();
   readonly requestBytes = new RecentPeak();
   readonly txnOps = new RecentPeak();
   servedAtMs = 0;
+  tokenUsedAtMs = -Infinity;
 
   constructor(client: Client) {
     this.client = client;
@@ -70,9 +89,11 @@ export class ClientNeedsTracker {
     entry.servedAtMs = nowMs;
     if (call.isWrite) entry.requestBytes.add(call.receivedBytes, nowMs);
     if (call.txnOps > 0) entry.txnOps.add(call.txnOps, nowMs);
-    const prefixes = entry.prefixes.get(call.method.name);
-    if (prefixes === undefined) entry.prefixes.set(call.method.name, new Set([call.prefix]));
-    else if (!prefixes.has(call.prefix)) prefixes.add(prefixes.size < MAX_PREFIXES ? call.prefix : '');
+    if (call.hasToken) entry.tokenUsedAtMs = nowMs;
+    const method = !call.isWrite && call.method.name === 'KV/Txn' ? 'KV/Range' : call.method.name;
+    let prefixes = entry.prefixes.get(method);
+    if (prefixes === undefined) entry.prefixes.set(method, (prefixes = new UsedPrefixes()));
+    prefixes.add(call.prefix);
   }
 
   onMetricsConnection(address: string, nowMs: number): void {
@@ -84,13 +105,17 @@ export class ClientNeedsTracker {
     const metrics = this.#metricsClient;
     return {
       spanMs: Math.min(nowMs - this.#beganAtMs, RECENT_CLIENT_MS),
-      clients: [...this.#entries].map(([key, { client, prefixes, requestBytes, txnOps }]) => ({
-        client,
-        isConnected: connected.has(key),
-        uses: [...prefixes].flatMap(([method, all]) => [...all].map((prefix) => ({ method, prefix }))),
-        requestBytes: requestBytes.read(nowMs),
-        txnOps: txnOps.read(nowMs),
-      })),
+      clients: [...this.#entries].map(
+        ([key, { client, prefixes, requestBytes, txnOps, servedAtMs, tokenUsedAtMs }]) => ({
+          client,
+          isConnected: connected.has(key),
+          // Counted back from the last call, because an idle watcher needs its password again when it reconnects.
+          hasLoggedIn: servedAtMs - tokenUsedAtMs < RECENT_CLIENT_MS,
+          uses: [...prefixes].flatMap(([method, all]) => all.read().map((prefix) => ({ method, prefix }))),
+          requestBytes: requestBytes.read(nowMs),
+          txnOps: txnOps.read(nowMs),
+        }),
+      ),
       isCut: nowMs - this.#cutAtMs < RECENT_CLIENT_MS,
       metricsClient: metrics !== null && nowMs - metrics.atMs < RECENT_CLIENT_MS ? metrics.address : null,
     };

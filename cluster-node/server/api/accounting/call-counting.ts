@@ -58,7 +58,9 @@ export function createCallMetering(
         socket.once('error', () => meter.onEvent('brokenConnections', { who, prefix: null }));
       }
       if (method.name === LEASE_RENEWAL_METHOD) connection.renewsLeases = true;
-      return new MeteredCall(isProbe ? null : meter, method, who, ++calls);
+      const counted = new MeteredCall(isProbe ? null : meter, method, who, ++calls);
+      counted.hasToken = caller.hasToken;
+      return counted;
     };
   };
 }

@@ -5,13 +5,24 @@ import { clientSchema } from './client-calls.ts';
 /** A client counts for this long after it was last served, and as long as it is connected. */
 export const RECENT_CLIENT_MS = 3_600_000;
 
-/** The prefix is that of the traffic lists. Empty: it may be any key. null: the call names no key. */
+/**
+ * The prefix is that of the traffic lists, or the folder that many of them share. Empty: it may be any key. null: the call
+ * names no key. A read-only transaction counts as a range.
+ */
 const keyUseSchema = z.object({ method: z.string(), prefix: z.string().nullable() });
 export type KeyUse = z.infer<typeof keyUseSchema>;
+
+/** What a user must be permitted to do with the keys of a call. A transaction may both read and write them. */
+export function rightsNeededFor({ method }: KeyUse): readonly ('read' | 'write')[] {
+  if (method === 'KV/Range' || method === 'Watch/Watch') return ['read'];
+  return method === 'KV/Put' || method === 'KV/DeleteRange' ? ['write'] : ['read', 'write'];
+}
 
 const servedClientSchema = z.object({
   client: clientSchema,
   isConnected: z.boolean(),
+  /** It logs in with a password, even if its certificate names the same user. */
+  hasLoggedIn: z.boolean(),
   uses: z.array(keyUseSchema),
   /** The lowest `maxRequestBytes` and `maxTxnOps` that admit its recent requests. */
   requestBytes: z.number(),

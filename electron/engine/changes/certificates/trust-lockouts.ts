@@ -8,13 +8,9 @@ import type { ClientTrust } from '../../state/certificates/client-trust.ts';
 
 export function trustLockouts(
   { before, after }: Record<'before' | 'after', ClientTrust>,
-  { certificates }: Pick<RecentClients, 'certificates'>,
+  { certificates, isComplete }: Pick<RecentClients, 'certificates' | 'isComplete'>,
 ): Risk[] {
   const dropped = before.clientCas.filter((one) => !after.clientCas.includes(one)).map(certificateFingerprint);
-  if (certificates === null) {
-    const text = 'The clients of this CA will be refused, and the nodes do not tell whether there are any.';
-    return dropped.length > 0 ? [{ kind: 'lockout', text }] : [];
-  }
   // A revocation names the very certificate to refuse, so it surprises only a client that is still connected.
   const isRefused = ({ chain, isConnected }: CertificateInUse) =>
     chain.some(
@@ -22,8 +18,11 @@ export function trustLockouts(
         dropped.includes(`SHA256:${one.fingerprint}`) ||
         (isConnected && isCertificateRevoked(after.revoked, one) && !isCertificateRevoked(before.revoked, one)),
     );
-  const refused = certificates
+  const refused = (certificates ?? [])
     .filter(isRefused)
     .map(({ name, address }) => ({ address, certificate: name, user: null }));
-  return refused.length === 0 ? [] : [{ kind: 'lockout', text: `This refuses ${listClients(refused)}.` }];
+  if (refused.length > 0) return [{ kind: 'lockout', text: `This refuses ${listClients(refused)}.` }];
+  // A revocation may be urgent, so unknown clients do not hold it up.
+  if (dropped.length === 0 || (certificates !== null && isComplete)) return [];
+  return [{ kind: 'lockout', text: 'The clients of this CA will be refused, and Synod cannot list all clients.' }];
 }

@@ -103,6 +103,15 @@ it('a preview lists the clients that would be refused and its own gaps, and chan
   expect(await state()).toMatchObject({ isEnabled: false, users: { length: 3 } });
 });
 
+it('enabling authentication partly refuses a client whose permission covers only a part of a used prefix', async () => {
+  await addUser('writer', [below('app/x/', 'readwrite')]);
+  recent = recentClients([recentClient({ certificate: 'writer' }, { uses: [put] })]);
+  expect(await preview(enable)).toMatchObject({
+    callers: [{ verdict: 'partlyRefused', reason: expect.stringContaining('write some keys under app/') as string }],
+    risks: [{ kind: 'lockout' }],
+  });
+});
+
 it('enabling authentication is a lockout if it refuses recent clients, and changes nothing until that is accepted', async () => {
   const { risks } = await preview(enable);
   expect(risks).toMatchObject([{ kind: 'lockout' }]);
@@ -163,6 +172,13 @@ it.each<[string, number, AccessChange, RecentClient[]]>([
     [using('KV/Range', 'app/')],
   ],
   ['replacing root by a role that suffices', 0, demote, [as('admin')]],
+  ['replacing root by a role with some of the used keys', 1, demote, [as('admin', { uses: [{ ...put, prefix: '' }] })]],
+  [
+    'replacing root by a role that only reads the keys of a transaction',
+    1,
+    demote,
+    [as('admin', { uses: [{ method: 'KV/Txn', prefix: 'feed/' }] })],
+  ],
   [
     'taking root from a client that compacts',
     1,

@@ -3,7 +3,7 @@
  * of the keys that a client uses, so `limited` is no guarantee. Pure.
  */
 import { type Client, clientKey } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import type { KeyUse } from '../../../../cluster-node/shared/contract/clients/needs.ts';
+import { type KeyUse, rightsNeededFor } from '../../../../cluster-node/shared/contract/clients/needs.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type AffectedCaller, type Permission, ROOT_USER_AND_ROLE_NAME } from '../../../contract/keys/users.ts';
 import { describePermission } from '../../../contract/keys/user-words.ts';
@@ -14,7 +14,6 @@ import type { AccessRules } from './read-access.ts';
 import { findRole, findUser } from './steps.ts';
 
 type Judgement = Pick<AffectedCaller, 'verdict' | 'reason'>;
-type Right = 'read' | 'write';
 
 export interface AccessTransition {
   readonly before: AccessRules;
@@ -24,12 +23,6 @@ export interface AccessTransition {
 }
 
 const order: readonly AffectedCaller['verdict'][] = ['refused', 'partlyRefused', 'limited', 'admitted'];
-const needs: Readonly<Record<string, Right>> = {
-  'KV/Range': 'read',
-  'Watch/Watch': 'read',
-  'KV/Put': 'write',
-  'KV/DeleteRange': 'write',
-};
 const ROOT_ONLY = /^(KV\/Compact$|Maintenance\/|Cluster\/|Auth\/)/;
 const ALL_KEYS: Permission = { right: 'readwrite', scope: { kind: 'prefix', key: '' } };
 const NAMED_PERMISSIONS = 3;
@@ -75,7 +68,7 @@ function effectOn(
     return { verdict: 'refused', reason: `It logs in with the old password of ${name}.` };
   const denied = now.verdict === 'limited' ? [...new Set(uses.flatMap((use) => newlyDenied(use, name, change)))] : [];
   if (denied.length === 0) return was.reason === now.reason ? null : now;
-  const reason = `As ${name}, it loses the permission to ${formatList(denied, 'or')}, which it has been doing.`;
+  const reason = `As ${name}, it loses the permission to ${formatList(denied, 'or')}, which it may need.`;
   return { verdict: 'partlyRefused', reason };
 }
 
@@ -96,22 +89,21 @@ function judge(rules: AccessRules, client: Client): Judgement {
   return { verdict: 'limited', reason: `As ${name}, it may only ${may}${more > 0 ? `; and ${more} more` : ''}.` };
 }
 
-function newlyDenied({ method, prefix }: KeyUse, name: string, { before, after }: AccessTransition): string[] {
+/** A prefix that the kept permissions cover only in part counts as denied, because the client may use any key in it. */
+function newlyDenied(use: KeyUse, name: string, { before, after }: AccessTransition): string[] {
+  const { method, prefix } = use;
   const hadAll = !before.isEnabled || isRoot(before, name);
   if (prefix === null) return hadAll && ROOT_ONLY.test(method) ? [`call ${method}`] : [];
-  const need = needs[method];
   // Nodes record a prefix as text, which loses any bytes that are not valid text.
   const used = { kind: 'prefix', key: keyText(Buffer.from(prefix.replace(/\ufffd.*/s, ''))) } as const;
   const kept = permissionsOf(after, name);
-  const isUsed = ({ right, scope }: Permission) =>
-    (need === undefined || grants(right, need)) && scopesOverlap(scope, used);
-  const isKept = (right: Permission['right']) =>
-    kept.some((one) => grants(one.right, right) && scopeContains(one.scope, used));
-  // Nearly every prefix is wider than the permission that replaces full access, so there only a certain refusal counts.
-  const isDenied = hadAll
-    ? !kept.some(isUsed)
-    : lostPermissions(permissionsOf(before, name), kept).some((lost) => isUsed(lost) && !isKept(lost.right));
-  return isDenied ? [`${need ?? 'use'} keys${used.key === '' ? '' : ` under ${used.key}`}`] : [];
+  const lost = lostPermissions(hadAll ? [ALL_KEYS] : permissionsOf(before, name), kept);
+  return rightsNeededFor(use).flatMap((right) => {
+    const remaining = kept.filter((one) => grants(one.right, right) && scopesOverlap(one.scope, used));
+    const isLost = lost.some((one) => one.right === right && scopesOverlap(one.scope, used));
+    if (!isLost || remaining.some(({ scope }) => scopeContains(scope, used))) return [];
+    return `${right} ${remaining.length > 0 ? 'some ' : ''}keys${used.key === '' ? '' : ` under ${used.key}`}`;
+  });
 }
 
 const grants = (held: Permission['right'], needed: Permission['right']) => held === needed || held === 'readwrite';

@@ -61,8 +61,8 @@ export async function fetchClientTraffic(
 ): Promise<ClientTrafficReport> {
   const members = askedMembers(deps, about);
   const counted = await (period
-    ? recorded(deps, members, { ...period, clusterId: about.clusterId })
-    : Promise.all(members.map((member) => lastMinute(deps, member))));
+    ? fetchRecordedTraffic(deps, members, { ...period, clusterId: about.clusterId })
+    : Promise.all(members.map((member) => fetchLastMinuteTraffic(deps, member))));
   const known = counted.flatMap(({ traffic }) => traffic ?? []);
   const {
     atUnixMs,
@@ -129,7 +129,10 @@ function askedMembers({ store }: ClientListsDeps, { clusterId, nodeId }: PrefixS
   throw new FailureError({ kind: 'notFound', message, nextStep: 'Choose one of its nodes.' });
 }
 
-export async function lastMinute({ agents, clock }: ClientListsDeps, member: StoredMember): Promise<Counted> {
+export async function fetchLastMinuteTraffic(
+  { agents, clock }: ClientListsDeps,
+  member: StoredMember,
+): Promise<Counted> {
   const { name, hostId, nodeId } = member;
   const late = sleep(PATIENCE_MS, null, { ref: false });
   try {
@@ -141,7 +144,7 @@ export async function lastMinute({ agents, clock }: ClientListsDeps, member: Sto
   }
 }
 
-export async function recorded(
+export async function fetchRecordedTraffic(
   deps: ClientListsDeps,
   members: readonly StoredMember[],
   asked: Period & { readonly clusterId: string },

@@ -46,3 +46,17 @@ it('a node that cannot be read leaves the clients incomplete only if it works', 
   const found = [true, false].map((isWorking) => recentClientsOf([{ ...unread, isWorking }, read], NOW));
   expect(found.map(({ isComplete }) => isComplete)).toEqual([false, true]);
 });
+
+const served = { client: who('app'), isConnected: true, hasLoggedIn: true, uses: [], requestBytes: 0, txnOps: 0 };
+
+it('a login that a node reports counts, although no list has it', () => {
+  expect(of({ needs: { ...needs, clients: [served] } }).clients).toMatchObject([{ hasLoggedIn: true }]);
+});
+
+it('a watcher from before the start of a node watches any key, until a node lists its watches', () => {
+  const holdings = [{ ...who('app'), connections: 1, watches: 1, leases: 0, bufferedBytes: 0 }];
+  const recorded = [lists({ atUnixMs: NOW - 70_000, holdings })];
+  const watcher = { ...served, uses: [{ method: 'Watch/Watch', prefix: 'app/' }] };
+  const found = [[], [watcher]].map((clients) => of({ needs: { ...needs, clients }, recorded }));
+  expect(found.map(({ clients }) => clients[0]?.uses.map(({ prefix }) => prefix))).toEqual([[''], ['app/']]);
+});

@@ -23,11 +23,12 @@ import {
 import { formatList, pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
-import { type ClientListsDeps, lastMinute, recorded } from './client-lists.ts';
+import { type ClientListsDeps, fetchLastMinuteTraffic, fetchRecordedTraffic } from './client-lists.ts';
 
 /** A node that hangs must not hold up a change. */
 const PATIENCE_MS = 5000;
 const LOGIN = 'Auth/Authenticate';
+const WATCH = 'Watch/Watch';
 const WRITES = new Set(['KV/Put', 'KV/DeleteRange', 'KV/Txn']);
 /** The shortest encoding of an entry in a transaction's lists. */
 const MIN_TXN_OP_BYTES = 5;
@@ -44,8 +45,6 @@ const MAX_NAMED = 3;
 export interface RecentClient extends ServedClient {
   /** As far as the traffic lists have counted them. */
   readonly calls: number;
-  /** It was seen to log in with a password. Clients that are not their certificate's user have done so too. */
-  readonly hasLoggedIn: boolean;
   /** The nodes that have served it. */
   readonly nodeIds: readonly string[];
 }
@@ -82,7 +81,7 @@ export async function fetchRecentClients(deps: ClientListsDeps, status: ClusterS
   const members = deps.store.listMembers(deps.store.cluster(clusterId).clusterId);
   const toUnixMs = deps.clock();
   const [records, live] = await Promise.all([
-    recorded(deps, members, { clusterId, fromUnixMs: toUnixMs - RECENT_CLIENT_MS, toUnixMs }),
+    fetchRecordedTraffic(deps, members, { clusterId, fromUnixMs: toUnixMs - RECENT_CLIENT_MS, toUnixMs }),
     Promise.all(members.map((member) => askNode(deps, member))),
   ]);
   const recordOf = (name: string) => records.find((one) => one.name === name)?.traffic ?? null;
@@ -101,7 +100,7 @@ async function askNode(deps: ClientListsDeps, member: StoredMember) {
   const asked = deps.agents.call(hostId, 'clientNeeds', { nodeId }).catch(() => null);
   const [needs, { traffic, notKnown }] = await Promise.all([
     Promise.race([asked, sleep(PATIENCE_MS, null, { ref: false })]),
-    lastMinute(deps, member),
+    fetchLastMinuteTraffic(deps, member),
   ]);
   return {
     name,
@@ -128,13 +127,15 @@ export function recentClientsOf(nodes: readonly NodeClients[], nowUnixMs: number
       clientKey,
     );
   const counts = [callsIn(lists.flatMap(({ all }) => all)), callsIn(lists.flatMap(({ last }) => last))];
-  const logins = new Set(
-    lists
-      .flatMap(({ all, last }) => [...all, ...last].flatMap(({ slowest }) => slowest))
-      .filter(({ method, outcome }) => method === LOGIN && outcome === 'ok')
+  const knownWatchers = new Set(
+    told
+      .flatMap(({ clients }) => clients)
+      .filter(({ uses }) => uses.some(({ method, prefix }) => method === WATCH && prefix !== null))
       .map(({ client }) => clientKey(client)),
   );
-  const rows = nodes.flatMap((node) => servedBy(node, nowUnixMs).map((row) => ({ ...row, nodeId: node.nodeId })));
+  const rows = nodes.flatMap((node) =>
+    servedBy(node, nowUnixMs, knownWatchers).map((row) => ({ ...row, nodeId: node.nodeId })),
+  );
   const clients = [...Map.groupBy(rows, ({ client }) => clientKey(client))].map(([key, same]): RecentClient => {
     const [{ client }] = same as [ServedClient & { nodeId: string }];
     const uses = new Map(same.flatMap((row) => row.uses).map((use) => [`${use.method} ${use.prefix}`, use]));
@@ -148,7 +149,7 @@ export function recentClientsOf(nodes: readonly NodeClients[], nowUnixMs: number
       requestBytes: same.reduce((most, row) => Math.max(most, row.requestBytes), 0),
       txnOps: same.reduce((most, row) => Math.max(most, row.txnOps), 0),
       calls: Math.max(...sums),
-      hasLoggedIn: logins.has(key),
+      hasLoggedIn: same.some(({ hasLoggedIn }) => hasLoggedIn),
       nodeIds: [...new Set(same.map(({ nodeId }) => nodeId))],
     };
   });
@@ -168,19 +169,32 @@ export function recentClientsOf(nodes: readonly NodeClients[], nowUnixMs: number
 const isFull = ({ clients, holdings = [] }: ClientTraffic) =>
   Math.max(clients.length, holdings.length) >= MAX_LISTED_TRAFFIC_ROWS;
 
-function servedBy({ needs, lastMinute: last, recorded: all }: NodeClients, nowUnixMs: number): ServedClient[] {
+/** `knownWatchers`: the keys of the clients whose watches a node has listed. */
+function servedBy(
+  { needs, lastMinute: last, recorded: all }: NodeClients,
+  nowUnixMs: number,
+  knownWatchers: ReadonlySet<string>,
+): ServedClient[] {
   const earlier = (all ?? []).filter(({ atUnixMs }) => atUnixMs <= nowUnixMs - (needs?.spanMs ?? 0));
-  const present = needs?.clients ?? (last ? servedIn(last, { isPresent: true }) : []);
-  return [...present, ...earlier.flatMap((period) => servedIn(period, { isPresent: false }))];
+  const present = needs?.clients ?? (last ? servedIn(last, { isPresent: true, knownWatchers }) : []);
+  return [...present, ...earlier.flatMap((period) => servedIn(period, { isPresent: false, knownWatchers }))];
 }
 
-function servedIn(period: ClientTraffic, { isPresent }: { isPresent: boolean }): ServedClient[] {
+function servedIn(
+  period: ClientTraffic,
+  { isPresent, knownWatchers }: { isPresent: boolean; knownWatchers: ReadonlySet<string> },
+): ServedClient[] {
   const { clients, unlisted = [], holdings = [], slowest, largest } = period;
   const served = [...clients, ...unlisted].filter(({ calls }) => (calls.ok ?? 0) > 0);
   const watching = holdings.filter(({ watches }) => watches > 0);
   const open = new Set(holdings.filter(({ connections }) => isPresent && connections > 0).map(clientKey));
   const requests = [...slowest, ...largest].filter(
     ({ method, outcome }) => outcome === 'ok' && !OPEN_TO_ALL.has(method),
+  );
+  const logins = new Set(
+    slowest
+      .filter(({ method, outcome }) => method === LOGIN && outcome === 'ok')
+      .map(({ client }) => clientKey(client)),
   );
   const byClient = Map.groupBy(requests, ({ client }) => clientKey(client));
   return [...served, ...watching, ...requests.map(({ client }) => client)]
@@ -191,13 +205,15 @@ function servedIn(period: ClientTraffic, { isPresent }: { isPresent: boolean }):
       const bytesOf = (counts: (method: string) => boolean) =>
         Math.max(0, ...own.filter(({ method }) => counts(method)).map(({ receivedBytes }) => receivedBytes));
       // The lists do not say which keys a client watches.
-      const isWatching = watching.some((row) => clientKey(row) === clientKey(client));
+      const mayWatchAnyKey =
+        !knownWatchers.has(clientKey(client)) && watching.some((row) => clientKey(row) === clientKey(client));
       return {
         client,
         isConnected: open.has(clientKey(client)),
+        hasLoggedIn: logins.has(clientKey(client)),
         uses: [
           ...own.map(({ method, prefix }) => ({ method, prefix })),
-          ...(isWatching ? [{ method: 'Watch/Watch', prefix: '' }] : []),
+          ...(mayWatchAnyKey ? [{ method: WATCH, prefix: '' }] : []),
         ],
         requestBytes: bytesOf((method) => WRITES.has(method)),
         // The lists have no number of operations, so this is the most that fit into the request.

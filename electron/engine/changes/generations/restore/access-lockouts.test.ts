@@ -21,5 +21,32 @@ it.for<[string, number, StoredAccess | null, StoredAccess, object]>([
   ['turns authentication on for a user', 0, off, on, { certificate: 'app' }],
   ['refuses a client that is refused already', 0, on, on, { certificate: 'operator' }],
 ])('a restore of data that %s has %i lockouts', ([, count, now, after, who]) => {
-  expect(restoredAccessLockouts({ now, after }, [recentClient(who)])).toHaveLength(count);
+  const recent = { clients: [recentClient(who)], isComplete: true, isServing: true };
+  expect(restoredAccessLockouts({ now, after }, recent)).toHaveLength(count);
+});
+
+it.for<[string, string, number]>([
+  ['KV/Put', 'app/', 0],
+  ['KV/Put', 'app/x/', 0],
+  ['KV/Put', '', 1],
+  ['KV/Put', 'other/', 1],
+  ['KV/Range', 'app/', 1],
+])(
+  'a restore that turns authentication on, with a client that calls %s under “%s”, has %i lockouts',
+  ([method, prefix, count]) => {
+    const clients = [recentClient({ certificate: 'app' }, { uses: [{ method, prefix }] })];
+    expect(
+      restoredAccessLockouts({ now: off, after: on }, { clients, isComplete: true, isServing: true }),
+    ).toHaveLength(count);
+  },
+);
+
+it.for<[string, number, StoredAccess | null, StoredAccess, boolean]>([
+  ['changes a password', 1, on, oldPassword, true],
+  ['turns authentication on', 1, off, on, true],
+  ['keeps all access', 0, on, on, true],
+  ['changes a password of a cluster without a quorum', 0, on, oldPassword, false],
+  ['follows the loss of all nodes', 0, null, on, false],
+])('while some clients are unknown, a restore that %s has %i lockouts', ([, count, now, after, isServing]) => {
+  expect(restoredAccessLockouts({ now, after }, { clients: [], isComplete: false, isServing })).toHaveLength(count);
 });

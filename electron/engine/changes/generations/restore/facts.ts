@@ -1,6 +1,7 @@
 /** Reads what a restore in place depends on: its source, the hosts that answer, and any unfinished request. */
 
 import type { KeyChangeCounts, InPlaceRestoreRequest } from '../../../../contract/changes/restore.ts';
+import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { blockingReseedAdvice } from '../../../monitoring/status/unfinished.ts';
 import { describeUnfinishedReseed } from '../../../monitoring/status/unfinished-order.ts';
 import { unfinishedReseed, nodesAwaitingDataRollback } from '../../../state/store/pure/reseed-states.ts';
@@ -166,9 +167,14 @@ async function compare(deps: ClusterContext, cluster: StoredCluster, source: Res
   const now = present?.isAuthEnabled ?? ((await isAuthMarkedOnHosts(deps, cluster)) || null);
   if ('message' in wanted) return { keys: null, auth: { now, after: null }, whyUncounted: wanted.message };
   const auth = { now, after: wanted.isAuthEnabled };
-  const recent =
-    wanted.isAuthEnabled && !source.storeSource ? (await deps.recentClientsOf(cluster.clusterId)).clients : [];
-  const accessLockouts = restoredAccessLockouts({ now: present?.access ?? null, after: wanted.access }, recent);
+  const recent = wanted.isAuthEnabled && !source.storeSource ? await deps.recentClientsOf(cluster.clusterId) : null;
+  const accessLockouts =
+    recent === null
+      ? []
+      : restoredAccessLockouts(
+          { now: present?.access ?? null, after: wanted.access },
+          { ...recent, isServing: isServing(deps.nodes.status(cluster.clusterId)) === true },
+        );
   return present === null
     ? { keys: null, auth, accessLockouts, whyUncounted: 'No node responds with its current keys.' }
     : { keys: present.changes, auth, accessLockouts };

@@ -38,6 +38,7 @@ it.each<[ClusterSettings, ClusterSettings, string, RecentClients | null]>([
   [{}, { maxRequestBytes: 65_536 }, 'api at 10.0.0.7', withCertificate],
   [{ maxTxnOps: 500 }, {}, 'api at 10.0.0.7', withCertificate],
   [metrics, {}, 'from 10.0.0.2', scraped],
+  [metrics, {}, 'scrapes would no longer', recentClients([], { isComplete: false })],
   [metrics, { listenMetrics: { port: 2382 } }, 'port 2381', recentClients([], { metricsClients: null })],
   [metrics, { listenMetrics: { address: '127.0.0.1', port: 2381 } }, 'from 10.0.0.2', scraped],
   [{ tlsSans: ['a.example.org', 'b.example.org'] }, { tlsSans: ['a.example.org'] }, 'to b.example.org', null],

@@ -72,9 +72,10 @@ const rules: Readonly<Record<SettingOrTimeoutName, Rule | { readonly refusesNobo
     if (before === undefined) return false;
     const isOnAll = now?.address === '::' || (now?.address === '0.0.0.0' && !before.address?.includes(':'));
     if (now?.port === before.port && (isOnAll || now.address === before.address)) return false;
-    const { metricsClients: from } = await recent();
-    const whose = from === null ? '' : ` from ${formatList(from)}`;
-    return from?.length !== 0 && `health checks and scrapes${whose} would no longer reach port ${before.port}`;
+    const { metricsClients: from, isComplete } = await recent();
+    if (from?.length === 0 && isComplete) return false;
+    const whose = from?.length ? ` from ${formatList(from)}` : '';
+    return `health checks and scrapes${whose} would no longer reach port ${before.port}`;
   },
   // A node cannot tell which name a client checks: none is sent for an IP address.
   tlsSans({ now: { tlsSans: kept = [] }, before, status }) {
