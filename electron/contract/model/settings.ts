@@ -296,6 +296,13 @@ export function describeSettingChanges(before: ConfiguredSettings, after: Config
   });
 }
 
+/** The names on both sides of each `tls-san` line of `describeSettingChanges` that a text quotes. */
+export function changedTlsSansIn(text: string): string[] {
+  return [...text.matchAll(/\btls-san: (\S+) -> ([^\s)]+)/g)]
+    .flatMap(([, before, after]) => `${before},${after}`.split(','))
+    .filter((name) => name !== '' && name !== 'none');
+}
+
 /** Such as "Configure orders (backup-every: 6h -> 1h)". */
 export function titleWithChanges(title: string, changes: readonly string[]): string {
   return changes.length === 0 ? title : `${title} (${changes.join(', ')})`;

@@ -4,6 +4,8 @@ import type { RevisionAuthor } from '../../../../cluster-node/shared/contract/cl
 import { stringOf } from '../../../../cluster-node/shared/contract/common/string-kinds.ts';
 import { nodeDutiesSchema } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { healthProblemOf } from '../../../../cluster-node/shared/judgement/health-problem.ts';
+import { clusterPlanSchema } from '../../../contract/changes/clusters.ts';
+import { describeSettingChanges, titleWithChanges } from '../../../contract/model/settings.ts';
 import type { BundleRecords } from '../../../contract/incidents/bundle.ts';
 import type { Incident } from '../../../contract/incidents/incidents.ts';
 import type { AuditEntry } from '../../../contract/state/audit.ts';
@@ -206,6 +208,42 @@ describe('what leaves the computer', () => {
     const text = JSON.stringify([hidden.nodes[0]?.events, explainIncident(hidden).report?.timeline]);
     expect(text).toMatch(/500 keys under prefix-1\/ were deleted in revision 7 by client-1 .*address-1/);
     expect(text).not.toMatch(/config|web1|\bann|10\.0/);
+  });
+
+  const lockout = 'The larger requests of Billing Service at 10.0.0.7 would be refused.';
+
+  it("does not name the clients of a plan's lockout once addresses are replaced", () => {
+    const plan = {
+      schema: clusterPlanSchema,
+      value: { warnings: [lockout], risks: [{ kind: 'lockout', text: lockout }] },
+    };
+    const text = 'This change would refuse clients.';
+    expect(shown(plan, ANONYMOUS)).toEqual({ warnings: [text], risks: [{ kind: 'lockout', text }] });
+    expect(shown(plan)).toEqual(plan.value);
+  });
+
+  it('does not name the clients of a lockout that an operation failed with, once addresses are replaced', () => {
+    const steps = [{ step: 'Apply', state: 'failed', detail: `host-1: ${lockout.toLowerCase()}` }];
+    const records = {
+      actions: [
+        { kind: 'clusterCreate', title: 'Apply orders', result: 'failed', outcome: lockout, steps } as AuditEntry,
+      ],
+      events: [{ subject: 'The', text: lockout.slice(4) }] as TimelineEvent[],
+    };
+    const hidden = clean(records, ANONYMOUS);
+    expect(JSON.stringify(hidden)).not.toMatch(/billing/i);
+    expect(hidden.events).toMatchObject([{ subject: 'Apply orders (failed)' }]);
+    expect(clean(records)).toMatchObject(records);
+  });
+
+  it('has no removed tls-san, even if it has no dot', () => {
+    const withNames = (...tlsSans: string[]) => ({ heartbeatMs: 50, electionTimeoutMs: 300, settings: { tlsSans } });
+    const changes = describeSettingChanges(withNames('lb', 'vip'), { ...withNames(), settings: {} });
+    const title = titleWithChanges('Configure orders', changes);
+    const entry: Partial<AuditEntry> = { title, who: 'ann@desk', steps: [], commands: [] };
+    expect(addressReplacer(machineNamesIn(entry as AuditEntry))(title)).toBe(
+      'Configure orders (tls-san: address-1,address-2 -> none)',
+    );
   });
 
   it('has no name of a host that has left the fleet', () => {

@@ -1,5 +1,6 @@
 /** Replaces addresses in texts by "address-1", "address-2" and so on. The same address always gets the same name. */
 import { isWildcardAddress } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { changedTlsSansIn } from '../../../../contract/model/settings.ts';
 import type { AuditEntry } from '../../../../contract/state/audit.ts';
 import { placeholders, wordPattern } from './placeholders.ts';
 
@@ -39,8 +40,9 @@ export function addressReplacer(names: readonly string[]): (text: string) => str
     );
 }
 
-/** The machines that an audit entry names. Only the audit log still knows a host that has left the fleet. */
-export function machineNamesIn({ who, host, address, steps, commands }: AuditEntry): string[] {
+/** The machines that an audit entry names. Only the audit log still knows a host that has left the fleet, or a removed `tls-san`. */
+export function machineNamesIn({ who, host, address, title, outcome, steps, commands }: AuditEntry): string[] {
   const hosts = [...steps, ...commands].map((part) => part.host);
-  return [who.split('@').at(-1), host, address, ...hosts].flatMap((name) => name ?? []);
+  const tlsSans = changedTlsSansIn([title, outcome, ...steps.map(({ detail }) => detail)].join('\n'));
+  return [who.split('@').at(-1), host, address, ...hosts, ...tlsSans].flatMap((name) => name ?? []);
 }

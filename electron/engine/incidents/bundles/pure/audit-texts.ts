@@ -53,6 +53,10 @@ function substituteTitle(kind: string, { keyNames, replaceAddresses }: Redaction
   return (isAboutKeys ? !keyNames : replaceAddresses) ? declared.title : null;
 }
 
+/** A failure may quote a lockout, and so name clients that no field of the bundle declares. */
+const isFailureWithheld = ({ result }: AuditEntry, { replaceAddresses }: RedactionOptions) =>
+  replaceAddresses && result === 'failed';
+
 /** For the summary of an audit entry that explanations use. */
 export function withDeclaredTitle<Act extends Pick<AuditEntry, 'kind' | 'title' | 'why'>>(
   act: Act,
@@ -70,6 +74,10 @@ export function withDeclaredTexts(whole: AuditEntry, options: RedactionOptions):
   const entry = { ...withDeclaredTitle(whole, options), nextStep: undefined, remedies: undefined };
   if (substituteTitle(whole.kind, options) !== null)
     return { ...entry, outcome: null, gap: entry.gap && GAP, steps: [], commands: [] };
+  if (isFailureWithheld(whole, options)) {
+    const steps = whole.steps.map((step) => (step.state === 'failed' ? { ...step, detail: null } : step));
+    return { ...entry, outcome: null, steps };
+  }
   const hasOutcome = !whole.isOfOtherConsole && SENSITIVE_KINDS.get(whole.kind)?.names !== 'values';
   return hasOutcome ? entry : { ...entry, outcome: null };
 }
@@ -77,14 +85,15 @@ export function withDeclaredTexts(whole: AuditEntry, options: RedactionOptions):
 /** The timeline and the charts' marks quote operations. Maps each withheld sentence to its substitute. */
 export function withheldPhrases(entries: readonly AuditEntry[], options: RedactionOptions): Map<string, string> {
   return new Map(
-    entries.flatMap(({ kind, title, outcome }): [string, string][] => {
-      const substitute = OPERATION_KINDS.has(kind) ? substituteTitle(kind, options) : null;
-      return substitute === null
-        ? []
-        : [
-            [title, substitute],
-            [outcome ?? '', `${substitute} (ended)`],
-          ];
+    entries.flatMap((entry): [string, string][] => {
+      const { kind, title, outcome } = entry;
+      if (!OPERATION_KINDS.has(kind)) return [];
+      const substitute = substituteTitle(kind, options);
+      if (substitute === null) return isFailureWithheld(entry, options) ? [[outcome ?? '', `${title} (failed)`]] : [];
+      return [
+        [title, substitute],
+        [outcome ?? '', `${substitute} (ended)`],
+      ];
     }),
   );
 }

@@ -1,6 +1,7 @@
 /** Removes from a bundle's parts what must not leave this computer. */
 import * as z from 'zod';
 import { stringOf } from '../../../../../cluster-node/shared/contract/common/string-kinds.ts';
+import { riskSchema } from '../../../../contract/changes/risks.ts';
 import { type BundleRecords, bundleRecordsSchema, type IncidentBundle } from '../../../../contract/incidents/bundle.ts';
 import { type IncidentFacts, incidentFactsSchema } from '../../../../contract/incidents/causes.ts';
 import type { Incident } from '../../../../contract/incidents/incidents.ts';
@@ -14,6 +15,8 @@ const HARMLESS_PROGRAMS =
 /** The kernel's audit lines and systemd's transient units quote command lines. */
 const QUOTES_A_COMMAND =
   /\baudit\b|command line|\brun-[\w-]+\.(service|scope)|^Start(ed|ing) (\S+ - )?(\[systemd-run\] )?\//i;
+
+const previewSchema = z.object({ risks: z.array(riskSchema) });
 
 interface BundleParts {
   readonly records: BundleRecords;
@@ -33,7 +36,10 @@ interface RedactedParts {
 export function redactBundleParts(parts: BundleParts, options: RedactionOptions): RedactedParts {
   const acts = parts.facts.acts.map((act) => withDeclaredTitle(act, options));
   const facts = { schema: incidentFactsSchema, value: { ...parts.facts, acts } };
-  const phrases = withheldPhrases(parts.records.actions, options);
+  const phrases = new Map([
+    ...withheldPhrases(parts.records.actions, options),
+    ...(options.replaceAddresses ? withheldLockouts(parts.attachments) : []),
+  ]);
   const records = { schema: bundleRecordsSchema, value: shareableRecords(parts.records, options, phrases) };
   const machines = { schema: z.array(stringOf('address')), value: parts.machines };
   const redact = createRedactor(options, [facts, records, machines, ...parts.attachments], phrases);
@@ -45,6 +51,14 @@ export function redactBundleParts(parts: BundleParts, options: RedactionOptions)
       content: redact(one),
     })),
   };
+}
+
+/** A plan's lockouts name clients that no field of the bundle may declare. Maps each sentence to its substitute. */
+function withheldLockouts(attachments: readonly Declared[]): [string, string][] {
+  return attachments
+    .flatMap(({ value }) => previewSchema.safeParse(value).data?.risks ?? [])
+    .filter(({ kind }) => kind === 'lockout')
+    .map(({ text }) => [text, 'This change would refuse clients.']);
 }
 
 function shareableRecords(
