@@ -22,7 +22,7 @@ import { addClusterFileHosts, resolveClusterFileHosts } from './cluster-file/fil
 import type { ClusterFileDeps } from './cluster-file/parts.ts';
 import { readClusterFile } from './cluster-file/read-file.ts';
 import { exportClusterFile } from './cluster-file/write-file.ts';
-import { configuredRecipients } from './clusters/backup-recipients.ts';
+import { configuredRecipients, confirmedRecipients } from './clusters/backup-recipients.ts';
 import type { ProvisioningDeps } from './install/cluster/rollout.ts';
 import { singleHostPreflight, runPreflight } from './hosts/checks/preflight.ts';
 import { saveOldGeneration } from './generations/restore/save-set-aside.ts';
@@ -50,7 +50,7 @@ export function backupHandlers(deps: ProvisioningDeps & ScheduledBackupDeps, fet
   const taking: BackupDeps = {
     ...deps,
     fromDisks: (request, at) => saveOldGeneration(deps, request, at),
-    recipientsOf: (cluster) => configuredRecipients(deps, cluster),
+    recipientsOf: (cluster) => confirmedRecipients(deps, cluster),
   };
   return os.router({
     take: os.take.handler(({ input }) => beginBackup(taking, input)),
@@ -68,7 +68,8 @@ export function backupHandlers(deps: ProvisioningDeps & ScheduledBackupDeps, fet
     stored: os.stored.handler(({ input }) => listBackupsAt(deps, input.location, input.login)),
     open: os.open.handler(async ({ input }) => ({ path: await fetched.open(input) })),
     close: os.close.handler(({ input }) => fetched.close(input.path)),
-    save: os.save.handler(({ input }) => fetched.save(input, taking.recipientsOf)),
+    // A scheduled backup must be available when all hosts are lost.
+    save: os.save.handler(({ input }) => fetched.save(input, (cluster) => configuredRecipients(deps, cluster))),
   });
 }
 

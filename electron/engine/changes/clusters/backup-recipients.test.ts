@@ -1,0 +1,33 @@
+import { expect, it } from 'vitest';
+import type { StoredCluster } from '../../state/store/records.ts';
+import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
+import { configuredRecipients, confirmedRecipients } from './backup-recipients.ts';
+
+const clusterWith = (recipients: string[]) =>
+  ({ clusterId: 'c-aaaaaaaa', name: 'orders', duties: { revision: 1, backups: { recipients } } }) as StoredCluster;
+
+const consoleWith = ({ isReachable }: { isReachable: boolean }) =>
+  ({
+    store: { listMembers: () => [{ hostId: 'h-1' }], getDocument: () => null },
+    nodes: { status: () => ({ members: [{ sample: null }] }) },
+    hosts: { get: (hostId: string) => ({ hostId }) },
+    port: { isReachable: () => isReachable, gather: () => Promise.reject(new Error('connection refused')) },
+  }) as unknown as ProvisioningDeps;
+
+it('a console that reaches no host refuses to take a backup in clear', async () => {
+  await expect(confirmedRecipients(consoleWith({ isReachable: false }), clusterWith([]))).rejects.toMatchObject({
+    failure: { kind: 'refused', message: expect.stringContaining('No host of orders responds') as string },
+  });
+});
+
+it('a console that reaches no host encrypts a backup to the keys that it knows', async () => {
+  expect(await confirmedRecipients(consoleWith({ isReachable: false }), clusterWith(['age1a']))).toEqual(['age1a']);
+});
+
+it('a console that reaches a host takes a backup in clear if no key is set', async () => {
+  expect(await confirmedRecipients(consoleWith({ isReachable: true }), clusterWith([]))).toEqual([]);
+});
+
+it('a console that reaches no host still saves a scheduled backup', async () => {
+  expect(await configuredRecipients(consoleWith({ isReachable: false }), clusterWith([]))).toEqual([]);
+});
