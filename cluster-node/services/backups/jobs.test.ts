@@ -42,8 +42,9 @@ async function take(hoursAgo: number, { recipients = [] as string[], clusterId =
 }
 
 /** Keeps only the newest three. */
+const keep = { hours: 0, days: 0, weeks: 0 };
+
 function send(...notes: BackupMetadata[]) {
-  const keep = { hours: 0, days: 0, weeks: 0 };
   return run({ kind: 'send', ...own, clusterId: notes[0]?.clusterId ?? '', notes, store, keep });
 }
 
@@ -66,7 +67,10 @@ const storedSegment = (isEncrypted: boolean) =>
 test('a backup reaches the destination, is listed there, and is read back whole', async () => {
   const note = await take(0);
   await send(note);
-  expect(JSON.parse(String(await run({ kind: 'list', store, clusterId: CLUSTER })))).toEqual(note);
+  expect(JSON.parse(String(await run({ kind: 'list', store, clusterId: CLUSTER })))).toEqual({
+    ...note,
+    prunedBy: keep,
+  });
   const read = await run({ kind: 'read', store, name: note.name });
   expect(read).toEqual(readFileSync(join(own.folder, note.name)));
   expect([read.length, note.snapshotBytes, read.includes(SECRET)]).toEqual([note.fileBytes, SECRET.length, true]);

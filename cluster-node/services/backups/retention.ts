@@ -2,7 +2,7 @@
 import type { BackupRetention } from '../../shared/contract/services/backups.ts';
 
 const HOUR_MS = 3_600_000;
-const DAY_MS = 24 * HOUR_MS;
+export const DAY_MS = 24 * HOUR_MS;
 /** 1970 began on a Thursday, and weeks begin on Monday. */
 const WEEK_SHIFT_MS = 3 * DAY_MS;
 const NEWEST_KEPT = 3;

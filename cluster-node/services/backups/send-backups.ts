@@ -1,8 +1,9 @@
 /** The job that uploads a node's backups to the destination, and applies the retention policy there. */
+import { isDeepStrictEqual } from 'node:util';
 import type { BackupJobOf } from '../../shared/contract/services/backup-jobs.ts';
-import type { BackupMetadata } from '../../shared/contract/services/backups.ts';
+import type { BackupMetadata, ParsedBackupName } from '../../shared/contract/services/backups.ts';
 import { parsePartialBackupName } from './folder-store.ts';
-import { expiredBackups } from './retention.ts';
+import { backupsNewestFirst, DAY_MS, expiredBackups } from './retention.ts';
 import { pruneArchivedSegments, pruneSegmentReceipts, withoutNeededBackups } from './segment-jobs.ts';
 import { type BackupStorage, backupsWithMetadata, listValidBackups, pruneBackups, putBackup } from './store.ts';
 
@@ -33,7 +34,7 @@ export async function sendBackups(
   const sent: BackupMetadata[] = [];
   for (const note of missing) {
     try {
-      await putBackup(store, note, source.read(note.name));
+      await putBackup(store, { ...note, prunedBy: keep }, source.read(note.name));
       sent.push(note);
     } catch (error) {
       // An older backup may be damaged here, and is tried again with the next backup.
@@ -41,9 +42,10 @@ export async function sendBackups(
     }
   }
   const backups = [...there, ...sent];
+  const postponed = keptEarlierToday(there, { keep, nowUnixMs });
   const expired = await withoutNeededBackups(store, {
     backups,
-    expired: expiredBackups(backups, keep, nowUnixMs),
+    expired: new Set([...expiredBackups(backups, keep, nowUnixMs)].filter((name) => !postponed.has(name))),
   }).catch((error: Error) => error);
   if (expired instanceof Error) return expired.message;
   const isGone = ({ name, isThere }: (typeof noted)[number]) => !isThere && !sent.some((one) => one.name === name);
@@ -60,4 +62,21 @@ export async function sendBackups(
     (oldest ? await pruneArchivedSegments(store, oldest) : null) ??
     (oldest && previous ? await pruneSegmentReceipts(store, { oldest, previous }) : null)
   );
+}
+
+/**
+ * The old, expired backups that today's previous upload has kept under the same policy. Deciding whether a restore still
+ * needs one lists all segments since then, so only the first upload of a day does that.
+ */
+function keptEarlierToday(
+  there: readonly (BackupMetadata | ParsedBackupName)[],
+  { keep, nowUnixMs }: Pick<Order, 'keep' | 'nowUnixMs'>,
+): Set<string> {
+  const [previous] = backupsNewestFirst(there, nowUnixMs);
+  const isToday = (unixMs: number) => Math.floor(unixMs / DAY_MS) === Math.floor(nowUnixMs / DAY_MS);
+  const wasPruned = previous && 'prunedBy' in previous && isDeepStrictEqual(previous.prunedBy, keep);
+  if (!wasPruned || !isToday(previous.createdAtUnixMs)) return new Set();
+  const old = there.filter(({ createdAtUnixMs }) => createdAtUnixMs < nowUnixMs - DAY_MS);
+  const expired = expiredBackups(there, keep, nowUnixMs);
+  return new Set(old.map(({ name }) => name).filter((name) => expired.has(name)));
 }

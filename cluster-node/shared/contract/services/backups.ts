@@ -158,6 +158,8 @@ export const backupMetadataSchema = z.object({
   isRepair: z.literal(true).optional(),
   /** Only at the destination: the member slot of the node that has sent it there. */
   sentBy: z.number().int().optional(),
+  /** Only at the destination: the retention policy that was applied there after its upload. */
+  prunedBy: backupRetentionSchema.optional(),
   snapshotBytes: z.number().int().min(1),
   fileBytes: z.number().int().min(1),
   fileSha256: z.string().regex(/^[0-9a-f]{64}$/),

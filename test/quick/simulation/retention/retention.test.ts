@@ -1,10 +1,11 @@
 /** Pruning a destination leaves every point since the oldest retained backup restorable, and its size bounded. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import {
   type BackupRetention,
   DEFAULT_BACKUP_RETENTION,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { segmentNamePrefix } from '../../../../cluster-node/shared/contract/services/segments.ts';
 import { Generation, listSite, MemoryStorage, type Site } from './site.ts';
 
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
@@ -123,4 +124,28 @@ it.for([true, false])('frequent backups are thinned out to the policy (log archi
     if (isArchiving) await cluster.archive();
     expect((await listSite(site)).backups.length).toBeLessThanOrEqual(3 + 5 + 2);
   }
+});
+
+it('an old backup that is still needed has its segments listed once a day, or when the policy changes', async () => {
+  const site = openSite(DEFAULT_BACKUP_RETENTION);
+  const cluster = new Generation(site);
+  await cluster.backUp();
+  await cluster.loseLog();
+  const gap = segmentNamePrefix(site.clusterId, site.clock.nowUnixMs);
+  const listing = vi.spyOn(site.store, 'namesIn');
+  const listsGapAfter = async (ms: number) => {
+    site.clock.nowUnixMs += ms;
+    cluster.write();
+    await cluster.archive();
+    listing.mockClear();
+    await cluster.backUp();
+    return listing.mock.calls.some(([folder, { after = gap } = {}]) => gap.startsWith(`${folder}/`) && after < gap);
+  };
+  for (let count = 0; count < 19; count++) await listsGapAfter(6 * HOUR);
+  const listed = [];
+  for (let count = 0; count < 5; count++) listed.push(await listsGapAfter(6 * HOUR));
+  site.keep = { ...site.keep, weeks: 3 };
+  expect([...listed, await listsGapAfter(HOUR)]).toEqual([true, false, false, false, true, true]);
+  const { canRestore } = await listSite(site);
+  expect(site.points.slice(2).filter((point) => !canRestore(point))).toEqual([]);
 });
