@@ -2,7 +2,7 @@
  * The client port: accepts connections and connects the transport to request-pipeline.ts. With TLS, clients need a certificate
  * of a trusted CA, unless the settings make it optional. Without TLS, the port speaks HTTP/2 in the clear (h2c).
  */
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { type AddressInfo, createServer, type Server, Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { remoteAddressOf } from '../net/address.ts';
 import { ClientFaultFilter } from '../net/client-filter.ts';
@@ -129,7 +129,8 @@ export function createClientServer(
     nowMs: () => performance.now(),
   });
   const listener = createServer({ noDelay: true, pauseOnConnect: true }, (socket) => {
-    socket.setKeepAlive(KEEP_ALIVE);
+    // The warm-up's connections are streams in memory.
+    if (socket instanceof Socket) socket.setKeepAlive(KEEP_ALIVE);
     meter.connections += 1;
     socket.on('close', () => (meter.connections -= 1));
     const isOverLimit = meter.connections >= listener.maxConnections;
