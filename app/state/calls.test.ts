@@ -22,6 +22,7 @@ beforeEach(async () => {
   vi.useFakeTimers();
   vi.stubGlobal('window', new EventTarget());
   vi.stubGlobal('location', new URL('http://127.0.0.1/'));
+  vi.stubGlobal('localStorage', { getItem: () => 'secret' });
   vi.stubGlobal('WebSocket', SilentSocket);
   keepEngineConnected();
   await happens('open');

@@ -72,7 +72,7 @@ async function prepare(target: EtcdEndpoint) {
     'garbage token': 'garbage',
     'no permission': await client.login('alice', 'secret of alice'),
   };
-  /** Of a success, only a watch's content is compared, because it may be a refusal. */
+  /** The content of a success is compared only for a watch, because it may be a refusal. */
   const ask = async (path: string, caller: Caller, way: Way) => {
     const { result, ...rest } = await firstWireAnswer(target, {
       path,

@@ -34,7 +34,7 @@ export class FairByteBudget implements BudgetAccount {
     return this.usedRatio > 0.75 && this.isHeavy;
   }
 
-  /** Of the whole budget: a sole holder could take no more. Until then, no holder is over its share. */
+  /** The whole budget is so low that a sole holder could take no more. Until then, no holder is over its share. */
   get isDownToReserve(): boolean {
     return this.held > this.#multiple * (this.#capacity - this.held);
   }

@@ -20,7 +20,7 @@ export const serviceSummarySchema = z.object({
   clusterId: z.string(),
   /** Tells which of the source's nodes have missed a change. */
   dutiesRevision: z.number(),
-  /** By part. They cover secrets, so only a console's certificate may read them. */
+  /** The digest of each part. They cover secrets, so only a console's certificate may read them. */
   digests: z.record(z.string(), z.string()),
   /** The further names in the node's certificate, which the digest of the settings leaves out. */
   tlsSans: z.array(z.string()),

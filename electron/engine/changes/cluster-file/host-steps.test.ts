@@ -42,6 +42,7 @@ async function move(generation: number) {
     store,
     nodes,
     resources: {},
+    recentClientsOf: () => ({ clients: [], runningNodeIds: [], isComplete: true, doubts: [] }),
     calls: { changes: { preview: () => ({ consents: [{ ...currentConsent(nodes.status()), generation }] }) } },
     hostChanges: pLimit(1),
     privileges: { forget() {} },
