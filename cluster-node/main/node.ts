@@ -6,7 +6,7 @@
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RecorderSampler } from '../monitoring/recorder/sampler.ts';
-import type { PaxosCoreEvent, PaxosCoreInput } from '../paxos/interface.ts';
+import type { PaxosCoreInput } from '../paxos/interface.ts';
 import { adminHandlers } from '../server/admin/admin-handlers.ts';
 import { NodeFaults } from '../server/admin/node-faults.ts';
 import { type ClientServer, createClientServer } from '../server/api/client-server.ts';
@@ -21,10 +21,9 @@ import type { CoreLoop } from '../server/loop/core-loop.ts';
 import { LogDiskMonitor } from '../server/loop/log-disk.ts';
 import { PeerLinks } from '../server/loop/peer-links.ts';
 import { CoreTicker } from '../server/loop/ticker.ts';
-import { bestLeaderSuccessor, LeaderHandover } from '../server/members/handover.ts';
-import { LeaderPlacement } from '../server/members/leader-placement.ts';
-import { MemberChangeForwarder } from '../server/members/member-changes.ts';
-import { Reconfigurer } from '../server/members/reconfiguring.ts';
+import { bestLeaderSuccessor, type LeaderHandover } from '../server/members/handover.ts';
+import type { LeaderPlacement } from '../server/members/leader-placement.ts';
+import type { Reconfigurer } from '../server/members/reconfiguring.ts';
 import { CertificateRevocations } from '../server/members/revocations.ts';
 import { explainListenError } from '../server/net/listen.ts';
 import { LinkFaultFilter } from '../server/peer/link-filter.ts';
@@ -50,13 +49,13 @@ import { JitWarmUp } from '../server/warm-up/warm-up.ts';
 import { NodeAlerts } from '../services/alerts/node-alerts.ts';
 import { VERSION } from '../shared/basics/version.ts';
 import type { BriefNodeSample } from '../shared/contract/calls/sample.ts';
-import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import { metricsListenerOf } from '../shared/contract/cluster/cluster-settings.ts';
 import { generationHasServed } from '../shared/contract/cluster/generation.ts';
 import { createCoreLoop } from './node-loop.ts';
 import type { NodeComponents } from './node-parts.ts';
 import { startBackups } from './start-backups.ts';
 import { startServingGate } from './start-gate.ts';
+import { startLeadership } from './start-leadership.ts';
 import { startMaintenanceLock } from './start-maintenance-lock.ts';
 import { startFlightRecording } from './start-recording.ts';
 import { startFairSharing } from './start-sharing.ts';
@@ -223,32 +222,15 @@ export class SynodNode {
       this.#placement.health = health;
       submit({ kind: 'health', health });
     });
-    const following = {
-      self: self.memberSlot,
-      status: () => this.#loop.status(),
-      configuration: () => membership.configuration,
-      submit,
-      onEvent: (listener: (event: PaxosCoreEvent) => void) => eventLog.listen(listener),
-      nameOf: (member: MemberSlot) => membership.nameOf(member),
-    };
-    this.#handover = new LeaderHandover(following);
-    this.#placement = new LeaderPlacement({
-      ...following,
-      config,
-      eventLog,
-      handover: this.#handover,
-      send: (to, call) => this.#links.sendCall(to, call),
+    const stepDown = () => this.#handOverToBest(config.electionTimeoutMs + HANDOVER_ON_STOP_MS);
+    const { handover, placement, reconfiguring, memberChanges } = startLeadership(parts, {
+      loop: this.#loop,
+      links: this.#links,
       hasFault: () => this.#faults.list().length > 0,
       isStrained: () => this.#isStopping || this.#memory.isShort || this.#locks.holder === self.memberSlot,
-    });
-    this.#reconfiguring = new Reconfigurer(following);
-    const stepDown = () => this.#handOverToBest(config.electionTimeoutMs + HANDOVER_ON_STOP_MS);
-    const memberChanges: MemberChangeForwarder = new MemberChangeForwarder({
-      ...following,
-      reconfiguring: this.#reconfiguring,
-      links: this.#links,
       stepDown,
     });
+    [this.#handover, this.#placement, this.#reconfiguring] = [handover, placement, reconfiguring];
     this.#port = new NodeClientApiBackend({
       ...parts,
       config,
@@ -282,7 +264,7 @@ export class SynodNode {
     this.#sharing = startFairSharing(parts, { sharing: this.#clients.sharing, loop: this.#loop, links: this.#links });
     this.#serving = new ServingMonitor({
       ...parts,
-      status: following.status,
+      status: () => this.#loop.status(),
       limits: this.#clients.sharing.limits,
       admin: () => this.#state.machine.admin,
       standby: () => this.#standby.report(),
