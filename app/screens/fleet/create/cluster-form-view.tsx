@@ -1,8 +1,13 @@
 /** The form for a new cluster. Fields with good defaults are folded. */
 import { useState } from 'react';
+import { settingOwners } from '../../../../cluster-node/shared/contract/services/service.ts';
 import type { NewClusterRequest } from '../../../../electron/contract/changes/clusters.ts';
 import type { HostView } from '../../../../electron/contract/model/model.ts';
-import { type ClusterSettings, newClusterSettings } from '../../../../electron/contract/model/settings.ts';
+import {
+  type ClusterSettings,
+  newClusterSettings,
+  settingNames,
+} from '../../../../electron/contract/model/settings.ts';
 import { CaChoice } from '../../../dialogs/cas/ca-choice.tsx';
 import { CertificateFilesField } from '../../../dialogs/cas/certificate-files-field.tsx';
 import { folderFieldProblem, nameFieldProblem, portFieldProblem } from '../../../dialogs/field-problems.ts';
@@ -26,9 +31,18 @@ interface ClusterFormViewProps {
   readonly hosts: readonly HostView[];
   /** The settings that the cluster gets unless they are edited. */
   readonly settings?: ClusterSettings | undefined;
+  /** The cluster is a standby that gets its CAs and most settings from its source. */
+  readonly followsService?: boolean;
 }
 
-export function ClusterFormView({ form, hosts, settings: before = newClusterSettings }: ClusterFormViewProps) {
+const placementSettings = settingNames.filter((name) => settingOwners[name] === 'placement');
+
+export function ClusterFormView({
+  form,
+  hosts,
+  settings: before = newClusterSettings,
+  followsService,
+}: ClusterFormViewProps) {
   const { values: fields, set } = form;
   return (
     <div className="grid gap-4">
@@ -61,29 +75,43 @@ export function ClusterFormView({ form, hosts, settings: before = newClusterSett
           )}
         </div>
       </Collapsible>
-      <Collapsible title="Compaction, quota, metrics and additional names" testId="settings-of-cluster">
-        <SettingsFields before={before} typed={fields.settings} onChange={(settings) => set({ settings })} />
-      </Collapsible>
       <Collapsible
-        title="Company CA"
-        testId="cas-of-cluster"
-        startsOpen={fields.ca !== null || fields.clientCas.length > 0}
+        title={followsService ? 'Metrics and leader site' : 'Compaction, quota, metrics and additional names'}
+        testId="settings-of-cluster"
       >
-        <div className="grid gap-3">
-          <CaChoice value={fields.ca} onChange={(ca) => set({ ca: ca ?? null })} />
-          <CertificateFilesField
-            multiple
-            label="Additional trusted client CAs"
-            hint={
-              fields.clientCas.length === 0
-                ? 'If a file contains a chain (root CA → intermediate CA), the nodes trust only the lowest CA, not the root.'
-                : `Files chosen: ${fields.clientCas.length}.`
-            }
-            onChange={(clientCas) => set({ clientCas })}
-          />
-        </div>
+        <SettingsFields
+          names={followsService ? placementSettings : settingNames}
+          before={before}
+          typed={fields.settings}
+          onChange={(settings) => set({ settings })}
+        />
       </Collapsible>
+      {!followsService && <CompanyCas form={form} />}
     </div>
+  );
+}
+
+function CompanyCas({ form: { values: fields, set } }: { form: ClusterForm }) {
+  return (
+    <Collapsible
+      title="Company CA"
+      testId="cas-of-cluster"
+      startsOpen={fields.ca !== null || fields.clientCas.length > 0}
+    >
+      <div className="grid gap-3">
+        <CaChoice value={fields.ca} onChange={(ca) => set({ ca: ca ?? null })} />
+        <CertificateFilesField
+          multiple
+          label="Additional trusted client CAs"
+          hint={
+            fields.clientCas.length === 0
+              ? 'If a file contains a chain (root CA → intermediate CA), the nodes trust only the lowest CA, not the root.'
+              : `Files chosen: ${fields.clientCas.length}.`
+          }
+          onChange={(clientCas) => set({ clientCas })}
+        />
+      </div>
+    </Collapsible>
   );
 }
 

@@ -64,6 +64,11 @@ export function CreateStandbyDialog({
               ...clusters.map(({ clusterId, name }) => ({ value: clusterId, label: name })),
             ]}
             {...source.field('source')}
+            onChange={({ target: { value } }) => {
+              source.set({ source: value });
+              // The form then hides the fields that a standby takes from its source.
+              if (value !== ETCD) form.set({ settings: {}, ca: null, clientCas: [] });
+            }}
           />
           <SelectField
             label="Standby"
@@ -90,7 +95,14 @@ export function CreateStandbyDialog({
             ))}
           </div>
         )}
-        {existing === '' && <ClusterFormView form={form} hosts={hosts} settings={followed?.settings} />}
+        {existing === '' && (
+          <ClusterFormView
+            form={form}
+            hosts={hosts}
+            settings={followed?.settings}
+            followsService={followed !== undefined}
+          />
+        )}
       </div>
     </RequestDialog>
   );
