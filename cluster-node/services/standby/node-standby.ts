@@ -158,7 +158,8 @@ export class NodeStandby {
     const end = new AbortController();
     setMaxListeners(0, end.signal);
     const ask = createServiceAsker(source, secrets, end.signal);
-    const monitor = new ServiceMonitor({ ...this.#deps.service, ...clock, endpoints: source.endpoints, ask });
+    const { endpoints, formerAddresses } = source;
+    const monitor = new ServiceMonitor({ ...this.#deps.service, ...clock, endpoints, formerAddresses, ask });
     this.#service = { monitor, end };
     void monitor.run(() => this.serviceMonitor !== null, end.signal);
   }

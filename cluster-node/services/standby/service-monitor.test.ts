@@ -19,6 +19,7 @@ function standbyNode() {
       own: () => world.own,
       ownAddress: 'db4',
       endpoints: ['https://db1:2379'],
+      formerAddresses: ['old-db1'],
       ask: async (endpoints) => ((world.asked = endpoints), world.answers),
       file: { readSync: () => stored, write: async (findings) => void (stored = findings) },
       nowMs: () => 0,
@@ -35,6 +36,14 @@ test('a node refuses a write to the destination if the source has changed since 
   world.answers = [summary({ backups: 'b' })];
   await expect(monitor.confirm(1)).rejects.toThrow('backup settings');
   expect(monitor.isConfirmed).toBe(false);
+});
+
+test("a former address in the source's certificate is no difference, but a missing additional name is", async () => {
+  const { world, monitor } = standbyNode();
+  world.answers = [summary({}, { tlsSans: ['old-db1'] })];
+  await monitor.confirm(1);
+  world.answers = [summary({}, { tlsSans: ['lb', 'old-db1'] })];
+  await expect(monitor.confirm(1)).rejects.toThrow("source's settings");
 });
 
 test('nodes of the source that have missed a change do not count, even if they are the most', async () => {

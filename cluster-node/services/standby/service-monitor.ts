@@ -37,6 +37,8 @@ export interface ServiceMonitorDeps {
   readonly ownAddress: string;
   /** The endpoints that a console has stored. */
   readonly endpoints: readonly string[];
+  /** Earlier addresses of the source's nodes. Their certificates have these names too. */
+  readonly formerAddresses?: readonly string[] | undefined;
   /** Never rejects, and has a timeout. */
   readonly ask: (endpoints: readonly string[]) => Promise<ServiceAnswer[]>;
   readonly file: Pick<StateFile<Findings>, 'readSync' | 'write'>;
@@ -122,7 +124,8 @@ export class ServiceMonitor {
   }
 
   #differences(own: ServiceSummary, source: ServiceSummary): ServicePart[] {
-    const lacksName = source.tlsSans.some((name) => name !== this.#deps.ownAddress && !own.tlsSans.includes(name));
+    const { ownAddress, formerAddresses = [] } = this.#deps;
+    const lacksName = source.tlsSans.some((name) => ![ownAddress, ...formerAddresses, ...own.tlsSans].includes(name));
     return servicePartSchema.options.filter(
       (part) => own.digests[part] !== source.digests[part] || (part === 'settings' && lacksName),
     );

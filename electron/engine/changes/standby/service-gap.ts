@@ -17,9 +17,10 @@ import { FailureError } from '../../state/failures/failure.ts';
 import { knownClusterRecord } from '../../state/store/known-records.ts';
 import { sourceOf } from '../../state/store/pure/pairs.ts';
 import { withoutPendingSettings } from '../../state/store/pure/pending-settings.ts';
-import { endpointOf, type StoredCluster } from '../../state/store/records.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
 import { NO_DUTIES, storedDuties, type WantedDuties } from '../install/cluster/duties.ts';
 import type { ClusterContext } from '../install/host/context.ts';
+import { sourceAddressesOf } from './source-login.ts';
 
 interface Side {
   readonly cluster: StoredCluster;
@@ -37,7 +38,11 @@ export interface ServiceGap {
   readonly lacksKeys: boolean;
   readonly lacksRevocations: boolean;
   /** How the standby should reach its source. `needsCertificate`: its certificate is from an older CA, or ends soon. */
-  readonly login: { endpoints: string[]; ca: string; recordSequence: number; needsCertificate: boolean };
+  readonly login: ReturnType<typeof sourceAddressesOf> & {
+    ca: string;
+    recordSequence: number;
+    needsCertificate: boolean;
+  };
   readonly lacksLogin: boolean;
   /** Why this console cannot close the gap. */
   readonly obstacle: FailureError | null;
@@ -70,7 +75,7 @@ export async function findServiceGap(deps: ClusterContext, standbyId: string): P
   const { trusted, signer, next } = source.authorities;
   const ageOf = (certificate = '') => trusted.findIndex((one) => certificate !== '' && isSignedBy(certificate, one));
   const login = {
-    endpoints: store.listMembers(stored.clusterId).map(endpointOf),
+    ...sourceAddressesOf(store.listMembers(stored.clusterId)),
     ca: await readFile(keysOf(stored.clusterId).access().ca, 'utf8'),
     recordSequence,
     needsCertificate:
@@ -85,7 +90,10 @@ export async function findServiceGap(deps: ClusterContext, standbyId: string): P
     lacksLogin:
       login.needsCertificate ||
       present.recordSequence === undefined ||
-      !isDeepStrictEqual([login.endpoints, login.ca], [present.endpoints, present.ca]),
+      !isDeepStrictEqual(
+        [login.endpoints, login.formerAddresses, login.ca],
+        [present.endpoints, present.formerAddresses ?? [], present.ca],
+      ),
   };
   if (gap.parts.length === 0 && !gap.lacksKeys && !gap.lacksRevocations && !gap.lacksLogin) return null;
   return { ...gap, standby, source, login, obstacle: obstacleTo(standby, source) };

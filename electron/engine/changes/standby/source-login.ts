@@ -15,7 +15,7 @@ import { badCaError, readCertificates, readCertificatesAndKeys } from '../../sta
 import { loadDuties } from '../../state/certificates/duty-secrets.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { knownClusterRecord } from '../../state/store/known-records.ts';
-import { endpointOf, type StoredCluster } from '../../state/store/records.ts';
+import { endpointOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import type { SourceDuty } from '../install/cluster/duties.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 
@@ -53,10 +53,15 @@ export async function sourceLoginOf(
 /** The standby needs root's rights, whatever users the source has. */
 async function loginAsConsole({ store, keysOf }: ClusterContext, { clusterId, name }: StoredCluster) {
   await keysOf(clusterId).refuseWithoutKey(name);
-  const endpoints = store.listMembers(clusterId).map(endpointOf);
+  const addresses = sourceAddressesOf(store.listMembers(clusterId));
   const recordSequence = knownClusterRecord(store, clusterId)?.sequence ?? 0;
-  return { name, clusterId, endpoints, recordSequence, ...(await keysOf(clusterId).consoleTls()) };
+  return { name, clusterId, ...addresses, recordSequence, ...(await keysOf(clusterId).consoleTls()) };
 }
+
+export const sourceAddressesOf = (members: readonly StoredMember[]) => ({
+  endpoints: members.map(endpointOf),
+  formerAddresses: members.flatMap(({ formerAddresses = [] }) => formerAddresses),
+});
 
 async function loginFromFiles(source: Extract<StandbySourceRequest, { kind: 'etcd' }>): Promise<SourceLogin> {
   const { endpoints, user, password } = source;
