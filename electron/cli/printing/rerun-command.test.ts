@@ -2,14 +2,22 @@ import { expect, it } from 'vitest';
 import { formatRerunCommand, withActualCommandName, formatSynodCommand } from './rerun-command.ts';
 
 it.each([
-  ['adds an option', 'kv put a 2', { '--seen': '4' }, 'synod kv put a 2 --seen 4'],
-  ['replaces an option', 'kv put --seen 1 a 2', { '--seen': '4' }, 'synod kv put a 2 --seen 4'],
-  ['replaces an option that was typed with =', 'kv put --seen=1 a 2', { '--seen': '4' }, 'synod kv put a 2 --seen 4'],
+  ['adds an option', 'kv del a', { '--seen': '4' }, 'synod kv del a --seen 4'],
+  ['replaces an option', 'kv del --seen 1 a', { '--seen': '4' }, 'synod kv del a --seen 4'],
+  ['replaces an option that was typed with =', 'kv del --seen=1 a', { '--seen': '4' }, 'synod kv del a --seen 4'],
   ['does not repeat a flag', 'cluster apply x --yes', { '--yes': true }, 'synod cluster apply x --yes'],
-  ['adds options before --', 'kv put -- -a --seen', { '--seen': '4' }, 'synod kv put --seen 4 -- -a --seen'],
+  ['adds options before --', 'kv del -- -a --seen', { '--seen': '4' }, 'synod kv del --seen 4 -- -a --seen'],
   ['puts the state folder first', 'kv del a --state=x --yes', { '--yes': true }, 'synod --state=x kv del a --yes'],
   ['puts a state folder in two words first', 'kv del a --state x', { '--yes': true }, 'synod --state x kv del a --yes'],
 ] as const)('the rerun command %s', (_name, typed, others, next) => {
+  expect(formatRerunCommand(others, typed.split(' '))).toBe(next);
+});
+
+it.each([
+  ['kv put a hush', { '--seen': '4' }, 'repeat the same command with --seen 4'],
+  ['--state x --json kv put a hush --seen 3', { '--seen': null }, 'repeat the same command without --seen'],
+  ['alert --state=x add --webhook https://chat.example/hush', {}, 'repeat the same command'],
+] as const)('the advice for "%s" does not repeat its arguments', (typed, others, next) => {
   expect(formatRerunCommand(others, typed.split(' '))).toBe(next);
 });
 
@@ -20,9 +28,9 @@ it('quotes words for the shell', () => {
 });
 
 it('leaves an option out', () => {
-  expect(formatRerunCommand({ '--seen': null }, ['kv', 'put', 'a', '--seen=3'])).toBe('synod kv put a');
-  expect(formatRerunCommand({ '--seen': null, '--yes': false }, ['kv', 'put', '--seen', '3', '--yes', 'a'])).toBe(
-    'synod kv put a',
+  expect(formatRerunCommand({ '--seen': null }, ['kv', 'del', 'a', '--seen=3'])).toBe('synod kv del a');
+  expect(formatRerunCommand({ '--seen': null, '--yes': false }, ['kv', 'del', '--seen', '3', '--yes', 'a'])).toBe(
+    'synod kv del a',
   );
 });
 

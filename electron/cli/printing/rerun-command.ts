@@ -13,11 +13,30 @@ const script = process.env['npm_lifecycle_event'];
 const isOwnStart = (script === 'start' || script === 'demo') && process.env['npm_package_name'] === 'synod';
 const program = script === 'synod' || isOwnStart ? 'npm run synod --' : 'synod';
 
+/** The arguments of these commands may be a key's value or a receiver's secret URL, which no message may repeat. */
+const SECRET_COMMANDS = ['kv put', 'alert add'];
+
+/** Returns the name of the typed command if it is one of these. */
+export function secretCommandIn(typed: readonly string[]): string | undefined {
+  const state = stateIn(typed);
+  const words = typed.toSpliced(state.at, state.words.length).filter((word) => !word.startsWith('-'));
+  return SECRET_COMMANDS.find((name) => name === words.slice(0, 2).join(' '));
+}
+
+/** A command that may hold a secret is described instead: with a placeholder, it would write that placeholder. */
 export function formatRerunCommand(others: OptionOverrides, typed: readonly string[] = process.argv.slice(2)): string {
   const added = Object.entries(others).flatMap(([name, value]) => {
     if (value === null || value === false) return [];
     return value === true ? [name] : optionToArgv(name, value);
   });
+  if (secretCommandIn(typed) !== undefined) {
+    const removed = Object.entries(others).filter(([, value]) => value === null || value === false);
+    const changes = [
+      ...(added.length > 0 ? [` with ${added.map(shellWord).join(' ')}`] : []),
+      ...removed.map(([name]) => ` without ${name}`),
+    ];
+    return `repeat the same command${changes.join(' and')}`;
+  }
   // Words after "--" are never options.
   const end = typed.includes('--') ? typed.indexOf('--') : typed.length;
   const options = typed.slice(0, end);

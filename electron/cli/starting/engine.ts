@@ -11,6 +11,7 @@ import { type EngineCaller, onBehalfOf } from '../../engine/state/computer/calle
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { retryJoinOrOpenEngine } from '../../serve/join-or-open.ts';
 import { type EngineSocket, engineSocketPath, openEngineSocket } from '../../serve/socket-server.ts';
+import { secretCommandIn } from '../printing/rerun-command.ts';
 import { hasLauncher, registerSharedEngine, waitUntilResumed } from './launcher.ts';
 import { loadEngineResources } from './resources.ts';
 import { installSignalHandlers, wasSignalled } from './signals.ts';
@@ -26,7 +27,8 @@ export async function openEngine(stateDir: string, { isDemo = false, isOnDemand 
     import('../printing/log.ts'),
   ]);
   const secrets = await openSecretStore();
-  const startedAs = ['synod', ...process.argv.slice(2)].join(' ');
+  const typed = process.argv.slice(2);
+  const startedAs = `synod ${secretCommandIn(typed) ?? typed.join(' ')}`;
   return createEngine({
     stateDir,
     resources: loadEngineResources(distDir),

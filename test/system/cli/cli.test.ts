@@ -108,7 +108,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     const revision = Number(written['revision']);
     const next = (words: string) => expect.stringContaining(`synod --state ${stateDir} --json kv ${words}`) as string;
     expect((await synod('kv', 'put', 'config/motd', 'again')).result).toMatchObject({
-      error: { kind: 'changedSince', nextStep: next(`put config/motd again --seen ${revision}`) },
+      error: { kind: 'changedSince', nextStep: expect.stringContaining(`the same command with --seen ${revision}`) },
     });
     expect(await synod('kv', 'del', 'config/motd')).toMatchObject({
       code: 2,
