@@ -22,7 +22,8 @@ import { etcdctlAt, etcdctlOf } from '../standby/source.ts';
 import { findMarkers, type MarkerKind } from './marker-search.ts';
 
 const hasAge = spawnSync('age', ['--version']).status === 0;
-const WAIT_MS = 120_000;
+const WAIT_MS = 60_000;
+const HOSTS = ['zqfirsthost', 'zqsecondhost'] as const;
 
 /** A cluster with markers in all its inputs, and what has left it so far. */
 class MarkedSite extends Site {
@@ -34,12 +35,12 @@ class MarkedSite extends Site {
     ['AGE-SECRET-KEY', 'secret'],
     ['localhost', 'address'],
     ['127.0.0.1', 'address'],
+    ...HOSTS.map((name) => [name, 'address'] as const),
   ]);
   /** What the commands have printed. */
   output = '';
 
-  mark(kind: MarkerKind, name: string): string {
-    const marker = `zq${name}${kind}`;
+  mark(kind: MarkerKind, name: string, marker = `zq${name}${kind}`): string {
     this.#markers.set(marker, kind);
     return marker;
   }
@@ -95,12 +96,10 @@ async function plantInServices(site: MarkedSite) {
   onTestFinished(receivers.close);
   const host = (name: string) => `${site.mark('address', name)}.invalid`;
   const login = '--proxy-user synod --proxy-password-stdin';
-  await site.synod(
-    `cluster configure orders --proxy ${proxy.url} --proxy-except localhost,${host('except')} ${login}`,
-    {
-      stdin: site.mark('secret', 'proxy'),
-    },
-  );
+  const route = `--proxy ${proxy.url} --proxy-except localhost,${host('except')}`;
+  await site.synod(`cluster configure orders ${route} ${login}`, { stdin: site.mark('secret', 'proxy') });
+  // Without the proxy, the receivers' names would be looked up.
+  expect(site.output).toContain(`through ${proxy.url}`);
   await site.synod(`alert configure orders --console-url https://${host('console')}`);
   const url = (name: string) => `http://${host(name)}/${site.mark('secret', name)}`;
   writeFileSync(join(site.dir, 'token'), site.mark('secret', 'bearer'));
@@ -159,7 +158,7 @@ async function plantInStandby(site: MarkedSite): Promise<void> {
   for (const words of ['role add root', `user add root:${password}`, 'user grant-role root root', 'auth enable'])
     await etcdctl(words);
   const from = `http://localhost:${new URL(source.endpoint).port}`;
-  await site.synod(`standby create spare --from ${from} --user root --hosts db2 --yes`, { stdin: password });
+  await site.synod(`standby create spare --from ${from} --user root --hosts ${HOSTS[1]} --yes`, { stdin: password });
 }
 
 async function searchBundles(site: MarkedSite): Promise<void> {
@@ -176,7 +175,9 @@ async function searchBundles(site: MarkedSite): Promise<void> {
     const [what, content] = [`the bundle of ${cluster} ${options}`, site.read(`${at}.incident`)];
     site.expectOnly(holds, what, content);
     expect.soft(site.kindsIn(content), what).toEqual(expect.arrayContaining(holds));
-    const { explanations, journal, outline } = await readBundle(new Blob([new Uint8Array(content)]));
+    const { explanations, journal, outline, attachments } = await readBundle(new Blob([new Uint8Array(content)]));
+    const ofNode = ['Configuration', 'Data directory', 'Recording'].map((part) => `${part} of node-1`);
+    expect.soft(attachments.map(({ name }) => name)).toEqual(['Versions', 'Cluster', 'Plan', ...ofNode]);
     expect.soft(JSON.stringify([explanations, journal, outline]), what).not.toContain('[withheld]');
   }
 }
@@ -184,26 +185,33 @@ async function searchBundles(site: MarkedSite): Promise<void> {
 async function searchBackups(site: MarkedSite, s3: StrictS3): Promise<void> {
   await site.synod('cluster backup orders --to new.backup');
   await site.synod('cluster backup orders --to plain.backup --encrypt-to off');
-  for (const file of ['new.backup', 'first.backup']) {
+  for (const file of ['new.backup', 'first.backup', 'other.backup']) {
     site.expectOnly([], file, site.read(file));
     writeFileSync(join(site.dir, 'decrypted'), site.decrypt(site.read(file)));
     await site.synod('backup verify decrypted');
-    await site.synod(`backup verify ${file}`, { exitCode: 1 });
-    await site.synod(`backup verify ${file} --identity age.key`);
   }
+  await site.synod('backup verify new.backup', { exitCode: 1 });
+  await site.synod('backup verify new.backup --identity age.key');
   for (const plain of [site.read('plain.backup'), site.decrypt(site.read('new.backup'))]) {
     expect(site.kindsIn(plain)).toEqual(expect.arrayContaining(['value', 'key']));
     site.expectOnly(['value', 'key', 'address', 'client'], 'a decrypted backup', plain);
   }
 
   await site.synod('backup test orders');
-  await site.synod(`kv put ${site.mark('key', 'late')} ${site.mark('value', 'late')} --cluster orders`);
-  const segments = () => [...s3.objects].flatMap(([name, content]) => (name.includes('.piece') ? [content] : []));
-  const isArchived = () => segments().some((one) => site.decrypt(one).includes(site.mark('value', 'late')));
+  const late = site.mark('value', 'late');
+  const put = await site.synod(`--json kv put ${site.mark('key', 'late')} ${late} --cluster orders`);
+  const { revision } = JSON.parse(put) as { revision: number };
   await site.synod('cluster restore new.backup --into orders --confirm orders --identity age.key');
+  const isArchived = () => s3.objects.keys().some((name) => name.endsWith(`.r${revision}.piece.age`));
   await until('the last write in the archive', isArchived, WAIT_MS);
-  for (const [name, content] of s3.objects) site.expectOnly([], `${name} at the destination`, content);
-  for (const one of segments()) site.expectOnly(['value', 'key', 'address', 'client'], 'a segment', site.decrypt(one));
+  // A receipt is empty: its name says everything.
+  for (const [name, content] of s3.objects) {
+    site.expectOnly([], 'a name at the destination', name);
+    if (content.length > 0) site.expectOnly([], `${name} at the destination`, content);
+  }
+  const decrypted = [...s3.objects].flatMap(([name, content]) => (name.endsWith('.age') ? site.decrypt(content) : []));
+  for (const one of decrypted) site.expectOnly(['value', 'key', 'address', 'client'], 'a decrypted object', one);
+  expect.soft(Buffer.concat(decrypted).includes(late), 'the archive has the last write').toBe(true);
 }
 
 it('the search finds a marker at any offset of a compressed or encoded text, and nothing in another text', () => {
@@ -219,17 +227,21 @@ it.runIf(hasAge && hasEtcd && hasEtcdctl && hasReceivers)(
   'nothing that leaves a cluster with encrypted backups holds a marker that it is not meant for',
   { timeout: 900_000 },
   async () => {
-    const site = new MarkedSite(['db1', 'db2']);
+    const site = new MarkedSite(HOSTS);
     onTestFinished(() => site.close());
     await site.openPlain();
     const [metricsPort] = await freePorts(1);
     const san = `${site.mark('address', 'san')}.invalid`;
-    await site.synod(`cluster create orders --hosts db1 --listen-metrics ${metricsPort} --tls-san ${san}`);
+    await site.synod(`cluster create orders --hosts ${HOSTS[0]} --listen-metrics ${metricsPort} --tls-san ${san}`);
     await site.synod('backup test orders');
-    const { backups } = JSON.parse(await site.synod('--json backup list orders')) as { backups: { path: string }[] };
+    const { backups } = JSON.parse(await site.synod('--json backup list orders')) as { backups: { name: string }[] };
+    expect(backups[0]?.name).toMatch(/\.backup$/);
+    await site.synod(`--state other host add ${HOSTS[0]} ${site.loginTo(HOSTS[0])}`);
+    await site.synod(`--state other cluster adopt --host ${HOSTS[0]} --yes`);
     const { s3, proxy, receivers } = await plantInServices(site);
-    // This backup is from before the encryption.
-    await site.synod(`backup save ${backups[0]?.path} --to first.backup`);
+    // This backup and this console are from before the encryption.
+    await site.synod(`backup save ${backups[0]?.name} --to first.backup`);
+    await site.synod('--state other cluster backup orders --to other.backup');
     await plantInKeys(site);
     await plantInStandby(site);
     await site.synod('cluster export-keys orders --out ca.keys --passphrase-stdin', {
@@ -238,7 +250,8 @@ it.runIf(hasAge && hasEtcd && hasEtcdctl && hasReceivers)(
     site.expectOnly([], 'the exported CA key', site.read('ca.keys'));
 
     const { endpoints } = await site.useAccess();
-    const metrics = await fetch(`http://${new URL(endpoints[0] ?? '').hostname}:${metricsPort}/metrics`);
+    const address = site.mark('address', 'node', new URL(endpoints[0] ?? '').hostname);
+    const metrics = await fetch(`http://${address}:${metricsPort}/metrics`);
     site.expectOnly(['address', 'client'], 'the metrics', await metrics.text());
     writeFileSync(join(site.dir, 'drill.yaml'), 'name: quiet\nsteps:\n  - wait: 2 s\n');
     await site.synod('drill run drill.yaml --cluster orders --report drill.html --junit drill.xml --yes');
@@ -269,7 +282,7 @@ it.runIf(hasAge && hasEtcd && hasEtcdctl && hasReceivers)(
 
     const filesIn = (pattern: string) =>
       globSync(pattern).filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile() ?? false);
-    for (const host of ['db1', 'db2']) {
+    for (const host of HOSTS) {
       const logs = filesIn(join(site.nodeDirOn(host), 'log/*'));
       site.expectOnly(
         ['address', 'client'],
