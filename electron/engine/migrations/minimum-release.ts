@@ -2,7 +2,7 @@
 import { compareReleases } from '../../contract/changes/downgrade.ts';
 import type { Failure } from '../../contract/model/model.ts';
 
-const MINIMUM_RELEASE = '0.8.0';
+export const MINIMUM_RELEASE = '0.8.0';
 
 /** Each upgrades the release before it without an outage. The first one does that for all earlier releases. */
 const BRIDGE_RELEASES = ['0.7.0', MINIMUM_RELEASE];

@@ -128,6 +128,8 @@ export async function upgradeFrom(version: Version, extra: Extra = {}): Promise<
   });
   expect(JSON.stringify(before.data)).toContain(btoa(VALUE));
 
+  // The lab is of the first release, so the release under test may have saved a copy of its own.
+  rmSync(join(folder, 'state/before-upgrade'), { recursive: true, force: true });
   const upgradedAtUnixMs = Date.now();
   await withConsole(lightCommand, folder, async (call) => {
     expect(existsSync(join(folder, 'state/before-upgrade/fleet.db'))).toBe(needsOutage);

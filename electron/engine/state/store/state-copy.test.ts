@@ -71,6 +71,12 @@ it('examines a directory only once', () => {
   expect([open(), existsSync(copy)]).toEqual([[], false]);
 });
 
+it('examines a directory again that the previous release has examined', () => {
+  const { folder, copy, open } = stateWith(6, ['0.7.0-a']);
+  writeFileSync(folder.file('upgrade-checked'), '');
+  expect([open().length, existsSync(copy)]).toEqual([1, true]);
+});
+
 it('refuses to go on without a complete copy, and tries again at the next start', () => {
   const { folder, copy, open } = stateWith(5, []);
   symlinkSync('loop', folder.file('loop'));

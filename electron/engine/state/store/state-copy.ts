@@ -2,15 +2,18 @@
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { describeStateCopy, isUnsupportedState } from '../../migrations/minimum-release.ts';
+import { describeStateCopy, isUnsupportedState, MINIMUM_RELEASE } from '../../migrations/minimum-release.ts';
 import { errorReason } from '../computer/error-text.ts';
 import { makePrivateFile, makePrivateFolder } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { StateFolder } from './state-folder.ts';
 
 const COPY = 'before-upgrade';
-/** Exists once the folder was examined, so that later starts skip that, even if the copy was deleted. */
-const MARKER = 'upgrade-checked';
+/**
+ * Exists once the folder was examined, so that later starts skip that, even if the copy was deleted. A console with a
+ * higher minimum release examines it again.
+ */
+const MARKER = `upgrade-checked-${MINIMUM_RELEASE}`;
 /**
  * Not state: the engine's lock, which closing its file would release, caches, the window's browser profile, and the
  * running hosts of a trial.
