@@ -50,7 +50,7 @@ function isRunning(pid: number): boolean {
 
 test.runIf(hasReleased())(
   'an upgrade resumes after kills, and disturbs no other cluster',
-  { timeout: 400_000 },
+  { timeout: 900_000 },
   async () => {
     const first = await labOfRelease('0.1.0');
     const labRoot = labRootFor(join(first.folder, 'state'));

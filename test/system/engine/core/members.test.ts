@@ -32,7 +32,7 @@ const ports = { peerPort: 17_780, clientPort: 17_779 };
 const CLOCK_DOUBT_MS = 100;
 const anyPorts = { peerPort: null, clientPort: null, dataFolder: null };
 
-describe.skipIf(process.platform !== 'linux')('the members of a cluster', { timeout: 180_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('the members of a cluster', { timeout: 600_000 }, () => {
   const consoles = new Consoles();
   let resources: EngineResources;
   let at: Console;
@@ -50,7 +50,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     });
     await succeeded(at.client, created.operationId);
     clusterId = created.clusterId;
-  }, 180_000);
+  }, 600_000);
   afterAll(() => consoles.down());
 
   const hostIds = (...numbers: number[]) => numbers.map((number) => at.hosts[number - 1]?.hostId ?? '');

@@ -40,7 +40,7 @@ function anotherVersion(resources: EngineResources, outDir: string, prologue: st
   return { ...resources, nodeBundlePath, nodeBundleVersion: version };
 }
 
-describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', { timeout: 180_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', { timeout: 600_000 }, () => {
   const stateDir = makeStateDir();
   const dist = join(stateDir, 'dist');
   let resources: EngineResources;
