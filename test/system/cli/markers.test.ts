@@ -202,7 +202,7 @@ async function searchBackups(site: MarkedSite, s3: StrictS3): Promise<void> {
   const put = await site.synod(`--json kv put ${site.mark('key', 'late')} ${late} --cluster orders`);
   const { revision } = JSON.parse(put) as { revision: number };
   await site.synod('cluster restore new.backup --into orders --confirm orders --identity age.key');
-  const isArchived = () => s3.objects.keys().some((name) => name.endsWith(`.r${revision}.piece.age`));
+  const isArchived = () => [...s3.objects.keys()].some((name) => name.endsWith(`.r${revision}.piece.age`));
   await until('the last write in the archive', isArchived, WAIT_MS);
   // A receipt is empty: its name says everything.
   for (const [name, content] of s3.objects) {
