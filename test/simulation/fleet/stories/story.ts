@@ -6,9 +6,12 @@ import { play, type Stage } from './stage.ts';
 
 await installStandIns();
 
+/** Nothing here waits for real time, so this only ends a story that hangs. A story that is ended disturbs the next ones. */
+const TIMEOUT_MS = 300_000;
+
 /** `ann` is the console that has created the cluster. */
 export function story(title: string, tell: (ann: Desk, stage: Stage) => Promise<void>): void {
-  it.each([title])('%s', () => play(tell));
+  it.each([title])('%s', () => play(tell), TIMEOUT_MS);
 }
 
 export async function expectNothingToApply(desk: Desk): Promise<void> {
