@@ -206,7 +206,8 @@ async function searchBackups(site: MarkedSite, s3: StrictS3): Promise<void> {
   await until('the last write in the archive', isArchived, WAIT_MS);
   // A receipt is empty: its name says everything.
   for (const [name, content] of s3.objects) {
-    site.expectOnly([], 'a name at the destination', name);
+    // The first folder is the destination's own address.
+    site.expectOnly([], 'a name at the destination', name.slice(name.indexOf('/')));
     if (content.length > 0) site.expectOnly([], `${name} at the destination`, content);
   }
   const decrypted = [...s3.objects].flatMap(([name, content]) => (name.endsWith('.age') ? site.decrypt(content) : []));
