@@ -1,10 +1,12 @@
 /** A gRPC connection to one endpoint of a standby's source. It closes when the source falls silent during a call. */
 import { once } from 'node:events';
 import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
+import { connect as connectTcp, isIP, type Socket } from 'node:net';
 import { unescape } from 'node:querystring';
+import { connect as connectTls } from 'node:tls';
 import { grpcCode } from '../../kv/errors.ts';
 import { names } from '../../server/net/names.ts';
-import { startConnectTimeout } from '../../shared/basics/name-lookup.ts';
+import { ProgressTimeout } from '../../shared/basics/progress-timeout.ts';
 import { VERSION } from '../../shared/basics/version.ts';
 import { STANDBY_HEADER } from '../../shared/contract/clients/standby.ts';
 import { framedGrpcMessage, splitGrpcMessages } from '../../shared/formats/grpc-messages.ts';
@@ -31,6 +33,15 @@ export interface SourceTls {
   readonly key?: string | undefined;
 }
 
+function socketTo(endpoint: string, tls: SourceTls): Socket {
+  const { protocol, hostname, port } = new URL(endpoint);
+  const host = hostname.replace(/^\[|\]$/g, '');
+  const isSecure = protocol === 'https:';
+  const to = { host, port: Number(port || (isSecure ? 443 : 80)), lookup: names.lookup };
+  if (!isSecure) return connectTcp(to);
+  return connectTls({ ...to, ...tls, ...(isIP(host) === 0 && { servername: host }), ALPNProtocols: ['h2'] });
+}
+
 export class SourceConnection {
   readonly endpoint: string;
   /** Sent with every call, once the user has logged in. */
@@ -50,14 +61,15 @@ export class SourceConnection {
     // Only a standby loads this module.
     const { connect } = await import('node:http2');
     const settings = { initialWindowSize: STREAM_WINDOW_BYTES };
-    const session = connect(endpoint, { ...tls, settings, maxSessionMemory: 256, lookup: names.lookup });
+    const socket = socketTo(endpoint, tls).on('error', () => undefined);
+    const session = connect(endpoint, { createConnection: () => socket, settings, maxSessionMemory: 256 });
     const connection = new SourceConnection(endpoint, session);
     const close = () => session.destroy();
     signal.addEventListener('abort', close);
     session.once('close', () => signal.removeEventListener('abort', close));
-    const timeout = startConnectTimeout(session.socket, SILENCE_MS, () =>
-      session.destroy(new Error('no connection in time')),
-    );
+    // Destroying the session would wait for a socket that is still connecting, which takes minutes. The time includes
+    // the lookup, because the name server may be lost with the source. A slow answer still serves the next attempt.
+    const timeout = new ProgressTimeout(SILENCE_MS, () => socket.destroy(new Error('no connection in time')));
     const opened = Promise.race([once(session, 'remoteSettings'), once(session, 'close')]);
     const cause = await opened.catch((error: unknown) => error);
     timeout.stop();

@@ -2,29 +2,16 @@ import { once } from 'node:events';
 import { createServer } from 'node:http2';
 import { type AddressInfo, connect } from 'node:net';
 import { Readable } from 'node:stream';
-import { Worker } from 'node:worker_threads';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { splitGrpcMessages } from '../../../../cluster-node/shared/formats/grpc-messages.ts';
+import { openSilentPort } from '../../../../test/fixtures/silent-port.ts';
 import { GrpcChannel } from './grpc-channel.ts';
 import { openEtcdSession, type ConnectionRoute } from './open-session.ts';
 
-const NEVER_ACCEPTS = `
-  const server = require('node:net').createServer().listen({ host: '127.0.0.1', port: 0, backlog: 1 }, () => {
-    require('node:worker_threads').parentPort.postMessage(server.address().port);
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
-  });`;
-
-/** Like a host without power: Linux drops what arrives at a port whose queue is full. */
 async function silentPort(): Promise<number> {
-  const worker = new Worker(NEVER_ACCEPTS, { eval: true });
-  const [port] = (await once(worker, 'message')) as [number];
-  const queued = [connect(port, '127.0.0.1'), connect(port, '127.0.0.1')];
-  onTestFinished(async () => {
-    for (const socket of queued) socket.destroy();
-    await worker.terminate();
-  });
-  await Promise.all(queued.map((socket) => once(socket, 'connect')));
-  return port;
+  const silent = await openSilentPort();
+  onTestFinished(() => silent[Symbol.asyncDispose]());
+  return silent.port;
 }
 
 it.skipIf(process.platform !== 'linux').for(['http', 'https'])(
