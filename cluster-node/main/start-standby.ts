@@ -66,6 +66,9 @@ export function startStandby(parts: NodeComponents, { port, loop, links, revocat
         await port.readBarrier(PROPOSAL_MS);
         await waitUntilApplied(port, PROPOSAL_MS);
       },
+      async addSigner(signer) {
+        await port.propose({ kind: 'admin', request: { verb: 'signer add', signer } }, PROPOSAL_MS);
+      },
       revoke: (certificates) => void revocations.add(certificates),
       limit,
     };

@@ -11,7 +11,7 @@ const name = z.string();
 const passwordHash = z.string();
 /** Keys have one character per byte, as in `KeyText`. */
 const range = { key: z.string(), rangeEnd: z.string() };
-/** The public key with which one node's tokens are verified. */
+/** What one node's tokens are verified with. See `signers.ts`. */
 const signer = z.string();
 
 /** `type` is etcd's number: read, write, or both. */

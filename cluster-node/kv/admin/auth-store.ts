@@ -3,6 +3,7 @@ import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
 import { authErrors, type EtcdError } from '../errors.ts';
 import type { AuthChange, AuthStateData, StoredPermission, AuthRole, AuthUser } from './admin-change.ts';
 import { compareRangeStarts, textRangeEnd } from './key-set.ts';
+import { parseSigner } from './signers.ts';
 
 /** The name of both the root user and the root role. The root role works without being created. */
 export const ROOT_USER_AND_ROLE = 'root';
@@ -33,8 +34,18 @@ export class AuthStore {
     return this.#revision;
   }
 
+  /** The newest first. */
+  get signers(): readonly string[] {
+    return this.#signers;
+  }
+
   hasSigner(signer: string): boolean {
     return this.#signers.includes(signer);
+  }
+
+  /** The signer that has this public key. */
+  signerWith(key: string): string | undefined {
+    return this.#signers.find((signer) => parseSigner(signer).key === key);
   }
 
   content(): AuthStateData {

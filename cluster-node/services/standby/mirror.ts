@@ -1,4 +1,4 @@
-/** Copies what a watch does not report: leases, users, revocations, limits on clients and the compaction. */
+/** Copies what a watch does not report: leases, users, token signers, revocations, limits on clients and the compaction. */
 import { UNKNOWN_LEASE_SECONDS } from '../../kv/standby.ts';
 import { formatLeaseId } from '../../shared/contract/clients/inspection.ts';
 import type { StandbyDeps } from './source.ts';
@@ -12,8 +12,12 @@ export async function mirrorAccess(deps: StandbyDeps, editor: StandbyEditor, opt
   const { source, node } = deps;
   const { signers: _, ...known } = node.machine.admin.auth.content();
   const auth = await source.changedUsers(known, options);
-  if (auth !== null) await editor.change({ auth });
-  const { revoked = [], limits = [] } = (await source.synodFacts()) ?? {};
+  const { revoked = [], limits = [], signers = [] } = (await source.synodFacts()) ?? {};
+  // Writing the users drops all signers. That is also the only way to drop those that the source no longer has.
+  const hasSurplus = node.machine.admin.auth.signers.some((one) => !signers.includes(one));
+  if (auth !== null || hasSurplus) await editor.change({ auth: auth ?? known });
+  const missing = signers.filter((one) => !node.machine.admin.auth.hasSigner(one));
+  await Promise.all(missing.toReversed().map((one) => node.addSigner(one)));
   node.revoke(revoked);
   node.limit(limits);
   await mirrorLeases(deps, editor);

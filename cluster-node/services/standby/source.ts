@@ -34,6 +34,7 @@ export interface SourceAccess {
     readonly isStandby: boolean;
     readonly revoked: readonly RevokedCertificate[];
     readonly limits?: AgedClientLimits | undefined;
+    readonly signers?: readonly string[] | undefined;
   } | null>;
 }
 
@@ -46,6 +47,7 @@ export interface StandbyNodeAccess {
   propose(operation: Extract<KvOperation, { kind: 'follow' | 'standby' }>): Promise<StandbyOutcome>;
   /** Resolves when the machine has applied everything that was decided before the call. */
   catchUp(): Promise<void>;
+  addSigner(signer: string): Promise<void>;
   revoke(certificates: readonly RevokedCertificate[]): void;
   limit(limits: AgedClientLimits): void;
 }

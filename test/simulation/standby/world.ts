@@ -121,6 +121,7 @@ export class StandbyWorld {
         return result.response.outcome;
       },
       catchUp: () => this.#send(() => undefined, { isOpen, delayMs: delayMs() }),
+      addSigner: () => Promise.resolve(),
       limit: () => undefined,
       revoke: () => undefined,
     };

@@ -25,7 +25,7 @@ import type { ClientApiBackend } from '../backend/backend.ts';
 import { throwEtcdError } from '../transport/grpc/errors.ts';
 import type { RequestHeaders } from '../transport/http2/header-decoder.ts';
 import { isUnixSocket } from '../transport/local-socket.ts';
-import { type AuthTokenClaims, authTokenSlotOf, type AuthTokens } from './tokens.ts';
+import type { AuthTokenClaims, AuthTokens } from './tokens.ts';
 
 interface Connection {
   readonly backend: Pick<ClientApiBackend, 'machine'>;
@@ -138,7 +138,7 @@ export class ApiCaller {
 
   /** The token comes from a node that had applied more of the log than this one has. */
   get isAhead(): boolean {
-    return this.#token !== null && authTokenSlotOf(this.#token) > this.#connection.backend.machine.appliedUpTo;
+    return this.#token !== null && this.#connection.tokens.isAhead(this.#token);
   }
 
   /**

@@ -3,11 +3,12 @@ import { Socket } from 'node:net';
 import { beforeEach, expect, test } from 'vitest';
 import type { AdminChange } from '../../../kv/admin/admin-change.ts';
 import { rootOnly } from '../../../kv/admin/rights.ts';
+import { signerForStandby } from '../../../kv/admin/signers.ts';
 import { encodeCommand, type KvOperation } from '../../../kv/command.ts';
 import { authErrors } from '../../../kv/errors.ts';
 import { KeyValueMachine } from '../../../kv/machine.ts';
 import { createCallerResolver } from './caller.ts';
-import { authTokenSlotOf, AuthTokens } from './tokens.ts';
+import { AuthTokens } from './tokens.ts';
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
@@ -105,5 +106,38 @@ test('logins share one write, and a token names the slot that a node must have a
   const { tokens } = startNode();
   const issued = await Promise.all([tokens.issue('ann', 'first'), tokens.issue('root', 'first')]);
   issued.push(await tokens.issue('ann', 'first'));
-  expect([machine.appliedUpTo, ...issued.map(authTokenSlotOf)]).toEqual([1, 1, 1, 1]);
+  expect([machine.appliedUpTo, ...issued.map((token) => tokens.isAhead(token))]).toEqual([1, false, false, false]);
+  machine = new KeyValueMachine();
+  expect(issued.map((token) => startNode().tokens.isAhead(token))).toEqual([true, true, true]);
+});
+
+/** Replaces the machine with that of a successor, whose log is shorter. */
+function succeed(clusterId: string): void {
+  const { signers, ...auth } = machine.admin.auth.content();
+  machine = new KeyValueMachine();
+  const inherited = signers.map((signer) => signerForStandby(signer, clusterId));
+  machine.admin.restore({ auth: { ...auth, signers: inherited }, alarms: [], places: [] });
+}
+
+test("a successor accepts its source's token without waiting for the token's slot, and so does its own successor", async () => {
+  const first = await startNode('c-00000001').tokens.issue('ann', 'first');
+  succeed('c-00000001');
+  const successor = startNode('c-00000002');
+  expect([successor.callerWith(first).isAhead, successor.callerWith(first).user()]).toEqual([false, 'ann']);
+  const second = await successor.tokens.issue('ann', 'first');
+  succeed('c-00000002');
+  expect([first, second].map(startNode('c-00000001').accepts)).toEqual([true, true]);
+});
+
+test.for<[string, AdminChange[]]>([
+  ['a new password', [{ verb: 'user passwd', user: 'ann', passwordHash: 'second' }]],
+  ['the deletion of its user', [{ verb: 'user delete', user: 'ann' }]],
+  ['a time without authentication', [{ verb: 'auth disable' }, { verb: 'auth enable' }]],
+])("a successor refuses its source's token after %s", async ([, changes]) => {
+  const token = await startNode('c-00000001').tokens.issue('ann', 'first');
+  succeed('c-00000001');
+  const successor = startNode('c-00000002');
+  expect(successor.accepts(token)).toBe(true);
+  change(...changes);
+  expect(successor.accepts(token)).toBe(false);
 });

@@ -4,9 +4,10 @@
  * from.
  *
  * A token is `slot.issued.user.signer.signature`. The signature also covers the cluster and the user's password hash,
- * so a new password invalidates the user's tokens.
+ * so a new password invalidates the user's tokens. A standby copies its source's signers, and so accepts its tokens.
  */
 import { createPublicKey, generateKeyPairSync, type KeyObject, sign, verify } from 'node:crypto';
+import { parseSigner } from '../../../kv/admin/signers.ts';
 import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
 import { type ClientApiBackend, MAX_CALL_TIMEOUT_MS } from '../backend/backend.ts';
 
@@ -32,9 +33,13 @@ interface SigningKey {
 
 type TokenBackend = Pick<ClientApiBackend, 'clusterId' | 'machine' | 'propose'>;
 
-/** The slot that a node must have applied to verify the token; 0 for a malformed token. */
-export function authTokenSlotOf(token: string): Slot {
+/** The slot that its issuer had applied; 0 for a malformed token. */
+function authTokenSlotOf(token: string): Slot {
   return Number.parseInt(token, 10) || 0;
+}
+
+function signedBytesOf(clusterId: string, claims: string, passwordHash: string): Buffer {
+  return Buffer.from(`${clusterId} ${claims} ${passwordHash}`);
 }
 
 export class AuthTokens {
@@ -59,7 +64,15 @@ export class AuthTokens {
       Buffer.from(user).toString('base64url'),
       signer,
     ].join('.');
-    return `${claims}.${sign(null, this.#signed(claims, passwordHash), privateKey).toString('base64url')}`;
+    const signed = signedBytesOf(this.#backend.clusterId, claims, passwordHash);
+    return `${claims}.${sign(null, signed, privateKey).toString('base64url')}`;
+  }
+
+  /** The token comes from a node that had applied more of the log than this one has. A former source had another log. */
+  isAhead(token: string): boolean {
+    if (authTokenSlotOf(token) <= this.#backend.machine.appliedUpTo) return false;
+    const login = this.#verified.get(token) ?? this.#verify(token);
+    return login === null || parseSigner(login.signer).issuer === undefined;
   }
 
   /** null: the token is not this cluster's, or has expired. Also check `isStillValid`. */
@@ -78,21 +91,19 @@ export class AuthTokens {
   }
 
   #verify(token: string): AuthTokenClaims | null {
-    const [, claims = '', issued = '', name = '', signer = '', signature = ''] = TOKEN.exec(token) ?? [];
+    const [, claims = '', issued = '', name = '', key = '', signature = ''] = TOKEN.exec(token) ?? [];
     const { auth } = this.#backend.machine.admin;
     const user = Buffer.from(name, 'base64url').toString();
     const passwordHash = auth.users.get(user)?.passwordHash;
-    if (!passwordHash || !auth.hasSigner(signer)) return null;
-    const publicKey = createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'Ed25519', x: signer } });
-    if (!verify(null, this.#signed(claims, passwordHash), publicKey, Buffer.from(signature, 'base64url'))) return null;
+    const signer = auth.signerWith(key);
+    if (!passwordHash || signer === undefined) return null;
+    const publicKey = createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'Ed25519', x: key } });
+    const signed = signedBytesOf(parseSigner(signer).issuer ?? this.#backend.clusterId, claims, passwordHash);
+    if (!verify(null, signed, publicKey, Buffer.from(signature, 'base64url'))) return null;
     const login = { user, passwordHash, signer, expiresAtUnixMs: Number(issued) + LIFE_MS };
     if (this.#verified.size >= REMEMBERED_TOKENS) this.#verified.clear();
     this.#verified.set(token, login);
     return login;
-  }
-
-  #signed(claims: string, passwordHash: string): Buffer {
-    return Buffer.from(`${this.#backend.clusterId} ${claims} ${passwordHash}`);
   }
 
   #signingKey(): Promise<SigningKey> {

@@ -308,6 +308,8 @@ export const inspectionCalls = {
       isStandby: z.boolean(),
       revoked: z.array(revokedCertificateSchema),
       auth: z.unknown(),
+      /** What the cluster's tokens are verified with, newest first. */
+      signers: z.array(z.string()).optional(),
       limits: agedClientLimitsSchema.optional(),
       service: serviceSummarySchema.optional(),
     }),

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import type * as z from 'zod';
+import { signerForStandby } from '../../../../kv/admin/signers.ts';
 import type { WorkSteps } from '../../../../kv/steps.ts';
 import type { VersionRef } from '../../../../kv/versions.ts';
 import {
@@ -114,6 +115,7 @@ function factsForStandby(
     isStandby: isStandbyStage(admin.standby?.stage),
     revoked: [...revoked],
     auth: withUsers ? admin.auth.content() : null,
+    signers: withService ? undefined : admin.auth.signers.map((one) => signerForStandby(one, backend.clusterId)),
     limits: service?.limits(),
     service: (withService && caller.isConsole && service?.summary()) || undefined,
   };
