@@ -3,8 +3,10 @@ import { authErrors, type EtcdError, etcdErrors, grpcCode } from '../../../kv/er
 import type { CallOutcome, Client } from '../../../shared/contract/clients/client-calls.ts';
 import type { ClientEventKind } from '../../../shared/contract/clients/client-events.ts';
 import type { RejectionReason } from '../../../shared/contract/clients/serving.ts';
+import type { TxnRequest } from '../../../shared/contract/etcd/rpc.ts';
 import { WRITE_METHODS } from './failure-series.ts';
 import type { GrpcMethodMeter } from './method-meter.ts';
+import type { UsedKeys } from './used-folders.ts';
 
 /** A client that leaves after this long has given up waiting, whatever deadline it named. */
 const GIVEN_UP_MS = 1000;
@@ -60,6 +62,8 @@ export interface KeyedClient {
 /** The client and the keys that an event is about. */
 export type ClientEventSubject = Pick<MeteredCall, 'who' | 'prefix'>;
 
+export type KeyedRequest = (UsedKeys & { readonly prevKv?: boolean }) | TxnRequest;
+
 export interface CallMetricsSink {
   onEvent(kind: ClientEventKind, subject: ClientEventSubject, count?: number): void;
   nowMs(): number;
@@ -76,6 +80,8 @@ export class MeteredCall {
   startedAtMs: number;
   /** The prefix of the keys that the call is about now. */
   prefix: string | null = null;
+  /** All keys for which the current request needs a permission. */
+  keys: KeyedRequest | null = null;
   /** The call has the token of a login with a password. */
   hasToken = false;
   /** The call is now sending watch events, so its client counts as served. */

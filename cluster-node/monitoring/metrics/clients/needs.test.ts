@@ -1,13 +1,16 @@
 import { expect, it } from 'vitest';
 import { clientKey } from '../../../shared/contract/clients/client-calls.ts';
 import { RECENT_CLIENT_MS } from '../../../shared/contract/clients/needs.ts';
+import { TxnRequest } from '../../../shared/contract/etcd/rpc.ts';
+import type { KeyedRequest } from './counted-call.ts';
 import { ClientNeedsTracker, MAX_REMEMBERED_CLIENTS } from './needs.ts';
 
+const at = (key: string, end = '') => ({ key: Buffer.from(key), rangeEnd: Buffer.from(end) });
 const clientOf = (user: string) => ({ address: '10.0.0.7', certificate: null, user });
 function put(user: string, changed: Partial<Parameters<ClientNeedsTracker['served']>[0]> = {}) {
   const who = { key: clientKey(clientOf(user)), client: clientOf(user) };
   const figures = { receivedBytes: 9, txnOps: 0 };
-  return { who, method: { name: 'KV/Put' }, prefix: 'app/', isWrite: true, hasToken: false, ...figures, ...changed };
+  return { who, method: { name: 'KV/Put' }, keys: at('app/a'), isWrite: true, hasToken: false, ...figures, ...changed };
 }
 
 it('a client is forgotten after an hour, unless it is still connected', () => {
@@ -30,13 +33,13 @@ it('the largest request of a busy client counts for at least an hour, and at mos
 
 it('too many prefixes count as any key, and too many clients mark the list as cut', () => {
   const tracker = new ClientNeedsTracker(0, () => []);
-  for (let count = 0; count < 100; count++) tracker.served(put('app', { prefix: `${count}/` }), 0);
+  for (let count = 0; count < 100; count++) tracker.served(put('app', { keys: at(`${count}/a`) }), 0);
   for (let count = 0; count < MAX_REMEMBERED_CLIENTS; count++) tracker.served(put(`user-${count}`), 0);
   const { clients, isCut } = tracker.read(0);
   expect([clients.length, isCut, clients[0]?.uses.length, clients[0]?.uses.at(-1)?.prefix]).toEqual([
     MAX_REMEMBERED_CLIENTS,
     true,
-    17,
+    1,
     '',
   ]);
 });
@@ -58,19 +61,36 @@ it('a client has logged in until it has called for an hour without a token', () 
   expect([loginsAt(RECENT_CLIENT_MS - 1), loginsAt(RECENT_CLIENT_MS)]).toEqual([['watcher', 'moved'], ['watcher']]);
 });
 
-it('too many prefixes in one folder count as that folder', () => {
+function usesOf(method: string, ...requests: KeyedRequest[]) {
   const tracker = new ClientNeedsTracker(0, () => []);
-  for (let count = 0; count < 100; count++) tracker.served(put('app', { prefix: `/registry/${count}/` }), 0);
-  expect(
-    tracker
-      .read(0)
-      .clients[0]?.uses.slice(15)
-      .map(({ prefix }) => prefix),
-  ).toEqual(['/registry/15/', '/registry/']);
+  for (const keys of requests) tracker.served(put('app', { method: { name: method }, keys }), 0);
+  return tracker.read(0).clients[0]?.uses.map((use) => `${use.method} ${use.prefix}`);
+}
+
+it('too many folders count as their parent, and leave other folders as they are', () => {
+  const many = Array.from({ length: 100 }, (_, count) => at(`/registry/pods/${count}/a`));
+  expect(usesOf('KV/Put', at('jobs/a/b/1'), ...many)).toEqual(['KV/Put jobs/a/b/', 'KV/Put /registry/pods/']);
 });
 
-it('a transaction that only reads counts as a range', () => {
-  const tracker = new ClientNeedsTracker(0, () => []);
-  for (const isWrite of [false, true]) tracker.served(put('app', { method: { name: 'KV/Txn' }, isWrite }), 0);
-  expect(tracker.read(0).clients[0]?.uses.map(({ method }) => method)).toEqual(['KV/Range', 'KV/Txn']);
+it.each([
+  ['a/b/c/key', '', 'a/b/c/'],
+  ['a/b/', 'a/b0', 'a/b/'],
+  ['a/b', 'a/c', 'a/'],
+  ['a/b/1', 'a/b/9', 'a/b/'],
+  ['a/b/', 'a/d/', 'a/'],
+  ['a/b/', 'a/b0x', 'a/'],
+  ['a/b/', '\0', ''],
+  ['key', '', ''],
+])('a read from %j to %j counts as the folder %j, which holds all its keys', (key, end, folder) => {
+  expect(usesOf('KV/Range', at(key, end))).toEqual([`KV/Range ${folder}`]);
+});
+
+it('a transaction counts with every key of both branches, and a previous value counts as a read', () => {
+  const inner = { success: [{ request: { $case: 'requestDeleteRange', value: at('queue/1') } } as const] };
+  const txn = TxnRequest.fromPartial({
+    compare: [at('guard/1')],
+    success: [{ request: { $case: 'requestPut', value: { key: Buffer.from('jobs/1'), prevKv: true } } }],
+    failure: [{ request: { $case: 'requestTxn', value: inner } }],
+  });
+  expect(usesOf('KV/Txn', txn)).toEqual(['KV/Range guard/', 'KV/Range jobs/', 'KV/Put jobs/', 'KV/DeleteRange queue/']);
 });

@@ -1,15 +1,21 @@
 /** Remembers what each recently served client relies on. Its size is bounded, whatever clients do. */
 import { type Client, clientKey } from '../../../shared/contract/clients/client-calls.ts';
-import { type ClientNeeds, RECENT_CLIENT_MS } from '../../../shared/contract/clients/needs.ts';
+import { type ClientNeeds, type KeyUse, RECENT_CLIENT_MS } from '../../../shared/contract/clients/needs.ts';
 import type { ClientResourceUse } from '../../../shared/contract/clients/resource-use.ts';
-import type { MeteredCall } from './counted-call.ts';
+import type { TxnRequest } from '../../../shared/contract/etcd/rpc.ts';
+import type { KeyedRequest, MeteredCall } from './counted-call.ts';
+import { UsedFolders } from './used-folders.ts';
 
 export const MAX_REMEMBERED_CLIENTS = 4096;
-/** For each client and method. Further prefixes count as the folder that they share. */
-const MAX_PREFIXES = 16;
 const PRUNE_EVERY_MS = 60_000;
+const METHODS_OF_OPERATIONS = {
+  requestRange: 'KV/Range',
+  requestPut: 'KV/Put',
+  requestDeleteRange: 'KV/DeleteRange',
+  requestTxn: 'KV/Txn',
+} as const;
 
-type ServedCall = Pick<MeteredCall, 'who' | 'prefix' | 'isWrite' | 'receivedBytes' | 'txnOps' | 'hasToken'> & {
+type ServedCall = Pick<MeteredCall, 'who' | 'keys' | 'isWrite' | 'receivedBytes' | 'txnOps' | 'hasToken'> & {
   readonly method: { readonly name: string };
 };
 
@@ -38,28 +44,11 @@ class RecentPeak {
   }
 }
 
-class UsedPrefixes {
-  readonly #listed = new Set<string | null>();
-  /** The folder of all prefixes that are not listed. */
-  #rest: string | null = null;
-
-  add(prefix: string | null): void {
-    if (this.#listed.has(prefix)) return;
-    if (prefix === null || this.#listed.size < MAX_PREFIXES) return void this.#listed.add(prefix);
-    let rest = this.#rest ?? prefix;
-    while (!prefix.startsWith(rest)) rest = rest.slice(0, rest.slice(0, -1).lastIndexOf('/') + 1);
-    this.#rest = rest;
-  }
-
-  read(): (string | null)[] {
-    return this.#rest === null ? [...this.#listed] : [...this.#listed, this.#rest];
-  }
-}
-
 class Entry {
   readonly client: Client;
-  /** The key is the method. A watch may be idle for days, so a prefix stays as long as its client. */
-  readonly prefixes = new Map<string, UsedPrefixes>();
+  /** The key is the method. A watch may be idle for days, so a folder stays as long as its client. */
+  readonly folders = new Map<string, UsedFolders>();
+  readonly keylessMethods = new Set<string>();
   readonly requestBytes = new RecentPeak();
   readonly txnOps = new RecentPeak();
   servedAtMs = 0;
@@ -67,6 +56,28 @@ class Entry {
 
   constructor(client: Client) {
     this.client = client;
+  }
+
+  use(method: string, request: KeyedRequest): void {
+    if ('compare' in request) return this.#useTxn(request);
+    let folders = this.folders.get(method);
+    if (folders === undefined) this.folders.set(method, (folders = new UsedFolders()));
+    folders.add(request);
+    if (request.prevKv) this.use('KV/Range', { ...request, prevKv: false });
+  }
+
+  /** A transaction needs the permissions of both branches, whichever it takes. */
+  #useTxn({ compare, success, failure }: TxnRequest): void {
+    for (const one of compare) this.use('KV/Range', one);
+    for (const branch of [success, failure])
+      for (const { request } of branch) if (request) this.use(METHODS_OF_OPERATIONS[request.$case], request.value);
+  }
+
+  uses(): KeyUse[] {
+    return [
+      ...[...this.folders].flatMap(([method, all]) => all.read().map((prefix) => ({ method, prefix }))),
+      ...[...this.keylessMethods].map((method) => ({ method, prefix: null })),
+    ];
   }
 }
 
@@ -90,10 +101,8 @@ export class ClientNeedsTracker {
     if (call.isWrite) entry.requestBytes.add(call.receivedBytes, nowMs);
     if (call.txnOps > 0) entry.txnOps.add(call.txnOps, nowMs);
     if (call.hasToken) entry.tokenUsedAtMs = nowMs;
-    const method = !call.isWrite && call.method.name === 'KV/Txn' ? 'KV/Range' : call.method.name;
-    let prefixes = entry.prefixes.get(method);
-    if (prefixes === undefined) entry.prefixes.set(method, (prefixes = new UsedPrefixes()));
-    prefixes.add(call.prefix);
+    if (call.keys === null) entry.keylessMethods.add(call.method.name);
+    else entry.use(call.method.name, call.keys);
   }
 
   onMetricsConnection(address: string, nowMs: number): void {
@@ -105,17 +114,15 @@ export class ClientNeedsTracker {
     const metrics = this.#metricsClient;
     return {
       spanMs: Math.min(nowMs - this.#beganAtMs, RECENT_CLIENT_MS),
-      clients: [...this.#entries].map(
-        ([key, { client, prefixes, requestBytes, txnOps, servedAtMs, tokenUsedAtMs }]) => ({
-          client,
-          isConnected: connected.has(key),
-          // Counted back from the last call, because an idle watcher needs its password again when it reconnects.
-          hasLoggedIn: servedAtMs - tokenUsedAtMs < RECENT_CLIENT_MS,
-          uses: [...prefixes].flatMap(([method, all]) => all.read().map((prefix) => ({ method, prefix }))),
-          requestBytes: requestBytes.read(nowMs),
-          txnOps: txnOps.read(nowMs),
-        }),
-      ),
+      clients: [...this.#entries].map(([key, entry]) => ({
+        client: entry.client,
+        isConnected: connected.has(key),
+        // Counted back from the last call, because an idle watcher needs its password again when it reconnects.
+        hasLoggedIn: entry.servedAtMs - entry.tokenUsedAtMs < RECENT_CLIENT_MS,
+        uses: entry.uses(),
+        requestBytes: entry.requestBytes.read(nowMs),
+        txnOps: entry.txnOps.read(nowMs),
+      })),
       isCut: nowMs - this.#cutAtMs < RECENT_CLIENT_MS,
       metricsClient: metrics !== null && nowMs - metrics.atMs < RECENT_CLIENT_MS ? metrics.address : null,
     };

@@ -6,15 +6,17 @@ import { clientSchema } from './client-calls.ts';
 export const RECENT_CLIENT_MS = 3_600_000;
 
 /**
- * The prefix is that of the traffic lists, or the folder that many of them share. Empty: it may be any key. null: the call
- * names no key. A read-only transaction counts as a range.
+ * The prefix is a folder that holds the keys. Empty: it may be any key. null: the call names no key. A node lists a
+ * transaction as the calls that it consists of, whereas the traffic lists have only its first key.
  */
 const keyUseSchema = z.object({ method: z.string(), prefix: z.string().nullable() });
 export type KeyUse = z.infer<typeof keyUseSchema>;
 
+const READS = new Set(['KV/Range', 'Watch/Watch', 'Election/Leader', 'Election/Observe']);
+
 /** What a user must be permitted to do with the keys of a call. A transaction may both read and write them. */
 export function rightsNeededFor({ method }: KeyUse): readonly ('read' | 'write')[] {
-  if (method === 'KV/Range' || method === 'Watch/Watch') return ['read'];
+  if (READS.has(method)) return ['read'];
   return method === 'KV/Put' || method === 'KV/DeleteRange' ? ['write'] : ['read', 'write'];
 }
 

@@ -1,6 +1,6 @@
 /**
- * Checks recent clients against the access rules that would apply after a change. Nodes know only the first two folders
- * of the keys that a client uses, so `limited` is no guarantee. Pure.
+ * Checks recent clients against the access rules that would apply after a change. Nodes know only the folders
+ * of the keys that a client has used, so `limited` is no guarantee. Pure.
  */
 import { type Client, clientKey } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { type KeyUse, rightsNeededFor } from '../../../../cluster-node/shared/contract/clients/needs.ts';

@@ -60,3 +60,14 @@ it('a watcher from before the start of a node watches any key, until a node list
   const found = [[], [watcher]].map((clients) => of({ needs: { ...needs, clients }, recorded }));
   expect(found.map(({ clients }) => clients[0]?.uses.map(({ prefix }) => prefix))).toEqual([[''], ['app/']]);
 });
+
+it('a client that only renews a lease may need any key, until a node lists its writes', () => {
+  const renewal = { method: 'Lease/LeaseKeepAlive', prefix: null };
+  const found = [[renewal], [renewal, { method: 'Lock/Lock', prefix: 'locks/' }]].map((uses) =>
+    of({ needs: { ...needs, clients: [{ ...served, uses }] } }).clients[0]?.uses.map(({ prefix }) => prefix),
+  );
+  expect(found).toEqual([
+    [null, ''],
+    [null, 'locks/'],
+  ]);
+});

@@ -13,7 +13,9 @@ import {
 import {
   type CertificateInUse,
   type ClientNeeds,
+  type KeyUse,
   RECENT_CLIENT_MS,
+  rightsNeededFor,
   type ServedClient,
 } from '../../../../cluster-node/shared/contract/clients/needs.ts';
 import {
@@ -29,6 +31,7 @@ import { type ClientListsDeps, fetchLastMinuteTraffic, fetchRecordedTraffic } fr
 const PATIENCE_MS = 5000;
 const LOGIN = 'Auth/Authenticate';
 const WATCH = 'Watch/Watch';
+const RENEWAL = 'Lease/LeaseKeepAlive';
 const WRITES = new Set(['KV/Put', 'KV/DeleteRange', 'KV/Txn']);
 /** The shortest encoding of an entry in a transaction's lists. */
 const MIN_TXN_OP_BYTES = 5;
@@ -145,7 +148,7 @@ export function recentClientsOf(nodes: readonly NodeClients[], nowUnixMs: number
     return {
       client,
       isConnected: same.some(({ isConnected }) => isConnected),
-      uses: [...uses.values()],
+      uses: withRenewedKeys([...uses.values()]),
       requestBytes: same.reduce((most, row) => Math.max(most, row.requestBytes), 0),
       txnOps: same.reduce((most, row) => Math.max(most, row.txnOps), 0),
       calls: Math.max(...sums),
@@ -164,6 +167,13 @@ export function recentClientsOf(nodes: readonly NodeClients[], nowUnixMs: number
       ...(isCut ? ['The nodes list only some of their clients, so there may be more.'] : []),
     ],
   };
+}
+
+/** A renewal needs the permission to write the lease's keys, which the client may have written before the nodes started. */
+function withRenewedKeys(uses: KeyUse[]): KeyUse[] {
+  const knowsWrites = uses.some((use) => use.prefix !== null && rightsNeededFor(use).includes('write'));
+  const renews = uses.some(({ method }) => method === RENEWAL);
+  return renews && !knowsWrites ? [...uses, { method: 'KV/Put', prefix: '' }] : uses;
 }
 
 const isFull = ({ clients, holdings = [] }: ClientTraffic) =>

@@ -8,6 +8,7 @@ import { type EtcdError, etcdErrors } from '../../../../kv/errors.ts';
 import type { KvOperationResult } from '../../../../kv/execute.ts';
 import { decodePut } from '../../../../kv/put-request.ts';
 import { type KvResponse, isReadOnlyTxn, isSerializableTxn, kvResponseBytes } from '../../../../kv/transaction.ts';
+import type { KeyedRequest } from '../../../../monitoring/metrics/clients/counted-call.ts';
 import { prefixOfKey } from '../../../../monitoring/metrics/clients/prefix.ts';
 import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
 import * as pb from '../../../../shared/contract/etcd/rpc.ts';
@@ -77,7 +78,7 @@ export function kvMethods(
 
   const range: UnaryMethod = (bytes, call) => {
     const request = decodeRequest(pb.RangeRequest, bytes);
-    countUnderKey(call, request.key);
+    countRequest(call, request);
     const error = checkRangeRequest(request);
     if (error) throwEtcdError(error);
     return read(call, request.serializable, () => {
@@ -88,7 +89,7 @@ export function kvMethods(
 
   const txn: UnaryMethod = (bytes, call) => {
     const request = decodeRequest(pb.TxnRequest, bytes);
-    countUnderKey(call, firstKeyOfTxn(request));
+    countRequest(call, request);
     call.counted.isWrite = !isReadOnlyTxn(request);
     if (call.counted.isWrite) {
       const changed = change({ kind: 'txn', request }, withRequestBytes(call, bytes.length), responseOf('txn'));
@@ -112,10 +113,10 @@ export function kvMethods(
     Range: range,
     Put: unaryMethod(
       { request: { decode: (bytes) => decodePut(bytes, 0) }, response: pb.PutResponse },
-      (request, call) => change({ kind: 'put', request }, countUnderKey(call, request.key), responseOf('put')),
+      (request, call) => change({ kind: 'put', request }, countRequest(call, request), responseOf('put')),
     ),
     DeleteRange: unaryMethod({ request: pb.DeleteRangeRequest, response: pb.DeleteRangeResponse }, (request, call) =>
-      change({ kind: 'deleteRange', request }, countUnderKey(call, request.key), (result) => {
+      change({ kind: 'deleteRange', request }, countRequest(call, request), (result) => {
         const response = responseOf('deleteRange')(result);
         call.counted.note('deletedKeys', Number(response.deleted));
         return response;
@@ -134,8 +135,10 @@ function reject({ counted }: GrpcCall, flaw: EtcdError): never {
   throwEtcdError(flaw);
 }
 
-/** Counts the call under the key's prefix. */
-function countUnderKey<C extends GrpcCall>(call: C, key: Uint8Array | undefined): C {
+/** Counts the call under its first key's prefix. */
+function countRequest<C extends GrpcCall>(call: C, request: KeyedRequest): C {
+  const key = 'compare' in request ? firstKeyOfTxn(request) : request.key;
+  call.counted.keys = request;
   if (key !== undefined) call.counted.prefix = prefixOfKey(key);
   return call;
 }

@@ -274,6 +274,6 @@ function prefixOf(name: Uint8Array): Buffer {
 }
 
 /** "0" is the character after "/". */
-function rangeBelow(name: Uint8Array): KeyRange {
+export function rangeBelow(name: Uint8Array): KeyRange {
   return { key: prefixOf(name), rangeEnd: Buffer.concat([name, Buffer.from('0')]) };
 }

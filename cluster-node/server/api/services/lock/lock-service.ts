@@ -3,6 +3,7 @@
  * them on the client.
  */
 import { grpcCode } from '../../../../kv/errors.ts';
+import type { UsedKeys } from '../../../../monitoring/metrics/clients/used-folders.ts';
 import { encodeProtobufMessage } from '../../../../shared/basics/encode-message.ts';
 import * as election from '../../../../shared/contract/etcd/election.ts';
 import type { KeyValue } from '../../../../shared/contract/etcd/kv.ts';
@@ -17,11 +18,11 @@ import type { BidiHandler } from '../../transport/grpc/methods.ts';
 import { singleRequestHandler, blockingMethodsWith } from '../basics/blocking-method.ts';
 import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
 import { methodsOf } from '../basics/unary-method.ts';
-import { LockQueue } from './lock-queue.ts';
+import { LockQueue, rangeBelow } from './lock-queue.ts';
 
 const LEADER_MISSING = { code: grpcCode.unknown, message: '"leader" field must be provided' };
 
-type QueueOf = (call: IdentifiedCall) => LockQueue;
+type QueueOf = (call: IdentifiedCall, keys: UsedKeys) => LockQueue;
 
 export function lockMethods(
   backend: ClientApiBackend,
@@ -31,12 +32,15 @@ export function lockMethods(
   const headers = new EtcdResponseHeaders(backend);
   const waits = new LockWaitTracker(backend);
   const blocking = blockingMethodsWith(sharing);
-  const queueOf: QueueOf = ({ caller, counted }) => new LockQueue(backend, caller, { maxRequestBytes, call: counted });
+  const queueOf: QueueOf = ({ caller, counted }, keys) => {
+    counted.keys = keys;
+    return new LockQueue(backend, caller, { maxRequestBytes, call: counted });
+  };
   return [
     ...methodsOf('v3lockpb.Lock', {
       Lock: blocking({ request: lock.LockRequest, response: lock.LockResponse }, async ({ name, lease }, call) => {
         if (lease === 0n) sharing.checkLeaseShare(call.counted);
-        const queue = queueOf(call);
+        const queue = queueOf(call, rangeBelow(name));
         const endWait = waits.begin(call.counted.who, name);
         const { key } = await queue
           .enter({ name, lease }, call.signal, call.onWait)
@@ -45,7 +49,7 @@ export function lockMethods(
       }),
       Unlock: blocking({ request: lock.UnlockRequest, response: lock.UnlockResponse }, async ({ key }, call) => {
         const value = pb.DeleteRangeRequest.fromPartial({ key });
-        await queueOf(call).txn({
+        await queueOf(call, { key }).txn({
           compare: [],
           success: [{ request: { $case: 'requestDeleteRange', value } }],
           failure: [],
@@ -64,7 +68,7 @@ function electionMethods(headers: EtcdResponseHeaders, queueOf: QueueOf, sharing
       { request: election.CampaignRequest, response: election.CampaignResponse },
       async ({ name, lease, value }, call) => {
         if (lease === 0n) sharing.checkLeaseShare(call.counted);
-        const place = await queueOf(call).enter({ name, lease, value }, call.signal, call.onWait);
+        const place = await queueOf(call, rangeBelow(name)).enter({ name, lease, value }, call.signal, call.onWait);
         const leader = { name, key: place.key, rev: place.createRevision, lease: place.lease };
         return { header: headers.now(), leader };
       },
@@ -73,21 +77,21 @@ function electionMethods(headers: EtcdResponseHeaders, queueOf: QueueOf, sharing
       { request: election.ProclaimRequest, response: election.ProclaimResponse },
       async ({ leader, value }, call) => {
         const { key, rev, lease } = leader ?? throwEtcdError(LEADER_MISSING);
-        await queueOf(call).proclaim({ key, createRevision: rev, lease }, value);
+        await queueOf(call, { key }).proclaim({ key, createRevision: rev, lease }, value);
         return { header: headers.now() };
       },
     ),
     Leader: blocking({ request: election.LeaderRequest, response: election.LeaderResponse }, async ({ name }, call) => {
-      await queueOf(call).catchUp();
-      const kv =
-        queueOf(call).first(name) ?? throwEtcdError({ code: grpcCode.unknown, message: 'election: no leader' });
+      const queue = queueOf(call, rangeBelow(name));
+      await queue.catchUp();
+      const kv = queue.first(name) ?? throwEtcdError({ code: grpcCode.unknown, message: 'election: no leader' });
       return { header: headers.now(), kv };
     }),
     Resign: blocking(
       { request: election.ResignRequest, response: election.ResignResponse },
       async ({ leader }, call) => {
         const { key, rev } = leader ?? throwEtcdError(LEADER_MISSING);
-        await queueOf(call).leave({ key, createRevision: rev });
+        await queueOf(call, { key }).leave({ key, createRevision: rev });
         return { header: headers.now() };
       },
     ),
@@ -106,7 +110,7 @@ function observation(bidiCall: BidiStream, headers: EtcdResponseHeaders, queueOf
   };
   const begin = (bytes: Uint8Array) => {
     const { name } = election.LeaderRequest.decode(bytes);
-    const queue = queueOf(bidiCall);
+    const queue = queueOf(bidiCall, rangeBelow(name));
     const poll = () => {
       try {
         tell(queue.first(name));
@@ -116,6 +120,8 @@ function observation(bidiCall: BidiStream, headers: EtcdResponseHeaders, queueOf
     };
     stop = queue.watch(name, poll);
     poll();
+    // An observer may stay for days, so it counts as served now, like a new watcher.
+    bidiCall.counted.answered(null);
   };
   return { ...singleRequestHandler(bidiCall, begin), onClose: () => stop() };
 }

@@ -171,6 +171,7 @@ class WatchStream implements BidiHandler {
       onLost: () => this.#forget(watchId),
     });
     if (!bidiCall.lastingRoom.take(watcher.keptBytes)) return this.#refuse(prefix, etcdErrors.tooManyRequests);
+    bidiCall.counted.keys = range;
     countRequest(bidiCall, prefix, null);
     this.#watchers.set(watchId, watcher);
     bidiCall.counted.addWatches(1);
@@ -258,7 +259,7 @@ class WatchStream implements BidiHandler {
 function countRequest({ counted }: BidiStream, prefix: string, error: EtcdError | null): void {
   counted.prefix = prefix;
   counted.answered(error);
-  counted.prefix = null;
+  counted.prefix = counted.keys = null;
 }
 
 const allTypes = [EventType.PUT, EventType.DELETE];
