@@ -16,6 +16,7 @@ import { awaitObservedCluster } from '../running/observed.ts';
 import {
   portOption,
   auditReasonOption,
+  lockoutOption,
   nodeLossOption,
   outageOption,
   unsafeDiskOption,
@@ -68,6 +69,7 @@ export const memberCommands = [
     options: {
       ...newNodeOptions,
       ...nodeLossOption,
+      ...lockoutOption,
       '--standard-data-dir': {
         about:
           "store the new node's data under ~/.synod or /var/lib/synod (see --data-dir), even if the old node used a custom directory",

@@ -91,4 +91,22 @@ describe.skipIf(!isBuilt || !hasEtcdctl)('with only --yes (needs etcdctl)', { ti
     await event;
     await synod('auth user delete watcher --yes --refuse-clients');
   });
+
+  it('a permission is in use if a transaction has any key in it, and not if only a neighbouring folder is used', async () => {
+    for (const folder of ['first', 'second', 'unused'])
+      await synod(`auth role grant-permission app readwrite a/b/${folder}/ --prefix --yes`);
+    const txn = spawn(ETCDCTL, [...withCertificate(0), 'txn']);
+    txn.stdin.end('\nput a/b/first/k 1\nput a/b/second/k 1\n\n\n');
+    expect(await once(txn, 'exit')).toEqual([0, null]);
+    await synod('auth role revoke-permission app a/b/second/ --prefix --yes', 2);
+    await synod('auth role revoke-permission app a/b/unused/ --prefix --yes');
+  });
+
+  it('a cluster file that moves every node to another client port is refused', async () => {
+    const path = join(folder, 'orders.yaml');
+    const { text } = z.object({ text: z.string() }).parse((await synod('cluster file orders')).result);
+    writeFileSync(path, `client-port: 23790\n${text.replace(/^ *client-port:.*\n/gm, '')}`);
+    expect((await synod(`cluster apply --file ${path} --yes`, 2)).said).toContain('No present endpoint of orders');
+    expect(await works(...withCertificate(0), 'put', 'feed/a', '3')).toBe(true);
+  });
 });

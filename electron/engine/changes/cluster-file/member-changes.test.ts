@@ -1,30 +1,26 @@
 import { expect, it } from 'vitest';
-import { diffMembers, type PresentNode, type WantedNode } from './member-changes.ts';
+import { diffMembers, dropsAllEndpoints, type PresentNode, type WantedNode } from './member-changes.ts';
 
 type Node = string | (Partial<PresentNode> & { host: string });
 
+const given = (node: Node) => (typeof node === 'string' ? { host: node } : node);
+const presentNode = (node: Node, at: number): PresentNode => ({
+  nodeId: `n${at + 1}`,
+  name: `n${at + 1}`,
+  memberSlot: at + 1,
+  peerPort: 2380,
+  clientPort: 2379,
+  dataFolder: null,
+  standing: 'voter',
+  works: true,
+  isReachable: true,
+  moving: null,
+  ...given(node),
+});
+const wantedNode = (node: Node): WantedNode => ({ peerPort: null, clientPort: null, dataFolder: null, ...given(node) });
+
 function plan(present: readonly Node[], wanted: readonly Node[]): string[] {
-  const given = (node: Node) => (typeof node === 'string' ? { host: node } : node);
-  const nodes = present.map(
-    (node, at): PresentNode => ({
-      nodeId: `n${at + 1}`,
-      name: `n${at + 1}`,
-      memberSlot: at + 1,
-      peerPort: 2380,
-      clientPort: 2379,
-      dataFolder: null,
-      standing: 'voter',
-      works: true,
-      isReachable: true,
-      moving: null,
-      ...given(node),
-    }),
-  );
-  const any = { peerPort: null, clientPort: null, dataFolder: null };
-  const { changes, left } = diffMembers(
-    nodes,
-    wanted.map((node): WantedNode => ({ ...any, ...given(node) })),
-  );
+  const { changes, left } = diffMembers(present.map(presentNode), wanted.map(wantedNode));
   const said = changes.map((change) => [
     change.kind,
     'node' in change && change.node.name,
@@ -86,4 +82,13 @@ it('deletes removed nodes on reachable hosts, and never a former member that the
 it('replaces a former member, and a node with another peer port, on its own host', () => {
   expect(plan(['a', { host: 'b', standing: 'former' }], ['a', 'b'])).toEqual(['replace n2 b']);
   expect(plan(['a', 'b', 'c'], ['a', 'b', { host: 'c', peerPort: 3380 }])).toEqual(['replace n3 c']);
+});
+
+it.each<[Node[], boolean]>([
+  [['c', 'd'], true],
+  [[{ host: 'a', clientPort: 3379 }, 'c'], true],
+  [[{ host: 'a', peerPort: 3380 }, 'c'], false],
+  [['b', 'c'], false],
+])('a change from the hosts a and b to %j drops all endpoints: %s', (wanted, drops) => {
+  expect(dropsAllEndpoints(['a', 'b'].map(presentNode), wanted.map(wantedNode))).toBe(drops);
 });

@@ -55,6 +55,14 @@ export function diffMembers(
   return { changes, left: [...those('former'), ...those('removed').filter(({ isReachable }) => !isReachable)] };
 }
 
+/** Whether the changes leave no voter at its host and client port. */
+export function dropsAllEndpoints(present: readonly PresentNode[], wanted: readonly WantedNode[]): boolean {
+  const voters = present.filter(({ standing }) => standing === 'voter');
+  const stays = ({ host, clientPort }: PresentNode) =>
+    wanted.some((one) => one.host === host && (one.clientPort ?? clientPort) === clientPort);
+  return voters.length > 0 && !voters.some(stays);
+}
+
 interface OnHost {
   /** Changes that restore a missing voter. */
   readonly first: NodeChange[];

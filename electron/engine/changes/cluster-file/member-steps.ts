@@ -3,10 +3,17 @@ import type { ClusterFile } from '../../../contract/changes/cluster-file-format.
 import type { MembershipChange } from '../../../contract/changes/members.ts';
 import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
 import { advice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
+import { lastEndpointLockouts } from '../members/endpoint-lockouts.ts';
 import type { AssumedQuorum } from '../members/facts.ts';
 import { membershipChangesByKind, nodeDeletionRisk, previewMembershipChange } from '../members/members.ts';
 import { type ClusterFileHost, isHostReady } from './file-hosts.ts';
-import { diffMembers, type NodeChange, type PresentNode, type WantedNode } from './member-changes.ts';
+import {
+  diffMembers,
+  dropsAllEndpoints,
+  type NodeChange,
+  type PresentNode,
+  type WantedNode,
+} from './member-changes.ts';
 import { beginSubChange, type ClusterFilePlanContext, type PlanObjections, type ClusterFilePlanStep } from './parts.ts';
 import type { Risk } from '../../../contract/changes/risks.ts';
 
@@ -34,7 +41,11 @@ export async function planMembershipSteps(
   const { file, hosts, status } = desired;
   const cluster = status.cluster.name;
   const wanted = hosts.map((host) => wantedNode(file, host));
-  const { changes, left } = diffMembers(presentNodes(deps, desired), wanted);
+  const present = presentNodes(deps, desired);
+  const { changes, left } = diffMembers(present, wanted);
+  const cutOff = dropsAllEndpoints(present, wanted)
+    ? (await deps.recentClientsOf(status.cluster.clusterId)).clients
+    : [];
   let { quorum } = desired;
   const steps = changes.map((change, at) => {
     const assumed = quorum;
@@ -49,7 +60,8 @@ export async function planMembershipSteps(
     standing === 'former'
       ? advice(`The former member ${node} stays on ${host} with its data.`, { kind: 'removeNode', cluster, node })
       : advice(`${host} does not respond, so the files of ${node} stay there.`, { kind: 'forgetHost', host });
-  return { steps: await Promise.all(steps), ...refusalAndWarningFields([], left.map(stays)) };
+  const warnings = [...left.map(stays), ...lastEndpointLockouts(cluster, cutOff)];
+  return { steps: await Promise.all(steps), ...refusalAndWarningFields([], warnings) };
 }
 
 function presentNodes(

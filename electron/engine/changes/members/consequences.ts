@@ -211,13 +211,9 @@ function warningsOf(input: MembershipChangeContext, quorums: readonly QuorumAtSt
     });
   else if (member?.former)
     warnings.push(`The data of ${member.name} may be the last copy of writes that the recovery lacks.`);
-  const servedMsAgo = memberById(status, member?.nodeId)?.sample?.serving.servedMsAgo;
-  if (
-    member &&
-    (servedMsAgo ?? Infinity) < IN_USE_WITHIN_MS &&
-    change.kind !== 'move' &&
-    hosts.coming !== hosts.present
-  )
+  const { serving, clients } = memberById(status, member?.nodeId)?.sample ?? {};
+  const isInUse = (serving?.servedMsAgo ?? Infinity) < IN_USE_WITHIN_MS || (clients?.watchers ?? 0) > 0;
+  if (member && isInUse && change.kind !== 'move' && hosts.coming !== hosts.present)
     warnings.push(
       `Clients use ${member.name}. Clients whose only endpoint is ${clientEndpointOf(member)} will lose access to the cluster.`,
     );

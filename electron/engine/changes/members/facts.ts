@@ -14,7 +14,8 @@ import { staleClusterRecordAdvice } from '../sharing/record/shared-record.ts';
 import { catchRefusal } from '../runner/admission.ts';
 import { oldConsoleRefusals } from '../runner/downgrade.ts';
 import { awaitHostReports, hasReportsSince } from '../runner/follow.ts';
-import { membershipConsequencesOf, type MembershipChangeContext } from './consequences.ts';
+import { membershipConsequencesOf, type MembershipChangeContext, replacesOnlyVoter } from './consequences.ts';
+import { lastEndpointLockouts } from './endpoint-lockouts.ts';
 import { type NewMemberChange, otherMemberOnHost, newHostRefusals, withResolvedDataFolder } from './newcomer.ts';
 import type { NamedHost } from './work.ts';
 
@@ -44,6 +45,10 @@ export async function observeMembers(deps: ClusterContext, order: MembershipChan
   const missingKey = await catchRefusal(deps.keysOf(clusterId).refuseWithoutKey(cluster.name));
   const { nowUnixMs } = nodes.status(clusterId);
   const status = await awaitHostReports(nodes, cluster, (now) => hasReportsSince(now, nowUnixMs));
+  const doubts = [
+    ...(coming && cluster.place === 'home' ? rebootDoubts(deps, status, coming.hostId) : []),
+    ...(member && change.kind !== 'move' ? await lastCopyRisks(deps, cluster, member) : []),
+  ];
   const situation: MembershipChangeContext = {
     change,
     status: { ...status, ...order.assumed },
@@ -53,11 +58,13 @@ export async function observeMembers(deps: ClusterContext, order: MembershipChan
     hosts: { coming: coming && hosts.get(coming.hostId).name, present: member && hosts.get(member.hostId).name },
     comingLabels: coming ? hosts.get(coming.hostId).labels : undefined,
     unfit: [...unfit, ...(await diskRefusals(deps, { cluster, change, member }))],
-    doubts: [
-      ...(coming && cluster.place === 'home' ? rebootDoubts(deps, status, coming.hostId) : []),
-      ...(member && change.kind !== 'move' ? await lastCopyRisks(deps, cluster, member) : []),
-    ],
+    doubts,
   };
+  if (replacesOnlyVoter(situation) && !situation.isOneOfSeveral) {
+    // The operator has named this node, so its replacement surprises only the clients that are connected.
+    const connected = (await deps.recentClientsOf(clusterId)).clients.filter(({ isConnected }) => isConnected);
+    doubts.push(...lastEndpointLockouts(cluster.name, connected));
+  }
   const isRefused = membershipConsequencesOf(situation).refusals.length > 0 || blockingChangeAdvice(status) !== null;
   return {
     ...situation,
