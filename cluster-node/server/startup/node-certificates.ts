@@ -15,6 +15,7 @@ import {
   type RevokedCertificate,
 } from '../../shared/contract/cluster/trust.ts';
 import { parseCertificates, ReloadableTlsPems, type TlsPems } from '../net/current-tls.ts';
+import { hostNamesIn, LOOPBACK_NAMES } from '../net/host-names.ts';
 
 /** The files are replaced one by one, so for a moment a key does not match its certificate. */
 const FAILED_POLLS_TOLERATED = 2;
@@ -192,7 +193,9 @@ function tlsOf(files: NodeTlsFiles, found: Found): TlsPems {
 
 function describe({ peer, client }: Both<TlsPems>, trustText: string) {
   const digest = createHash('sha256').update(`${peer.ca}${peer.cert}${client?.cert ?? ''}${trustText}`);
+  const [, ...names] = hostNamesIn(client ? new X509Certificate(client.cert) : undefined);
   return {
+    otherNames: names.filter((name) => !LOOPBACK_NAMES.includes(name)),
     digest: digest.digest('hex'),
     expireAtUnixMs: Math.min(endOf(peer), endOf(client ?? peer)),
     trustsSinceUnixMs: Math.min(...parseCertificates(peer.ca).map(({ validFromDate }) => validFromDate.getTime())),

@@ -1,7 +1,6 @@
 /** The cluster's definition as this node has it, for its backups. */
-import type { X509Certificate } from 'node:crypto';
-import { isIPv6, SocketAddress } from 'node:net';
 import { parseCertificates } from '../../server/net/current-tls.ts';
+import { hostNamesIn, LOOPBACK_NAMES } from '../../server/net/host-names.ts';
 import type { LoadedNodeConfig } from '../../server/startup/load-config.ts';
 import { clusterSettingsSchema } from '../../shared/contract/cluster/cluster-settings.ts';
 import {
@@ -17,8 +16,6 @@ import type { NodeDuties } from '../../shared/contract/services/duties.ts';
 import type { DefinitionSource } from './node-backups.ts';
 import type { ClientLimits } from '../../server/api/limits/client-limits.ts';
 import type { DutiesFileMonitor } from '../../server/startup/duties-monitor.ts';
-
-const LOOPBACK_NAMES = ['localhost', '127.0.0.1', '::1'];
 
 interface Deps {
   readonly loaded: LoadedNodeConfig;
@@ -76,7 +73,9 @@ export function nodeDefinitionOf({
   const root = parseCertificates(roots.join('')).find((one) => chain.at(-1)?.checkIssued(one));
   // The configuration omits the additional names, so that a change of them restarts no node.
   const unasked = new Set([clientAddressOf(self), ...(root ? [] : LOOPBACK_NAMES)]);
-  const tlsSans = hostNamesIn(own).filter((name) => !unasked.has(name));
+  const tlsSans = hostNamesIn(own)
+    .filter((name) => !unasked.has(name))
+    .toSorted();
   return {
     place: dutiesPath.startsWith(`${hostPaths('system').nodesDir}/`) ? 'system' : 'home',
     ports: sharedPortsOf(members),
@@ -89,11 +88,4 @@ export function nodeDefinitionOf({
     clientCas,
     revoked,
   };
-}
-
-function hostNamesIn(certificate: X509Certificate | undefined): string[] {
-  const found = [...(certificate?.subjectAltName ?? '').matchAll(/(?:DNS|IP Address):([^,]+)/g)];
-  return found
-    .map(([, name = '']) => (isIPv6(name) ? new SocketAddress({ address: name, family: 'ipv6' }).address : name))
-    .toSorted();
 }

@@ -17,6 +17,7 @@ import { maintenanceLockSchema } from '../services/maintenance.ts';
 import { reportedWorkProgressSchema } from '../common/node-work.ts';
 import { clientServiceReportSchema } from '../clients/serving.ts';
 import { hostReportSchema } from '../host/host-report.ts';
+import { stringOf } from '../common/string-kinds.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
 import { runningSettingsSchema } from '../cluster/cluster-settings.ts';
 
@@ -59,6 +60,8 @@ const loadedCertificatesSchema = z.object({
   trustsSinceUnixMs: z.number(),
   /** How many revoked certificates the node knows. */
   revoked: z.number(),
+  /** The names that the node shows to clients, besides its address and loopback. Missing: unknown. */
+  otherNames: z.array(stringOf('address')).optional(),
 });
 export type LoadedCertificates = z.infer<typeof loadedCertificatesSchema>;
 

@@ -25,7 +25,10 @@ export const MAX_OBSERVATION_AGE_MS = 3000;
 type Named = Pick<StoredMember, 'nodeId' | 'memberSlot' | 'name' | 'hostId' | 'peerPort' | 'clientPort'>;
 
 /** The desired state of a member. A `StoredMember` fits. */
-export interface DesiredMember extends NodeAddresses, Named, Pick<StoredMember, 'former' | 'isAbandoned'> {
+export interface DesiredMember
+  extends NodeAddresses,
+    Named,
+    Pick<StoredMember, 'former' | 'isAbandoned' | 'formerAddresses'> {
   /** null or missing: the installation mode's default folder. */
   readonly dataFolder?: string | null | undefined;
   /** The node's data is being moved to another folder. */

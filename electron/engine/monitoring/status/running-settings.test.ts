@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ClusterSettings } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { clientAddressOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { storedClusterSchema } from '../../state/store/records.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import { diagnosesOf } from './diagnoses.ts';
@@ -27,6 +28,26 @@ it('nodes that report different settings are named with their values, and the ne
       remedies: [{ kind: 'applyPlan' }],
     },
   ]);
+});
+
+it("nodes whose certificates have different additional names are named, but a node's address is no such name", () => {
+  const causesWith = (otherNames: (ofOtherNode: string) => string[]) => {
+    const { members, ...status } = statusWith({}, {}, {});
+    const [first, second] = members.map(clientAddressOf);
+    const named = members.map((member) => {
+      const { sample } = member;
+      if (sample === null || clientAddressOf(member) !== first) return member;
+      return {
+        ...member,
+        sample: { ...sample, certificates: { ...sample.certificates, otherNames: otherNames(second ?? '') } },
+      };
+    });
+    return diagnosesOf({ ...status, members: named }).map(({ cause }) => cause);
+  };
+  expect(causesWith(() => ['lb.example'])).toEqual([
+    expect.stringContaining('additional names none on node-2 and node-3, but additional names lb.example on node-1'),
+  ]);
+  expect(causesWith((ofOtherNode) => [ofOtherNode])).toEqual([]);
 });
 
 it('a node that does not report its settings differs from no other', () => {

@@ -1,4 +1,5 @@
 /** The timeouts and settings that the nodes report to run with. Pure. */
+import { clientAddressOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type ConfiguredSettings, changedSettingNames, describeSetting } from '../../../contract/model/settings.ts';
 import { activeTlsSans } from '../../state/store/pure/pending-settings.ts';
@@ -15,9 +16,14 @@ export function runningSettingsOf(member: Pick<MemberStatus, 'sample'> | null): 
 
 /** Such as "quota auto on node-1 and node-2, but quota 1GiB on node-3". */
 export function describeDifferingSettings({ members }: Pick<ClusterStatus, 'members'>): string[] {
+  const ofNodes = new Set(members.flatMap((member) => [clientAddressOf(member), ...(member.formerAddresses ?? [])]));
+  const withTlsSans = ({ sample }: MemberStatus, running: ConfiguredSettings) => {
+    const names = (sample?.certificates.otherNames ?? []).filter((name) => !ofNodes.has(name)).toSorted();
+    return { ...running, settings: { ...running.settings, ...(names.length > 0 && { tlsSans: names }) } };
+  };
   const nodes = members.flatMap((member) => {
     const running = runningSettingsOf(member);
-    return running ? { name: member.name, running } : [];
+    return running ? { name: member.name, running: withTlsSans(member, running) } : [];
   });
   const [first, ...others] = nodes;
   const names = new Set(first ? others.flatMap(({ running }) => changedSettingNames(first.running, running)) : []);
