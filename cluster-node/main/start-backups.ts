@@ -6,10 +6,11 @@ import { snapshotSource } from '../server/clients/snapshot-source.ts';
 import type { CoreLoop } from '../server/loop/core-loop.ts';
 import type { PeerLinks } from '../server/loop/peer-links.ts';
 import type { LinkFaultFilter } from '../server/peer/link-filter.ts';
+import { HeldSeed } from '../services/backups/held-seed.ts';
 import { NodeBackups } from '../services/backups/node-backups.ts';
 import type { ArchiverLogSource } from '../services/backups/node-archiving.ts';
 import type { NodeStandby } from '../services/standby/node-standby.ts';
-import { generationIdOf } from '../shared/contract/cluster/generation.ts';
+import { generationHasServed, generationIdOf } from '../shared/contract/cluster/generation.ts';
 import { isNoSpaceError } from '../storage/errors.ts';
 import type { NodeComponents } from './node-parts.ts';
 import type { ClientLimits } from '../server/api/limits/client-limits.ts';
@@ -43,6 +44,10 @@ export function startBackups(parts: NodeComponents, running: Running): NodeBacku
     await port.readBarrier(READ_BARRIER_MS);
     await waitUntilApplied(port, READ_BARRIER_MS);
   };
+  const stateNow = () => ({
+    ...snapshotSource(port.machine, { clusterId: port.clusterId, configuration: membership.configuration }),
+    checksum: port.machine.checksum,
+  });
   const backups = new NodeBackups({
     ...parts,
     everyMs,
@@ -59,10 +64,9 @@ export function startBackups(parts: NodeComponents, running: Running): NodeBacku
     stateBytes: () => port.machine.held.totalBytes,
     snapshot: async () => {
       await catchUp();
-      const { configuration } = membership;
-      const { checksum } = port.machine;
-      return { ...snapshotSource(port.machine, { clusterId: port.clusterId, configuration }), checksum };
+      return stateNow();
     },
+    seed: startsFromSeed(parts) ? new HeldSeed(stateNow(), (revision) => writtenAtUnixMs(port, revision)) : null,
     history: {
       generationId: generationIdOf(loaded.config),
       log: () => ({ appliedUpTo: checksums.lastSlot, checksumAt: (slot) => checksums.at(slot) }),
@@ -73,6 +77,15 @@ export function startBackups(parts: NodeComponents, running: Running): NodeBacku
     if (isNoSpaceError(error)) backups.onDiskFull();
   });
   return backups;
+}
+
+function startsFromSeed({ loaded: { seed }, recovered: { core, machine } }: NodeComponents): boolean {
+  return seed?.slot === machine.appliedUpTo && !generationHasServed(core.decidedUpTo, seed) && !machine.admin.isClosed;
+}
+
+function writtenAtUnixMs({ machine }: Running['port'], revision: number): number | null {
+  const isInHistory = revision > machine.history.compactedUpTo && revision <= machine.revision;
+  return isInHistory ? (machine.stamps.of(revision)?.atUnixMs ?? null) : null;
 }
 
 function logSourceOf(

@@ -23,6 +23,7 @@ import { ArchivedSegmentReader } from '../../shared/formats/segment-format.ts';
 import { entry } from '../../storage/storage-under-test.ts';
 import { ARCHIVE_INTERVAL_MS } from './archiving-plan.ts';
 import { fetchBackupInventory } from './exchange.ts';
+import { HeldSeed } from './held-seed.ts';
 import { NodeBackups, type NodeBackupsDeps } from './node-backups.ts';
 
 const CLUSTER = 'c-test0001';
@@ -32,7 +33,10 @@ const checksumAt = (slot: number) => 101 * slot;
 function startNode(
   file: DutiesFile | null,
   peers: readonly MemberAddress[] = [],
-  source: ReturnType<NodeBackupsDeps['sourceService']> = null,
+  {
+    source = null,
+    seed = null,
+  }: { source?: ReturnType<NodeBackupsDeps['sourceService']>; seed?: HeldSeed | null } = {},
 ) {
   const program = process.argv.splice(1, 1, join(import.meta.dirname, '../../../test/fixtures/backup-job.ts'));
   const dataDir = temporaryDisk();
@@ -50,6 +54,7 @@ function startNode(
     peers: () => peers,
     tell: () => undefined,
     stateBytes: () => 100,
+    seed,
     snapshot: async () => ({ ...(await applied()), bytes: [Buffer.from('the state')], close: () => undefined }),
     history: {
       generationId: CLUSTER,
@@ -121,6 +126,30 @@ test('the archived log begins at the first backup, also if a second one reaches 
   expect(first).toMatchObject({ firstSlot: 6, lastSlot: 8 });
 });
 
+function startFromSeed(firstWriteUnixMs: number) {
+  const path = temporaryDisk();
+  const state = { slot: 2, revision: 2, checksum: checksumAt(2), bytes: [Buffer.from('the seed')], close: () => {} };
+  const seed = new HeldSeed(state, (revision) => (revision === 3 ? firstWriteUnixMs : null));
+  const duties = { revision: 1, backups: { store: { kind: 'folder' as const, path } } };
+  return { path, ...startNode({ duties, secrets: {} }, [], { seed }) };
+}
+
+test("a generation's first backup is its seed, dated before the first write, and the archive has all later writes", async () => {
+  const firstWriteUnixMs = Date.now() - 1;
+  const { path, backups } = startFromSeed(firstWriteUnixMs);
+  const segments = () => globSync('*/**', { cwd: path }).flatMap((name) => parseArchivedSegmentName(name) ?? []);
+  const first = await until('a segment', () => (backups.schedule(), segments()[0]), 120_000);
+  expect(first).toMatchObject({ firstSlot: 3, lastSlot: 5 });
+  const [oldest = ''] = globSync(join(path, '*.backup.json')).toSorted();
+  expect(JSON.parse(readFileSync(oldest, 'utf8'))).toMatchObject({ slot: 2, createdAtUnixMs: firstWriteUnixMs - 1 });
+});
+
+test('a backup that an operator asks for has the latest writes, even while the seed is held', async () => {
+  const { backups } = startFromSeed(Date.now());
+  await backups.test({ testId: 't', timeoutMs: 0 });
+  expect(await until('the backup', () => backups.report().sent, 120_000)).toMatchObject({ revision: 5 });
+});
+
 test("a standby's node asks its source before each write, and sends nothing once the source has other settings", async () => {
   const path = temporaryDisk();
   const asked = { isSame: true, refused: 0 };
@@ -129,7 +158,7 @@ test("a standby's node asks its source before each write, and sends nothing once
     confirm: async () => (asked.isSame ? undefined : Promise.reject(new Error(`refusal ${++asked.refused}`))),
   };
   const duties = { revision: 1, backups: { store: { kind: 'folder' as const, path } } };
-  const { node, backups } = startNode({ duties, secrets: {} }, [], source);
+  const { node, backups } = startNode({ duties, secrets: {} }, [], { source });
   const files = () => globSync(['*.backup', '*/**'], { cwd: path }).toSorted();
   await until('the backup is found at the destination', () => (backups.schedule(), node.keptFrom === 6), 120_000);
   await until(

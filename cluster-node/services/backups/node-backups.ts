@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
-import type { SnapshotSource } from '../../server/api/backend/backend.ts';
 import type { DutiesFileMonitor } from '../../server/startup/duties-monitor.ts';
 import type { TlsPems } from '../../server/net/current-tls.ts';
 import { peerNodeIds } from '../../server/peer/identity.ts';
@@ -43,6 +42,7 @@ import { BackupScheduler, type BackupSchedulerDeps } from './scheduler.ts';
 import type { BackupPolicy } from './needs.ts';
 import { type ArchiverLogSource, prepareFinalSegment, createArchiver } from './node-archiving.ts';
 import { NodeBackupVerification } from './node-verification.ts';
+import type { BackupSource, HeldSeed } from './held-seed.ts';
 import { LocalBackups } from './local-backups.ts';
 import { MAX_SEGMENT_PRUNING_MS } from './segment-jobs.ts';
 import { MAX_BACKUP_JOB_MS, spawnBackupJob } from './run-job.ts';
@@ -79,7 +79,9 @@ export interface NodeBackupsDeps {
   readonly tell: (to: number, state: BackupVerifierState) => void;
   readonly stateBytes: () => number;
   /** Covers every write that was acknowledged before the call. A chunk is valid until the next is requested. */
-  readonly snapshot: () => Promise<SnapshotSource & { readonly checksum: number }>;
+  readonly snapshot: () => Promise<BackupSource>;
+  /** null: the node has not started from a seed. */
+  readonly seed: Pick<HeldSeed, 'take' | 'release'> | null;
   readonly history: Omit<ArchiveHistoryDeps, 'find'>;
   /** null: the log is not archived. */
   readonly log: ArchiverLogSource | null;
@@ -136,7 +138,7 @@ export class NodeBackups {
       },
       held: () => this.#own.held(),
       room: async () => ({ spareBytes: (await this.#own.disk()).spareBytes, stateBytes: deps.stateBytes() }),
-      take: (policy) => this.#take(policy),
+      take: (policy, isFirst) => this.#take(policy, isFirst),
       copy: (note, from) => this.#copy(note, from),
       send: (notes, policy) => this.#send(notes, policy),
       remove: async ({ name }, why) => {
@@ -273,6 +275,7 @@ export class NodeBackups {
   /** Starts the jobs that are due. */
   schedule(): void {
     if (!this.#isOpen || this.#closed.signal.aborted) return;
+    if (this.#duties?.duties.backups?.store === undefined) this.#deps.seed?.release();
     void this.#archiver?.tick();
     const { verifier } = this.#verification;
     if (!this.#isPaused) this.#verification.tick();
@@ -360,15 +363,18 @@ export class NodeBackups {
     };
   }
 
-  async #take({ recipients = [], revision }: BackupPolicy): Promise<BackupMetadata> {
-    const { loaded, logger } = this.#deps;
+  async #take({ recipients = [], revision }: BackupPolicy, isFirst: boolean): Promise<BackupMetadata> {
+    const { loaded, logger, seed } = this.#deps;
     const { clusterId, clusterName } = loaded.config;
     const own = await this.#own.prepared();
-    const named = { clusterId, clusterName, createdAtUnixMs: Date.now(), isEncrypted: recipients.length > 0 };
     const definition = this.#deps.definition.read();
     const brokenUnixMs = this.#verification.verifier?.backupWantedAfterUnixMs ?? 0;
     const isRepair = brokenUnixMs > 0 && brokenUnixMs >= this.#keeper.sentUnixMs(revision);
-    const source = await this.#deps.snapshot();
+    const held = isFirst ? seed?.take() : null;
+    seed?.release();
+    const createdAtUnixMs = Math.min(Date.now(), held?.untilUnixMs ?? Infinity);
+    const named = { clusterId, clusterName, createdAtUnixMs, isEncrypted: recipients.length > 0 };
+    const source = held?.source ?? (await this.#deps.snapshot());
     try {
       const place = { revision: source.revision, slot: source.slot, generationId: generationIdOf(loaded.config) };
       const about = { ...named, ...place, name: backupName(named), nodeName: loaded.self.name };

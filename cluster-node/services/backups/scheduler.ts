@@ -39,7 +39,8 @@ export interface BackupSchedulerDeps {
   held(): Promise<BackupMetadata[]>;
   /** `spareBytes`: free beyond what the log needs; may be negative. `stateBytes`: about the size of a new backup. */
   room(): Promise<{ readonly spareBytes: number; readonly stateBytes: number }>;
-  take(policy: BackupPolicy): Promise<BackupMetadata>;
+  /** `isFirst`: no node has a backup of this generation, and nobody waits for one with the latest writes. */
+  take(policy: BackupPolicy, isFirst: boolean): Promise<BackupMetadata>;
   copy(backup: BackupMetadata, fromMember: number): Promise<void>;
   send(backups: readonly BackupMetadata[], policy: BackupPolicy): Promise<{ readonly isOnOwnDisk: boolean }>;
   remove(backup: BackupMetadata, why: 'expired' | 'room'): Promise<void>;
@@ -162,7 +163,7 @@ export class BackupScheduler {
       const policy = this.#port.policy();
       this.#backups = await this.#port.held();
       this.#pollAtMs = 0;
-      const note = await this.#attempt('take', () => this.#take(policy));
+      const note = await this.#attempt('take', () => this.#take(policy, false));
       if (policy.store !== undefined) await this.#attempt('send', () => this.#send(policy));
       return note;
     });
@@ -292,7 +293,8 @@ export class BackupScheduler {
     task: BackupTask,
     { need, survey, policy }: { need: DueBackupTask; survey: BackupSurvey; policy: BackupPolicy },
   ): Promise<unknown> {
-    if (task === 'take') return this.#take(policy);
+    const hasGeneration = this.#ofAll.some(({ generationId }) => generationId === policy.generationId);
+    if (task === 'take') return this.#take(policy, !hasGeneration);
     if (task === 'send') return this.#send(policy);
     const lacking = need.backups.filter((one) => !hasBackup(this.#holding(), one));
     // Rotate through the backups, so that a damaged backup does not block the others.
@@ -304,9 +306,9 @@ export class BackupScheduler {
     return this.#backups.push(backup);
   }
 
-  async #take(policy: BackupPolicy): Promise<BackupMetadata> {
+  async #take(policy: BackupPolicy, isFirst: boolean): Promise<BackupMetadata> {
     await this.#needRoom((await this.#port.room()).stateBytes, { mayDelete: true });
-    const note = await this.#port.take(policy);
+    const note = await this.#port.take(policy, isFirst);
     this.#backups.push(note);
     this.#lastAtUnixMs = note.createdAtUnixMs;
     return note;
