@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -108,4 +108,17 @@ it.each([
   vi.spyOn(process, 'getuid').mockReturnValue(1000);
   vi.stubEnv('SYNOD_BROWSER', browser);
   expect(await openAppWindow('about:blank', () => {}).ended).toBe(obstacle);
+});
+
+it('gives a browser its link in a private file instead of its arguments, and deletes that file', async () => {
+  const browser = join(folder, 'browser');
+  const script = `cd ${folder}; echo "$@" >arguments; page=\${1#--app=file://}; cp -p "$page" page; echo "$page" >path`;
+  writeFileSync(browser, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  vi.spyOn(process, 'getuid').mockReturnValue(1000);
+  vi.stubEnv('SYNOD_BROWSER', browser);
+  await openAppWindow('http://127.0.0.1:1/?token=secret', () => {}).ended;
+  const read = (name: string) => readFileSync(join(folder, name), 'utf8');
+  expect(read('arguments')).not.toContain('secret');
+  expect(read('page')).toContain('http://127.0.0.1:1/?token=secret');
+  expect([statSync(join(folder, 'page')).mode & 0o077, existsSync(read('path').trim())]).toEqual([0, false]);
 });
