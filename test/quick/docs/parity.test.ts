@@ -46,7 +46,6 @@ const onlyInTheConsole: Readonly<Record<string, string>> = {
 };
 
 const onlyOnTheCommandLine: Readonly<Record<string, string>> = {
-  'backups.close': 'the console reuses a decrypted backup between its dialogs, for up to an hour',
   'history.catalogue': 'the names of metrics, for queries; the console has fixed charts',
   'history.export': 'OpenMetrics for promtool; the console saves each chart as CSV',
   'history.setPrometheus': 'only `history query` reads from Prometheus',

@@ -1,6 +1,6 @@
 /** Checks that backups can be restored. No host is changed. */
 import { useMutation, useQuery } from '@tanstack/react-query';
-import { useState } from 'react';
+import { useEffect, useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { describeRehearsal, type RestoreRehearsal } from '../../../../electron/contract/changes/rehearsal.ts';
 import { awaitReplayResult } from '../../../../electron/contract/changes/restore.ts';
@@ -125,6 +125,12 @@ export function BackupDetailsDialog({ cluster, file, onClose }: ClusterDialogPro
 function FileCheck({ file, cluster }: { file?: string; cluster?: ClusterView }) {
   const source = useBackupSource(file);
   const verified = useVerifiedBackup(source.path);
+  const decrypted = source.opened.data?.path;
+  useEffect(() => {
+    if (decrypted === undefined) return undefined;
+    // If this fails, the engine deletes its copy later.
+    return () => void engineCalls.backups.close.call({ path: decrypted }).catch(() => undefined);
+  }, [decrypted]);
   return (
     <div className="grid gap-3">
       {cluster && <p className="text-dim">{source.picked?.from ?? 'Select a backup to verify it.'}</p>}
