@@ -49,6 +49,8 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
     remedies.push({ kind: 'createStandby', cluster: status.cluster.name, ...(successor && { source: successor }) });
   else if (has('replacedByStandby'))
     remedies.push({ kind: 'createStandby', cluster: status.cluster.name, source: 'SUCCESSOR' });
+  if (has('standbyStopped', 'standbyBehind') && !successor)
+    remedies.push({ kind: 'promoteStandby', cluster: status.cluster.name });
   const isFilling = findings.some(({ condition }) => documentedKindsOf(condition).incident?.[0] === 'growth');
   const holders = findings.filter(({ condition }) => condition === 'clientHoldsMuch');
   const busy = overloadIn(findings, status);
