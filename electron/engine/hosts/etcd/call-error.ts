@@ -10,7 +10,8 @@ type Refusal =
   | 'leaseNotFound'
   | 'notLeader'
   | 'tooLarge'
-  | 'standby';
+  | 'standby'
+  | 'frozen';
 type Details = { code?: number; refusal?: Refusal | undefined; cause?: unknown; isSilence?: boolean };
 
 export class EtcdCallError extends Error {
@@ -64,6 +65,7 @@ const refusals = new Map<string, Refusal>([
   ['etcdserver: not leader', 'notLeader'],
   ['etcdserver: corrupt cluster', 'corrupt'],
   ['etcdserver: a standby accepts no changes until it is promoted', 'standby'],
+  ['etcdserver: a standby has frozen this cluster, and serves its clients', 'frozen'],
   ['etcdserver: mvcc: required revision has been compacted', 'compacted'],
   ['etcdserver: mvcc: required revision is a future revision', 'futureRevision'],
   ['etcdserver: requested lease not found', 'leaseNotFound'],

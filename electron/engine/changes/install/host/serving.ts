@@ -131,9 +131,9 @@ export async function verifyServing(
     if (!first) throw new Error('a cluster has members');
     const refusal = await persist({ member: first.member, ...trying }, () => put(first.client, probe));
     if (refusal === 'corrupt') return { state: 'skipped', detail: 'an alarm raised by a client blocks all writes' };
-    if (refusal === 'standby') {
+    if (refusal === 'standby' || refusal === 'frozen') {
       isRemoved = true;
-      return { state: 'skipped', detail: 'a standby accepts no writes' };
+      return { state: 'skipped', detail: `a ${refusal === 'frozen' ? 'frozen cluster' : 'standby'} accepts no writes` };
     }
     const written = refusal === null ? probe.value : null;
     await Promise.all(
@@ -171,13 +171,13 @@ function describeRelayed(routes: readonly PinnedRoute[]): string {
 async function put(
   client: EtcdClient,
   probe: { key: string; value: string },
-): Promise<'noSpace' | 'corrupt' | 'standby' | null> {
+): Promise<'noSpace' | 'corrupt' | 'standby' | 'frozen' | null> {
   try {
     await client.put(probe.key, probe.value);
     return null;
   } catch (error) {
     const refusal = error instanceof EtcdCallError ? error.refusal : undefined;
-    if (refusal === 'noSpace' || refusal === 'corrupt' || refusal === 'standby') return refusal;
+    if (refusal === 'noSpace' || refusal === 'corrupt' || refusal === 'standby' || refusal === 'frozen') return refusal;
     throw error;
   }
 }
