@@ -10,9 +10,10 @@ import type { WantedSettings } from '../../../contract/changes/clusters.ts';
 import type { Contract } from '../../../contract/contract.ts';
 import { applySettingsChange } from '../../../contract/model/settings.ts';
 import type { DesiredCluster } from '../../monitoring/status/observed-cluster.ts';
+import { endsWatchOfSource } from './former-source.ts';
 import { onRecovery, onRestore } from './replaced-data.ts';
 import * as rules from './rules.ts';
-import { type Row, unaffected } from './situation.ts';
+import { type Cell, type Row, unaffected } from './situation.ts';
 
 /** It concerns only the cluster's own hosts, nodes or files. */
 const placement: Row = { source: unaffected, standby: unaffected, successor: unaffected, frozen: unaffected };
@@ -40,6 +41,11 @@ const restores = (backupRevision: number | undefined): Row => ({
   successor: rules.staysSuccessor,
   frozen: rules.refuseRestore,
 });
+
+const promotesStandby: Cell = (situation) => {
+  const { refusal, warnings = [] } = rules.refuseSecondSuccessor(situation);
+  return { refusal, warnings: [...warnings, ...(endsWatchOfSource(situation).warnings ?? [])] };
+};
 
 const settingsRow = ({ settings }: DesiredCluster, wanted: WantedSettings | undefined): Row | undefined =>
   changesServiceSettings(settings, applySettingsChange(settings, wanted?.settings)) ? service : undefined;
@@ -115,7 +121,7 @@ export const changeRows: { readonly [Kind in ChangeKind]: RowOf<Extract<ParsedCh
       : { ...placement, standby: rules.refuseAsSource, frozen: rules.refuseAsSource },
   // Its plan refuses a cluster that has no former source.
   standbyDetach: placement,
-  standbyPromote: { ...placement, standby: rules.refuseSecondSuccessor, frozen: rules.refusePromotion },
+  standbyPromote: { ...placement, standby: promotesStandby, frozen: rules.refusePromotion },
 };
 
 type CallOf<Group extends keyof Contract> = `${Group}.${keyof Contract[Group] & string}`;
