@@ -1,13 +1,14 @@
 /** Connects a standby's work to a running node. */
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
+import type * as z from 'zod';
 import { waitUntilApplied } from '../server/api/services/basics/wait-until-applied.ts';
 import type { NodeClientApiBackend } from '../server/clients/client-port.ts';
 import type { CoreLoop } from '../server/loop/core-loop.ts';
 import type { PeerLinks } from '../server/loop/peer-links.ts';
 import type { CertificateRevocations } from '../server/members/revocations.ts';
 import type { FairSharingExchange } from '../server/clients/sharing-exchange.ts';
-import { nodeDefinitionOf } from '../services/backups/node-definition.ts';
+import { type DefinitionParts, nodeDefinitionOf } from '../services/backups/node-definition.ts';
 import { NodeStandby } from '../services/standby/node-standby.ts';
 import { serviceFindingsSchema } from '../services/standby/service-monitor.ts';
 import type { StandbyNodeAccess } from '../services/standby/source.ts';
@@ -22,6 +23,15 @@ import type { NodeComponents } from './node-parts.ts';
 
 const PROPOSAL_MS = 7000;
 
+interface StandbyParts extends DefinitionParts, Pick<NodeComponents, 'logger'> {
+  readonly loaded: DefinitionParts['loaded'] & { readonly dataDir: string };
+  readonly membership: Pick<NodeComponents['membership'], 'members' | 'slots'>;
+  readonly duties: Pick<NodeComponents['duties'], 'areUnknown' | 'file' | 'revision' | 'follow'>;
+}
+
+/** Opens a file in the node's data folder. */
+export type OpenNote = <Note>(name: string, schema: z.ZodType<Note>) => Pick<StateFile<Note>, 'readSync' | 'write'>;
+
 interface Running {
   readonly port: NodeClientApiBackend;
   readonly loop: Pick<CoreLoop, 'status'>;
@@ -31,7 +41,7 @@ interface Running {
 }
 
 /** null: the node cannot read its duties. */
-export function serviceSummaryOf(parts: NodeComponents): ServiceSummary | null {
+export function serviceSummaryOf(parts: StandbyParts): ServiceSummary | null {
   const { loaded, duties } = parts;
   if (duties.areUnknown) return null;
   const {
@@ -48,7 +58,12 @@ export function serviceSummaryOf(parts: NodeComponents): ServiceSummary | null {
   };
 }
 
-export function startStandby(parts: NodeComponents, { port, loop, links, revocations, limit }: Running) {
+export function startStandby(
+  parts: StandbyParts,
+  { port, loop, links, revocations, limit }: Running,
+  openNote: OpenNote = (name, schema) =>
+    new StateFile(join(parts.loaded.dataDir, name), jsonCodec(schema), parts.logger),
+) {
   const { loaded, duties, membership, logger } = parts;
   const nodeFor = (source: string): StandbyNodeAccess => {
     const by = { author: encodeAuthor({ address: source, certificate: 'source', user: null }), isPatient: false };
@@ -81,9 +96,9 @@ export function startStandby(parts: NodeComponents, { port, loop, links, revocat
     service: {
       own: () => serviceSummaryOf(parts),
       ownAddress: clientAddressOf(loaded.self),
-      file: new StateFile(join(loaded.dataDir, SOURCE_SERVICE_FILE), jsonCodec(serviceFindingsSchema), logger),
+      file: openNote(SOURCE_SERVICE_FILE, serviceFindingsSchema),
     },
-    noteFile: new StateFile(join(loaded.dataDir, FORMER_SOURCE_FILE), jsonCodec(formerSourceNoteSchema), logger),
+    noteFile: openNote(FORMER_SOURCE_FILE, formerSourceNoteSchema),
     tellPeers(formerSource) {
       for (const to of membership.slots) if (to !== loaded.self.memberSlot) links.sendCall(to, { formerSource });
     },

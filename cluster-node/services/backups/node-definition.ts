@@ -17,10 +17,14 @@ import type { DefinitionSource } from './node-backups.ts';
 import type { ClientLimits } from '../../server/api/limits/client-limits.ts';
 import type { DutiesFileMonitor } from '../../server/startup/duties-monitor.ts';
 
-interface Deps {
+export interface DefinitionParts {
+  readonly loaded: Pick<LoadedNodeConfig, 'config' | 'self' | 'peerTls' | 'clientTls' | 'dutiesPath'>;
+  readonly membership: { readonly members: readonly MemberAddress[] };
+}
+
+interface Deps extends DefinitionParts {
   readonly loaded: LoadedNodeConfig;
   readonly duties: Pick<DutiesFileMonitor, 'follow' | 'loaded'>;
-  readonly membership: { readonly members: readonly MemberAddress[] };
   readonly limits: Pick<ClientLimits, 'active'>;
 }
 
@@ -65,7 +69,7 @@ export function createDefinitionSource(deps: Deps): DefinitionSource {
 export function nodeDefinitionOf({
   loaded,
   membership: { members },
-}: Pick<Deps, 'loaded' | 'membership'>): Omit<ClusterDefinition, 'clientLimits'> {
+}: DefinitionParts): Omit<ClusterDefinition, 'clientLimits'> {
   const { config, self, peerTls, clientTls, dutiesPath } = loaded;
   const { heartbeatMs, electionTimeoutMs } = config;
   const { roots, clientCas, revoked } = clientTls?.trust ?? EMPTY_TRUST_STORE;

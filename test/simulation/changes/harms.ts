@@ -2,8 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientFiles } from '../../fixtures/engine/client-files.ts';
 import { clientTlsErrorOf } from '../fleet/node/certificates.ts';
+import type { NodeProcess } from '../fleet/node/process.ts';
 import type { Stage } from '../fleet/stories/stage.ts';
-import { CLUSTER } from '../fleet/world.ts';
+import { CLUSTER, STANDBY } from '../fleet/world.ts';
 
 export type Harm = 'stops writes' | 'locks a client out' | 'loses writes';
 
@@ -16,7 +17,9 @@ const WRITE_EVERY_MS = 250;
 const POLL_MS = 50;
 const BOOTED_MS = 6000;
 
-const runningOn = ({ nodes }: Stage) => nodes.running().filter(({ node }) => node.config.clusterName === CLUSTER);
+/** Clients reach the cluster and its standby, as behind one load balancer. */
+const uses = ({ node }: NodeProcess) => [CLUSTER, STANDBY].includes(node.config.clusterName);
+const runningOn = ({ nodes }: Stage) => nodes.running().filter(uses);
 const hasQuorum = (stage: Stage) => stage.generationsWithQuorum(runningOn(stage)).size > 0;
 
 /** A writer, and a client that never replaces its `files`, work beside `change`. */
@@ -27,7 +30,7 @@ export async function harmsOf(
   const { clients, scheduler } = stage;
   const harms = new Set<Harm>();
   let isOver = false;
-  clients.addWriter({ everyMs: WRITE_EVERY_MS, isOver: () => isOver });
+  clients.addWriter({ everyMs: WRITE_EVERY_MS, isOver: () => isOver, uses });
   const poll = () => {
     if (isOver) return;
     scheduler.after(POLL_MS, poll);
@@ -41,7 +44,10 @@ export async function harmsOf(
   await change();
   await sleep(maxGapMs + PLANNED_GAP_MS);
   isOver = true;
-  if (runningOn(stage).length > 0 && !(await stage.admitted(files)).includes(true)) harms.add('locks a client out');
+  const standby = runningOn(stage).filter(({ node }) => node.config.clusterName === STANDBY);
+  const endpoints = [...files.endpoints, ...standby.map(({ endpoint }) => endpoint)];
+  if (runningOn(stage).length > 0 && !(await stage.admitted({ ...files, endpoints })).includes(true))
+    harms.add('locks a client out');
   if (await hasLostWrites(stage)) harms.add('loses writes');
   return [...harms].sort();
 }
@@ -61,7 +67,7 @@ async function hasLostWrites(stage: Stage): Promise<boolean> {
     for (const host of hosts) host.powerOn();
     await sleep(BOOTED_MS);
   }
-  const running = runningOn(stage);
+  const running = runningOn(stage).filter(({ deps }) => deps.port.machine.admin.freeze === null);
   if (running.length === 0) return stage.clients.acknowledged.length > 0;
   return running.some((process) => stage.clients.missingAt(process).length > 0);
 }

@@ -8,7 +8,9 @@ import type { MembershipChange } from '../../../electron/contract/changes/member
 import type { CertificateRotationRequest } from '../../../electron/contract/model/certificates.ts';
 import type { Desk } from '../fleet/stories/desk.ts';
 import { backupPathOf } from '../fleet/stories/follow-advice.ts';
+import { createStandby, idOf, promote, standbyOf } from '../fleet/stories/pair.ts';
 import type { Stage } from '../fleet/stories/stage.ts';
+import { STANDBY } from '../fleet/world.ts';
 import { ELECTION_GAP_MS, type Harm } from './harms.ts';
 
 export interface Row<Request = ChangeRequest> {
@@ -35,7 +37,6 @@ type Entry<Kind extends ChangeKind> = Readonly<Record<string, Row<ChangeRequestO
 
 const NO_FAULTS = 'simulated nodes hold no faults';
 const NO_LIMITS = 'simulated clients bypass the request pipeline, which applies the limits';
-const NO_STANDBY = "a standby's work is in its nodes, which have a simulation of their own in ../standby";
 const WITHOUT_PLAN = 'without an agreed plan, the steps also name the restarts that turn out to be needless';
 const faults = Object.fromEntries(faultKinds.map((kind) => [kind, NO_FAULTS])) as Record<FaultKindName, string>;
 
@@ -92,9 +93,20 @@ export const CHANGES = {
   healAll: NO_FAULTS,
   clientLimit: NO_LIMITS,
   clientUnlimit: NO_LIMITS,
-  standbyCreate: NO_STANDBY,
-  standbyPromote: NO_STANDBY,
-  standbyDetach: NO_STANDBY,
+  standbyCreate: { 'a new standby': { linesDiffer: WITHOUT_PLAN, request: (ann) => standbyOf(ann, [4]) } },
+  standbyPromote: {
+    'a promotion': {
+      prepare: (ann) => createStandby(ann, [4]),
+      request: async (ann) => ({ kind: 'standbyPromote', clusterId: await idOf(ann, STANDBY) }),
+    },
+  },
+  standbyDetach: {
+    'a detachment of the former source': {
+      linesDiffer: 'one line stands for the revocation on both sides, which are changes of their own',
+      prepare: async (ann) => promote(ann, await createStandby(ann, [4])),
+      request: async (ann) => ({ kind: 'standbyDetach', clusterId: await idOf(ann, STANDBY) }),
+    },
+  },
   hostFix: 'a fix runs shell commands as root, and simulated hosts have no shell',
   nodeStart: {
     'a start of a stopped node': {

@@ -43,6 +43,11 @@ import { NodeProgressMonitor } from '../../../electron/engine/changes/runner/pro
 import { newestServedGeneration } from '../../../electron/engine/monitoring/status/generations.ts';
 import { blockingChangeAdvice } from '../../../electron/engine/monitoring/status/unfinished.ts';
 import { unfinishedReseed } from '../../../electron/engine/state/store/pure/reseed-states.ts';
+import { SourceGuard } from '../../../cluster-node/services/standby/source-guard.ts';
+import { pairObjections } from '../../../electron/engine/changes/pairs/situation.ts';
+import { lackedWritesWarnings } from '../../../electron/engine/changes/standby/lacked-writes.ts';
+import { findServiceGap } from '../../../electron/engine/changes/standby/service-gap.ts';
+import { seedRoleOf } from '../../../electron/engine/state/store/pure/pairs.ts';
 import { yes } from './accepting.ts';
 import { exclusive } from './host/script-run.ts';
 import { simulatedScripts } from './host/scripts.ts';
@@ -126,4 +131,11 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
   settingsUnchecked: () => [swap(settingRefusals, () => () => []), swap(findSettingLockouts, () => async () => [])],
   progressIgnored: () => [swapProperty(NodeProgressMonitor.prototype, 'hasProgressed', () => false)],
   leasesOutliveRestore: () => [swapProperty(NodeClientApiBackend.prototype, 'takenBackTo', 0)],
+  serviceCopiedOnce: () => [swap<typeof findServiceGap>(findServiceGap, () => async () => null)],
+  pairForgotten: () => [
+    swap(pairObjections, () => () => ({ refusal: undefined, warnings: [] })),
+    swap(seedRoleOf, () => () => ({})),
+  ],
+  formerSourceUnguarded: () => [swapProperty(SourceGuard.prototype, 'keepFrozen', async () => undefined)],
+  wayBackIgnoresWrites: () => [swap(lackedWritesWarnings, () => () => [])],
 };

@@ -96,12 +96,12 @@ export function recover(without: readonly string[] = []): Order {
 function recoverOnce(without: readonly string[], acceptLoss: boolean): Order {
   return {
     title: `recover${without.length === 0 ? '' : ` without ${without.join(', ')}`}${acceptLoss ? ', accepting the loss' : ''}`,
-    preview: atCluster(async ({ calls, clusterId }) => {
+    preview: atCluster(async ({ calls, clusterId, cluster }) => {
       const request = { kind: 'clusterRecover' as const, clusterId, without: [...without] };
       const previewedAtMs = Date.now() - BEGIN_UNIX_MS;
       const { refusals, remedies, consent, nodes, account, risks: shown = [] } = await previewChange(calls, request);
       const savesMemory = shown.some(({ subject }) => subject === 'memory');
-      const risks = [...yes(CLUSTER), ...(acceptLoss ? RECOVERY_LOSSES : [])];
+      const risks = [...yes(cluster.name), ...(acceptLoss ? RECOVERY_LOSSES : [])];
       const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
       const untilUnixMs = account?.isComplete ? Date.now() : (account?.knownUntilUnixMs ?? null);
       // The report counts on a node's memory, and the consent covers a failure to save that.

@@ -10,10 +10,11 @@ import { breaksSafety } from './story.ts';
 const USAGE = `use: fleet [--seeds N] [--seed FIRST] [--minutes M] [--threads T] [--failures F] [--json]   plays seeds
      fleet --seeds 1 --seed S --trace     one seed, with every step and script
      fleet --safety                       lists every failure, but only a broken safety check ends or fails the run
+     fleet --pairs                        only the seeds that have a source and a standby
      fleet --action KIND                  mostly this action, such as nodeRestart
      fleet --control NAME                 with one guard switched off
      fleet --controls [--seeds N]         finds the harm of switching each guard off
-From seed ${FIRST_FRESH_SEED} on, every third seed opens with an interrupted recovery.
+From seed ${FIRST_FRESH_SEED} on, a third of the seeds open with an interrupted recovery, and a third have a pair.
 `;
 
 const positive = z.coerce.number().int().positive();
@@ -27,6 +28,7 @@ const optionsSchema = z.object({
   action: z.enum(Object.keys(actionKinds)).optional(),
   controls: z.boolean().default(false),
   safety: z.boolean().default(false),
+  pairs: z.boolean().default(false),
   trace: z.boolean().default(false),
   json: z.boolean().default(false),
 });
@@ -58,7 +60,8 @@ function refuse(text: string, exitCode = 2): number {
 }
 
 function readOptions(args: readonly string[]): Options | string {
-  const typeOf = (name: string) => (['controls', 'safety', 'trace', 'json'].includes(name) ? 'boolean' : 'string');
+  const typeOf = (name: string) =>
+    ['controls', 'safety', 'pairs', 'trace', 'json'].includes(name) ? 'boolean' : 'string';
   const options = Object.fromEntries(
     Object.keys(optionsSchema.shape).map((name) => [name, { type: typeOf(name) }] as const),
   );
@@ -74,7 +77,8 @@ async function playSeeds(seeds: FleetSeeds, given: Options, write: Write): Promi
   const count = given.seeds ?? (minutes === undefined ? DEFAULT_SEEDS : Number.POSITIVE_INFINITY);
   const [startedMs, cpuBefore] = [performance.now(), process.cpuUsage()];
   const forMs = (minutes ?? Number.POSITIVE_INFINITY) * 60_000;
-  const outcomes = await seeds.run({ seed, count, control, action, hasTrace, maxFailures, forMs, isSafetyOnly });
+  const range = { seed, count, maxFailures, forMs, isSafetyOnly, isPairsOnly: given.pairs };
+  const outcomes = await seeds.run({ ...range, control, action, hasTrace });
   const { user, system } = process.cpuUsage(cpuBefore);
   const failed = outcomes.filter(({ violation }) => violation !== null);
   const { steps, seen } = totalsOf(outcomes);
@@ -132,12 +136,14 @@ function totalsOf(outcomes: readonly FleetOutcome[]) {
 
 /** A seed counts only if it passes with the guard on. A crash is not the harm that a guard prevents. */
 async function findControls(seeds: FleetSeeds, given: Options, write: Write): Promise<number> {
-  const end = given.seed + (given.seeds ?? CONTROL_SEEDS);
+  const first = given.pairs ? Math.max(given.seed, FIRST_FRESH_SEED) : given.seed;
+  const end = first + (given.seeds ?? CONTROL_SEEDS);
   const controls = [];
   for (const name of given.control === null ? seeds.controls : [given.control]) {
     let found: FleetOutcome | undefined;
-    for (let seed = given.seed; seed < end && found === undefined; ) {
-      const failed = (await seeds.run({ seed, count: end - seed, control: name })).find(({ violation }) => violation);
+    for (let seed = first; seed < end && found === undefined; ) {
+      const range = { seed, count: end - seed, control: name, isPairsOnly: given.pairs };
+      const failed = (await seeds.run(range)).find(({ violation }) => violation);
       if (failed === undefined) break;
       const [guarded] = await seeds.run({ seed: failed.seed, count: 1 });
       if (guarded?.violation === null && failed.violation?.invariant !== 'no internal error') found = failed;

@@ -3,8 +3,14 @@ import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { type Broken, breaksSafety } from './story.ts';
 
-/** From this seed on, every third one opens with an interrupted recovery. Lower seeds keep the days that tests pin. */
+/**
+ * From this seed on, a third of the seeds open with an interrupted recovery, and another third have a pair. Lower seeds
+ * keep the days that tests pin.
+ */
 export const FIRST_FRESH_SEED = 1_000_000_000;
+const PAIR_EVERY = 3;
+
+export const hasPair = (seed: number) => seed >= FIRST_FRESH_SEED && (seed - FIRST_FRESH_SEED) % PAIR_EVERY === 0;
 
 export interface FleetJob {
   readonly seed: number;
@@ -32,6 +38,8 @@ export interface FleetRange extends Partial<FleetJob> {
   readonly forMs?: number;
   /** Only a broken safety check counts towards `maxFailures`. */
   readonly isSafetyOnly?: boolean;
+  /** The seeds without a pair are left out, and do not count. */
+  readonly isPairsOnly?: boolean;
 }
 
 /** Most of a seed's objects then die before their first collection. */
@@ -58,9 +66,12 @@ async function run(workers: readonly Worker[], range: FleetRange): Promise<Fleet
   const endMs = performance.now() + forMs;
   const outcomes: FleetOutcome[] = [];
   let [begun, failures] = [0, 0];
+  let next = range.isPairsOnly ? Math.max(range.seed, FIRST_FRESH_SEED) : range.seed;
   const work = async (worker: Worker) => {
     while (begun < count && failures < maxFailures && performance.now() < endMs) {
-      worker.postMessage({ seed: range.seed + begun++, control, action: range.action, hasTrace } satisfies FleetJob);
+      while (range.isPairsOnly && !hasPair(next)) next += 1;
+      begun += 1;
+      worker.postMessage({ seed: next++, control, action: range.action, hasTrace } satisfies FleetJob);
       const outcome = await answerOf<FleetOutcome>(worker);
       if (range.isSafetyOnly ? breaksSafety(outcome.violation) : outcome.violation !== null) failures += 1;
       outcomes.push(outcome.violation === null && !hasTrace ? { ...outcome, lines: [] } : outcome);

@@ -277,9 +277,9 @@ export async function shareKey(from: Operator, to: Operator): Promise<void> {
   await to.use((calls) => calls.clusters.importKeys({ sealed, passphrase }));
 }
 
-export async function seatAt(calls: Calls): Promise<Seat> {
+export async function seatAt(calls: Calls, cluster = CLUSTER): Promise<Seat> {
   const { hosts, clusters } = await calls.fleet.get();
-  const found = clusters.find(({ name }) => name === CLUSTER) ?? null;
+  const found = clusters.find(({ name }) => name === cluster) ?? null;
   return { calls, hosts, found, offers: found ? await calls.changes.offers({ clusterId: found.clusterId }) : [] };
 }
 

@@ -62,9 +62,9 @@ function worksOn(hosts: readonly string[]): NonNullable<Order['hasEnded']> {
 export const apply: Order = {
   title: 'apply',
   keepsWriting: true,
-  preview: atCluster(async ({ calls, clusterId }) => {
+  preview: atCluster(async ({ calls, clusterId, cluster }) => {
     const preview = await previewChange(calls, { kind: 'clusterApply', cluster: clusterId });
-    return accepting(calls, { kind: 'clusterApply', cluster: CLUSTER, plan: preview.hash }, preview);
+    return accepting(calls, { kind: 'clusterApply', cluster: cluster.name, plan: preview.hash }, preview);
   }),
 };
 
@@ -89,7 +89,7 @@ export function configure(maxTxnOps: number): Order {
     hasEnded: (now, before) => differsBy({})(now, before) && now?.settings?.maxTxnOps === maxTxnOps,
     preview: atCluster((seat) => {
       // While no node answers, nobody can tell whether a lower limit refuses a client.
-      const applying = onStatus(seat, { kind: 'clusterApply', cluster: CLUSTER }, [{ kind: 'lockout' }]);
+      const applying = onStatus(seat, { kind: 'clusterApply', cluster: seat.cluster.name }, [{ kind: 'lockout' }]);
       const run = async () => {
         await seat.calls.clusters.configure({ clusterId: seat.clusterId, ...TIMEOUTS, settings: { maxTxnOps } });
         return applying.run();
@@ -132,7 +132,7 @@ export function rotate(order: Partial<CertificateRotationRequest>): Order {
     },
     preview: atCluster((seat) =>
       onStatus(seat, { kind: 'certificatesRotate', clusterId: seat.clusterId, authority: false, ...order }, [
-        { kind: 'deletion', subject: CLUSTER },
+        { kind: 'deletion', subject: seat.cluster.name },
         ...(order.finish ? [{ kind: 'lockout' } as const] : []),
       ]),
     ),
@@ -260,10 +260,10 @@ export const look: Order = {
 };
 
 /** `authority`: the fingerprint of a new CA. */
-export const adopt = (authority: string | null = null): Order => ({
+export const adopt = (authority: string | null = null, cluster = CLUSTER): Order => ({
   title: authority === null ? 'adopt' : `adopt with ${authority}`,
   preview: async ({ calls, hosts }) => {
-    const request = { hostIds: hosts.map(({ hostId }) => hostId), cluster: CLUSTER, authority };
+    const request = { hostIds: hosts.map(({ hostId }) => hostId), cluster, authority };
     const { digest } = await calls.clusters.previewAdoption(request);
     return { run: () => calls.clusters.adopt({ ...request, digest }).then(() => null) };
   },

@@ -8,7 +8,7 @@ import { rotate } from './orders.ts';
 import { inWorld, ofEachSeed } from './virtual/virtual-time.ts';
 
 const COMPANY = 'company';
-const companyCa = ofEachSeed(() => inWorld(() => createCertificateAuthority(COMPANY, Date.now())));
+export const companyCa = ofEachSeed(() => inWorld(() => createCertificateAuthority(COMPANY, Date.now())));
 
 /** `slowness`: that of the hosts, for which the operator allows in the limit of each wait. */
 export function reboot(host: string, slowness: number): Order {

@@ -8,10 +8,18 @@
  *   reachable, the memory of the nodes that it stops, and the seed of its console's interrupted recovery. Data that a
  *   later generation has superseded by serving does not count. In addition, the check fails if a recovery leaves out a
  *   write from before the date in its report, or from a former quorum that served within reach 6 s before it did.
+ *   In a pair, a node must also have the other side's writes, unless the operator has accepted their loss. The way back
+ *   needs its own consent to set aside writes that only the former source has (`pair/consents.ts`).
+ * - one side takes writes: A cluster acknowledges a write before and after another side of its service does. An accepted
+ *   loss at a promotion, a recovery or a restore allows that until all sides have reached each other for 10 s, and one
+ *   at a thaw or a detachment for good.
+ * - both sides are one service: A standby admits other clients than its source, or has other limits, receivers or backup
+ *   settings. It must not after a change that could reach it, after a promotion without consent to that, or for 10 s
+ *   without reporting that it is out of date.
  * - only a loss needs consent: A first recovery from undamaged disks is refused without consent to a loss.
  * - one seed for each generation: Two nodes start with the same generation id, but from different seeds.
  * - no outage without consent: A command causes a loss of quorum, a running quorum serves no client, or planned work on
- *   a healthy cluster stops writes for a second.
+ *   a healthy cluster stops writes for a second. In a pair, no side takes writes although all run and are connected.
  * - one holder of the lock: Two clients hold the lock at the same time, unless a restore or recovery has rolled back
  *   the generation of one of them. That hold ends one TTL after its generation last confirmed it.
  * - looking changes nothing: A host is modified without an operator's request, except to fence a former member.
@@ -41,6 +49,7 @@
  *   run the current code. Tests with real nodes cover these cases.
  * - Simulated nodes do not upload backups or archived segments. A test double (`log-store.ts`) writes these files
  *   instead, in the real formats.
+ * - The source of a standby is always a Synod cluster. `../standby` simulates etcd as a source.
  * - Slow links have high latency, but unlimited bandwidth.
  * - A company CA signs certificates, but its chain and name constraints are not checked.
  * - A run ends early if two consoles have each recovered the cluster, because a person must then choose between the two
@@ -57,8 +66,10 @@ import { Checks } from './checks.ts';
 import { type Theme, themeOf } from './commands.ts';
 import { FLEET_CONTROLS } from './controls.ts';
 import { Day } from './day.ts';
-import type { FleetJob, FleetOutcome } from './fleet-seeds.ts';
+import { type FleetJob, type FleetOutcome, hasPair } from './fleet-seeds.ts';
 import { stackOf } from './operator.ts';
+import { PairDay } from './pair/pair-day.ts';
+import { PAIR_HOSTS } from './pair/sides.ts';
 import { isSlowSeed, type Results, SlowDay } from './slow-day.ts';
 import { installStandIns } from './stand-ins.ts';
 import { Story } from './story.ts';
@@ -73,6 +84,8 @@ await installStandIns();
 export const controlNames = Object.keys(FLEET_CONTROLS);
 
 export async function simulateFleet(job: FleetJob): Promise<FleetOutcome> {
+  if (hasPair(job.seed) && job.action === undefined)
+    return play(job, (world, checks) => new PairDay(world, checks, job.seed), PAIR_HOSTS);
   if (!isSlowSeed(job.seed)) return play(job, (world, checks, theme) => new Day(world, checks, theme));
   let usual: Results | null = null;
   const slowDay: MakeDay = (world, checks, theme) => {
@@ -84,9 +97,13 @@ export async function simulateFleet(job: FleetJob): Promise<FleetOutcome> {
   return atUsualSpeed.violation === null ? play(job, slowDay) : atUsualSpeed;
 }
 
-type MakeDay = (world: World, checks: Checks, theme: Theme) => Day | SlowDay;
+type MakeDay = (world: World, checks: Checks, theme: Theme) => Day | SlowDay | PairDay;
 
-async function play({ seed, control, action, hasTrace }: FleetJob, makeDay: MakeDay): Promise<FleetOutcome> {
+async function play(
+  { seed, control, action, hasTrace }: FleetJob,
+  makeDay: MakeDay,
+  hosts?: number,
+): Promise<FleetOutcome> {
   // Most errors are expected, and their stacks are costly.
   Error.stackTraceLimit = hasTrace ? 10 : 0;
   const undo = control === null ? [] : (FLEET_CONTROLS[control]?.() ?? []);
@@ -98,7 +115,7 @@ async function play({ seed, control, action, hasTrace }: FleetJob, makeDay: Make
   process.on('unhandledRejection', failUnlessKilled).on('uncaughtException', failUnlessKilled);
   const time = new VirtualTime(scheduler);
   const theme = themeOf(seed, action);
-  const world = new World({ scheduler, story, folder }, theme.opening?.size);
+  const world = new World({ scheduler, story, folder }, hosts ?? theme.opening?.size);
   const checks = new Checks(world);
   const day = makeDay(world, checks, theme);
   let hasEnded = false;

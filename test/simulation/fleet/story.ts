@@ -4,6 +4,8 @@ import type { VirtualTimeScheduler } from '../../../cluster-node/programs/simula
 export type Invariant =
   | 'acknowledged writes are kept'
   | 'no outage without consent'
+  | 'one side takes writes'
+  | 'both sides are one service'
   | 'only a loss needs consent'
   | 'one seed for each generation'
   | 'one holder of the lock'
@@ -21,6 +23,8 @@ export type Invariant =
 const SAFETY = new Set<Invariant>([
   'acknowledged writes are kept',
   'no outage without consent',
+  'one side takes writes',
+  'both sides are one service',
   'one seed for each generation',
   'one holder of the lock',
   'looking changes nothing',

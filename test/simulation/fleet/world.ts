@@ -19,6 +19,7 @@ import { inSeconds, type Story } from './story.ts';
 import { currentProcess, inWorld, type VirtualProcess } from './virtual/virtual-time.ts';
 
 export const CLUSTER = 'main';
+export const STANDBY = 'main-b';
 
 /** `apart`: in a network of its own with the others that are apart, and with some clients. */
 type Absence = 'loses power' | 'is cut off' | 'is apart';
@@ -198,6 +199,21 @@ export class World {
 
   bringBack(name: string): void {
     if (this.#away.has(name)) this.#return(name);
+  }
+
+  /** Standbys and successors no longer reach their sources. Consoles and clients reach all hosts. */
+  cutSites(): void {
+    if (this.#isCalm) return;
+    this.#happen('the sites are cut off from each other', 'loses the other site');
+    this.nodes.world.network.areSitesCut = true;
+  }
+
+  /** All hosts return, and reach each other. */
+  reconnectAll(): void {
+    const { network } = this.nodes.world;
+    if (network.areSitesCut) this.#happen('the sites reach each other again', 'reaches the other site again');
+    network.areSitesCut = false;
+    this.returnAll();
   }
 
   /** No script reaches its host before that time has passed. */

@@ -35,18 +35,9 @@ test('the table has every kind of change that the contract has', () => {
   expect(Object.values(CHANGES).filter((entry) => Object.keys(entry).length === 0)).toEqual([]);
 });
 
-test('the simulator runs every kind but the faults, the client limits, the fix of a host and standbys', () => {
+test('the simulator runs every kind but the faults, the client limits and the fix of a host', () => {
   const notRun = Object.entries(CHANGES).flatMap(([kind, entry]) => (typeof entry === 'string' ? kind : []));
-  const others = [
-    'heal',
-    'healAll',
-    'clientLimit',
-    'clientUnlimit',
-    'hostFix',
-    'standbyCreate',
-    'standbyPromote',
-    'standbyDetach',
-  ];
+  const others = ['heal', 'healAll', 'clientLimit', 'clientUnlimit', 'hostFix'];
   expect(notRun.sort()).toEqual([...faultKinds, ...others].sort());
 });
 

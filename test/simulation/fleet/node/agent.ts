@@ -128,6 +128,9 @@ export class SimulatedAgent {
       unwatchPorts: ofNode(() => ({ memberSlots: [] })),
       clientNeeds: ofNode(({ deps }) => deps.port.meter.clientNeeds()),
       traffic: ofNode(({ deps }) => deps.port.meter.traffic(Date.now())),
+      promoteStandby: ofNode(({ deps }, { requestId, bumpIfLossy, timeoutMs }) =>
+        deps.standby.promote({ requestId, bumpIfLossy }, timeoutMs),
+      ),
       limitClient: notSimulated,
       testAlerts: notSimulated,
       testBackup: notSimulated,
@@ -138,7 +141,6 @@ export class SimulatedAgent {
       heldSlots: notSimulated,
       heldValue: notSimulated,
       prefixSizes: notSimulated,
-      promoteStandby: notSimulated,
     };
   }
 }

@@ -62,15 +62,20 @@ export function tlsErrorOf(cert: string, ca: string): string | null {
 }
 
 /** Likewise for both ends of a connection to a node's client port at `address`. */
-export function clientTlsErrorOf({ client, trust }: Certificates, caller: Tls, address: string): string | null {
+export function clientTlsErrorOf(node: Certificates, caller: Tls, address: string): string | null {
+  const { client } = node;
   if (client === null) return null;
-  const [own, shown] = [parsed(client.cert)[0], parsed(caller.cert)[0]];
+  const [own] = parsed(client.cert);
   const isNamed = /^[\d.]+$|:/.test(address) ? own?.checkIP(address) : own?.checkHost(address);
-  const isAdmitted =
-    tlsErrorOf(caller.cert, [client.ca, ...trust.clientCas].join('\n')) === null &&
-    !(shown && isCertificateRevoked(trust.revoked, shown));
   if (!isNamed) return 'ERR_TLS_CERT_ALTNAME_INVALID';
-  return tlsErrorOf(client.cert, caller.ca) ?? (isAdmitted ? null : 'ERR_SSL_TLSV1_ALERT_UNKNOWN_CA');
+  return tlsErrorOf(client.cert, caller.ca) ?? (isAdmitted(node, caller) ? null : 'ERR_SSL_TLSV1_ALERT_UNKNOWN_CA');
+}
+
+/** Whether the node accepts the caller's certificate. */
+export function isAdmitted({ client, trust }: Certificates, { cert }: Tls): boolean {
+  const [shown] = parsed(cert);
+  const isTrusted = [client?.ca ?? '', ...trust.clientCas].some((ca) => tlsErrorOf(cert, ca) === null);
+  return isTrusted && !(shown && isCertificateRevoked(trust.revoked, shown));
 }
 
 export function commonNameOf({ cert }: Tls): string {

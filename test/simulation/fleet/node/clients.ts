@@ -50,12 +50,15 @@ export interface ClientOptions {
   /** The mean time between two calls. */
   readonly everyMs: number;
   readonly isOver?: () => boolean;
+  /** The nodes that it calls. Default: those of the cluster. */
+  readonly uses?: (process: NodeProcess) => boolean;
 }
 
 /** A client stays with one node until a call fails. */
 interface Session {
   readonly name: string;
   readonly location: Location;
+  readonly uses: (process: NodeProcess) => boolean;
   process: NodeProcess | null;
   turn: number;
 }
@@ -185,11 +188,12 @@ export class Clients {
 
   #repeat(
     role: string,
-    { everyMs, isOver, location = { isReachable: true } }: ClientOptions,
+    { everyMs, isOver, location = { isReachable: true }, ...options }: ClientOptions,
     round: (session: Session) => Promise<void>,
   ): void {
     const { scheduler, random } = this.#nodes.world;
-    const session = { name: `${role}-${++this.#sessions}`, location, process: null, turn: this.#sessions };
+    const { uses = ({ node }) => node.config.clusterName === this.#clusterName } = options;
+    const session = { name: `${role}-${++this.#sessions}`, location, uses, process: null, turn: this.#sessions };
     const pause = () =>
       scheduler.after(random.between(0.5, 1.5) * everyMs, () => {
         if (!this.#isStopped && !isOver?.()) void (this.areIdle ? pause() : round(session).then(pause));
@@ -203,8 +207,12 @@ export class Clients {
 
   /** Tries the next node after one that has certainly done nothing. null: no node has answered. */
   async #call<T>(session: Session, ask: (process: NodeProcess) => Promise<T>): Promise<T | null> {
-    const isUsable = ({ isAlive, node, machine }: NodeProcess) =>
-      isAlive && node.config.clusterName === this.#clusterName && reaches(session.location, machine);
+    // The client port of a standby or a frozen cluster turns clients away.
+    const isUsable = (one: NodeProcess) =>
+      one.isAlive &&
+      session.uses(one) &&
+      reaches(session.location, one.machine) &&
+      !one.deps.port.machine.admin.isClosed;
     const known = this.#nodes.running().filter(isUsable);
     for (let tries = 0; tries < known.length; tries++) {
       const process = (session.process ??= known[session.turn++ % known.length] as NodeProcess);

@@ -20,6 +20,7 @@ import type { Installed } from './data-folder.ts';
 import { KnownDisks } from './known-disks.ts';
 import { type Machine, textAt } from './machine.ts';
 import { type Listener, type Network, reaches } from './network.ts';
+import type { Revocations } from './revocations.ts';
 
 const RETRY_MS = 1000;
 /** A real node's retry delay starts at 20 ms and doubles, so it tries about five times within this time. */
@@ -28,6 +29,7 @@ const SILENCE_MS = 2000;
 
 export interface Peer extends Listener {
   readonly links: Links;
+  readonly revocations: Revocations;
   /** The newest snapshot file. */
   readonly snapshotBytes: Buffer | null;
 }

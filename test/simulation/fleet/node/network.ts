@@ -21,6 +21,8 @@ export class Network<Process extends Listener> {
   ballastBytes = 16 << 20;
   /** How many times longer than usual everything takes on hosts, between them, and on the way to a console. */
   slowness = { hosts: 1, links: 1, line: 1 };
+  /** No host reaches a client port on another, so standbys lose their sources. Consoles and clients still reach both. */
+  areSitesCut = false;
   readonly machines = new Set<Machine>();
   readonly processes = new Set<Process>();
 

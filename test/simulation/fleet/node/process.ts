@@ -2,11 +2,12 @@
 import { isStoppedByAlarm } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { VERSION } from '../../../../cluster-node/shared/basics/version.ts';
-import { parseDuties } from '../../../../cluster-node/shared/migrations/duties-file.ts';
 import { RangeRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
-import { nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { listenAddressesOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import {
+  clientEndpointOf,
+  listenAddressesOf,
+} from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { SUPERSEDED_MARKER_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import type { BriefNodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { idleNodeSample } from '../../../../cluster-node/shared/contract/calls/sample-under-test.ts';
@@ -15,11 +16,12 @@ import { CommitStallDetector } from '../../../../cluster-node/server/clients/sta
 import { briefNodeSample } from '../../../../cluster-node/server/telemetry/sample.ts';
 import type { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import { noteCaughtUp } from './caught-up.ts';
-import { type Certificates, readCertificates } from './certificates.ts';
+import { type Certificates, clientTlsErrorOf, isAdmitted, readCertificates, type Tls } from './certificates.ts';
 import type { Installed, Recovered } from './data-folder.ts';
 import type { Links, Peer } from './links.ts';
-import { type Machine, textAt } from './machine.ts';
+import type { Machine } from './machine.ts';
 import type { Listener, Network } from './network.ts';
+import { Revocations } from './revocations.ts';
 import { HANDOVER_ON_STOP_MS, Wiring } from './wiring.ts';
 
 const TICKS_PER_HEARTBEAT = 5;
@@ -55,6 +57,7 @@ export class NodeProcess implements Peer {
   readonly pid: number;
   readonly boot: number;
   readonly deps: Wiring;
+  readonly revocations: Revocations;
   certificates: Certificates;
   isAlive = true;
   /** When this node last answered a client, by `performance.now()`. null: never. */
@@ -66,7 +69,6 @@ export class NodeProcess implements Peer {
   #isStopping = false;
   #lookAtMs = 0;
   #failedLooks = 0;
-  #duties: { readonly text: string | null; readonly revision: number } = { text: null, revision: 0 };
 
   constructor(given: ProcessDeps) {
     const { node, random, network, recovered } = given;
@@ -77,10 +79,13 @@ export class NodeProcess implements Peer {
     this.pid = given.pid;
     this.boot = random.integer(1, 2 ** 32 - 1);
     this.certificates = given.certificates;
+    this.revocations = new Revocations(node);
     this.deps = new Wiring({
       ...given,
       boot: this.boot,
       tls: () => this.certificates.peer,
+      certificates: () => this.certificates,
+      revocations: this.revocations,
       isAlive: () => this.isAlive,
       isStopping: () => this.#isStopping,
       onSuperseded: (generationId) => {
@@ -103,9 +108,27 @@ export class NodeProcess implements Peer {
     return this.deps.snapshot?.bytes ?? null;
   }
 
+  get endpoint(): string {
+    return `https://${clientEndpointOf(this.node.self)}`;
+  }
+
   /** From 1. */
   get generation(): number {
     return this.deps.port.generation;
+  }
+
+  /** The code of the error with which a connection to the client port fails. null: both ends accept each other. */
+  tlsErrorFor(caller: Tls, address = this.machine.addresses[0] ?? ''): string | null {
+    return clientTlsErrorOf(this.#withRevocations, caller, address);
+  }
+
+  admits(caller: Tls): boolean {
+    return isAdmitted(this.#withRevocations, caller);
+  }
+
+  get #withRevocations(): Certificates {
+    const { certificates, revocations } = this;
+    return { ...certificates, trust: { ...certificates.trust, revoked: revocations.all } };
   }
 
   /** The value that this node has applied. null: it has no such key. */
@@ -128,7 +151,7 @@ export class NodeProcess implements Peer {
   }
 
   glance(): BriefNodeSample {
-    const { meters, loop, state, log, alarms, pending, links, turns, placement, snapshot } = this.deps;
+    const { meters, loop, state, log, alarms, pending, links, turns, placement, snapshot, standby } = this.deps;
     const { config, self } = this.node;
     const glance = briefNodeSample({
       loaded: { config, certificates: this.certificates },
@@ -139,7 +162,7 @@ export class NodeProcess implements Peer {
       machine: state.machine,
       storage: log,
       meters,
-      duties: this.#duties,
+      duties: standby.duties,
       alerts: undefined,
       host: { report: idleNodeSample.host },
       snapshotSlot: snapshot?.slot ?? 0,
@@ -154,6 +177,7 @@ export class NodeProcess implements Peer {
         refusal: null,
         refusesPuts: isStoppedByAlarm(alarms.list(), 'puts'),
         stalledMs: this.#stall.stalledMs,
+        ...standby.role(),
       },
       leaderSite: placement.report(),
       maintenance: turns.turn,
@@ -174,8 +198,9 @@ export class NodeProcess implements Peer {
 
   end(how: 'stopped' | 'killed' | 'vanished'): void {
     if (!this.isAlive) return;
-    const { log, loop, links, pending, port } = this.deps;
+    const { log, loop, links, pending, port, standby } = this.deps;
     this.isAlive = false;
+    standby.close();
     port.isStopping = true;
     this.#given.network.processes.delete(this);
     if (how !== 'stopped') log.close('crash');
@@ -205,7 +230,8 @@ export class NodeProcess implements Peer {
     if (nowMs >= this.#lookAtMs) {
       this.#lookAtMs = nowMs + LOOK_EVERY_MS;
       this.#followCertificates();
-      this.#followDuties();
+      this.#followRevocations();
+      this.deps.standby.duties.poll();
       this.deps.memory.poll(this.#held, nowMs);
       this.#record();
       this.#stall.poll(loop.status(), LOOK_EVERY_MS);
@@ -231,13 +257,10 @@ export class NodeProcess implements Peer {
     }
   }
 
-  #followDuties(): void {
-    const text = textAt(this.node.files, this.node.at(nodeLayout.duties));
-    if (text === this.#duties.text) return;
-    this.#duties = {
-      text,
-      revision: text === null ? 0 : (parseDuties(text)?.duties.revision ?? this.#duties.revision),
-    };
+  #followRevocations(): void {
+    const { membership, links } = this.deps;
+    this.revocations.add(this.certificates.trust.revoked, { isInFiles: true });
+    for (const slot of membership.slots) this.revocations.add(links.peerOf(slot)?.revocations.all ?? []);
   }
 
   #record(): void {

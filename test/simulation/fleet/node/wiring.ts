@@ -32,13 +32,16 @@ import { StateManager } from '../../../../cluster-node/server/state/state-manage
 import { MemoryMonitor } from '../../../../cluster-node/server/telemetry/memory-monitor.ts';
 import { NodeMeters } from '../../../../cluster-node/server/telemetry/sample.ts';
 import type { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
-import type { Tls } from './certificates.ts';
+import type { Certificates, Tls } from './certificates.ts';
 import { type Installed, type Recovered, stateOf } from './data-folder.ts';
 import { Links, type Peer } from './links.ts';
 import { LogFile } from './log-file.ts';
 import { type Machine, textAt } from './machine.ts';
 import type { Network } from './network.ts';
 import { parseSnapshot, type Snapshot, snapshotFile } from './snapshot-bytes.ts';
+import type { SourceNode } from './source-connection.ts';
+import { StandbyWork } from './standby-work.ts';
+import type { Revocations } from './revocations.ts';
 
 export const HANDOVER_ON_STOP_MS = 1000;
 const MEMORY = { heapBytes: 2 ** 32, machineBytes: 2 ** 33, takenBytes: 0 };
@@ -48,12 +51,14 @@ const nothing = () => undefined;
 export interface WiringDeps {
   readonly scheduler: VirtualTimeScheduler;
   readonly random: Random;
-  readonly network: Network<Peer>;
+  readonly network: Network<Peer & SourceNode>;
   readonly machine: Machine;
   readonly node: Installed;
   readonly recovered: Recovered;
   readonly boot: number;
   readonly tls: () => Tls;
+  readonly certificates: () => Certificates;
+  readonly revocations: Revocations;
   readonly isAlive: () => boolean;
   readonly isStopping: () => boolean;
   readonly onSuperseded: (generationId: string) => void;
@@ -76,6 +81,7 @@ export class Wiring {
   readonly reconfiguring: Reconfigurer;
   readonly port: NodeClientApiBackend;
   readonly turns: MaintenanceLockManager;
+  readonly standby: StandbyWork;
   snapshot: Snapshot | null;
   readonly #deps: WiringDeps;
   readonly #submit = (input: PaxosCoreInput) => this.loop.submit(input);
@@ -163,11 +169,15 @@ export class Wiring {
       logDisk: new LogDiskMonitor({ dataDir: node.dataDir, storage, alarms, logger }),
       memory: this.memory,
       memberChanges: new MemberChangeForwarder({ ...following, reconfiguring, links, stepDown }),
+      revoked: () => deps.revocations.all,
+      service: { limits: () => [], summary: () => this.standby.serviceSummary() },
+      isLeaseHeld: (id) => this.standby.holdsLease(id),
       metricSources: () => {
         throw new Error('a simulated node has no metrics');
       },
     });
     this.turns = this.#createTurns(stepDown);
+    this.standby = new StandbyWork({ ...deps, membership, port: this.port, loop, links, logger });
   }
 
   async handOverToBest(timeoutMs: number): Promise<void> {
@@ -202,6 +212,7 @@ export class Wiring {
         if ('maintenance' in call) this.turns.hear(from, call.maintenance);
         else if ('leaseAges' in call || 'leaseGrace' in call) this.port.leases.hear(call);
         else if ('grantors' in call) this.port.grantors.hear(from, call.grantors);
+        else if ('formerSource' in call) this.standby.hear(call.formerSource);
         else if ('unixMs' in call) this.port.stamper.hear(from, call.unixMs);
         else if ('siteNote' in call || 'chosenLeader' in call) this.placement.onCall(from, call);
       },

@@ -11,6 +11,7 @@ await import('./stories/following.ts');
 await import('./stories/members.ts');
 await import('./stories/moment.ts');
 await import('./stories/moved-host.ts');
+await import('./stories/pairs.ts');
 await import('./stories/provision-refusals.ts');
 await import('./stories/recovery.ts');
 await import('./stories/reinstalled.ts');

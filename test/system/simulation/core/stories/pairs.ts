@@ -1,0 +1,36 @@
+import { describe, expect } from 'vitest';
+import { yes } from '../../../../simulation/fleet/accepting.ts';
+import { createStandby, promote } from '../../../../simulation/fleet/stories/pair.ts';
+import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
+import { CLUSTER, STANDBY } from '../../../../simulation/fleet/world.ts';
+
+describe('a pair', () => {
+  story('whose source was destroyed advises promoting the standby', async (ann) => {
+    const standbyId = await createStandby(ann, [4]);
+    const accepted = [{ kind: 'deletion', subject: CLUSTER }, { kind: 'outage' }] as const;
+    await ann.done(ann.run({ kind: 'clusterDestroy', clusterId: ann.clusterId }, ...accepted));
+    ann.clusterId = standbyId;
+    const { health } = await ann.view((standby) => standby.health.level === 'warn');
+    expect(health.remedies).toContainEqual({ kind: 'promoteStandby', cluster: STANDBY });
+  });
+
+  story('restarts the nodes of its frozen side, which stays frozen', async (ann, stage) => {
+    await promote(ann, await createStandby(ann, [4]));
+    await ann.done(ann.restart());
+    expect(await stage.admitted(await stage.clientFiles(ann))).toEqual([false, false, false]);
+  });
+
+  story('needs an accepted loss to replace a successor that has not frozen its former source', async (ann, stage) => {
+    const successorId = await createStandby(ann, [4]);
+    stage.powerOff(1, 2, 3);
+    await promote(ann, successorId, { kind: 'loss' });
+    ann.clusterId = successorId;
+    const request = { kind: 'standbyPromote', clusterId: await createStandby(ann, [5], 'third') } as const;
+    await expect(ann.run(request, ...yes('third'))).rejects.toMatchObject({
+      data: { kind: 'lossNotAccepted', message: saying(`has not frozen its former source ${CLUSTER}`) },
+    });
+    stage.powerOn(1, 2, 3);
+    await ann.view(({ nodes }) => nodes[0]?.sample?.serving.standby?.isSourceFrozen === true);
+    await ann.done(ann.run(request, ...yes('third')));
+  });
+});
