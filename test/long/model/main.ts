@@ -1,11 +1,12 @@
 /** Model-checks the protocol and the recovery: every search must hold, and must fail for each rule that is switched off. */
 import { Command, Option } from 'commander';
 import { say } from '../../run/test-run.ts';
+import { ATTEMPTS_MODEL } from './attempts-searches.ts';
 import { PAXOS_MODEL } from './paxos-searches.ts';
 import { RECOVERY_MODEL } from './recovery-searches.ts';
 import { modelObstacle, type Outcome, search } from './spin.ts';
 
-const MODELS = [PAXOS_MODEL, RECOVERY_MODEL];
+const MODELS = [PAXOS_MODEL, RECOVERY_MODEL, ATTEMPTS_MODEL];
 const names = MODELS.flatMap(({ file, searches, controls }) => [
   file,
   ...Object.keys(searches),
