@@ -268,7 +268,7 @@ export class SynodNode {
       limits: this.#clients.sharing.limits,
       admin: () => this.#state.machine.admin,
       standby: () => this.#standby.report(),
-      standbyCalledAtMs: () => this.#port.standbyCalledAtMs,
+      port: this.#port,
     });
     this.#sampler = startFlightRecording(parts, { boot: this.#boot, port: this.#port }, () => ({
       core: this.#loop.status(),

@@ -275,6 +275,10 @@ export class NodeClientApiBackend implements ClientApiBackend {
     return this.#deps.gate.isShut;
   }
 
+  get awaitsCommit(): boolean {
+    return this.#recovery.isShut;
+  }
+
   get isDiskBacklogged(): boolean {
     return this.#deps.logDisk.isBacklogged;
   }

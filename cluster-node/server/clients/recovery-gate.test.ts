@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { KvOperation } from '../../kv/command.ts';
 import { batch, bytes, op } from '../../kv/machine-under-test.ts';
 import { DeleteRangeRequest } from '../../shared/contract/etcd/rpc.ts';
+import { HealthChecks } from '../api/services/health/health-checks.ts';
 import { AlarmRegistry } from '../events/alarms.ts';
 import { LoneNode, put, TIMEOUT_MS } from './port-under-test.ts';
 import { RecoveryGate } from './recovery-gate.ts';
@@ -32,6 +33,20 @@ test.for<[string, KvOperation]>([
   await node.write(testWrite);
   await node.write(put('a', 'served'));
   expect(node.valueOf('a')).toBe('served');
+});
+
+test('a recovered node is alive, but neither ready nor healthy, until the test write', async () => {
+  const node = await start(recovered);
+  const checks = new HealthChecks(Object.assign(node.port, { troubles: () => [] }));
+  const query = new URLSearchParams();
+  const probe = async () => [
+    (await checks.run('/livez', query)).isOk,
+    (await checks.run('/readyz', query)).isOk,
+    await checks.unhealthyReason(query),
+  ];
+  expect(await probe()).toEqual([true, false, 'UNFINISHED RECOVERY']);
+  await node.write(put(TEST_KEY));
+  expect(await probe()).toEqual([true, true, '']);
 });
 
 test('a restored node does not wait for the console', async () => {

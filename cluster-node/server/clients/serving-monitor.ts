@@ -35,8 +35,8 @@ export interface ServingMonitorDeps {
   readonly limits: Pick<ClientLimits, 'report'>;
   readonly meters: Pick<NodeMeters, 'tally'>;
   readonly admin: () => Pick<AdminState, 'isClosed' | 'freeze' | 'awaitsSuccessor'>;
-  /** Monotonic. */
-  readonly standbyCalledAtMs: () => number;
+  /** `standbyCalledAtMs` is monotonic. */
+  readonly port: { readonly standbyCalledAtMs: number; readonly awaitsCommit: boolean };
   readonly standby: () => StandbyReport | undefined;
 }
 
@@ -95,12 +95,12 @@ export class ServingMonitor {
       refusesPuts: this.#refusesPuts(),
       stalledMs,
       ...role,
-      ...(awaitsSuccessor && { successorSilentMs: Math.round(performance.now() - this.#deps.standbyCalledAtMs()) }),
+      ...(awaitsSuccessor && { successorSilentMs: Math.round(performance.now() - this.#deps.port.standbyCalledAtMs) }),
     };
   }
 
   #refusesPuts(): boolean {
-    return isStoppedByAlarm(this.#deps.alarms.list(), 'puts');
+    return this.#deps.port.awaitsCommit || isStoppedByAlarm(this.#deps.alarms.list(), 'puts');
   }
 
   #reportOnClients(): ClientServiceReport {

@@ -72,7 +72,7 @@ export const nodeConditions = {
   recoveryHeldBack: {
     health: 'warn',
     rule: underAlarm((kind) => kind === 'formerQuorum' || kind === 'recoveryUnfinished'),
-    cause: 'alarmRaised',
+    cause: 'recoveryUnfinished',
     says: ['is waiting for the recovery to end', 'was waiting for the recovery to end'],
     explains: ['putsRefused'],
   },

@@ -117,6 +117,8 @@ describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeo
     startNodes(['host-1']);
     await until('node-1 to answer a read', () => first.get('x').then(() => true));
     await expect(first.put('never', 'acknowledged')).rejects.toMatchObject({ kind: 'unavailable' });
+    // This is the read of `etcdctl endpoint health`.
+    await expect(first.get('health')).rejects.toThrow('writes are refused until');
     await answerAgain(LOST);
     startNodes();
     await put(second, 'beside the recovery');

@@ -128,6 +128,8 @@ export interface ClientApiBackend {
   readonly leaderBallot: Ballot;
   /** This node's data is not the cluster's, or may not be, so it serves no clients. */
   readonly isShut: boolean;
+  /** The node refuses changes until a console finishes the recovery that has started it. */
+  readonly awaitsCommit: boolean;
   /** This node has too many unsynced bytes to accept more log entries. Its clients should use another node. */
   readonly isDiskBacklogged: boolean;
   /**

@@ -9,7 +9,7 @@ export const CONSOLE_MEMBER_SLOT = 0;
 export type ConsoleProbePath = ProbedPath & { readonly isThroughSsh?: boolean };
 
 export const clientFindingSchema = z.object({
-  /** A probe failure, a reason for refusing clients, puts refused by an alarm or the quota, a stalled leader, or invalid writes. */
+  /** A probe failure, a reason for refusing clients, puts refused by a node, a stalled leader, or invalid writes. */
   kind: z.enum([...probeFailures, ...clientRefusalReasons, 'putsRefused', 'stalled', 'invalid']),
   /** The affected nodes. */
   memberSlots: z.array(z.number().int()),

@@ -109,7 +109,7 @@ export const clientServiceReportSchema = z.object({
   servedMsAgo: z.number().min(0).nullable(),
   /** A refusal that has lasted for some seconds, either of one client or of all clients together. null: there is none. */
   refusal: clientRefusalSchema.nullable(),
-  /** An alarm or the quota refuses puts. */
+  /** An alarm, the quota or an unfinished recovery refuses puts. */
   refusesPuts: z.boolean(),
   /** How long this node, as leader, has had proposed slots without deciding any. */
   stalledMs: z.number().min(0),

@@ -245,6 +245,19 @@ export const nodeCauses = {
         : [`${hosts} responds. Read the log of ${nodes}, and check its data disk.`, ['showLog']];
     },
   },
+  recoveryUnfinished: {
+    title: 'Recovery not finished',
+    brief: () => 'recovery not finished',
+    alarms: {
+      recoveryUnfinished: 'refused writes until the recovery finished',
+      formerQuorum: 'refused requests because former members had returned',
+    },
+    advice: () => [
+      'See the status, which says how to finish or abandon the recovery if it was interrupted.',
+      ['showStatus'],
+      'majority-lost',
+    ],
+  },
   alarmRaised: {
     title: 'Another alarm',
     brief: (nodes) => `alarm on ${nodes}`,

@@ -94,7 +94,9 @@ export function clientEffectsOf(
     found.filter(({ isRemedy }) => isRemedy),
   );
   if (worst === undefined) return [];
-  const prolongs = (one: ClientEffect) => (one.isSlowness ? one.areMostWritesSlow : !one.cause);
+  // An outage does not end when the recovered nodes have a quorum, but when they accept writes.
+  const prolongs = ({ isSlowness, areMostWritesSlow, cause }: ClientEffect) =>
+    isSlowness ? areMostWritesSlow : !cause || cause === 'recoveryUnfinished';
   const adjoining = episodesOf([worst, ...rest.filter(prolongs)], PATIENCE_MS);
   const impact = toPeriod(adjoining.find(({ parts }) => parts.includes(worst)) ?? worst);
   return [periodMs(impact) - periodMs(worst) > 2 * PATIENCE_MS ? { ...worst, impact } : worst, ...rest];

@@ -58,6 +58,20 @@ test.each([
   expect(found?.nextStep).toContain(`Back up the data on ${name},`);
 });
 
+test('an unfinished recovery is the cause from the first refused write on, although its alarm comes later', () => {
+  for (const { samples, events } of facts.nodes) {
+    for (const sample of samples.slice(21, 51)) Object.assign(sample, { refusesPuts: 1, writes: 0 });
+    for (const [second, isOver] of [
+      [26, false],
+      [50, true],
+    ] as const)
+      events.push({ atUnixMs: at(second), kind: 'alarm', text: '', alarm: { kind: 'recoveryUnfinished', isOver } });
+  }
+  const { causes, report } = explainIncident(facts);
+  expect(causes).toMatchObject([{ cause: 'recoveryUnfinished', fromUnixMs: at(20), explains: true }]);
+  expect(report?.figures[0]).toMatchObject({ value: '30 s' });
+});
+
 test('a violated invariant asks for a bug report, but not for the start of a node that is back', () => {
   end(2, 'failed', { exitReason: 'invariantViolated' });
   const found = explainIncident(facts).causes.find(({ cause }) => cause === 'failed');

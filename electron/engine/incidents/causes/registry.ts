@@ -31,6 +31,7 @@ import { packetsCorruptedRule } from './rules/packets-corrupted.ts';
 import { processPausedRule } from './rules/paused.ts';
 import { peerRefusedRule } from './rules/peer-refused.ts';
 import { quotaReachedRule } from './rules/quota-reached.ts';
+import { recoveryUnfinishedRule } from './rules/recovery-unfinished.ts';
 import { addressCauseRules, alarmRaisedRule, exitCauseRules } from './rules/reported.ts';
 import { requestRefusedRule } from './rules/request-refused.ts';
 import { slowDiskRule } from './rules/slow-disk.ts';
@@ -64,6 +65,7 @@ const rules: Readonly<Record<CauseName, CauseRule>> = {
   lockHeld: lockHeldRule,
   ...clientCauseRules,
   alarmActivated: alarmActivatedRule,
+  recoveryUnfinished: recoveryUnfinishedRule,
   certificatesExpired: certificatesExpiredRule,
   clientPortBlocked: clientPortBlockedRule,
   clientsUnauthorized: clientsUnauthorizedRule,

@@ -115,7 +115,7 @@ function injectedReason(
 function reasonIn(finding: HealthFinding): ReasonPhrase {
   const { alarm, condition, text } = finding;
   const { cause } = healthConditions[condition];
-  if (alarm && (cause === 'alarmRaised' || cause === 'nameUnresolved'))
+  if (alarm && (cause === 'alarmRaised' || cause === 'recoveryUnfinished' || cause === 'nameUnresolved'))
     return { one: `reports: ${alarm.text}`, many: `report: ${alarm.text}` };
   const more = alarm || condition === 'nodeCutOff' ? '' : `: ${text[0].charAt(0).toLowerCase()}${text[0].slice(1)}`;
   return { one: `${conditionPhrase(finding, 1)}${more}`, many: `${conditionPhrase(finding, 2)}${more}` };

@@ -175,7 +175,7 @@ export class NodeProcess implements Peer {
         probes: [],
         servedMsAgo: this.servedAtMs === null ? null : performance.now() - this.servedAtMs,
         refusal: null,
-        refusesPuts: isStoppedByAlarm(alarms.list(), 'puts'),
+        refusesPuts: this.deps.port.awaitsCommit || isStoppedByAlarm(alarms.list(), 'puts'),
         stalledMs: this.#stall.stalledMs,
         ...standby.role(),
       },

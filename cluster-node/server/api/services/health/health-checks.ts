@@ -7,7 +7,7 @@ import { type ClientApiBackend, NodeUnavailableError } from '../../backend/backe
 
 export type HealthCheckSource = Pick<
   ClientApiBackend,
-  'status' | 'troubles' | 'machine' | 'members' | 'self' | 'readBarrier'
+  'status' | 'troubles' | 'machine' | 'members' | 'self' | 'readBarrier' | 'awaitsCommit'
 >;
 
 const READ_TIMEOUT_MS = 5000;
@@ -48,6 +48,7 @@ export class HealthChecks {
     if (alarm !== undefined) return `ALARM ${alarm}`;
     if (query.get('serializable') === 'true') return '';
     if (this.#isStandby) return 'STANDBY';
+    if (this.#node.awaitsCommit) return 'UNFINISHED RECOVERY';
     if (this.#node.status().believedLeader === 0) return 'RAFT NO LEADER';
     const failure = await this.#read();
     return failure === null ? '' : `RANGE ERROR:${failure}`;
@@ -64,6 +65,7 @@ export class HealthChecks {
         return null;
       case 'linearizable_read':
         if (this.#isStandby) return 'this cluster is a standby';
+        if (this.#node.awaitsCommit) return etcdErrors.uncommitted.message;
         return this.#node.status().believedLeader === 0 ? etcdErrors.noLeader.message : this.#read();
       case 'non_learner':
         return members.some(({ nodeId, role }) => nodeId === self.nodeId && role === 'learner')

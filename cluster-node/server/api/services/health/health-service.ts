@@ -23,7 +23,7 @@ export function isInService({ members, self, isShut }: ClientApiBackend): boolea
 }
 
 function statusOf(backend: ClientApiBackend): Status {
-  const isOpen = isInService(backend) && !backend.machine.admin.isClosed;
+  const isOpen = isInService(backend) && !backend.machine.admin.isClosed && !backend.awaitsCommit;
   return isOpen && backend.status().believedLeader !== 0 ? Status.SERVING : Status.NOT_SERVING;
 }
 

@@ -27,6 +27,11 @@ import { answerRange, answerTransaction } from './read-answer.ts';
 type ChangeCall = GrpcCall & { readonly requestBytes: number };
 type ResponseOf<K> = Extract<KvOperationResult, { kind: K; response: unknown }>['response'];
 
+/** `etcdctl endpoint health` reports that a node can commit if it answers this read. */
+function isHealthCheck({ key, rangeEnd, serializable }: pb.RangeRequest): boolean {
+  return !serializable && rangeEnd.length === 0 && Buffer.from(key).toString() === 'health';
+}
+
 export function kvMethods(
   backend: ClientApiBackend,
   { maxTxnOps, maxRequestBytes }: RequestLimits,
@@ -81,6 +86,7 @@ export function kvMethods(
     countRequest(call, request);
     const error = checkRangeRequest(request);
     if (error) throwEtcdError(error);
+    if (backend.awaitsCommit && isHealthCheck(request)) throwEtcdError(etcdErrors.uncommitted);
     return read(call, request.serializable, () => {
       call.caller.require((rights) => rights.mayRead(request));
       return answerRange({ machine: backend.machine, headers, call }, request);
