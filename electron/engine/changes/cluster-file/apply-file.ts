@@ -38,7 +38,7 @@ export const applyClusterFileChange: Change<ApplyClusterFileRequest, ClusterFile
       }),
       outcome({ deps }) {
         failIfHostsAreLeft(deps, done);
-        return `${shown.name} matches the file.`;
+        return [`${shown.name} matches the file.`, ...steps.flatMap(({ outcome = [] }) => outcome)].join(' ');
       },
     };
   },

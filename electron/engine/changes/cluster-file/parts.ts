@@ -57,6 +57,8 @@ export interface ClusterFilePlanStep extends Partial<ClusterFileStep>, PlanObjec
   readonly isDuty?: boolean;
   /** The step changes what a standby takes over from its source. */
   readonly changesService?: boolean;
+  /** Sentences for the outcome of the whole apply, once the step has run. */
+  readonly outcome?: readonly string[];
   /** Makes the change, and returns the operations that it has started. */
   readonly begin: (work: ClusterFileApplyContext) => Promise<readonly Operation[]>;
 }

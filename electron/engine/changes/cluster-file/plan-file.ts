@@ -20,6 +20,7 @@ import type { ClusterFilePlanContext, PlanObjections, ClusterFilePlanDraft } fro
 import { planExistingClusterSteps } from './present-cluster.ts';
 import { planProxySteps } from './proxy-steps.ts';
 import { type ParsedClusterFile, readClusterFile } from './read-file.ts';
+import { planStandbySteps } from './standby-steps.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { upgradeNeedOf } from '../../state/store/upgrade-need.ts';
 import { pairObjections } from '../pairs/situation.ts';
@@ -66,7 +67,8 @@ export async function observeClusterFile(
   const ofProxy = await planProxySteps(deps, { read, files, cluster });
   const ofAlerts = await planAlertSteps(deps, { read, files, cluster });
   const ofBackups = await planBackupSettingsSteps(deps, { read, files, cluster });
-  const steps = [...ofHosts, ...ofCluster.steps, ...ofCas.steps, ...ofProxy, ...ofAlerts, ...ofBackups];
+  const ofStandbys = await planStandbySteps(deps, cluster);
+  const steps = [ofHosts, ofCluster.steps, ofCas.steps, ofProxy, ofAlerts, ofBackups, ofStandbys.steps].flat();
   const logins = hosts.map(({ login }) => login);
   const survival = plannedDomainTolerance(logins);
   const noSite = emptyLeaderSiteWarning(file.settings.settings.leaderSite, logins);
@@ -77,6 +79,7 @@ export async function observeClusterFile(
     ...steps,
     ...ofCluster.objections,
     ofCas,
+    ofStandbys,
     placing,
     { warnings: domainLossWarnings(survival) },
   ];

@@ -16,13 +16,14 @@ import type { StoredCluster } from '../../state/store/records.ts';
 import { clusterApplyChange } from '../clusters/provisioning.ts';
 import { CLUSTER_WIDE_STEP, type ClusterStepContext, type ProvisioningDeps } from '../install/cluster/rollout.ts';
 import { awaitSubOperation } from '../runner/await-part.ts';
-import type { ChangeCaller, FinishedChange } from '../runner/change.ts';
+import type { ChangeCaller, FinishedChange, ReadOnlyChangeContext } from '../runner/change.ts';
 import { consentOf } from '../runner/consent.ts';
 import { awaitHostReports, waitForStatus } from '../runner/follow.ts';
 import { beginChange } from '../runner/runner.ts';
 import { copyServiceChange, describeServiceGap } from './copy-service.ts';
 import { findServiceGap, followedClusterId, reportedOutdatedParts, type ServiceGap } from './service-gap.ts';
 
+type Reader = ReadOnlyChangeContext<ProvisioningDeps>;
 type Work = Pick<ClusterStepContext, 'deps' | 'cluster' | 'run' | 'asPart'>;
 
 /** These can change a source's service or its endpoints. An apply is a `clusterCreate`. */
@@ -38,7 +39,7 @@ const CHANGES_OF_STANDBY = new Set<Operation['kind']>(['clusterCreate', 'cluster
 const RISKS_FOR_CLIENTS = (['interruption', 'outage', 'consequence', 'lockout'] as const).map((kind) => ({ kind }));
 
 /** The standbys that a change of this cluster concerns, which may include the cluster itself. Contacts no host. */
-function concernedStandbys({ store }: ProvisioningDeps, clusterId: string, kind: Operation['kind']): StoredCluster[] {
+function concernedStandbys({ store }: Reader, clusterId: string, kind: Operation['kind']): StoredCluster[] {
   return store.listClusters().filter((one) => {
     if (one.lifecycle === 'destroying') return false;
     const sourceId = one.duties?.standby?.clusterId;
@@ -51,7 +52,7 @@ function concernedStandbys({ store }: ProvisioningDeps, clusterId: string, kind:
 }
 
 /** Reads the other side's record first, because another console may have changed it. `isAway`: no host has answered. */
-async function findCurrentGap(deps: ProvisioningDeps, standby: StoredCluster, changedId: string) {
+async function findCurrentGap(deps: Reader, standby: StoredCluster, changedId: string) {
   const { clusterId, duties } = standby;
   const hasAnswered = await deps.followRecord(clusterId === changedId ? (duties?.standby?.clusterId ?? '') : clusterId);
   const isAway = clusterId !== changedId && !hasAnswered;
@@ -103,7 +104,7 @@ export async function updateStandbysAfter(work: Work, { kind, outer }: FinishedC
 }
 
 /** For a standby whose nodes know of changes that this console lacks. */
-function describeUnreachableService({ nodes }: ProvisioningDeps, clusterId: string): string[] {
+function describeUnreachableService({ nodes }: Reader, clusterId: string): string[] {
   const status = nodes.status(clusterId);
   const [parts, source] = [reportedOutdatedParts(status), standbyReportOf(status)?.source];
   if (parts.length === 0 || followedClusterId(status) === undefined) return [];
@@ -181,22 +182,29 @@ function refuseUnaskedApply({ store, resources }: ProvisioningDeps, { standby }:
   });
 }
 
+/** The gaps that an apply of this cluster would close, and sentences about those that would stay. */
+export async function previewStandbyUpdates(deps: Reader, clusterId: string) {
+  const gaps: ServiceGap[] = [];
+  const notes: string[] = [];
+  for (const standby of concernedStandbys(deps, clusterId, 'clusterCreate')) {
+    const { gap, isAway } = await findCurrentGap(deps, standby, clusterId);
+    if (gap === null) notes.push(...describeUnreachableService(deps, standby.clusterId));
+    else if (isAway || gap.obstacle)
+      notes.push(
+        `The standby ${standby.name} stays out of date. ${gap.obstacle?.message ?? 'Its hosts do not respond.'}`,
+      );
+    else gaps.push(gap);
+  }
+  return { gaps, notes };
+}
+
 /** Adds to the plan of an apply what `updateStandbysAfter` would do. */
 export async function withStandbyUpdates(deps: ProvisioningDeps, plan: ClusterPlan): Promise<ClusterPlan> {
   const cluster = deps.store.listClusters().find(({ name }) => name === plan.name);
   if (cluster === undefined || plan.hash === null) return plan;
-  let shown = plan;
-  for (const standby of concernedStandbys(deps, cluster.clusterId, 'clusterCreate')) {
-    const { gap, isAway } = await findCurrentGap(deps, standby, cluster.clusterId);
-    const notes = gap === null ? describeUnreachableService(deps, standby.clusterId) : [];
-    if (gap && (isAway || gap.obstacle))
-      notes.push(
-        `The standby ${standby.name} stays out of date. ${gap.obstacle?.message ?? 'Its hosts do not respond.'}`,
-      );
-    else if (gap) shown = withUpdateSteps(deps, shown, gap);
-    shown = { ...shown, warnings: [...shown.warnings, ...notes] };
-  }
-  return shown;
+  const { gaps, notes } = await previewStandbyUpdates(deps, cluster.clusterId);
+  const warned = { ...plan, warnings: [...plan.warnings, ...notes] };
+  return gaps.reduce<ClusterPlan>((shown, gap) => withUpdateSteps(deps, shown, gap), warned);
 }
 
 function withUpdateSteps({ store, hosts }: ProvisioningDeps, plan: ClusterPlan, gap: ServiceGap): ClusterPlan {
