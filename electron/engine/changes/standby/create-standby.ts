@@ -6,7 +6,9 @@ import { withServiceSettings } from '../../../../cluster-node/shared/contract/se
 import type { StandbyRequest } from '../../../contract/changes/standby.ts';
 import { applySettingsChange, describeSettingChanges } from '../../../contract/model/settings.ts';
 import { readBackup } from '../../backups/backup-file.ts';
+import { etcdClusterIdOf } from '../../hosts/etcd/cluster-id.ts';
 import { isServing, standbyReportOf, isClosedToClients } from '../../monitoring/status/cluster-status.ts';
+import { currentRoleOf } from '../../monitoring/status/pair-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice, failureAsAdvice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
@@ -144,6 +146,8 @@ async function findRoute(deps: ClusterContext, request: StandbyRequest): Promise
       : await certificateRefusals(login, request.clientCas)),
   ]);
   const facts = await checkSource(deps, login, hostIds);
+  const known = ofConsole ? undefined : clusterBehindEndpoints(deps, facts, existing);
+  if (known) return findRoute(deps, { ...request, source: { kind: 'cluster', clusterId: known.clusterId } });
   if (existing) {
     const { clusterId, duties, settings } = existing;
     const status = await awaitHostReports(deps.nodes, { clusterId }, (now) => isServing(now) !== null);
@@ -169,6 +173,22 @@ async function findRoute(deps: ClusterContext, request: StandbyRequest): Promise
   const inheritance = await findInheritance(deps, order, { manifest: null, known: null, standbyOf: ofConsole });
   refuse(await roomRefusals(deps, facts, { hostIds, quotaBytes: inheritance.request.settings?.quotaBytes }));
   return { kind: 'new', facts, inheritance, notes: fitted.notes };
+}
+
+/** A cluster of this console is followed as such, however it is named, so that both sides know their roles. */
+function clusterBehindEndpoints(
+  { store, nodes }: ClusterContext,
+  { source: { etcdClusterId } }: SourceFacts,
+  existing: StoredCluster | undefined,
+): StoredCluster | undefined {
+  const present = existing?.duties?.standby;
+  // Such a standby has a CA of its own, which new credentials must not replace.
+  if (present?.etcdClusterId === etcdClusterId && present.clusterId === undefined) return undefined;
+  const found = store.listClusters().find(({ clusterId }) => etcdClusterIdOf(clusterId) === etcdClusterId);
+  const role = found && currentRoleOf(nodes.status(found.clusterId));
+  if (role === 'standby' || role === 'frozen')
+    refuse([`These are the endpoints of ${found?.name}, which serves no clients. Follow the cluster that does.`]);
+  return found;
 }
 
 function refuse(refusals: readonly Advice[]): void {

@@ -1,11 +1,11 @@
 /** A restore under the original name replaces the backup's cluster, even if this console does not know that cluster. */
-import { createHash } from 'node:crypto';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { STANDBY_KEY_SECRET_NAME } from '../../../../../cluster-node/shared/contract/services/standby.ts';
 import type { BackupManifest } from '../../../../contract/changes/backup.ts';
 import type { Risk } from '../../../../contract/changes/risks.ts';
 import { EtcdCallError } from '../../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../../hosts/etcd/client.ts';
+import { etcdClusterIdOf } from '../../../hosts/etcd/cluster-id.ts';
 import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
 import { wasDestroyedHere } from '../../../state/store/destroyed-clusters.ts';
 import {
@@ -114,8 +114,7 @@ export async function succeedOriginal(
   const keys = deps.keysOf(cluster.clusterId);
   await keys.ensure();
   const { cert, key } = await keys.consoleTls();
-  // As the nodes derive it.
-  const etcdClusterId = String(createHash('sha256').update(`cluster ${clusterId}`).digest().readBigUInt64BE(0) || 1n);
+  const etcdClusterId = etcdClusterIdOf(clusterId);
   const source = { name, clusterId, etcdClusterId, endpoints, ca: authoritiesOf(inheritance), cert };
   return {
     pairs: beginPair(cluster, source, 'promoted'),
