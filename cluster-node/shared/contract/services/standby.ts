@@ -19,6 +19,8 @@ export const standbySourceSchema = z.object({
   /** PEM. Missing: Node.js's CAs verify the source. */
   ca: z.string().optional(),
   cert: z.string().optional(),
+  /** The serial numbers of the certificates that consoles issued before `cert`. They are revoked with it. */
+  formerSerials: z.array(stringOf('safe')).optional(),
   user: z.string().optional(),
   /** The number of the source's record when a console last copied from it. A console with an older record copies nothing. */
   recordSequence: z.number().optional(),

@@ -12,7 +12,7 @@ import { deleteRevokedCertificates } from '../../state/certificates/client-files
 import { discardNodeCertificates, takeAuthorities } from '../../state/certificates/shared-authority.ts';
 import { withPendingSettings } from '../../state/store/pure/pending-settings.ts';
 import { certificateRecipientsOf, installCertificates } from '../install/cluster/certificate-hosts.ts';
-import { planDuties, type WantedDuties } from '../install/cluster/duties.ts';
+import { planDuties, type WantedDuties, withFormerSerials } from '../install/cluster/duties.ts';
 import { type ClusterNodesFacts, describeSkippedNodes, observeNodes } from '../install/cluster/node-files.ts';
 import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { Change } from '../runner/change.ts';
@@ -60,7 +60,10 @@ function dutiesOf(present: WantedDuties, { source, login }: ServiceGap, { creden
   const { needsCertificate: _, ...reach } = login;
   const cert = credentials?.certificate ?? duties.standby?.cert;
   return {
-    duties: { ...duties, standby: duties.standby && { ...duties.standby, ...reach, cert } },
+    duties: {
+      ...duties,
+      standby: duties.standby && withFormerSerials({ ...duties.standby, ...reach, cert }, duties.standby),
+    },
     secrets: { ...secrets, ...(credentials && { [STANDBY_KEY_SECRET_NAME]: credentials.key }) },
   };
 }

@@ -1,9 +1,5 @@
 /** Revokes the certificate with which a standby calls its source. It has root's rights in all clusters of the service. */
-import { X509Certificate } from 'node:crypto';
-import {
-  isCertificateRevoked,
-  normalizeCertificateSerial,
-} from '../../../../cluster-node/shared/contract/cluster/trust.ts';
+import { isCertificateRevoked } from '../../../../cluster-node/shared/contract/cluster/trust.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { EMPTY_CLIENT_TRUST } from '../../state/certificates/client-trust.ts';
 import { failureOf } from '../../state/failures/failure.ts';
@@ -11,6 +7,7 @@ import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import { servingSideOf } from '../../state/store/pure/pairs.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { trustChange } from '../certificates/trust-change.ts';
+import { issuedSerialsOf } from '../install/cluster/duties.ts';
 import { CLUSTER_WIDE_STEP, type ClusterStep, type ClusterStepContext } from '../install/cluster/rollout.ts';
 import { beginChange, runNestedChange } from '../runner/runner.ts';
 
@@ -32,7 +29,6 @@ export function planLoginRevocation(cluster: StoredCluster, { isDestroyed }: { i
     const text = `Only etcd can revoke the ${formatList(given)} that ${cluster.name} has used for it.`;
     return { steps: [], outcome: given.length === 0 ? [] : [text] };
   }
-  const serial = normalizeCertificateSerial(new X509Certificate(source.cert).serialNumber);
   const ids = new Set([servingSideOf(cluster)?.clusterId ?? source.clusterId, source.clusterId]);
   if (isDestroyed) ids.delete(cluster.clusterId);
   const outcome: Advice[] = [];
@@ -44,7 +40,8 @@ export function planLoginRevocation(cluster: StoredCluster, { isDestroyed }: { i
     run: (work) =>
       work.run.step(ROW, async () => {
         const known = [...ids].flatMap((id) => work.deps.store.getCluster(id) ?? []);
-        for (const one of known) outcome.push(...(await revokeIn(work, one, serial)));
+        for (const one of known)
+          for (const serial of issuedSerialsOf(source)) outcome.push(...(await revokeIn(work, one, serial)));
         if (outcome.length > 0) return { state: 'skipped', detail: 'not on all nodes yet' };
         if (known.length === 0) return { state: 'skipped', detail: `this console does not know ${source.name}` };
         outcome.push(`Its certificate for ${source.name} is revoked.`);

@@ -3,6 +3,8 @@
  * gets the file with the next apply.
  */
 
+import { X509Certificate } from 'node:crypto';
+import { normalizeCertificateSerial } from '../../../../../cluster-node/shared/contract/cluster/trust.ts';
 import {
   type NodeDuties,
   type DutiesFile,
@@ -67,10 +69,24 @@ export function withoutSource({ duties: { standby: _source, ...duties }, secrets
   return { duties, secrets: others };
 }
 
+/** Of all the certificates that consoles have issued for a standby's calls. */
+export function issuedSerialsOf({ clusterId, cert, formerSerials = [] }: StandbySource): string[] {
+  if (clusterId === undefined || cert === undefined) return formerSerials;
+  return [...formerSerials, normalizeCertificateSerial(new X509Certificate(cert).serialNumber)];
+}
+
+/** A node that was away still calls with the replaced certificate, so that is revoked only when the standby ends. */
+export function withFormerSerials(source: StandbySource, replaced: StandbySource | undefined): StandbySource {
+  if (replaced === undefined) return source;
+  const formerSerials = replaced.cert === source.cert ? (replaced.formerSerials ?? []) : issuedSerialsOf(replaced);
+  return formerSerials.length === 0 ? source : { ...source, formerSerials };
+}
+
 /** The duties of a standby of this source. */
 export function withSource(present: WantedDuties, added: SourceDuty): WantedDuties {
   const { duties, secrets } = withoutSource(present);
-  return { duties: { ...duties, standby: added.source }, secrets: { ...secrets, ...added.secrets } };
+  const standby = withFormerSerials(added.source, present.duties.standby);
+  return { duties: { ...duties, standby }, secrets: { ...secrets, ...added.secrets } };
 }
 
 /** Returns the duties with their secrets. null: the cluster has no duties. */
