@@ -59,7 +59,7 @@ import { startLeadership } from './start-leadership.ts';
 import { startMaintenanceLock } from './start-maintenance-lock.ts';
 import { startFlightRecording } from './start-recording.ts';
 import { startFairSharing } from './start-sharing.ts';
-import { serviceSummaryOf, startStandby } from './start-standby.ts';
+import { serviceSummaryOf, startSelfFreeze, startStandby } from './start-standby.ts';
 
 const HANDOVER_ON_STOP_MS = 1000;
 const CLIENT_GRACE_MS = 500;
@@ -249,6 +249,7 @@ export class SynodNode {
       placement: this.#placement,
       revoked: () => loaded.certificates.revoked,
       service: { limits: () => this.#clients.sharing.limits.orders(), summary: () => serviceSummaryOf(parts) },
+      selfFreeze: startSelfFreeze(parts, later.port),
       isLeaseHeld: (id) => this.#standby.holdsLease(id),
       metricSources: () => ({ host: parts.host, serving: this.#serving.report(), loaded }),
     });

@@ -1,6 +1,6 @@
 /** Connects a standby's work to a running node. */
 import { hash } from 'node:crypto';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type * as z from 'zod';
 import { waitUntilApplied } from '../server/api/services/basics/wait-until-applied.ts';
 import type { NodeClientApiBackend } from '../server/clients/client-port.ts';
@@ -10,12 +10,15 @@ import type { CertificateRevocations } from '../server/members/revocations.ts';
 import type { FairSharingExchange } from '../server/clients/sharing-exchange.ts';
 import { type DefinitionParts, nodeDefinitionOf } from '../services/backups/node-definition.ts';
 import { NodeStandby } from '../services/standby/node-standby.ts';
+import { freezeIdOf, SelfFreeze } from '../services/standby/self-freeze.ts';
 import { serviceFindingsSchema } from '../services/standby/service-monitor.ts';
 import type { StandbyNodeAccess } from '../services/standby/source.ts';
 import { formerSourceNoteSchema } from '../shared/contract/clients/former-source.ts';
 import type { ServiceSummary } from '../shared/contract/clients/service-summary.ts';
 import { encodeAuthor } from '../shared/contract/clients/stamp.ts';
+import { replacementSchema } from '../shared/contract/clients/standby.ts';
 import { clientAddressOf } from '../shared/contract/cluster/node-addresses.ts';
+import { nodeLayout } from '../shared/contract/host/host-layout.ts';
 import { servicePartsOf } from '../shared/contract/services/service.ts';
 import { FORMER_SOURCE_FILE, SOURCE_SERVICE_FILE } from '../storage/notes.ts';
 import { jsonCodec, StateFile } from '../storage/state-file.ts';
@@ -58,6 +61,18 @@ export function serviceSummaryOf(parts: StandbyParts): ServiceSummary | null {
   };
 }
 
+/** Takes the note that a console has left for this start, if any. */
+export function startSelfFreeze({ loaded, logger }: NodeComponents, port: () => NodeClientApiBackend): SelfFreeze {
+  const path = join(dirname(loaded.firstStartPath), nodeLayout.replacement);
+  const note = new StateFile(path, jsonCodec(replacementSchema), logger);
+  const replacement = note.readSync();
+  if (replacement !== null) void note.write(null);
+  return new SelfFreeze(replacement, {
+    admin: () => port().machine.admin,
+    propose: (operation, user) => port().propose(operation, PROPOSAL_MS, { user, isPatient: true }),
+  });
+}
+
 export function startStandby(
   parts: StandbyParts,
   { port, loop, links, revocations, limit }: Running,
@@ -71,7 +86,7 @@ export function startStandby(
       get machine() {
         return port.machine;
       },
-      freezeId: hash('sha256', loaded.config.clusterId, 'buffer').readUIntBE(0, 3),
+      freezeId: freezeIdOf(loaded.config.clusterId),
       async propose(operation) {
         const result = await port.propose(operation, PROPOSAL_MS, by);
         if (result.kind !== 'standby') throw new Error(`the log has answered with the result of a ${result.kind}`);
@@ -95,6 +110,7 @@ export function startStandby(
     scratchPath: join(loaded.dataDir, 'source-snapshot.part'),
     service: {
       own: () => serviceSummaryOf(parts),
+      ownName: { cluster: loaded.config.clusterName, nodeId: loaded.self.nodeId },
       ownAddress: clientAddressOf(loaded.self),
       file: openNote(SOURCE_SERVICE_FILE, serviceFindingsSchema),
     },

@@ -25,6 +25,7 @@ import { endPacketFaults } from './packets/packet-faults.ts';
 import { endPauseFault, pauseNode } from './pauses.ts';
 import { readFlightRecordPage, readFlightRecordSummary } from './recording.ts';
 import { nodeServiceOf, serviceStateOfFolder } from './service.ts';
+import { startAsReplaced } from './start-replaced.ts';
 
 const DOWNTIME_TIMEOUT_MS = 2_000;
 
@@ -96,13 +97,14 @@ function agentActions(place: HostPaths): Actions {
       const found = await onDisk(listNodeFolders(place), 'listing the nodes');
       return { nodes: await onDisk(Promise.all(found.map(serviceStateOfFolder)), 'checking the nodes') };
     },
-    start: ({ nodeId }) => change(nodeId, (service) => service.start()),
+    start: ({ nodeId, replacement }) =>
+      change(nodeId, (service, folder) => startAsReplaced(folder, replacement, () => service.start())),
     stop: ({ nodeId }) => change(nodeId, (service) => service.stop()),
-    restart: ({ nodeId }) =>
+    restart: ({ nodeId, replacement }) =>
       change(nodeId, async (service, folder) => {
         // Restart even if a packet fault cannot be ended; that fault stays listed.
         await endPacketFaults(folder).catch(() => false);
-        return service.restart();
+        return startAsReplaced(folder, replacement, () => service.restart());
       }),
     kill: ({ nodeId }) => change(nodeId, (service) => service.kill()),
     logTail: async ({ nodeId, lines }) => {

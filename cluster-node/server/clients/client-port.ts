@@ -49,6 +49,7 @@ import { snapshotSource } from './snapshot-source.ts';
 import { RevisionStamper } from './stamper.ts';
 import type { DivergenceMonitor } from '../state/replica-check.ts';
 import type { StateManager } from '../state/state-manager.ts';
+import { OutdatedStandbys } from './outdated-standbys.ts';
 import { isOnlyServingGeneration, mayProposeHousekeeping } from './own-proposals.ts';
 
 /** Maximum number of client requests that may wait at this node; further requests must retry later. */
@@ -88,6 +89,8 @@ export interface NodeApiBackendDeps {
   readonly service?: ClientApiBackend['service'];
   /** Whether a former source may still renew a lease whose time is up here. */
   readonly isLeaseHeld?: (id: bigint) => boolean;
+  /** Freezes a cluster that was replaced while it was down. */
+  readonly selfFreeze?: { readonly isPending: boolean; poll(): void };
   /** What only the metrics need. */
   readonly metricSources: () => Pick<NodeMetricSources, 'host' | 'serving'> & {
     loaded: Pick<LoadedNodeConfig, 'certificates'>;
@@ -103,6 +106,7 @@ export class NodeClientApiBackend implements ClientApiBackend {
   isStopping = false;
   /** Monotonic. Before the first call, the start of this node. */
   standbyCalledAtMs = performance.now();
+  readonly outdatedStandbys = new OutdatedStandbys(() => performance.now());
   readonly #deps: NodeApiBackendDeps;
   readonly #periodic = new PeriodicTasks();
   readonly #caughtUp: CaughtUpMonitor;
@@ -114,16 +118,14 @@ export class NodeClientApiBackend implements ClientApiBackend {
   });
   readonly #leads = () => mayProposeHousekeeping(this.#deps.loop.status(), this.#deps.config);
   /** A standby's source decides about its leases and history. */
-  readonly #leadsOpenly = () => !this.machine.admin.isClosed && this.#leads();
+  readonly #leadsOpenly = () => this.#isOpen && this.#leads();
 
   constructor(deps: NodeApiBackendDeps) {
     this.#deps = deps;
     this.#recovery = new RecoveryGate(deps);
     this.leases = new LeaseExpirer(this, {
       ballot: () =>
-        isOnlyServingGeneration(this.machine.appliedUpTo, deps.config) && !this.machine.admin.isClosed
-          ? this.leaderBallot
-          : 0,
+        isOnlyServingGeneration(this.machine.appliedUpTo, deps.config) && this.#isOpen ? this.leaderBallot : 0,
       leads: this.#leadsOpenly,
       isHeld: (id) => deps.isLeaseHeld?.(id) ?? false,
       tellPeers: (call) => this.#tellPeers(call),
@@ -164,6 +166,14 @@ export class NodeClientApiBackend implements ClientApiBackend {
     });
   }
 
+  get isFreezing(): boolean {
+    return this.#deps.selfFreeze?.isPending ?? false;
+  }
+
+  get #isOpen(): boolean {
+    return !this.machine.admin.isClosed && !this.isFreezing;
+  }
+
   /** The machine has applied everything up to this slot. */
   onApplied(slot: Slot): void {
     this.#deps.pending.appliedUpTo(slot);
@@ -178,6 +188,7 @@ export class NodeClientApiBackend implements ClientApiBackend {
 
   /** Call this often; `nowMs` is monotonic. */
   tick(nowMs: number): void {
+    this.#deps.selfFreeze?.poll();
     this.#periodic.runDue(nowMs);
   }
 

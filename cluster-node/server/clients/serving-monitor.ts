@@ -16,6 +16,7 @@ import type { LoadedNodeConfig } from '../startup/load-config.ts';
 import type { AlarmRegistry } from '../events/alarms.ts';
 import type { NodeMembership } from '../members/membership.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
+import type { NodeClientApiBackend } from './client-port.ts';
 import { createProber } from './port-probes.ts';
 import { mainClientRefusalIn } from './refusal.ts';
 import { CommitStallDetector } from './stall.ts';
@@ -24,6 +25,7 @@ import { type ClientResourceUse, topResourceUsers } from '../../shared/contract/
 
 const REPORTED_HOLDERS = 10;
 const REPORTED_API_SERVERS = 50;
+const FREEZING = { isClosed: true, freeze: 'replaced', awaitsSuccessor: false } as const;
 
 export interface ServingMonitorDeps {
   readonly loaded: LoadedNodeConfig;
@@ -35,8 +37,7 @@ export interface ServingMonitorDeps {
   readonly limits: Pick<ClientLimits, 'report'>;
   readonly meters: Pick<NodeMeters, 'tally'>;
   readonly admin: () => Pick<AdminState, 'isClosed' | 'freeze' | 'awaitsSuccessor'>;
-  /** `standbyCalledAtMs` is monotonic. */
-  readonly port: { readonly standbyCalledAtMs: number; readonly awaitsCommit: boolean };
+  readonly port: Pick<NodeClientApiBackend, 'standbyCalledAtMs' | 'awaitsCommit' | 'isFreezing' | 'outdatedStandbys'>;
   readonly standby: () => StandbyReport | undefined;
 }
 
@@ -82,7 +83,8 @@ export class ServingMonitor {
   }
 
   report(): ClientServiceReport {
-    const { isClosed, freeze, awaitsSuccessor } = this.#deps.admin();
+    const { port } = this.#deps;
+    const { isClosed, freeze, awaitsSuccessor } = port.isFreezing ? FREEZING : this.#deps.admin();
     const standby = this.#deps.standby();
     const role = { ...(standby && { standby }), ...(freeze && { freeze }) };
     if (!isClosed) return { ...this.#reportOnClients(), ...role };
@@ -95,7 +97,7 @@ export class ServingMonitor {
       refusesPuts: this.#refusesPuts(),
       stalledMs,
       ...role,
-      ...(awaitsSuccessor && { successorSilentMs: Math.round(performance.now() - this.#deps.port.standbyCalledAtMs) }),
+      ...(awaitsSuccessor && { successorSilentMs: Math.round(performance.now() - port.standbyCalledAtMs) }),
     };
   }
 
@@ -109,6 +111,7 @@ export class ServingMonitor {
     const failures = clients.lockouts.report(clients.nowMs());
     const expiringCertificates = clients.certificates.expiring();
     const refusal = mainClientRefusalIn(counted);
+    const standbysWithoutReceivers = this.#deps.port.outdatedStandbys.names();
     // A node that has just started knows no clients, so only an empty store proves that no client was ever served.
     const isUnused = counted.servedMsAgo === null && this.#revision <= 1;
     const isOfStrangers =
@@ -123,6 +126,7 @@ export class ServingMonitor {
       ...failures,
       ...(expiringCertificates.length > 0 && { expiringCertificates }),
       ...(this.#largeHolders.length > 0 && { largeHolders: this.#largeHolders }),
+      ...(standbysWithoutReceivers.length > 0 && { standbysWithoutReceivers }),
       limits: this.#deps.limits.report(),
       apiServers: this.#apiServers,
       ...clients.writes.read(clients.nowMs()),

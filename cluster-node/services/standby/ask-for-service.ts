@@ -9,7 +9,7 @@ import { SourceConnection } from './source-connection.ts';
 
 const ANSWER_MS = 3000;
 /** A linearizable read, so that only members of the source's quorum answer. */
-const REQUEST = Buffer.from(JSON.stringify({ serializable: false, withUsers: false, withService: true }));
+const REQUEST = { serializable: false, withUsers: false, withService: true };
 
 /** The connections stay open until the signal aborts. */
 export function createServiceAsker(
@@ -19,13 +19,13 @@ export function createServiceAsker(
 ): ServiceMonitorDeps['ask'] {
   const tls = { ca, cert, key: secrets[STANDBY_KEY_SECRET_NAME] };
   const connections = new Map<string, Promise<SourceConnection>>();
-  const ask = async (endpoint: string): Promise<ServiceAnswer> => {
+  const ask = async (endpoint: string, request: Buffer): Promise<ServiceAnswer> => {
     const known = connections.get(endpoint);
     const isOpen = await known?.then((connection) => connection.isOpen).catch(() => false);
     const opening = (isOpen && known) || SourceConnection.open(endpoint, tls, signal);
     connections.set(endpoint, opening);
     try {
-      const answer = await (await opening).unary(inspectionMethodPath('ForStandby'), REQUEST);
+      const answer = await (await opening).unary(inspectionMethodPath('ForStandby'), request);
       const { service } = inspectionCalls.ForStandby.answer.parse(JSON.parse(Buffer.from(answer).toString()));
       // Both sides of a pair have the same CA, so a certificate does not tell which of them answers.
       return service !== undefined && service.clusterId === clusterId ? service : null;
@@ -36,6 +36,10 @@ export function createServiceAsker(
       return cause instanceof Error && outboundErrorOf(cause).kind === 'untrusted' ? 'untrusted' : null;
     }
   };
-  return (endpoints) =>
-    Promise.all(endpoints.map((endpoint) => Promise.race([ask(endpoint), sleep(ANSWER_MS, null, { ref: false })])));
+  return (endpoints, asker) => {
+    const request = Buffer.from(JSON.stringify({ ...REQUEST, asker }));
+    return Promise.all(
+      endpoints.map((one) => Promise.race([ask(one, request), sleep(ANSWER_MS, null, { ref: false })])),
+    );
+  };
 }

@@ -39,7 +39,7 @@ export interface NodeStandbyDeps {
   readonly machine: () => StandbyNodeAccess['machine'];
   readonly leads: () => boolean;
   readonly scratchPath: string;
-  readonly service: Pick<ServiceMonitorDeps, 'own' | 'ownAddress' | 'file'>;
+  readonly service: Pick<ServiceMonitorDeps, 'own' | 'ownName' | 'ownAddress' | 'file'>;
   readonly noteFile: Pick<StateFile<FormerSourceNote>, 'readSync' | 'write'>;
   readonly tellPeers: (note: FormerSourceNote) => void;
   readonly logger: Logger;

@@ -17,6 +17,7 @@ function standbyNode() {
   const start = () =>
     new ServiceMonitor({
       own: () => world.own,
+      ownName: { cluster: 'standby', nodeId: 'n-standby1' },
       ownAddress: 'db4',
       endpoints: ['https://db1:2379'],
       formerAddresses: ['old-db1'],

@@ -11,8 +11,10 @@ import {
   servicePartSchema,
   type ServiceSummary,
   serviceSummarySchema,
+  type StandbyNodeNote,
 } from '../../shared/contract/clients/service-summary.ts';
 import type { StandbyReport } from '../../shared/contract/clients/standby.ts';
+import { STANDBY_BEHIND_AFTER_MS } from '../../shared/judgement/standby-conditions.ts';
 import type { StateFile } from '../../storage/state-file.ts';
 
 const COMPARE_EVERY_MS = 3000;
@@ -33,6 +35,7 @@ export type ServiceAnswer = ServiceSummary | 'untrusted' | null;
 export interface ServiceMonitorDeps {
   /** null: the node cannot read its duties. */
   readonly own: () => ServiceSummary | null;
+  readonly ownName: Pick<StandbyNodeNote, 'cluster' | 'nodeId'>;
   /** Where clients reach this node. Its certificate has that name too. */
   readonly ownAddress: string;
   /** The endpoints that a console has stored. */
@@ -40,7 +43,7 @@ export interface ServiceMonitorDeps {
   /** Earlier addresses of the source's nodes. Their certificates have these names too. */
   readonly formerAddresses?: readonly string[] | undefined;
   /** Never rejects, and has a timeout. */
-  readonly ask: (endpoints: readonly string[]) => Promise<ServiceAnswer[]>;
+  readonly ask: (endpoints: readonly string[], asker: StandbyNodeNote) => Promise<ServiceAnswer[]>;
   readonly file: Pick<StateFile<Findings>, 'readSync' | 'write'>;
   readonly nowMs: () => number;
 }
@@ -98,7 +101,9 @@ export class ServiceMonitor {
 
   /** Returns this node's summary if it equals the source's. */
   async compare(): Promise<ServiceSummary | null> {
-    const answers = await this.#deps.ask(this.endpoints);
+    const { outdated, outdatedMs } = this.report();
+    const lacksReceivers = outdated.includes('alerts') && outdatedMs >= STANDBY_BEHIND_AFTER_MS;
+    const answers = await this.#deps.ask(this.endpoints, { ...this.#deps.ownName, lacksReceivers });
     const [own, source] = [this.#deps.own(), prevailingSummary(answers)];
     const differing = own && source && this.#differences(own, source);
     if (differing) this.#keep({ source, differing });

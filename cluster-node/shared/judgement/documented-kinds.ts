@@ -63,6 +63,7 @@ const table: Readonly<Partial<Record<HealthConditionName, DocumentedKinds>>> = {
   sourceWiped: { incident: ['standby', 'warn'] },
   standbyStopped: { incident: ['standby', 'bad'] },
   standbyOutdated: { incident: ['standby', 'warn'] },
+  standbyLacksReceivers: { incident: ['standby', 'warn'] },
   standbyBehind: { incident: ['standby', 'warn'] },
   clientsImpaired: { incident: ['clientsImpaired', 'warn'] },
   clientsFail: { diagnosis: ['clientsFail', 'warn'] },

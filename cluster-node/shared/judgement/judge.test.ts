@@ -135,6 +135,10 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
     following({ service: { isCompared: true, outdated: ['backups'], outdatedMs: 60_000 } }),
     'warn Fine, but the cluster is an out-of-date standby.',
   ],
+  standbyLacksReceivers: [
+    [serving({ standbysWithoutReceivers: ['west'] }), {}, {}],
+    'warn Fine, but the cluster has an out-of-date standby.',
+  ],
   standbyBehind: [following({ lagMs: 60_000 }), 'warn Fine, but the cluster is falling behind its source.'],
   sourceNotFrozen: [following({ stage: 'promoted' }), 'ok Fine.'],
   sourceWatched: [following({ stage: 'promoted', isSourceFrozen: true, isOfEtcd: true }), 'ok Fine.'],

@@ -1,6 +1,7 @@
 /** The conditions of a standby, and of a cluster that a standby has frozen. */
 import type { FormerSource } from '../contract/clients/former-source.ts';
 import { formatServiceParts } from '../contract/clients/service-summary.ts';
+import { standbysWithoutReceiversIn } from '../contract/clients/serving.ts';
 import {
   isStandbyStage,
   outdatedServiceIn,
@@ -123,7 +124,7 @@ export const frozenConditions = {
     says: ['is frozen, and has no successor', 'was frozen, and had no successor'],
     headline: 'Frozen, and no successor serves its clients',
     advice: () =>
-      'Bring the successor back, or restore its backup. If it is gone for good, disarm the alarms of this cluster, which then serves without the writes that the successor took. If another cluster serves the clients, destroy this one or make it a standby.',
+      'Bring the successor back, or restore its backup. If it is gone for good, disarm the alarms of this cluster, which then serves without the writes that the successor took. If another cluster serves the clients, destroy this one or make it a standby. If the successor was detached while this cluster was down, detach it again.',
     runbook: 'clients-not-served',
   },
   replacedByStandby: {
@@ -185,6 +186,19 @@ export const standbyConditions = {
     }),
     health: 'warn',
     says: ['is an out-of-date standby', 'was an out-of-date standby'],
+    advice: () => "Apply the standby's plan, on a console that has both clusters and their CA key.",
+    runbook: 'site-lost',
+  },
+  standbyLacksReceivers: {
+    rule: clusterHealthRule(({ nodes }) => {
+      const names = standbysWithoutReceiversIn(nodes.map(({ report }) => report?.serving));
+      const sentences = names.map(
+        (name) => `The standby ${name} lacks changes to the alert receivers, so its own alerts may reach nobody.`,
+      );
+      return names.length > 0 ? tenselessOccurrence(sentences.join(' ')) : null;
+    }),
+    health: 'warn',
+    says: ['has an out-of-date standby', 'had an out-of-date standby'],
     advice: () => "Apply the standby's plan, on a console that has both clusters and their CA key.",
     runbook: 'site-lost',
   },

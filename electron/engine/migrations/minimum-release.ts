@@ -19,6 +19,9 @@ export interface UpgradeNeed extends Pick<Failure, 'message' | 'nextStep' | 'rem
 /** `release` names a build, such as 0.6.0-1f3a5c7e9b2d. */
 export const isUnsupportedRelease = (release: string): boolean => compareReleases(release, MINIMUM_RELEASE) < 0;
 
+/** Earlier nodes do not learn at their start that their cluster was replaced. */
+export const canStartFrozen = (release: string): boolean => compareReleases(release, '0.9.0') >= 0;
+
 /** The consoles that take a cluster to the minimum release, in order. Only the first one works with its nodes. */
 const bridgesFrom = (release: string) => BRIDGE_RELEASES.filter((bridge) => compareReleases(bridge, release) > 0);
 

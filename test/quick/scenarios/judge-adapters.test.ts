@@ -149,6 +149,7 @@ const examples: Record<HealthConditionName, Example> = {
   sourceWatched: following({ stage: 'promoted', isSourceFrozen: true, isOfEtcd: true }),
   standbyStopped: following({ stop: 'compacted' }),
   standbyOutdated: following({ service: { isCompared: true, outdated: ['backups'], outdatedMs: 60_000 } }),
+  standbyLacksReceivers: { nodes: all(serving({ standbysWithoutReceivers: ['west'] })), gaps: { record: LASTS } },
   standbyBehind: following({ lagMs: 60_000 }),
   sourceNotFrozen: following({ stage: 'promoted' }),
   diskFull: under('diskFull'),

@@ -1,4 +1,5 @@
 /** Only a standby or a console ends the freeze of a cluster, and its own writes are not given up unnamed. */
+import { randomUUID } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -34,8 +35,9 @@ describe.runIf(hasEtcdctl)('a frozen cluster', { timeout: 300_000 }, () => {
     );
     const files = { cacert: duties.standby?.ca, cert: duties.standby?.cert, key: secrets[STANDBY_KEY_SECRET_NAME] };
     const options = Object.entries(files).map(([name, pem = '']) => {
-      writeFileSync(join(site.dir, `${host}.${name}`), pem);
-      return `--${name} ${host}.${name}`;
+      const file = `${randomUUID()}.${name}`;
+      writeFileSync(join(site.dir, file), pem);
+      return `--${name} ${file}`;
     });
     return etcdctlAt(site, await endpointsOf(site, cluster), options.join(' '));
   }
@@ -49,18 +51,26 @@ describe.runIf(hasEtcdctl)('a frozen cluster', { timeout: 300_000 }, () => {
 
   afterAll(() => site.close());
 
-  it('names the writes that a disaster has left behind, and copies exactly those by its advice', async () => {
+  it('starts frozen, names the writes that a disaster has left behind, and copies exactly those by its advice', async () => {
     const source = await etcdctlOf(site, 'orders');
     await synod('node stop node-1 --cluster second --yes');
-    for (const key of ['late/1', 'late/2']) await source(`put ${key} x`);
+    const first = Number(/"revision":(\d+)/.exec(await source('put late/1 x -w json'))?.[1]);
+    await source('put late/2 x');
     await synod('node stop node-1 --cluster orders --yes');
     await synod('node start node-1 --cluster second');
     await synod('standby promote second --accept-loss --confirm second');
     await expect(synod('standby detach second')).rejects.toThrow('--accept-loss');
     const successor = await etcdctlOf(site, 'second');
     await successor('del app/deleted');
-    await synod('node start node-1 --cluster orders --yes');
-    await awaitStatus(site, 'second', /orders has 2 writes that this cluster lacks, in revisions 3 to 4/);
+    // The successor can neither freeze its former source nor count its writes.
+    await synod('node stop node-1 --cluster second --yes');
+    await synod('node start node-1 --cluster orders');
+    expect(await acceptsWrites(source)).toBe(false);
+    await until('the freeze', async () => (await source('alarm list')).includes('CORRUPT'), WAIT_MS);
+    await expect(synod('cluster destroy orders --confirm orders')).rejects.toThrow(/unknown[^]*--accept-loss/);
+    await synod('node start node-1 --cluster second');
+    const status = await awaitStatus(site, 'second', /orders has 2 writes that this cluster lacks/);
+    expect(status).toContain(`in revisions ${first} to ${first + 1}.`);
     await awaitStatus(site, 'orders', /orders has 2 writes that second lacks/);
     for (const line of ['standby create orders --of second --yes', 'cluster destroy orders --yes'])
       await expect(synod(line)).rejects.toThrow(/2\s+writes[^]*--accept-loss/);
@@ -84,9 +94,10 @@ describe.runIf(hasEtcdctl)('a frozen cluster', { timeout: 300_000 }, () => {
     expect(await Promise.all(callers.map(isAdmitted))).toEqual([true, true]);
     await expect(synod('standby detach orders')).rejects.toThrow('standby detach second');
     expect(await synod('standby detach second')).toContain('is revoked');
+    expect(await synod('standby detach second')).toMatch(/already detached\.(?!.*did not confirm)/);
     expect(await Promise.all(callers.map(isAdmitted))).toEqual([false, false]);
     expect(readFileSync(join(site.nodeDirOn('db4'), 'duties.json'), 'utf8')).not.toContain('PRIVATE KEY');
-    await awaitStatus(site, 'second', /second: Ready for writes\. /);
+    await awaitStatus(site, 'second', /second \S+ Ready for writes\. /);
     expect(await acceptsWrites(await etcdctlOf(site, 'orders'))).toBe(false);
   });
 
@@ -99,15 +110,20 @@ describe.runIf(hasEtcdctl)('a frozen cluster', { timeout: 300_000 }, () => {
     expect(await site.succeeds(`${thawing}`)).toContain('serves clients again');
     const source = await etcdctlOf(site, 'orders');
     await until('a write', () => acceptsWrites(source), WAIT_MS);
-    await awaitStatus(site, 'orders', /orders: Ready for writes\. /);
+    await awaitStatus(site, 'orders', /orders \S+ Ready for writes\. /);
   });
 
-  it('refuses the certificate of a standby that was destroyed', async () => {
-    await synod('standby create third --hosts db4 --of orders --yes');
-    const caller = await asStandbyOn('db4', 'orders');
-    expect(await isAdmitted(caller)).toBe(true);
+  it('knows a standby that was given its endpoints, and refuses all its certificates once it is destroyed', async () => {
+    const { endpoints, tls } = await site.useAccess('synod cluster access orders');
+    const from = `--from ${endpoints.join()} --cacert ${tls.ca} --cert ${tls.cert} --key ${tls.key}`;
+    await synod(`standby create third --hosts db4 ${from} --yes`);
+    await awaitStatus(site, 'orders', /Its standby is third/);
+    const callers = [await asStandbyOn('db4', 'orders')];
+    await synod('standby create third --yes');
+    callers.push(await asStandbyOn('db4', 'orders'));
+    expect(await Promise.all(callers.map(isAdmitted))).toEqual([true, true]);
     expect(await synod('cluster destroy third --confirm third')).toContain('is revoked');
-    expect(await isAdmitted(caller)).toBe(false);
+    expect(await Promise.all(callers.map(isAdmitted))).toEqual([false, false]);
   });
 });
 

@@ -101,7 +101,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('the successor of an etcd', { timeout: 300
   it('keeps the count through a restart while etcd is stopped', async () => {
     await etcd.kill();
     await synod('node restart node-1 --yes');
-    expect(await awaitStatus(site, 'orders', /orders: Ready for writes/)).toContain(
+    expect(await awaitStatus(site, 'orders', /orders \S+ Ready for writes/)).toContain(
       'has 3 writes that this cluster lacks',
     );
   });
@@ -117,7 +117,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('the successor of an etcd', { timeout: 300
     expect(filesWithPassword()).toHaveLength(2);
     expect(await synod('standby detach orders')).toMatch(/no longer watches .* Only etcd can revoke the password/);
     expect(filesWithPassword()).toEqual([]);
-    await awaitStatus(site, 'orders', /^(?!.*former source).*orders: Ready for writes\. /);
+    await awaitStatus(site, 'orders', /^(?!.*former source).*orders \S+ Ready for writes\. /);
     expect(await synod('standby detach orders')).toContain('already detached');
   });
 });

@@ -30,7 +30,6 @@ describe('a standby that no console has updated', { timeout: 400_000 }, () => {
     mkdirSync(share, { mode: 0o777 });
     await synod('cluster create orders --hosts db1');
     await synod('standby create orders-b --hosts db4 --of orders --yes');
-    await synod(`alert add orders --name chat --webhook http://127.0.0.1:${(hook.address() as AddressInfo).port}/hook`);
     await synod(`backup configure orders --to ${share}`);
     await until("the standby's backup", () => files('orders-b.*.backup').length > 0, WAIT_MS);
     consoles.first = site.stateDir;
@@ -41,6 +40,23 @@ describe('a standby that no console has updated', { timeout: 400_000 }, () => {
   afterAll(async () => {
     hook.close();
     await site.close();
+  });
+
+  it('has its source alert for it if it lacks the first receiver, and gets that with the apply of a file', async () => {
+    await synod(`alert add orders --name chat --webhook http://127.0.0.1:${(hook.address() as AddressInfo).port}/hook`);
+    await until(
+      'the alert',
+      () => alerts.some((body) => body.includes('orders-b lacks changes to the alert')),
+      WAIT_MS,
+    );
+    await site.useConsole(consoles.first);
+    await awaitStatus(site, 'orders', /has an out-of-date standby.*cluster apply orders-b/);
+    await site.succeeds('synod cluster file orders-b > orders-b.yaml');
+    expect((await site.run('synod cluster plan --file orders-b.yaml')).said).toContain('Bring orders-b up to date');
+    expect(await synod('cluster apply --file orders-b.yaml --yes')).toContain('has the alert receivers of orders');
+    expect(await serviceOf('orders-b')).toEqual(await serviceOf('orders'));
+    await awaitStatus(site, 'orders', /orders \S+ Ready for writes\. /);
+    await site.useConsole(consoles.colleague);
   });
 
   it('alerts, and writes nothing in clear once its source encrypts, not even when its node stops', async () => {
@@ -61,7 +77,7 @@ describe('a standby that no console has updated', { timeout: 400_000 }, () => {
   });
 
   it('is brought up to date by an apply, and then sends encrypted backups', async () => {
-    expect(await synod('cluster plan orders-b')).toContain('lacks the backup settings of orders');
+    expect((await site.run('synod cluster plan orders-b')).said).toMatch(/lacks\s+the\s+backup\s+settings/);
     await synod('cluster apply orders-b --yes');
     await awaitStatus(site, 'orders-b', CURRENT);
     expect(await serviceOf('orders-b')).toEqual(await serviceOf('orders'));

@@ -16,7 +16,7 @@ import type { ClientMeter } from '../../../monitoring/metrics/clients/client-met
 import type { KeyedClient } from '../../../monitoring/metrics/clients/counted-call.ts';
 import type { UnavailableReason } from '../../../monitoring/recorder/tally.ts';
 import type { AgedClientLimits } from '../../../shared/contract/clients/client-limits.ts';
-import type { ServiceSummary } from '../../../shared/contract/clients/service-summary.ts';
+import type { ServiceSummary, StandbyNodeNote } from '../../../shared/contract/clients/service-summary.ts';
 import type { RevokedCertificate } from '../../../shared/contract/cluster/trust.ts';
 
 /** The wait for a leader ends this long before the deadline, so that the client learns that nothing has happened. */
@@ -118,6 +118,7 @@ export interface ClientApiBackend {
   readonly revoked: readonly RevokedCertificate[];
   /** For the cluster's standbys. `summary` null: the node cannot read its duties. */
   readonly service?: { limits(): AgedClientLimits; summary(): ServiceSummary | null } | undefined;
+  readonly outdatedStandbys?: { hear(node: StandbyNodeNote): void };
   /** The release that the member ran when it last connected to this node; null if it never has. */
   releaseOf(member: MemberSlot): PeerRelease | null;
   /** The minimum duration of a lease. */
@@ -130,6 +131,8 @@ export interface ClientApiBackend {
   readonly isShut: boolean;
   /** The node refuses changes until a console finishes the recovery that has started it. */
   readonly awaitsCommit: boolean;
+  /** This node knows that its cluster was replaced, and refuses clients although its log lacks the freeze so far. */
+  readonly isFreezing?: boolean;
   /** This node has too many unsynced bytes to accept more log entries. Its clients should use another node. */
   readonly isDiskBacklogged: boolean;
   /**

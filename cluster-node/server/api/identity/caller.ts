@@ -28,7 +28,7 @@ import { isUnixSocket } from '../transport/local-socket.ts';
 import type { AuthTokenClaims, AuthTokens } from './tokens.ts';
 
 interface Connection {
-  readonly backend: Pick<ClientApiBackend, 'machine'>;
+  readonly backend: Pick<ClientApiBackend, 'machine' | 'isFreezing'>;
   readonly tokens: AuthTokens;
   readonly commonName: () => string;
   readonly authorOf: (user: string | null) => EncodedAuthor;
@@ -127,7 +127,8 @@ export class ApiCaller {
   /** The cluster is a standby or frozen, and then answers only consoles and its own standbys. */
   get isTurnedAway(): boolean {
     const { backend, commonName, isStandby } = this.#connection;
-    return backend.machine.admin.isClosed && !isStandby && commonName() !== CONSOLE_USER;
+    const isClosed = backend.machine.admin.isClosed || backend.isFreezing === true;
+    return isClosed && !isStandby && commonName() !== CONSOLE_USER;
   }
 
   /** A standby ends only the freeze of an attempt that it has given up. After a promotion, that takes a console. */

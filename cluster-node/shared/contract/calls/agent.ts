@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { adminCalls, callErrorSchema, nodeEventSchema } from './admin.ts';
+import { replacementSchema } from '../clients/standby.ts';
 import { activeFaultSchema, faultLeaseSchema } from '../faults/fault.ts';
 import { packetMatchSchema } from '../faults/fault-traffic.ts';
 import { logPageRequestSchema, logPageSchema } from './log-page.ts';
@@ -22,6 +23,7 @@ export const MAX_AGENT_LINE_BYTES = 1 << 20;
 
 const nodeId = z.string().regex(/^n-[a-z0-9]{8}$/);
 const ofNode = z.object({ nodeId });
+const ofStart = ofNode.extend({ replacement: replacementSchema.optional() });
 
 interface AdminCallSchemas<Params, Result> {
   readonly params: Params;
@@ -78,10 +80,10 @@ export const agentCalls = {
   /** The nodes that have a folder here, and the state of their service. */
   nodes: { params: z.object({}), result: z.object({ nodes: z.array(serviceStateSchema) }) },
   /** Starts the supervisor if needed and waits until the node answers its admin socket, or says why not. */
-  start: { params: ofNode, result: serviceStateSchema },
+  start: { params: ofStart, result: serviceStateSchema },
   /** Stops the node and its supervisor; done when both are gone. */
   stop: { params: ofNode, result: serviceStateSchema },
-  restart: { params: ofNode, result: serviceStateSchema },
+  restart: { params: ofStart, result: serviceStateSchema },
   /** SIGKILL to the node's process; the service manager starts it again. */
   kill: { params: ofNode, result: z.object({ killedPid: z.number().int() }) },
   /** Last lines of the node's log, oldest first. */

@@ -15,7 +15,7 @@ import {
 } from './key-changes.ts';
 import { keySelectionSchema } from './key-selection.ts';
 import { revisionSpansSchema } from './revision-spans.ts';
-import { serviceSummarySchema } from './service-summary.ts';
+import { serviceSummarySchema, standbyNodeNoteSchema } from './service-summary.ts';
 import { revisionAuthorSchema, revisionStampSchema } from './stamp.ts';
 
 export const leaseIdSchema = z.string().regex(/^[0-9a-f]{16}$/, 'specify a lease ID of 16 hex digits');
@@ -303,7 +303,11 @@ export const inspectionCalls = {
   },
   /** What a standby of this cluster cannot learn from etcd's API. `auth` has the users as a snapshot stores them. */
   ForStandby: {
-    request: reading.extend({ withUsers: z.boolean(), withService: z.boolean().optional() }),
+    request: reading.extend({
+      withUsers: z.boolean(),
+      withService: z.boolean().optional(),
+      asker: standbyNodeNoteSchema.optional(),
+    }),
     answer: z.object({
       isStandby: z.boolean(),
       revoked: z.array(revokedCertificateSchema),

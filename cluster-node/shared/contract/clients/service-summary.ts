@@ -16,6 +16,14 @@ const PART_NAMES: Readonly<Record<ServicePart, string>> = {
 
 export const formatServiceParts = (parts: readonly ServicePart[]) => formatList(parts.map((part) => PART_NAMES[part]));
 
+/** What a standby's node says of itself when it asks for the summary. Without receivers, only its source can alert. */
+export const standbyNodeNoteSchema = z.object({
+  cluster: z.string().max(100),
+  nodeId: z.string().max(100),
+  lacksReceivers: z.boolean(),
+});
+export type StandbyNodeNote = z.infer<typeof standbyNodeNoteSchema>;
+
 export const serviceSummarySchema = z.object({
   clusterId: z.string(),
   /** Tells which of the source's nodes have missed a change. */

@@ -3,6 +3,7 @@
  * judgement/client-service.ts evaluates both.
  */
 import * as z from 'zod';
+import { stringOf } from '../common/string-kinds.ts';
 import { type ProbePathState, probePathStates, probedPathSchema } from './probes.ts';
 import { type Client, clientSchema } from './client-calls.ts';
 import { type ActiveClientLimit, activeClientLimitSchema } from './client-limits.ts';
@@ -133,12 +134,17 @@ export const clientServiceReportSchema = z.object({
   standby: standbyReportSchema.optional(),
   /** Missing: no standby has frozen the cluster. A flight record omits it. */
   freeze: freezeSchema.optional(),
+  /** The standbys that lack this cluster's alert receivers. Missing: none. A flight record omits it. */
+  standbysWithoutReceivers: z.array(stringOf('name')).optional(),
   /** Time since the successor of this replaced cluster last called this node. Missing: no call is expected. */
   successorSilentMs: z.number().min(0).optional(),
 });
 export type ClientServiceReport = z.infer<typeof clientServiceReportSchema>;
 
 type Reports = readonly (ClientServiceReport | null | undefined)[];
+
+export const standbysWithoutReceiversIn = (reports: Reports): string[] =>
+  [...new Set(reports.flatMap((report) => report?.standbysWithoutReceivers ?? []))].sort();
 
 /** The limits that any of the nodes enforces, with their effects on all nodes. */
 export function activeClientLimitsIn(reports: Reports): ActiveClientLimit[] {

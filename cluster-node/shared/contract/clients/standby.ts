@@ -48,6 +48,10 @@ export type StandbyReport = z.infer<typeof standbyReportSchema>;
 export const freezeSchema = z.enum(['frozen', 'replaced']);
 export type Freeze = z.infer<typeof freezeSchema>;
 
+/** A console that starts a node of a replaced cluster says so, because the log may lack the freeze. */
+export const replacementSchema = z.object({ successorId: z.string().max(100), isDetached: z.boolean() });
+export type Replacement = z.infer<typeof replacementSchema>;
+
 type Report = { readonly standby?: StandbyReport | undefined; readonly freeze?: Freeze | undefined };
 type Reports = readonly (Report | null | undefined)[];
 

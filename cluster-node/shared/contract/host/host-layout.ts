@@ -71,6 +71,8 @@ export const nodeLayout = {
   authMarker: 'auth-enabled',
   /** The id of a recovered generation whose former majority has returned. Stored in `stateDir`. */
   formerQuorum: 'former-quorum.json',
+  /** Exists while a console starts a node of a replaced cluster. Stored in `stateDir`. */
+  replacement: 'replacement.json',
   /** What V8 compiled at an earlier start. Stored in `stateDir`. */
   compiled: 'compiled.cache',
   tlsDir: 'tls',

@@ -9,6 +9,7 @@ import type { NodeAccess, NodeServiceAccess } from '../../monitoring/live/node-p
 import { hostNameOf } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { adviceWhileDown } from '../../monitoring/status/next-steps.ts';
+import { replacementAtStart } from '../../monitoring/status/pair-status.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { asNextStep, seeLogAdvice } from '../../state/failures/pure/advice.ts';
 import type { OperationRun, OperationStepName } from '../../state/operations/operations.ts';
@@ -88,7 +89,8 @@ export async function requestServiceState(
   request: ServiceRequest,
   signal: AbortSignal,
 ): Promise<ServiceState | null> {
-  const params: AgentParams<ServiceCall> = { nodeId: request.nodeId };
+  const replacement = request.call === 'stop' ? undefined : replacementAtStart(port.status(request.clusterId));
+  const params: AgentParams<ServiceCall> = { nodeId: request.nodeId, ...(replacement && { replacement }) };
   const answer = await resultOrUnknown<AgentResult<ServiceCall>>(() =>
     port.agents.call(request.hostId, request.call, params),
   ).catch((error: unknown) => {

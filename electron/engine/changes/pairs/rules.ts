@@ -1,7 +1,8 @@
 /** The cells of the table. Pure. */
 import type { Remedy } from '../../../contract/model/remedies.ts';
+import { canStartFrozen } from '../../migrations/minimum-release.ts';
 import { isFrozenByStandby, isServing, standbyReportOf } from '../../monitoring/status/cluster-status.ts';
-import { followedSourceOf, replacementOf } from '../../monitoring/status/pair-status.ts';
+import { followedSourceOf, replacementAtStart, replacementOf } from '../../monitoring/status/pair-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { advice } from '../../state/failures/pure/advice.ts';
 import { formerSourceOf, servingSideOf, sourceOf, standbysOf } from '../../state/store/pure/pairs.ts';
@@ -146,14 +147,21 @@ export const stopsFollowing: Cell = (situation) => {
   return { warnings: [advice(text, { kind: 'createStandby', cluster: name })] };
 };
 
-export const warnUntilFrozen: Cell = (situation) => {
+/** An apply first installs a release that can. */
+export const startsFrozen: Cell = (situation) => {
+  const { name, why } = closedFor(situation);
+  return { warnings: replacementAtStart(situation.status) ? [`${why}, so ${name} serves no clients.`] : [] };
+};
+
+export const startsFrozenOrNotAtAll: Cell = (situation) => {
   const { status, statusOf } = situation;
   const { name, why, owner } = closedFor(situation);
   const successor = statusOf(replacementOf(status.cluster));
   const isFrozen = isFrozenByStandby(status) || (successor && standbyReportOf(successor)?.isSourceFrozen);
-  if (owner === undefined || status.cluster.order !== undefined) return {};
-  const effect = isFrozen ? 'serves no clients' : `may accept writes until ${owner} reaches it and freezes it`;
-  return { warnings: [`${why}, so ${name} ${effect}.`] };
+  if (isFrozen || canStartFrozen(situation.release) || !replacementAtStart(status)) return startsFrozen(situation);
+  const message = `${why}, and the release of ${name} would accept writes until ${owner} reaches it.`;
+  const nextStep = `Apply the plan of ${name}, which upgrades its nodes and starts them frozen.`;
+  return refuse(message, nextStep, { kind: 'applyPlan', cluster: name });
 };
 
 /** The recovery may lose the log entry that has frozen the cluster. */

@@ -12,6 +12,7 @@ import type { FleetStore } from '../../state/store/store.ts';
 export interface PairSituation {
   readonly status: ClusterStatus;
   readonly role: PairRole;
+  readonly release: string;
   /** undefined: the side is etcd, or a cluster that this console does not know. */
   readonly statusOf: (side: PairSide | undefined) => ClusterStatus | undefined;
 }
@@ -41,7 +42,8 @@ export function pairObjections({ store, nodes }: PairDeps, clusterId: string, ro
   const hasReplaced = formerSourcesOf({ status, statusOf }).length > 0;
   const roles = new Set(role ? [role] : []);
   if (hasReplaced && (role ?? 'source') === 'source') roles.add('successor');
-  const all = [...roles].map((one) => row[one]({ status, role: one, statusOf }));
+  const release = store.getCluster(clusterId)?.releaseVersion ?? '';
+  const all = [...roles].map((one) => row[one]({ status, role: one, statusOf, release }));
   return {
     refusal: all.find(({ refusal }) => refusal)?.refusal,
     warnings: [
@@ -51,7 +53,10 @@ export function pairObjections({ store, nodes }: PairDeps, clusterId: string, ro
 }
 
 /** A detached source counts for as long as this console knows it, because it stays frozen. */
-export function formerSourcesOf({ status: { cluster }, statusOf }: Omit<PairSituation, 'role'>): PairSide[] {
+export function formerSourcesOf({
+  status: { cluster },
+  statusOf,
+}: Pick<PairSituation, 'status' | 'statusOf'>): PairSide[] {
   const detached = pairsAs('standby', cluster, 'detached').map(({ source }) => source);
   return [formerSourceOf(cluster) ?? [], detached.filter(statusOf)].flat();
 }

@@ -25,17 +25,22 @@ const followsAt = (revision: number): Change => ({
   sample: { revision, serving: { ...idleNodeSample.serving, standby: closeStandby } },
 });
 
-function observed(name: string, pairs: Pair[] | undefined, node: Change): ObservedCluster {
+function observed(name: string, pairs: Pair[] | undefined, node: Change, more = {}): ObservedCluster {
   const example = observedExample({ voters: 1, change: { 1: node } });
-  return { ...example, cluster: { ...example.cluster, ...side(name), pairs } };
+  return { ...example, cluster: { ...example.cluster, ...side(name), pairs, ...more } };
 }
 
 /** The first of `nodes` is the cluster that is written to. A cluster that is missing is unknown to the console. */
 function judge(
   write: { kind: ChangeKind | keyof typeof callRows } & Record<string, unknown>,
-  { pairs, nodes, preview = {} }: { pairs?: Pair[]; nodes: Record<string, Change>; preview?: PreviewFacts },
+  {
+    pairs,
+    nodes,
+    preview = {},
+    ...more
+  }: { pairs?: Pair[]; nodes: Record<string, Change>; preview?: PreviewFacts; releaseVersion?: string },
 ) {
-  const fleet = new Map(Object.entries(nodes).map(([name, node]) => [`c-${name}`, observed(name, pairs, node)]));
+  const fleet = new Map(Object.entries(nodes).map(([name, node]) => [`c-${name}`, observed(name, pairs, node, more)]));
   const [first] = fleet.values() as unknown as [ObservedCluster];
   const row = { ...changeRows, ...callRows }[write.kind] as Row | ((...given: unknown[]) => Row);
   const { refusal, warnings } = pairObjections(
@@ -112,6 +117,13 @@ describe('the table of pairs', () => {
   it('allows a restore into a frozen cluster once its successor is destroyed', () => {
     const pairs = [pair('east', 'west', 'orphaned')];
     expect(judge({ kind: 'clusterRestore' }, { pairs, nodes: { east: UP } }).refusal).toBeUndefined();
+  });
+
+  it('lets a replaced source start only if its release starts frozen', () => {
+    const start = (releaseVersion: string) =>
+      judge({ kind: 'nodeStart' }, { pairs: PROMOTED, nodes: { east: STOPPED }, releaseVersion });
+    expect(start('0.9.0-1f3a')).toMatchObject({ refusal: undefined, text: expect.stringContaining('no clients') });
+    expect(start('0.8.0-1f3a').refusal).toContain('Apply the plan of east');
   });
 
   it('advises a promotion only if the standby has writes that a recovery of its source would lose', () => {

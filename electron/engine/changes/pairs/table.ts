@@ -33,7 +33,8 @@ export const service: Row = {
 /** A frozen cluster still takes backups and sends alerts, which an operator may want to end. */
 const duties: Row = { ...service, frozen: rules.successorDoesNotFollow };
 
-const startsNodes: Row = { ...placement, frozen: rules.warnUntilFrozen };
+const startsNodes: Row = { ...placement, frozen: rules.startsFrozen };
+const startsInstalledNodes: Row = { ...placement, frozen: rules.startsFrozenOrNotAtAll };
 
 const restores = (backupRevision: number | undefined): Row => ({
   source: onRestore(backupRevision),
@@ -73,12 +74,12 @@ export const changeRows: { readonly [Kind in ChangeKind]: RowOf<Extract<ParsedCh
   failover: placement,
   nodeStop: placement,
   nodeKill: placement,
-  nodeStart: startsNodes,
-  nodesStart: startsNodes,
-  nodeRestart: startsNodes,
-  clusterRestart: startsNodes,
+  nodeStart: startsInstalledNodes,
+  nodesStart: startsInstalledNodes,
+  nodeRestart: startsInstalledNodes,
+  clusterRestart: startsInstalledNodes,
   abandon: startsNodes,
-  maintenanceExit: startsNodes,
+  maintenanceExit: startsInstalledNodes,
   maintenanceEnter: placement,
   hostReboot: placement,
   hostFix: placement,

@@ -14,6 +14,7 @@ import { type ClusterStatus, isServing, standbyReportOf } from '../../monitoring
 import { lackedWritesRemedies } from '../../monitoring/status/freeze-remedies.ts';
 import { type Advice, advice, adviceText, remediesOf } from '../../state/failures/pure/advice.ts';
 import { atStage, formerSourceOf, pairRoleOf, pairsAs, successorOf } from '../../state/store/pure/pairs.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
 import { changePairsStep } from '../install/cluster/change-pairs.ts';
 import { type DutiesFacts, observeDuties, planDuties, withoutSource } from '../install/cluster/duties.ts';
 import type { ClusterStepContext, ProvisioningDeps } from '../install/cluster/rollout.ts';
@@ -50,11 +51,18 @@ export const detachSourceChange: Change<{ readonly clusterId: string }, Facts, P
       ? `${name} no longer watches ${source.name}, and has deleted its credentials for it.`
       : `${name} was already detached.`;
     const plan = planDuties(facts, { title: titleOf(name, source), edit: withoutSource, outcome: () => done });
+    // Repeating the change reaches a source that was down.
+    const former = pairsAs('standby', cluster, 'promoted', 'detached').at(-1)?.source ?? source;
+    const unreached: string[] = [];
     const markSource = {
       id: 'markSource',
       title: 'Tell the former source',
-      says: `${source?.name}: note that ${name} will no longer call`,
-      run: (work: ClusterStepContext) => markAsDetached(work, source?.clusterId ?? ''),
+      says: `${former?.name}: note that ${name} will no longer call`,
+      async run(work: ClusterStepContext) {
+        const known = work.deps.store.getCluster(former?.clusterId ?? '');
+        if (known && !(await markAsDetached(work, known)))
+          unreached.push(`${known.name} did not confirm. If it returns and alerts, detach ${name} again.`);
+      },
     };
     return {
       ...plan,
@@ -63,7 +71,7 @@ export const detachSourceChange: Change<{ readonly clusterId: string }, Facts, P
       refusals: [...refusalsOf(status), ...(plan.refusals ?? [])],
       warnings: source && report?.stage !== 'released' ? warningsOf(name, source, report) : [],
       steps: [
-        ...(source?.clusterId === undefined ? [] : [markSource]),
+        ...(former?.clusterId === undefined ? [] : [markSource]),
         // Before the certificate is forgotten, so that repeating an interrupted change revokes it.
         ...revocation.steps,
         ...plan.steps,
@@ -75,7 +83,7 @@ export const detachSourceChange: Change<{ readonly clusterId: string }, Facts, P
         const isFrozenEtcd = source && source.clusterId === undefined && report?.isSourceFrozen;
         const reuse = isFrozenEtcd ? ['etcd stays frozen until you run "etcdctl alarm disarm" there.'] : [];
         work.run.recommend(remediesOf(revocation.outcome).remedies);
-        return [outcome, ...revocation.outcome.map(adviceText), ...reuse].join(' ');
+        return [outcome, ...revocation.outcome.map(adviceText), ...reuse, ...unreached].join(' ');
       },
     };
   },
@@ -118,25 +126,26 @@ function warningsOf(name: string, source: StandbySource, report: StandbyReport |
 }
 
 /** Otherwise a frozen cluster takes its successor's silence for an outage. That false alert is all that a failure costs. */
-async function markAsDetached({ deps: { store, nodes, routes, log } }: ClusterStepContext, clusterId: string) {
-  const source = store.getCluster(clusterId);
-  const frozen = source
-    ? nodes.status(clusterId).members.filter(({ sample }) => sample?.serving.freeze === 'replaced')
-    : [];
+async function markAsDetached({ deps: { store, nodes, routes, log } }: ClusterStepContext, source: StoredCluster) {
+  const { clusterId } = source;
+  const status = await awaitHostReports(nodes, source, (now) => isServing(now) !== null);
+  const frozen = status.members.filter(({ sample }) => sample?.serving.freeze === 'replaced');
   const members = store.listMembers(clusterId).filter(({ nodeId }) => frozen.some((one) => one.nodeId === nodeId));
   const alarm = {
     action: AlarmRequest_AlarmAction.ACTIVATE,
     memberID: freezeMemberId(DETACHED_FREEZE),
     alarm: AlarmType.CORRUPT,
   };
-  for (const route of source ? await routes.asConsole(source, members) : []) {
+  for (const route of await routes.asConsole(source, members)) {
     const client = new EtcdClient({ ...route, headers: { [STANDBY_HEADER]: '1' } });
     try {
-      return void (await client.alarm(alarm));
+      await client.alarm(alarm);
+      return true;
     } catch (err) {
       log.warn({ err }, 'the former source was not told that it is detached');
     } finally {
       client.close();
     }
   }
+  return false;
 }

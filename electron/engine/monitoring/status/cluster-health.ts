@@ -1,5 +1,8 @@
 /** The judge's verdict as a cluster's health: its level, a headline, and a list of what else there is to know. */
-import { activeClientLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import {
+  activeClientLimitsIn,
+  standbysWithoutReceiversIn,
+} from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { documentedKindsOf } from '../../../../cluster-node/shared/judgement/documented-kinds.ts';
 import { healthHeadlineOf, mainCauseOf, conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
@@ -43,6 +46,8 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
     remedies.push({ kind: 'unlimitClient', cluster: status.cluster.name, client });
   const has = (...names: HealthConditionName[]) => findings.some(({ condition }) => names.includes(condition));
   if (has('standbyOutdated')) remedies.push({ kind: 'applyPlan', cluster: status.cluster.name });
+  for (const cluster of standbysWithoutReceiversIn(status.members.map(({ sample }) => sample?.serving)))
+    remedies.push({ kind: 'applyPlan', cluster });
   remedies.push(...findings.flatMap(({ condition }) => freezeRemediesOf(condition, status)));
   const successor = replacementOf(status.cluster)?.name;
   if (has('standbyStopped', 'standbyBehind') || successor)

@@ -1,5 +1,5 @@
 /** A cluster's roles in its pairs, and the advice that follows from them. Pure. */
-import { isStandbyStage } from '../../../../cluster-node/shared/contract/clients/standby.ts';
+import { isStandbyStage, type Replacement } from '../../../../cluster-node/shared/contract/clients/standby.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { PairRole, PairView } from '../../../contract/model/pair-view.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';
@@ -63,6 +63,14 @@ export function adviceIfReplaced(cluster: Named): { text: string; remedies: Reme
 
 /** Replaces the advice to start a node. A replaced source would accept writes until its successor freezes it. */
 export const insteadOfStart = (cluster: Named) => (pairRoleOf(cluster) === 'frozen' ? adviceIfReplaced(cluster) : null);
+
+/** What a node is told at its start. undefined: the cluster may serve, or a restore or recovery decides about that. */
+export function replacementAtStart({ cluster }: ClusterStatus): Replacement | undefined {
+  const pair = pairsAs('source', cluster, 'promoted', 'detached').at(-1);
+  if (pair === undefined || pairRoleOf(cluster) !== 'frozen' || replacementOf(cluster) === undefined) return undefined;
+  if (cluster.order !== undefined && cluster.order.abandon === undefined) return undefined;
+  return { successorId: pair.standby.clusterId, isDetached: pair.stage === 'detached' };
+}
 
 export function pairViewOf(status: ClusterStatus): PairView | undefined {
   const { cluster } = status;

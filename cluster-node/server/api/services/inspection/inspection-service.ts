@@ -101,7 +101,7 @@ export async function runTimeSliced<Result>(
 
 function factsForStandby(
   backend: ClientApiBackend,
-  { withUsers, withService }: InspectionRequest<'ForStandby'>,
+  { withUsers, withService, asker }: InspectionRequest<'ForStandby'>,
   caller: ApiCaller,
 ): InspectionAnswer<'ForStandby'> {
   const {
@@ -111,6 +111,7 @@ function factsForStandby(
   } = backend;
   // Other standbys keep asking a replaced cluster for its service, which must not hide its successor's silence.
   if (!withService) backend.onStandbyCall();
+  if (asker && caller.isConsole) backend.outdatedStandbys?.hear(asker);
   return {
     isStandby: isStandbyStage(admin.standby?.stage),
     revoked: [...revoked],

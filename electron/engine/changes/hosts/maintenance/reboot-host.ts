@@ -7,6 +7,7 @@ import { sh } from '../../../hosts/ssh/basics/shell-command.ts';
 import { memberById } from '../../../monitoring/status/cluster-status.ts';
 import { maintenanceOf } from '../../../monitoring/status/maintenance.ts';
 import { type MachineIdentity, isSameOsInstallation } from '../../../state/computer/identity.ts';
+import { replacementAtStart } from '../../../monitoring/status/pair-status.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { waitForStatus, memberOf } from '../../runner/follow.ts';
 import { adoptRemedyFor, type HostNodes, nodesOnHost, describeHostNodes, type UnlistedNode } from './host-nodes.ts';
@@ -188,7 +189,8 @@ export class SshRebootTarget implements RebootTarget {
         },
       );
       if (service?.state !== 'stopped' && service?.state !== 'failed') continue;
-      await agents.call(hostId, 'start', { nodeId }).catch(unlessSlow);
+      const replacement = replacementAtStart(nodes.status(clusterId));
+      await agents.call(hostId, 'start', { nodeId, ...(replacement && { replacement }) }).catch(unlessSlow);
     }
   }
 

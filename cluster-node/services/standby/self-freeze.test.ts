@@ -1,0 +1,50 @@
+import { setImmediate as nextIteration } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { AdminState } from '../../kv/admin/admin-state.ts';
+import { NEW_STANDBY } from '../../kv/admin/standby-state.ts';
+import { SelfFreeze } from './self-freeze.ts';
+
+function replacedCluster() {
+  const cluster = { admin: new AdminState(new Map()), hasQuorum: true };
+  const start = (isDetached = false) =>
+    new SelfFreeze(
+      { successorId: 'c-standby1', isDetached },
+      {
+        admin: () => cluster.admin,
+        async propose(operation) {
+          if (!cluster.hasQuorum) throw new Error('no leader');
+          if (operation.kind === 'admin') cluster.admin.change(operation.request);
+        },
+      },
+    );
+  const poll = (node: SelfFreeze) => nextIteration(node.poll());
+  return { cluster, start, poll };
+}
+
+test('a node that is started as replaced refuses clients until it has logged the freeze, and then can be thawed', async () => {
+  const { cluster, start, poll } = replacedCluster();
+  const node = start();
+  cluster.hasQuorum = false;
+  await poll(node);
+  expect([node.isPending, cluster.admin.freeze]).toEqual([true, null]);
+  cluster.hasQuorum = true;
+  await poll(node);
+  expect([node.isPending, cluster.admin.freeze, cluster.admin.awaitsSuccessor]).toEqual([false, 'replaced', true]);
+  for (const alarm of cluster.admin.alarms) cluster.admin.change({ verb: 'alarm disarm', alarm });
+  await poll(node);
+  expect([node.isPending, cluster.admin.freeze]).toEqual([false, null]);
+});
+
+test('a frozen cluster that was detached while it was down expects no more calls after its start', async () => {
+  const { cluster, start, poll } = replacedCluster();
+  await poll(start());
+  await poll(start(true));
+  expect([cluster.admin.freeze, cluster.admin.awaitsSuccessor]).toEqual(['replaced', false]);
+});
+
+test('a former source that has become a standby is not frozen by its start', async () => {
+  const { cluster, start, poll } = replacedCluster();
+  cluster.admin.restore({ auth: cluster.admin.auth.content(), alarms: [], places: [], standby: NEW_STANDBY });
+  await poll(start());
+  expect(cluster.admin.freeze).toBeNull();
+});
