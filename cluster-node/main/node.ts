@@ -170,6 +170,7 @@ export class SynodNode {
         else if ('leaseAges' in call || 'leaseGrace' in call) this.#port.leases.hear(call);
         else if ('grantors' in call) this.#port.grantors.hear(from, call.grantors);
         else if ('formerSource' in call) this.#standby.hear(call.formerSource);
+        else if ('clientArrival' in call) this.#standby.arrival.hear(call.clientArrival);
         else if ('unixMs' in call) this.#port.stamper.hear(from, call.unixMs);
         else if ('shipping' in call || 'verification' in call) this.#backups?.hear(from, call);
         else this.#placement.onCall(from, call);
@@ -394,6 +395,7 @@ export class SynodNode {
       compareLogs: (nowMs) => this.#check.logs.tick(nowMs),
       checkServingGate: (nowMs) => this.#gate.tick(nowMs),
       checkServing: (nowMs) => this.#serving.check(nowMs, this.#state.machine.revision),
+      awaitClients: () => this.#standby.arrival.check(),
       disconnectRemovedMembers: (nowMs) => this.#links.reach(nowMs),
       reportRevocations: (nowMs) => this.#links.reportRevocations(nowMs),
       placeLeader: (nowMs) => this.#placement.tick(nowMs),

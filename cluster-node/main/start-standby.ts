@@ -9,10 +9,12 @@ import type { PeerLinks } from '../server/loop/peer-links.ts';
 import type { CertificateRevocations } from '../server/members/revocations.ts';
 import type { FairSharingExchange } from '../server/clients/sharing-exchange.ts';
 import { type DefinitionParts, nodeDefinitionOf } from '../services/backups/node-definition.ts';
+import { storedClientArrivalSchema } from '../services/standby/client-arrival.ts';
 import { NodeStandby } from '../services/standby/node-standby.ts';
 import { freezeIdOf, SelfFreeze } from '../services/standby/self-freeze.ts';
 import { serviceFindingsSchema } from '../services/standby/service-monitor.ts';
 import type { StandbyNodeAccess } from '../services/standby/source.ts';
+import type { MemberCall } from '../shared/contract/calls/member-call.ts';
 import { formerSourceNoteSchema } from '../shared/contract/clients/former-source.ts';
 import type { ServiceSummary } from '../shared/contract/clients/service-summary.ts';
 import { encodeAuthor } from '../shared/contract/clients/stamp.ts';
@@ -20,7 +22,7 @@ import { replacementSchema } from '../shared/contract/clients/standby.ts';
 import { clientAddressOf } from '../shared/contract/cluster/node-addresses.ts';
 import { nodeLayout } from '../shared/contract/host/host-layout.ts';
 import { servicePartsOf } from '../shared/contract/services/service.ts';
-import { FORMER_SOURCE_FILE, SOURCE_SERVICE_FILE } from '../storage/notes.ts';
+import { CLIENT_ARRIVAL_FILE, FORMER_SOURCE_FILE, SOURCE_SERVICE_FILE } from '../storage/notes.ts';
 import { jsonCodec, StateFile } from '../storage/state-file.ts';
 import type { NodeComponents } from './node-parts.ts';
 
@@ -103,6 +105,9 @@ export function startStandby(
       limit,
     };
   };
+  const tellPeers = (call: MemberCall) => {
+    for (const to of membership.slots) if (to !== loaded.self.memberSlot) links.sendCall(to, call);
+  };
   const standby = new NodeStandby({
     nodeFor,
     machine: () => port.machine,
@@ -115,8 +120,11 @@ export function startStandby(
       file: openNote(SOURCE_SERVICE_FILE, serviceFindingsSchema),
     },
     noteFile: openNote(FORMER_SOURCE_FILE, formerSourceNoteSchema),
-    tellPeers(formerSource) {
-      for (const to of membership.slots) if (to !== loaded.self.memberSlot) links.sendCall(to, { formerSource });
+    tellPeers: (formerSource) => tellPeers({ formerSource }),
+    arrival: {
+      usedMsAgo: () => port.meter.needs.usedMsAgo(port.meter.nowMs()),
+      file: openNote(CLIENT_ARRIVAL_FILE, storedClientArrivalSchema),
+      tellPeers: (clientArrival) => tellPeers({ clientArrival }),
     },
     logger,
   });

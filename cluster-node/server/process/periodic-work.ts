@@ -14,6 +14,7 @@ const PERIODS_MS = {
   checkServingGate: EVERY_TICK,
   checkClientAlarms: 500,
   checkServing: 500,
+  awaitClients: 500,
   compactHistory: 1000,
 
   // Messages to peers

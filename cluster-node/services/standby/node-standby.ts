@@ -15,10 +15,13 @@ import {
 } from '../../shared/contract/services/standby.ts';
 import type { StateFile } from '../../storage/state-file.ts';
 import { createServiceAsker } from './ask-for-service.ts';
+import { ClientArrival, type ClientArrivalDeps } from './client-arrival.ts';
 import { createEtcdSource } from './etcd-source.ts';
 import { FormerSourceNotes } from './former-source-notes.ts';
 import { ServiceMonitor, type ServiceMonitorDeps } from './service-monitor.ts';
 import { SourceClient } from './source-client.ts';
+import { SourceUseMonitor } from './source-use-monitor.ts';
+import { createSourceUseReader } from './source-use.ts';
 import type { StandbyClock, StandbyNodeAccess } from './source.ts';
 import { StandbyLeader } from './standby-leader.ts';
 
@@ -42,23 +45,27 @@ export interface NodeStandbyDeps {
   readonly service: Pick<ServiceMonitorDeps, 'own' | 'ownName' | 'ownAddress' | 'file'>;
   readonly noteFile: Pick<StateFile<FormerSourceNote>, 'readSync' | 'write'>;
   readonly tellPeers: (note: FormerSourceNote) => void;
+  readonly arrival: Omit<ClientArrivalDeps, 'admin' | 'clock'>;
   readonly logger: Logger;
 }
 
 export class NodeStandby {
+  readonly arrival: ClientArrival;
   readonly #deps: NodeStandbyDeps;
   readonly #notes: FormerSourceNotes;
   #repeatedAtMs = -Infinity;
   #duty: ReturnType<typeof dutyOf> = null;
   #isDetached = false;
   #timer: NodeJS.Timeout | undefined;
-  #term: { readonly leader: StandbyLeader; readonly end: AbortController } | null = null;
+  #term: { readonly leader: StandbyLeader; readonly use: SourceUseMonitor; readonly end: AbortController } | null =
+    null;
   /** null: the source is no Synod cluster. */
   #service: { readonly monitor: ServiceMonitor; readonly end: AbortController } | null = null;
   #promotion: { readonly requestId: string; readonly result: Promise<PromotionResult> } | null = null;
 
   constructor(deps: NodeStandbyDeps) {
     this.#deps = deps;
+    this.arrival = new ClientArrival({ ...deps.arrival, admin: () => deps.machine().admin, clock });
     this.#notes = new FormerSourceNotes({
       admin: () => deps.machine().admin,
       stored: deps.noteFile.readSync(),
@@ -85,7 +92,7 @@ export class NodeStandby {
 
   /** null: the cluster owns its service. */
   get serviceMonitor(): ServiceMonitor | null {
-    return this.#service && isStandbyStage(this.#deps.machine().admin.standby?.stage) ? this.#service.monitor : null;
+    return this.#service && this.#isStandby ? this.#service.monitor : null;
   }
 
   close(): void {
@@ -112,6 +119,7 @@ export class NodeStandby {
       isSourceFrozen: state.isSourceFrozen,
       ...(this.#duty !== null && this.#duty.source.clusterId === undefined && { isOfEtcd: true }),
       formerSource: this.#notes.current()?.found,
+      clientsAwaitedMs: this.arrival.awaitedMs(),
       isFirstHand: leader !== undefined,
       service: this.serviceMonitor?.report(),
     };
@@ -126,8 +134,11 @@ export class NodeStandby {
   /** The promotion goes on after the timeout, and whether or not the caller asks again. */
   async promote(order: PromotionOrder, timeoutMs: number): Promise<PromotionResult> {
     const leader = this.#term?.leader;
-    if (leader && this.#promotion?.requestId !== order.requestId)
+    if (leader && this.#promotion?.requestId !== order.requestId) {
+      // Clients may have come in the last seconds. The promotion does not wait for the answer.
+      if (this.#isStandby) void this.#term?.use.check();
       this.#promotion = { requestId: order.requestId, result: leader.promote(order) };
+    }
     const promotion = this.#promotion;
     if (promotion?.requestId !== order.requestId) return RUNNING;
     const result = await Promise.race([promotion.result, sleep(timeoutMs, null, { ref: false })]);
@@ -146,12 +157,21 @@ export class NodeStandby {
     const { signal } = end;
     setMaxListeners(0, signal);
     const endpoints = () => this.#service?.monitor.endpoints ?? source.endpoints;
-    const access = createEtcdSource(new SourceClient({ ...source, endpoints }, secrets, signal), scratchPath);
+    const client = new SourceClient({ ...source, endpoints }, secrets, signal);
+    const access = createEtcdSource(client, scratchPath);
     const leader = new StandbyLeader(
       { source: access, node: nodeFor(source.name), notes: this.#notes, clock, signal },
       (task, error) => logger.warn({ task, source: source.name }, `standby: ${error.message}`),
     );
-    this.#term = { leader, end };
+    const revision = () => access.revision();
+    const usedMsAgo = createSourceUseReader({ source, secrets, endpoints, client, revision, signal });
+    const use = new SourceUseMonitor({ usedMsAgo, arrival: this.arrival, clock, signal });
+    void use.run(() => this.#isStandby);
+    this.#term = { leader, use, end };
+  }
+
+  get #isStandby(): boolean {
+    return isStandbyStage(this.#deps.machine().admin.standby?.stage);
   }
 
   #monitorService({ source, secrets }: NonNullable<ReturnType<typeof dutyOf>>): void {

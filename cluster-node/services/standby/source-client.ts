@@ -7,7 +7,7 @@ import {
   STANDBY_PASSWORD_SECRET_NAME,
   type StandbySource,
 } from '../../shared/contract/services/standby.ts';
-import { SourceCallError, SourceConnection } from './source-connection.ts';
+import { type CallCount, SourceCallError, SourceConnection } from './source-connection.ts';
 
 /** Answers that are no fault of the connection. After any other error, the next call connects and logs in again. */
 const ORDINARY = new Set<number | null>([
@@ -29,6 +29,7 @@ export const hasGrpcCode = (error: unknown, code: number) => error instanceof So
 type Source = Omit<StandbySource, 'endpoints'> & { readonly endpoints: () => readonly string[] };
 
 export class SourceClient {
+  readonly keyCalls: CallCount = { begun: 0, ended: 0 };
   readonly #source: Source;
   readonly #secrets: DutySecrets;
   readonly #signal: AbortSignal;
@@ -83,6 +84,7 @@ export class SourceClient {
     const { ca, cert, user, etcdClusterId } = this.#source;
     const key = this.#secrets[STANDBY_KEY_SECRET_NAME];
     const connection = await SourceConnection.open(endpoint, { ca, cert, key }, this.#signal);
+    connection.keyCalls = this.keyCalls;
     try {
       if (user !== undefined) connection.token = await this.#logIn(connection, user);
       const { header } = pb.RangeResponse.decode(await connection.unary('/etcdserverpb.KV/Range', REVISION_REQUEST));

@@ -33,6 +33,11 @@ export interface SourceTls {
   readonly key?: string | undefined;
 }
 
+export interface CallCount {
+  begun: number;
+  ended: number;
+}
+
 function socketTo(endpoint: string, tls: SourceTls): Socket {
   const { protocol, hostname, port } = new URL(endpoint);
   const host = hostname.replace(/^\[|\]$/g, '');
@@ -46,6 +51,8 @@ export class SourceConnection {
   readonly endpoint: string;
   /** Sent with every call, once the user has logged in. */
   token: string | undefined;
+  /** Counts the calls about keys. Several connections may share it. */
+  keyCalls: CallCount = { begun: 0, ended: 0 };
   readonly #session: ClientHttp2Session;
   #heardAtMs = 0;
   #failure = 'the connection was closed';
@@ -97,11 +104,14 @@ export class SourceConnection {
       if (performance.now() - Math.max(askedAtMs, this.#heardAtMs) >= SILENCE_MS)
         this.#session.destroy(new Error(`no response within ${SILENCE_MS / 1000} s`));
     };
+    const count = path.startsWith('/etcdserverpb.KV/') ? this.keyCalls : null;
+    if (count) count.begun++;
     let answer: Uint8Array | undefined;
     try {
       for await (const message of this.stream(path, request, { 'grpc-timeout': `${CALL_MS}m` })) answer = message;
     } finally {
       clearInterval(silence);
+      if (count) count.ended++;
     }
     if (answer === undefined) throw new SourceCallError(`${this.endpoint}: an empty response`, null);
     return answer;

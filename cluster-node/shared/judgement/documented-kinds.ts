@@ -20,6 +20,7 @@ const table: Readonly<Partial<Record<HealthConditionName, DocumentedKinds>>> = {
   notCommitting: { incident: ['writesStopped', 'bad'] },
   putsRefused: { incident: ['writesStopped', 'bad'] },
   clientsNotServed: { incident: ['clientsNotServed', 'bad'] },
+  clientsNotArrived: { incident: ['clientsNotServed', 'bad'] },
   frozenByStandby: { incident: ['clientsNotServed', 'bad'] },
   successorMissing: { incident: ['clientsNotServed', 'bad'] },
   certificatesExpired: { incident: ['certificates', 'bad'], diagnosis: ['certificatesExpired', 'bad'] },

@@ -20,10 +20,11 @@ import { networkPathConditions } from './link-conditions.ts';
 import { nodeConditions } from './node-conditions.ts';
 import { refusedLinksIn } from './peer-refusals.ts';
 import { type QuorumStatus, quorumStatusOf } from './quorum.ts';
-import { frozenConditions, standbyConditions } from './standby-conditions.ts';
+import { arrivalConditions, frozenConditions, standbyConditions } from './standby-conditions.ts';
 
 const table = {
   ...outageConditions,
+  ...arrivalConditions,
   ...frozenConditions,
   ...overridingConditions,
   ...nodeConditions,

@@ -1,4 +1,5 @@
 /** The conditions of a standby, and of a cluster that a standby has frozen. */
+import { CLIENT_ARRIVAL_MS } from '../contract/clients/client-arrival.ts';
 import type { FormerSource } from '../contract/clients/former-source.ts';
 import { formatServiceParts } from '../contract/clients/service-summary.ts';
 import { standbysWithoutReceiversIn } from '../contract/clients/serving.ts';
@@ -10,7 +11,13 @@ import {
   type StandbyStop,
 } from '../contract/clients/standby.ts';
 import { formatDuration, pluralize, roundDuration } from '../contract/common/wording.ts';
-import { clusterHealthRule, type ClusterSituation, type HealthCondition, tenselessOccurrence } from './condition.ts';
+import {
+  clusterHealthRule,
+  type ClusterSituation,
+  conditionOccurrence,
+  type HealthCondition,
+  tenselessOccurrence,
+} from './condition.ts';
 import { mayWorkByAbsenceReason } from './evidence.ts';
 
 /** Well above what a failover on either side costs. */
@@ -99,6 +106,37 @@ function missingSuccessorOf({ successor, nodes }: ClusterSituation): string | nu
 }
 
 const failureOf = ({ failure }: StandbyReport) => (failure === null ? '' : ` The last attempt failed: ${failure}.`);
+
+/** A node that has not heard of the first client yet must not outweigh one that has. */
+function clientsAwaitedMsOf({ nodes }: ClusterSituation): number {
+  const waits = nodes.flatMap(({ report }) => report?.serving.standby ?? []).map((one) => one.clientsAwaitedMs);
+  return waits.every((ms) => ms !== undefined) ? Math.max(0, ...waits) : 0;
+}
+
+export const arrivalConditions = {
+  clientsNotArrived: {
+    rule: clusterHealthRule((now) => {
+      const hasLastedMs = clientsAwaitedMsOf(now);
+      if (!now.quorum.hasQuorum || hasLastedMs < CLIENT_ARRIVAL_MS) return null;
+      const fact = 'The former source had clients, but none';
+      return {
+        ...conditionOccurrence(
+          `${fact} has been served here since the promotion.`,
+          `${fact} was served here after the promotion.`,
+        ),
+        hasLastedMs,
+      };
+    }),
+    health: 'bad',
+    says: ['has had no client since its promotion', 'had no client after its promotion'],
+    headline: 'No client has arrived since the promotion',
+    advice: () =>
+      "Check the load balancer's servers and health checks, or give the clients this cluster's endpoints. If you expect no clients, read a key with etcdctl, which ends the incident.",
+    runbook: 'clients-not-served',
+    // The rule has waited already.
+    alertAfterUnits: 0,
+  },
+} as const satisfies Record<string, HealthCondition>;
 
 export const frozenConditions = {
   frozenByStandby: {

@@ -138,6 +138,10 @@ const examples: Record<HealthConditionName, Example> = {
   },
   consoleSlow: { nodes: all(unheard), known: () => ({ isConsoleSlow: true }), gaps: ofConsole },
   silence: { nodes: all(unheard) },
+  clientsNotArrived: {
+    nodes: all(serving({ standby: { ...closeStandby, stage: 'released', clientsAwaitedMs: 30_000 } })),
+    gaps: { record: LASTS },
+  },
   frozenByStandby: { nodes: all(serving({ freeze: 'frozen' })), gaps: { record: LASTS } },
   successorMissing: { nodes: all(serving({ freeze: 'replaced', successorSilentMs: 30_000 })), gaps: { record: LASTS } },
   replacedByStandby: { nodes: all(serving({ freeze: 'replaced' })), gaps: { record: LASTS } },

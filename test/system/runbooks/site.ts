@@ -12,6 +12,7 @@ import type { LabState } from '../../../electron/engine/hosts/lab/lab-state.ts';
 import { type RunningCommand, startSynod } from '../../fixtures/cli/synod.ts';
 import { cleanUp, makeStateDir } from '../../fixtures/engine/engine-under-test.ts';
 import { LabAddresses } from '../../fixtures/engine/lab-addresses.ts';
+import { openSilentPort } from '../../fixtures/silent-port.ts';
 import { synodArguments } from '../../fixtures/built.ts';
 import { lightDist } from '../../fixtures/light.ts';
 import { Synod } from '../../fixtures/released/synod.ts';
@@ -50,6 +51,7 @@ export class Site {
     LANG: 'C.UTF-8',
     NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
   };
+  readonly #silentPorts = new AsyncDisposableStack();
   #lab: LabState | null = null;
   #console: RunningCommand | null = null;
   #commands: Synod | null = null;
@@ -91,6 +93,7 @@ export class Site {
   async close(): Promise<void> {
     await this.closeConsole();
     this.#addresses.close();
+    await this.#silentPorts.disposeAsync();
     await cleanUp(this.#labDir);
     await cleanUp(this.dir);
   }
@@ -167,6 +170,13 @@ export class Site {
 
   cutPower(name: string): Promise<void> {
     return this.#addresses.cutPower(this.#host(name).name);
+  }
+
+  /** The host loses its power for good, and packets for SSH and for the client port vanish. */
+  async dropPackets(name: string, clientPort: number): Promise<void> {
+    await this.cutPower(name);
+    const { name: inLab, address } = this.#host(name);
+    for (const port of [this.#ports.get(inLab), clientPort]) this.#silentPorts.use(await openSilentPort(address, port));
   }
 
   #host(name: string): LabState['hosts'][number] {

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { clientKey } from '../../../shared/contract/clients/client-calls.ts';
+import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
 import { RECENT_CLIENT_MS } from '../../../shared/contract/clients/needs.ts';
 import { TxnRequest } from '../../../shared/contract/etcd/rpc.ts';
 import type { KeyedRequest } from './counted-call.ts';
@@ -93,4 +94,15 @@ it('a transaction counts with every key of both branches, and a previous value c
     failure: [{ request: { $case: 'requestTxn', value: inner } }],
   });
   expect(usesOf('KV/Txn', txn)).toEqual(['KV/Range guard/', 'KV/Range jobs/', 'KV/Put jobs/', 'KV/DeleteRange queue/']);
+});
+
+it("a node is in use while a client watches, but not because of an idle connection or a console's watcher", () => {
+  const idle = { ...clientOf('app'), connections: 1, watches: 0, leases: 0, bufferedBytes: 0 };
+  const holdings = [idle, { ...idle, certificate: CONSOLE_USER, watches: 1 }];
+  const tracker = new ClientNeedsTracker(0, () => holdings);
+  expect(tracker.usedMsAgo(1000)).toBeNull();
+  tracker.served(put('app'), 1000);
+  expect(tracker.usedMsAgo(5000)).toBe(4000);
+  idle.watches = 1;
+  expect(tracker.usedMsAgo(5000)).toBe(0);
 });

@@ -1,5 +1,5 @@
 /** Remembers what each recently served client relies on. Its size is bounded, whatever clients do. */
-import { type Client, clientKey } from '../../../shared/contract/clients/client-calls.ts';
+import { type Client, clientKey, isConsoleClient } from '../../../shared/contract/clients/client-calls.ts';
 import { type ClientNeeds, type KeyUse, RECENT_CLIENT_MS } from '../../../shared/contract/clients/needs.ts';
 import type { ClientResourceUse } from '../../../shared/contract/clients/resource-use.ts';
 import type { TxnRequest } from '../../../shared/contract/etcd/rpc.ts';
@@ -85,6 +85,7 @@ export class ClientNeedsTracker {
   readonly #entries = new Map<string, Entry>();
   readonly #holdings: () => readonly ClientResourceUse[];
   readonly #beganAtMs: number;
+  #servedAtMs: number | null = null;
   #prunedAtMs = -Infinity;
   #cutAtMs = -Infinity;
   #metricsClient: { readonly address: string; readonly atMs: number } | null = null;
@@ -95,6 +96,7 @@ export class ClientNeedsTracker {
   }
 
   served(call: ServedCall, nowMs: number): void {
+    this.#servedAtMs = nowMs;
     const entry = this.#entries.get(call.who.key) ?? this.#add(call, nowMs);
     if (entry === null) return;
     entry.servedAtMs = nowMs;
@@ -103,6 +105,12 @@ export class ClientNeedsTracker {
     if (call.hasToken) entry.tokenUsedAtMs = nowMs;
     if (call.keys === null) entry.keylessMethods.add(call.method.name);
     else entry.use(call.method.name, call.keys);
+  }
+
+  /** Time since any client was served. A watcher is served for as long as it is open. null: none ever was. */
+  usedMsAgo(nowMs: number): number | null {
+    if (this.#holdings().some((one) => one.watches > 0 && !isConsoleClient(one))) return 0;
+    return this.#servedAtMs === null ? null : Math.max(0, nowMs - this.#servedAtMs);
   }
 
   onMetricsConnection(address: string, nowMs: number): void {

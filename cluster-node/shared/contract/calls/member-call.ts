@@ -8,6 +8,7 @@ import { memoryRoomSchema } from '../cluster/store-memory.ts';
 import { maintenanceLockMessageSchema } from '../services/maintenance.ts';
 import { archiverStateSchema } from '../services/archiving.ts';
 import { backupVerifierStateSchema } from '../services/verification.ts';
+import { clientArrivalNoteSchema } from '../clients/client-arrival.ts';
 import { formerSourceNoteSchema } from '../clients/former-source.ts';
 import { fairSharingReportSchema } from '../clients/client-limits.ts';
 
@@ -58,6 +59,7 @@ const memberCallSchema = z.union([
   z.object({ sharing: fairSharingReportSchema }),
   z.object({ memory: memoryRoomSchema }),
   z.object({ formerSource: formerSourceNoteSchema }),
+  z.object({ clientArrival: clientArrivalNoteSchema }),
   z.object({ hasLocalReaders: z.boolean() }),
   /** The majority that a recovery took for lost has returned. */
   z.object({ formerQuorum: z.literal(true) }),

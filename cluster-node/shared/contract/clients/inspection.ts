@@ -301,6 +301,8 @@ export const inspectionCalls = {
       roles: z.array(z.object({ name: z.string(), permissions: z.array(permissionSchema) })),
     }),
   },
+  /** Time since a client other than a console last used this node. 0: one watches. null: none has since its start. */
+  LastUse: { request: reading, answer: z.object({ usedMsAgo: z.number().min(0).nullable() }) },
   /** What a standby of this cluster cannot learn from etcd's API. `auth` has the users as a snapshot stores them. */
   ForStandby: {
     request: reading.extend({

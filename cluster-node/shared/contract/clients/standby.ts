@@ -35,6 +35,8 @@ export const standbyReportSchema = z.object({
   isOfEtcd: z.literal(true).optional(),
   /** Missing: the standby was not promoted, or the node knows nothing of the source's data. */
   formerSource: formerSourceSchema.optional(),
+  /** Time since the promotion, if the source had clients and none has arrived. */
+  clientsAwaitedMs: z.number().min(0).optional(),
   /** Only the leader talks to the source. The other nodes know what it has logged, which is a few seconds old. */
   isFirstHand: z.boolean(),
   /** How this node's service compares with the source's. Missing: the node follows no Synod cluster. */

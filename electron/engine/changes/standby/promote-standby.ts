@@ -1,4 +1,5 @@
 /** Promotes a standby. Its leader does the work, so the promotion ends properly even if this console does not. */
+import { CLIENT_ARRIVAL_MS } from '../../../../cluster-node/shared/contract/clients/client-arrival.ts';
 import { isStandbyStage, type StandbyReport } from '../../../../cluster-node/shared/contract/clients/standby.ts';
 import { asSentence, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { PromotionResult } from '../../../../cluster-node/shared/contract/services/standby.ts';
@@ -26,6 +27,7 @@ import type { Change, ChangePlan } from '../runner/change.ts';
 import { awaitHostReports, waitForStatus } from '../runner/follow.ts';
 import { isRiskAccepted, type PlannedRisk } from '../runner/risks.ts';
 import { replacementOf } from '../../monitoring/status/pair-status.ts';
+import { findPasswordUsers, passwordUserWarnings } from './password-users.ts';
 import type { ServiceGap } from './service-gap.ts';
 import { findGapBeforePromotion, withServiceUpdate } from './update-before-promotion.ts';
 
@@ -37,6 +39,7 @@ interface Facts {
   readonly status: ClusterStatus;
   readonly endpoints: readonly string[];
   readonly gap: ServiceGap | null;
+  readonly passwordUsers: readonly string[] | null;
 }
 
 export const promoteStandbyChange: Change<{ readonly clusterId: string }, Facts, ProvisioningDeps> = {
@@ -64,9 +67,11 @@ export const promoteStandbyChange: Change<{ readonly clusterId: string }, Facts,
       (now) => isServing(now) !== null && standbyReportOf(now)?.isFirstHand !== false,
     );
     const gap = await findGapBeforePromotion(deps, status);
-    return { gap, cluster: store.cluster(clusterId), status, endpoints: store.listMembers(clusterId).map(endpointOf) };
+    const passwordUsers = await findPasswordUsers(deps, status);
+    const endpoints = store.listMembers(clusterId).map(endpointOf);
+    return { gap, passwordUsers, cluster: store.cluster(clusterId), status, endpoints };
   },
-  plan(_, { cluster, status, endpoints, gap }) {
+  plan(_, { cluster, status, endpoints, gap, passwordUsers }) {
     const { name } = cluster;
     const report = standbyReportOf(status);
     const source = report?.source ?? 'the source';
@@ -80,10 +85,12 @@ export const promoteStandbyChange: Change<{ readonly clusterId: string }, Facts,
       title: `Promote ${name}`,
       cluster,
       refusals: noQuorum.length > 0 || report ? noQuorum : [`${name} is not a standby.`],
-      warnings:
-        isPending && report?.verifiedMsAgo === null
+      warnings: [
+        ...(isPending && report?.verifiedMsAgo === null
           ? [`The contents of ${name} have not been compared with ${source} yet.`]
-          : [],
+          : []),
+        ...passwordUserWarnings(passwordUsers),
+      ],
       risks: isPending && loss ? [{ kind: 'deletion', subject: name, text }, loss] : [],
       lock: 'some',
       steps: [
@@ -158,7 +165,7 @@ async function promote(work: ClusterStepContext, { source, acceptsLoss }: { sour
         : `Fix the cause, and promote it again. If the source is lost, accept the loss. ${age}`,
     });
   }
-  await awaitHostReports(
+  const after = await awaitHostReports(
     deps.nodes,
     { clusterId, signal: run.signal },
     (now) => !isStandbyStage(standbyReportOf(now)?.stage),
@@ -172,7 +179,11 @@ async function promote(work: ClusterStepContext, { source, acceptsLoss }: { sour
   const outcome = result.isComplete
     ? `${name} serves clients${pause}, and no write was lost. ${source} stays frozen.`
     : `${name} serves clients, with data that was ${before?.lagMs == null ? 'of unknown age' : `${formatLag(before.lagMs)} old`}. It freezes ${source} as soon as that responds. Restart the clients that hold leases.`;
-  return isOfEtcd ? outcome + stopEtcd : outcome;
+  const awaited =
+    standbyReportOf(after)?.clientsAwaitedMs === undefined
+      ? ''
+      : ` ${name} reports an outage unless a client arrives within ${CLIENT_ARRIVAL_MS / 1000} s.`;
+  return outcome + awaited + (isOfEtcd ? stopEtcd : '');
 }
 
 /** null: no leader has answered for a long time. */

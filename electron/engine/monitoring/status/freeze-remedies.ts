@@ -30,6 +30,7 @@ export function freezeRemediesOf(condition: HealthConditionName, status: Cluster
   const lacked = found && duties?.standby ? lackedWritesRemedies(found, duties.standby, name) : [];
   const detach = { kind: 'detachSource', cluster: name } as const;
   const byCondition: Partial<Record<HealthConditionName, Remedy[]>> = {
+    clientsNotArrived: [{ kind: 'showAccess', cluster: name }],
     successorMissing: [{ kind: 'thawCluster', cluster: name }],
     replacedByStandby: successor?.found ? lackedWritesRemedies(successor.found, cluster, successor.name) : [],
     sourceHasWrites: [...lacked, detach],

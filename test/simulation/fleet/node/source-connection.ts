@@ -40,6 +40,7 @@ interface Ends {
 export class SimulatedSourceConnection implements Pick<SourceConnection, keyof SourceConnection> {
   readonly endpoint: string;
   token: string | undefined;
+  keyCalls = { begun: 0, ended: 0 };
   isOpen = true;
   readonly #ends: Ends;
   readonly #api: ClientApi;

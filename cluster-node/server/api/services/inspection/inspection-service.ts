@@ -80,6 +80,9 @@ export function inspectionMethods(backend: ClientApiBackend): [string, UnaryMeth
     method('Locks', inspectionCalls.Locks.request, listLocks),
     method('LeaseClients', inspectionCalls.LeaseClients.request, leaseClients),
     method('Access', inspectionCalls.Access.request, accessOf),
+    method('LastUse', inspectionCalls.LastUse.request, ({ meter }) => ({
+      usedMsAgo: meter.needs.usedMsAgo(meter.nowMs()),
+    })),
     method('ForStandby', inspectionCalls.ForStandby.request, factsForStandby),
   ];
 }

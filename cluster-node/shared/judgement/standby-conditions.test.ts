@@ -1,0 +1,30 @@
+/** When a frozen cluster or a successor counts as an outage. */
+import { expect, it } from 'vitest';
+import { closeStandby } from '../contract/calls/sample-under-test.ts';
+import { healthProblemsOf } from './health-problem.ts';
+import { conditionsOf, type Node, say, serving, verdictOn } from './verdict-under-test.ts';
+
+it('calls a replaced cluster an outage only if its successor is destroyed, or silent at every node', () => {
+  const silent = serving({ freeze: 'replaced', successorSilentMs: 60_000 });
+  const called = serving({ freeze: 'replaced', successorSilentMs: 500 });
+  const detached = serving({ freeze: 'replaced' });
+  const isOrphan = (nodes: Node[], state?: 'serves' | 'destroyed') =>
+    conditionsOf(nodes, state && { successor: { name: 'second', state } }).includes('successorMissing');
+  expect([isOrphan([silent, silent, silent]), isOrphan([called], 'destroyed')]).toEqual([true, true]);
+  expect(isOrphan([silent, called, silent])).toBe(false);
+  expect(isOrphan([silent, 'unreachable', silent])).toBe(false);
+  expect([isOrphan([detached]), isOrphan([silent], 'serves')]).toEqual([false, false]);
+});
+
+it('calls a successor without clients an outage only after 30 s, and only if no node knows of a client', () => {
+  const waiting = (clientsAwaitedMs?: number) =>
+    serving({ standby: { ...closeStandby, stage: 'released', clientsAwaitedMs } });
+  expect(say([waiting(29_999), waiting(29_999), waiting(29_999)])).toBe('ok Fine.');
+  expect(say([waiting(60_000), waiting(), waiting(60_000)])).toBe('ok Fine.');
+  expect(healthProblemsOf(verdictOn([waiting(30_000), waiting(0), 'stopped']))[0]).toMatchObject({
+    kind: 'clientsNotServed',
+    level: 'bad',
+    condition: 'clientsNotArrived',
+    hasLastedMs: 30_000,
+  });
+});
