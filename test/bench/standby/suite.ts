@@ -3,11 +3,13 @@
  *
  *   load    its lag and the source's median put at 1,000 puts a second. The two sides get separate processors.
  *   pause   how long a client cannot write during a promotion, and during a snapshot and restore of the same data.
+ *   silent  how long `standby promote` takes if the source is a Synod cluster whose site drops all packets.
  *
- *   --only ROWS        default: load,pause
+ *   --only ROWS        default: load,pause,silent
  *   --megabytes LIST   sizes for the pause; default 10,1000
  *
  * It exits with 1 if the lag exceeds 1 s, the put rises by more than a tenth, or a promotion pauses for more than 3 s.
+ * With a silent site, the limit is 15 s.
  */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -19,16 +21,26 @@ import { startEtcd } from '../../fixtures/etcd/real-etcd.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { buildLightDist } from '../../fixtures/light.ts';
 import { Site } from '../../system/runbooks/site.ts';
-import { awaitStatus, endpointsOf, etcdctlAt, FOLLOWS, metricOf, REVISION } from '../../system/standby/source.ts';
+import {
+  awaitStatus,
+  endpointsOf,
+  etcdctlAt,
+  etcdctlOf,
+  FOLLOWS,
+  metricOf,
+  REVISION,
+} from '../../system/standby/source.ts';
 import { parseCount } from '../options.ts';
 
-const LIMITS = { lagMs: 1000, putRatio: 1.1, pauseMs: 3000 };
+const LIMITS = { lagMs: 1000, putRatio: 1.1, pauseMs: 3000, silentMs: 15_000 };
 const HOSTS = ['db1', 'db2', 'db3'];
 const VALUE_BYTES = 10_000;
 const LOAD_MS = 8000;
 /** A node keeps its metrics for a second. */
 const FRESH_METRICS_MS = 1050;
 const ROUNDS = 3;
+/** After this time the standby is behind, so the console also tries to read the source's record. */
+const LOST_FOR_MS = 12_000;
 
 const medianOf = (values: number[]) => values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN;
 /** Child processes inherit it. */
@@ -41,7 +53,7 @@ function report(line: string, isWithinLimit: boolean): void {
 
 export async function benchStandby(args: readonly string[]): Promise<void> {
   const options = {
-    only: { type: 'string', default: 'load,pause' },
+    only: { type: 'string', default: 'load,pause,silent' },
     megabytes: { type: 'string', default: '10,1000' },
   } as const;
   const { values } = parseArgs({ args: [...args], options });
@@ -49,10 +61,11 @@ export async function benchStandby(args: readonly string[]): Promise<void> {
   buildLightDist();
   if (values.only.includes('load')) await measureLoad();
   if (values.only.includes('pause')) for (const megabytes of sizes) await measurePause(megabytes);
+  if (values.only.includes('silent')) await measureSilentSite();
 }
 
-async function openSite(stack: AsyncDisposableStack): Promise<Site> {
-  const site = stack.adopt(new Site(HOSTS), (one) => one.close());
+async function openSite(stack: AsyncDisposableStack, hosts = HOSTS): Promise<Site> {
+  const site = stack.adopt(new Site(hosts), (one) => one.close());
   await site.openPlain();
   return site;
 }
@@ -160,4 +173,23 @@ async function longestGapMs(source: EtcdClient, standby: EtcdClient): Promise<nu
     [longestMs, lastAtMs] = [Math.max(longestMs, performance.now() - lastAtMs), performance.now()];
     if (side === standby) return longestMs;
   }
+}
+
+/** No console runs, so the command starts an engine that does not know yet that the site is lost. */
+async function measureSilentSite(): Promise<void> {
+  await using stack = new AsyncDisposableStack();
+  const site = await openSite(stack, [...HOSTS, 'lost']);
+  await site.succeeds('synod cluster create orders --hosts lost');
+  await site.succeeds(`synod standby create orders-b --hosts ${HOSTS.join()} --of orders --yes`);
+  await awaitStatus(site, 'orders-b', FOLLOWS);
+  const [source = ''] = await endpointsOf(site, 'orders');
+  const standby = await etcdctlOf(site, 'orders-b');
+  await site.closeConsole();
+  await site.dropPackets('lost', Number(new URL(source).port));
+  await sleep(LOST_FOR_MS);
+  const beganAtMs = performance.now();
+  await site.succeeds('synod standby promote orders-b --accept-loss --confirm orders-b');
+  const tookMs = performance.now() - beganAtMs;
+  await standby('put probe 1');
+  report(`with a silent site, a promotion takes ${(tookMs / 1000).toFixed(1)} s`, tookMs <= LIMITS.silentMs);
 }
