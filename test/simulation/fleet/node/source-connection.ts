@@ -28,7 +28,7 @@ export interface SourceCaller {
   readonly machine: Machine;
 }
 
-/** By the process in which a node's standby works. */
+/** Keyed by the process in which a node's standby works. */
 export const callersOfSources = new WeakMap<VirtualProcess, SourceCaller>();
 
 interface Ends {

@@ -23,7 +23,7 @@ export class ServiceChecks {
   readonly unfinished = new Set<string>();
   readonly #world: World;
   readonly #operators = new Set<string>();
-  /** By cluster id: its nodes when it last had a quorum. They keep their files in memory after their end. */
+  /** Keyed by cluster id: its nodes at its last quorum. They keep their files in memory after their end. */
   readonly #lastSeen = new Map<string, readonly NodeProcess[]>();
   readonly #promotions = new Map<string, Promotion>();
 

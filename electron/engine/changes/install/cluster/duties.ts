@@ -69,7 +69,7 @@ export function withoutSource({ duties: { standby: _source, ...duties }, secrets
   return { duties, secrets: others };
 }
 
-/** Of all the certificates that consoles have issued for a standby's calls. */
+/** The serial numbers of all certificates that consoles have issued for a standby's calls. */
 export function issuedSerialsOf({ clusterId, cert, formerSerials = [] }: StandbySource): string[] {
   if (clusterId === undefined || cert === undefined) return formerSerials;
   return [...formerSerials, normalizeCertificateSerial(new X509Certificate(cert).serialNumber)];
