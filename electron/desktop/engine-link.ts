@@ -12,6 +12,7 @@ import {
   type UtilityProcess,
   utilityProcess,
 } from 'electron';
+import { tryOrNull } from '../engine/state/basics/attempt.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import type { EncryptedSecretsFile } from './secret-file.ts';
 import { type ToEngineMessage, type ToShellMessage, toShellMessageSchema } from './shell-messages.ts';
@@ -26,6 +27,12 @@ export interface EngineOptions {
   readonly stateDir: string;
   readonly distDir: string;
   readonly secrets: EncryptedSecretsFile;
+}
+
+/** Electron's own `kill` only sends SIGTERM, which does not end an engine that is stopped or handles the signal. */
+function forceExit(child: UtilityProcess): void {
+  const { pid } = child;
+  if (child.kill() && pid !== undefined) tryOrNull(() => process.kill(pid, 'SIGKILL'));
 }
 
 export class EngineProcess {
@@ -64,7 +71,7 @@ export class EngineProcess {
     if (child === null) return;
     const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()));
     child.postMessage({ kind: 'stop' } satisfies ToEngineMessage);
-    const timer = setTimeout(() => child.kill(), CLOSING_MS);
+    const timer = setTimeout(() => forceExit(child), CLOSING_MS);
     await ended;
     clearTimeout(timer);
   }
@@ -115,7 +122,7 @@ export class EngineProcess {
     if (message.kind === 'serving') this.#isJoined = message.isJoined;
     else if (message.kind === 'failed') {
       this.#process = null;
-      child.kill();
+      forceExit(child);
       if (!this.#isStopping) void this.#askToRetry(message.message, message.nextStep);
     } else void this.#serveSecret(message).then((answer) => child.postMessage(answer));
   }

@@ -7,9 +7,14 @@ export interface SecretCipher {
   open(sealed: Buffer): Promise<string>;
 }
 
-type Older = 'isEncryptionAvailable' | 'encryptString' | 'decryptString';
-type Newer = 'isAsyncEncryptionAvailable' | 'encryptStringAsync' | 'decryptStringAsync';
-export type Keyring = Pick<SafeStorage, Older> | Pick<SafeStorage, Newer>;
+/** Electron 46 no longer has these calls, but a package can be built with an Electron that has no others. */
+interface SyncKeyring {
+  isEncryptionAvailable(): boolean;
+  encryptString(text: string): Buffer;
+  decryptString(sealed: Buffer): string;
+}
+type AsyncKeyring = Pick<SafeStorage, 'isAsyncEncryptionAvailable' | 'encryptStringAsync' | 'decryptStringAsync'>;
+export type Keyring = SyncKeyring | AsyncKeyring;
 
 /** The prefix of data that Chromium on Linux has encrypted with its publicly known key, because it found no keyring. */
 const FIXED_KEY_MARK = 'v10';
@@ -22,7 +27,7 @@ export async function secretCipherOf(keyring: Keyring, { usesSecretService }: { 
   return sample === null || sample.toString('latin1').startsWith(FIXED_KEY_MARK) ? null : sealing;
 }
 
-async function newer(keyring: Pick<SafeStorage, Newer>): Promise<SecretCipher | null> {
+async function newer(keyring: AsyncKeyring): Promise<SecretCipher | null> {
   if (!(await keyring.isAsyncEncryptionAvailable())) return null;
   return {
     seal: (text) => keyring.encryptStringAsync(text),
@@ -30,7 +35,7 @@ async function newer(keyring: Pick<SafeStorage, Newer>): Promise<SecretCipher | 
   };
 }
 
-function older(keyring: Pick<SafeStorage, Older>): SecretCipher | null {
+function older(keyring: SyncKeyring): SecretCipher | null {
   if (!keyring.isEncryptionAvailable()) return null;
   return { seal: async (text) => keyring.encryptString(text), open: async (sealed) => keyring.decryptString(sealed) };
 }

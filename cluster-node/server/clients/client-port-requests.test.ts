@@ -103,7 +103,8 @@ test.for<[string, object, KvOperation, boolean]>([
   ['a deletion without memory', { memory: { isShort: true } }, batch([op.delete({ key: Uint8Array.of(1) })]), false],
   ["a put on a leader's full disk", { logDisk: { isFull: true } }, put('a'), true],
 ])('%s', async ([, parts, operation, isRefused]) => {
-  const [outcome] = await Promise.allSettled([(await LoneNode.start(parts)).write(operation)]);
+  const node = await LoneNode.start(parts);
+  const [outcome] = await Promise.allSettled([node.write(operation)]);
   const refused = { reason: { reason: 'noSpace', mayHaveHappened: false } };
   expect(outcome).toMatchObject(isRefused ? refused : { status: 'fulfilled' });
 });

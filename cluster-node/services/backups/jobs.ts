@@ -26,6 +26,7 @@ import {
   archivedSegmentName,
 } from '../../shared/contract/services/segments.ts';
 import type { BackupChainCheck } from '../../shared/contract/services/verification.ts';
+import { createAgeEncrypter } from '../../shared/formats/age-encrypter.ts';
 import { BACKUP_END_MAGIC, BACKUP_MAGIC, encodeBackupManifest } from '../../shared/formats/backup-format.ts';
 import { findArchiveExtent } from './archive-points.ts';
 import { checkBackupChain } from './check-chain.ts';
@@ -229,7 +230,5 @@ async function take(job: BackupJobOf<'take'>, snapshot: ByteChunks, own: FolderB
 }
 
 async function encrypted(bytes: AsyncIterable<Uint8Array>, recipients: readonly string[]): Promise<ByteChunks> {
-  const encrypter = new (await import('age-encryption')).Encrypter();
-  for (const recipient of recipients) encrypter.addRecipient(recipient);
-  return encrypter.encrypt(ReadableStream.from(bytes));
+  return (await createAgeEncrypter(recipients)).encrypt(ReadableStream.from(bytes));
 }

@@ -19,7 +19,7 @@ const KNOWN_LICENCES = new Set([
 ]);
 
 /** These packages are published with their dependencies built in, so no bundler sees those dependencies. */
-const PREBUNDLED = new Set(['d3-array', 'tar']);
+const PREBUNDLED = new Set(['d3-array']);
 
 /** Published without a licence file. The comments in their sources state the terms. */
 const LICENSED_IN_COMMENTS = new Set(['@bufbuild/protobuf']);

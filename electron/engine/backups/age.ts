@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import type { Encrypter } from 'age-encryption';
+import { createAgeEncrypter } from '../../../cluster-node/shared/formats/age-encrypter.ts';
 import { FailureError } from '../state/failures/failure.ts';
 import type { StoredCluster } from '../state/store/records.ts';
 import { writeIntoFile } from './backup-place.ts';
@@ -15,19 +16,15 @@ export type RecipientsOf = (cluster: StoredCluster) => Promise<readonly string[]
 
 /** Throws FailureError `badInput`, for example if a key's checksum is wrong. */
 export async function encrypterFor(recipients: readonly string[]): Promise<Encrypter> {
-  const encrypter = new (await import('age-encryption')).Encrypter();
-  for (const recipient of recipients) {
-    try {
-      encrypter.addRecipient(recipient);
-    } catch {
+  for (const recipient of recipients)
+    await createAgeEncrypter([recipient]).catch(() => {
       throw new FailureError({
         kind: 'badInput',
         message: `${recipient} is not an age public key.`,
         nextStep: 'Copy it again. `age-keygen -y FILE` prints it.',
       });
-    }
-  }
-  return encrypter;
+    });
+  return createAgeEncrypter(recipients);
 }
 
 export interface ByteSink {

@@ -52,7 +52,7 @@ async function strykerChanges(source: ts.SourceFile): Promise<Change[]> {
   // Strings are either messages, on which no code branches, or kinds, which the type checker guards.
   const { mutants } = await new Instrumenter(silentLogger).instrument(
     [{ name: source.fileName, content: source.text, mutate: true }],
-    { plugins: null, ignorers: [], excludedMutations: ['StringLiteral'] },
+    { plugins: null, ignorers: [], excludedMutations: ['StringLiteral'], legacyDecorators: false },
   );
   const nodes = new Map(descendants(source).map((node) => [`${node.getStart()}-${node.end}`, node]));
   return mutants

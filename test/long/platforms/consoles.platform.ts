@@ -6,7 +6,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { generateIdentity, identityToRecipient } from 'age-encryption';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse, stringify } from 'yaml';
 import type { ClusterView } from '../../../electron/contract/model/model.ts';
@@ -137,7 +137,7 @@ describe.for([
   });
 
   it('reads an encrypted scheduled backup from a host and from a folder of this computer', async () => {
-    const identity = await generateIdentity();
+    const identity = await generateX25519Identity();
     writeFileSync(own('age key'), identity);
     await synod('backup configure orders --encrypt-to', await identityToRecipient(identity));
     await synod('backup test orders');

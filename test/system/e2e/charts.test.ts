@@ -99,7 +99,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     };
     await expect.poll(async () => (await ageAfter('-1h30m')) / 60_000, PATIENCE).toBeCloseTo(90, 0);
     await expect.poll(async () => (await ageAfter('-500ms')) / 60_000, PATIENCE).toBeCloseTo(0, 0);
-    const clock = (await page.evaluate('new Date(Date.now() - 300_000).toTimeString().slice(0, 8)')) as string;
+    const clock = await page.evaluate<string>('new Date(Date.now() - 300_000).toTimeString().slice(0, 8)');
     await field.fill(clock);
     await field.press('Enter');
     await expect.poll(() => at('pointed-at').first().innerText(), PATIENCE).toBe(clock);

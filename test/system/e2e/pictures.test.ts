@@ -143,7 +143,7 @@ async function expectSame(page: Page, name: string): Promise<void> {
 }
 
 /** `marked` gets a picture that shows where. Of another size is altogether different. */
-function differentRatio(before: Buffer, after: Buffer, marked?: PNG): number {
+function differentRatio(before: Buffer, after: Buffer, marked?: Pick<PNG, 'data'>): number {
   const { width, height, data } = PNG.sync.read(before);
   const other = PNG.sync.read(after);
   if (width !== other.width || height !== other.height) return 1;

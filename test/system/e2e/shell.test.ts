@@ -269,7 +269,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
       const current = () => page.locator('main [aria-current=page]').allInnerTexts();
       await expect.poll(current, PATIENCE).toEqual(clusterTabNames[tab]);
       await shown(band, /Writes have stopped[^]*node-1, node-2 and node-3 on .* are stopped/);
-      const { bandTop, emptyBelow, sideways } = (await page.evaluate(SCROLLED_DOWN)) as Record<string, number>;
+      const { bandTop, emptyBelow, sideways } = await page.evaluate<Record<string, number>>(SCROLLED_DOWN);
       expect({ bandTop, sideways }, tab).toEqual({ bandTop: 0, sideways: 0 });
       expect(emptyBelow, tab).toBeLessThan(2);
     }

@@ -87,6 +87,14 @@ describe('an intermediate', () => {
     expect(certificateExpiry(leaf)).toBe(certificateExpiry(company.text('policy.pem')));
   });
 
+  it('is read from a PKCS #7 file that ends with a newline', async () => {
+    company.openssl('crl2pkcs7', '-nocrl', '-certfile', 'root.pem', '-outform', 'DER', '-out', 'padded.p7b');
+    writeFileSync(company.path('padded.p7b'), '\r\n', { flag: 'a' });
+    expect((await add('padded', ['padded.p7b', 'ec.pem', 'ec.key'])).signed).toMatchObject({
+      root: 'O=Example, CN=root',
+    });
+  });
+
   it('is read with a short or an encrypted key in DER', async () => {
     const asDer = ['-in', 'ec.key', '-outform', 'DER', '-out'];
     company.openssl('ec', ...asDer, 'short.der');

@@ -15,7 +15,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { create } from 'tar';
+import { createSync } from 'tar';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { HostRuntimes } from '../../../electron/engine/changes/install/host/runtimes.ts';
 import { hostRuntimes } from '../../../electron/engine/state/computer/host-runtime.ts';
@@ -58,7 +58,7 @@ function packageOf(program: string): string {
   mkdirSync(join(folder, 'package/bin'), { recursive: true });
   writeFileSync(join(folder, 'package/bin/node'), program);
   const file = join(folder, 'package.tgz');
-  create({ file, cwd: folder, gzip: true, sync: true }, ['package']);
+  createSync({ file, cwd: folder, gzip: true }, ['package']);
   return file;
 }
 

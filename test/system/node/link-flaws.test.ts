@@ -112,7 +112,8 @@ test('a path that loses large packets is told from a peer that stands still', as
     }
   });
   const frozen = await listening(createServer({ allowHalfOpen: true, pauseOnConnect: true }));
-  expect(await Promise.all([flawAt(await listening(narrow)), whyHandshakeStalls({ host, port: frozen })])).toEqual([
+  const narrowPort = await listening(narrow);
+  expect(await Promise.all([flawAt(narrowPort), whyHandshakeStalls({ host, port: frozen })])).toEqual([
     'largePackets',
     'unread',
   ]);

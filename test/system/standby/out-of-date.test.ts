@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { generateIdentity, identityToRecipient } from 'age-encryption';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../../fixtures/until.ts';
 import { Site } from '../runbooks/site.ts';
@@ -61,7 +61,7 @@ describe('a standby that no console has updated', { timeout: 400_000 }, () => {
 
   it('alerts, and writes nothing in clear once its source encrypts, not even when its node stops', async () => {
     const said = await synod(
-      `backup configure orders --encrypt-to ${await identityToRecipient(await generateIdentity())} --yes`,
+      `backup configure orders --encrypt-to ${await identityToRecipient(await generateX25519Identity())} --yes`,
     );
     expect(said).toContain('does not have the standby orders-b');
     await synod('kv put password "open sesame"');

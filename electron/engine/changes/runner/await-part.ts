@@ -8,7 +8,8 @@ export async function awaitSubOperation(
   { operationId }: Operation,
   report: StepProgressReporter,
 ): Promise<Operation> {
-  const stop = () => void operations.stop(operationId);
+  // The loop below reports the outcome.
+  const stop = () => void operations.stop(operationId).catch(() => {});
   if (run.signal.aborted) stop();
   run.signal.addEventListener('abort', stop);
   try {

@@ -25,13 +25,14 @@ export async function listCertificates(
     return pem === null ? [] : [{ ...named, path: join(folder, `${file}.pem`), ...judged(pem) }];
   };
   const users = join(keys.dir, USER_CERTIFICATES_FOLDER);
+  const userNames = await keyPairNamesIn(users);
   const leaves = await Promise.all([
     ...members.flatMap(({ name, nodeId }) => [
       inFile({ kind: 'server', name }, keys.dir, `${nodeId}-client`),
       inFile({ kind: 'peer', name }, keys.dir, `${nodeId}-peer`),
     ]),
     inFile({ kind: 'operator', name: OPERATOR_KEY_PAIR_NAME }, keys.dir, OPERATOR_KEY_PAIR_NAME),
-    ...(await keyPairNamesIn(users)).sort().map((name) => inFile({ kind: 'user', name }, users, name)),
+    ...userNames.sort().map((name) => inFile({ kind: 'user', name }, users, name)),
   ]);
   const path = join(keys.dir, `${CA_KEY_PAIR_NAME}.pem`);
   return [

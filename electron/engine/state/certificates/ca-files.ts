@@ -6,7 +6,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { tryOrNull } from '../basics/attempt.ts';
 import { FailureError } from '../failures/failure.ts';
 import { loadX509 } from './certificates.ts';
-import { derChildren, DER_TAG, parseDerValues } from './der.ts';
+import { derChildren, DER_TAG, parseDerValues, withoutTrailingBytes } from './der.ts';
 
 const BLOCK = /-----BEGIN ([A-Z0-9 #]+)-----([\s\S]*?)-----END \1-----/g;
 /** The bytes that follow the length in a PKCS #12 file: version 3, then a sequence. */
@@ -81,7 +81,10 @@ async function certificatesOf({ label, der }: Block): Promise<string[]> {
   const { X509Certificates } = await loadX509();
   const pem = (raw: Uint8Array) => new X509Certificate(raw).toString();
   const single = tryOrNull(() => [pem(der)]);
-  const chain = () => Array.from(new X509Certificates(new Uint8Array(der)), ({ rawData }) => pem(Buffer.from(rawData)));
+  const chain = () =>
+    Array.from(new X509Certificates(new Uint8Array(withoutTrailingBytes(der))), ({ rawData }) =>
+      pem(Buffer.from(rawData)),
+    );
   return single ?? tryOrNull(chain) ?? [];
 }
 

@@ -10,7 +10,7 @@ export interface DerValue {
 /** The values that follow each other in these bytes. Throws RangeError if they are not DER. */
 export function parseDerValues(bytes: Buffer): DerValue[] {
   const values: DerValue[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const first = bytes.readUInt8(at + 1);
     const isLong = first >= 0x80;
     const length = isLong ? bytes.readUIntBE(at + 2, first - 0x80) : first;
@@ -21,6 +21,13 @@ export function parseDerValues(bytes: Buffer): DerValue[] {
     at = start + length;
   }
   return values;
+}
+
+/** The first value, without what follows it, such as a newline or padding. An indefinite length (BER) keeps all bytes. */
+export function withoutTrailingBytes(bytes: Buffer): Buffer {
+  const first = bytes.readUInt8(1);
+  if (first === 0x80) return bytes;
+  return bytes.subarray(0, first < 0x80 ? 2 + first : 2 + first - 0x80 + bytes.readUIntBE(2, first - 0x80));
 }
 
 /** An absent value has no children. Throws RangeError. */

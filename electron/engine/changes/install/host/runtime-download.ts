@@ -7,7 +7,7 @@ import * as https from 'node:https';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import registryUrl from 'registry-url';
-import { Parser, type ReadEntry } from 'tar';
+import { entries } from 'tar';
 import type { RuntimePackage } from '../../../state/computer/host-runtime.ts';
 
 /** A slow download may take any amount of time, but must not stall for longer than this. */
@@ -24,20 +24,10 @@ export async function unpackRuntime(from: URL | string | null, wanted: RuntimePa
   if (from === null) throw new Error("npm's registry setting is not a valid URL");
   const archive = from instanceof URL ? await download(from) : createReadStream(from);
   try {
-    await new Promise<void>((resolve, reject) => {
-      let isFound = false;
-      const parser = new Parser({
-        strict: true,
-        filter: (path, { size }) => !isFound && path === 'package/bin/node' && size === wanted.bytes,
-        onReadEntry: (entry: ReadEntry) => {
-          isFound = true;
-          pipeline(entry, createWriteStream(to, { mode: 0o755 })).then(resolve, reject);
-        },
-      });
-      parser.on('error', reject);
-      parser.on('end', () => isFound || reject(new Error(`it is not the package ${wanted.name} ${wanted.version}`)));
-      archive.on('error', reject).pipe(parser);
-    });
+    for await (const { path, size, body } of entries(archive, { strict: true }))
+      if (path === 'package/bin/node' && size === wanted.bytes)
+        return await pipeline(body, createWriteStream(to, { mode: 0o755 }));
+    throw new Error(`it is not the package ${wanted.name} ${wanted.version}`);
   } finally {
     archive.destroy();
   }

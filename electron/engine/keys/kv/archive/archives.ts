@@ -147,7 +147,7 @@ export class LogArchives {
     try {
       return await read(cached.history);
     } finally {
-      if (--cached.users === 0) cached.idle = setTimeout(() => void this.#drop(cached), IDLE_MS).unref();
+      if (--cached.users === 0) cached.idle = setTimeout(() => this.#drop(cached), IDLE_MS).unref();
     }
   }
 

@@ -123,7 +123,7 @@ export class HistoryStore {
 
   async close(): Promise<void> {
     this.#send({ kind: 'close' });
-    const late = setTimeout(() => void this.#worker.terminate(), CLOSE_MS);
+    const late = setTimeout(() => this.#worker.terminate(), CLOSE_MS);
     await this.#ended.promise;
     clearTimeout(late);
   }

@@ -1,0 +1,18 @@
+import { Decrypter, generateHybridIdentity, generateX25519Identity, identityToRecipient } from 'age-encryption';
+import { expect, it } from 'vitest';
+import { createAgeEncrypter } from './age-encrypter.ts';
+
+it('a file for a post-quantum key and an X25519 key opens with either secret key', async () => {
+  const identities = [await generateHybridIdentity(), await generateX25519Identity()];
+  const encrypter = await createAgeEncrypter(await Promise.all(identities.map(identityToRecipient)));
+  const file = await encrypter.encrypt('orders');
+  for (const identity of identities) {
+    const decrypter = new Decrypter();
+    decrypter.addIdentity(identity);
+    expect(await decrypter.decrypt(file, 'text')).toBe('orders');
+  }
+});
+
+it('without a public key, no file is written that nobody could open', async () => {
+  await expect((await createAgeEncrypter([])).encrypt('orders')).rejects.toThrow('no recipients');
+});
