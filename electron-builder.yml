@@ -110,7 +110,7 @@ mac:
   category: public.app-category.developer-tools
   hardenedRuntime: true
   # These are programs for Linux, and their digests must not change.
-  signIgnore: [/synod/hosts/]
+  signIgnore: [/synod/hosts/, /synod/node/]
   extendInfo:
     NSLocalNetworkUsageDescription: Synod reaches your hosts over SSH.
   target: [dmg]

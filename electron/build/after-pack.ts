@@ -11,6 +11,7 @@ import { HostRuntimes } from '../engine/changes/install/host/runtimes.ts';
 import { hostRuntimes } from '../engine/state/computer/host-runtime.ts';
 import { currentPlatformArch } from '../engine/state/computer/system.ts';
 import { failureOf } from '../engine/state/failures/failure.ts';
+import { copyPatchedRuntime } from './patched-runtime.ts';
 
 export default async function afterPack(context: AfterPackContext): Promise<void> {
   const { appOutDir, electronPlatformName: platform, packager } = context;
@@ -40,10 +41,8 @@ export async function addNodeJsRuntimes(
       const { message, nextStep } = failureOf(error);
       throw new Error(`${message} ${nextStep}`);
     });
-    copyProgram(
-      source,
-      isHostsRuntime && machine === architecture ? ownNode : join(distDir, 'hosts', name, 'bin/node'),
-    );
+    if (isHostsRuntime && machine === architecture) copyPatchedRuntime(source, ownNode, machine);
+    else copyProgram(source, join(distDir, 'hosts', name, 'bin/node'));
   }
 }
 

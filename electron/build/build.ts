@@ -2,6 +2,7 @@
  * Builds everything that is run or shipped into `dist/`:
  *
  *   node/synod-node.cjs     node, agent and supervisor in one file: what goes to the hosts
+ *   node/libatomic-*.so     the library that the hosts' runtime loads
  *   cli/                    the command line with an engine of its own, its help, the shells' completions, the runbooks,
  *                           and the JSON schema of a cluster file
  *   lab/server.js           the SSH server of the hosts on this computer
@@ -20,6 +21,7 @@ import { fileURLToPath } from 'node:url';
 import { type BuildOptions, build, type OutputFile } from 'esbuild';
 import { createCliProgram } from '../cli/program.ts';
 import { clusterFileJsonSchema } from '../contract/changes/cluster-file-format.ts';
+import { builtRuntimeLibraryOf, hostRuntimes } from '../engine/state/computer/host-runtime.ts';
 import { replaceFileSync } from '../engine/state/computer/private-files.ts';
 import { LICENCE_NOTICES_FILE, LICENCE_NOTICES_MODULE } from '../shared/notices.ts';
 import { firstChunkPlugin } from './first-chunk.ts';
@@ -58,7 +60,7 @@ interface BuildRecord {
 const shared: BuildOptions = {
   bundle: true,
   platform: 'node',
-  target: 'node24',
+  target: 'node26',
   absWorkingDir: root,
   logLevel: 'warning',
   legalComments: 'none',
@@ -149,6 +151,11 @@ async function buildProcesses(): Promise<void> {
     bundle(cjs('electron/desktop/preload.ts', 'dist/desktop/preload.cjs')),
   ]);
   copyFileSync(join(root, 'electron/desktop/resources/icon.png'), join(dist, 'desktop/icon.png'));
+  for (const architecture of Object.keys(hostRuntimes))
+    copyFileSync(
+      join(root, `cluster-node/libatomic/${architecture}.so`),
+      join(dist, 'node', builtRuntimeLibraryOf(architecture)),
+    );
   cpSync(join(root, 'docs/runbooks'), join(dist, 'cli/runbooks'), { recursive: true });
   writeFileSync(join(dist, 'cli/cluster-file.schema.json'), `${JSON.stringify(clusterFileJsonSchema(), null, 2)}\n`);
 }

@@ -12,16 +12,13 @@ const { spawn } = require('node:child_process');
 const { once } = require('node:events');
 const { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } = require('node:fs');
 const { constants } = require('node:os');
-const { delimiter, dirname, join } = require('node:path');
+const { dirname, join } = require('node:path');
 const { fileURLToPath } = require('node:url');
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 /** The desktop package has the built programs right in its folder. */
 const dist = existsSync(join(root, 'build.json')) ? root : join(root, 'dist');
 const MIN_NODE_VERSION = 26;
-/** The desktop package starts this file with its own runtime. A script of npm finds the hosts' runtime first on the PATH. */
-const isOwnRuntime = /\/(runtime|node_modules\/node-linux-\w+)\/bin\/node$/.test(process.execPath);
-const node = (isOwnRuntime && dist !== root && process.env['npm_node_execpath']) || process.execPath;
 const firstParentPid = process.ppid;
 const ENDING = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 /**
@@ -139,10 +136,8 @@ async function install() {
 }
 
 async function prepare({ build: wantsBuild }) {
-  const ofNpm =
-    node === process.execPath ? undefined : /node\/v(\S+)/.exec(process.env['npm_config_user_agent'] ?? '')?.[1];
-  const version = isOwnRuntime ? ofNpm : process.versions.node;
-  if (version !== undefined && Number.parseInt(version, 10) < MIN_NODE_VERSION)
+  const version = process.versions.node;
+  if (Number.parseInt(version, 10) < MIN_NODE_VERSION)
     fail(`Node ${version} is too old. Install Node ${MIN_NODE_VERSION} or later.`);
   const isCheckout = existsSync(join(root, 'package-lock.json'));
   if (!isCheckout) return;
@@ -153,7 +148,7 @@ async function prepare({ build: wantsBuild }) {
   await withLock(async () => {
     if (isBuildFresh(root)) return;
     say('building (under a minute)');
-    await run(node, [join(root, 'electron/build/build.ts')], 'See the messages above.');
+    await run(process.execPath, [join(root, 'electron/build/build.ts')], 'See the messages above.');
   });
 }
 
@@ -164,7 +159,7 @@ async function prepare({ build: wantsBuild }) {
 function handOver(script, options = {}, passCtrlC = (child) => child.kill('SIGINT')) {
   // Keeps compiled code for the next start, which is then a third faster.
   const env = { NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/compiled'), ...process.env, ...options.env };
-  const child = spawn(node, ['--disable-warning=ExperimentalWarning', ...script], {
+  const child = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', ...script], {
     stdio: 'inherit',
     ...options,
     env,
@@ -173,7 +168,7 @@ function handOver(script, options = {}, passCtrlC = (child) => child.kill('SIGIN
   // The terminal sends Ctrl-C to the child too, so it is not passed on. This process waits for the child.
   process.on('SIGINT', () => (process.stdin.isTTY && !options.detached ? undefined : passCtrlC(child)));
   child.on('exit', (code, signal) => process.exit(code ?? 128 + (constants.signals[signal] ?? 0)));
-  child.on('error', (error) => fail(`cannot start ${node}: ${error.message}`));
+  child.on('error', (error) => fail(`cannot start ${process.execPath}: ${error.message}`));
   return child;
 }
 
@@ -200,7 +195,7 @@ function handOverCommand(words) {
 
 /** npm passes SIGTERM only to its shell, which dies alone. A test run would go on without anybody waiting for it. */
 function handOverScript(script) {
-  const child = handOver(script, { env: { PATH: `${dirname(node)}${delimiter}${process.env['PATH']}` } });
+  const child = handOver(script);
   if (process.env['npm_lifecycle_event']?.startsWith('test'))
     setInterval(() => process.ppid === firstParentPid || child.kill('SIGTERM'), 500).unref();
 }

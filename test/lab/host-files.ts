@@ -2,12 +2,13 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { hostRuntime } from '../fixtures/built.ts';
+import { RUNTIME_LIBRARY_FILE } from '../../electron/engine/state/computer/host-runtime.ts';
+import { patchedRuntime } from '../fixtures/patched-runtime.ts';
 import { run } from './command.ts';
 import type { HostOptions } from './host-options.ts';
 import { type HostKey, preparation, type RootPlan, writeRootFiles } from './root-files.ts';
 
-/** Where every host has the Node that runs the tests, read-only and out of PATH. */
+/** Where every host has the hosts' runtime, read-only and out of PATH. */
 export const NODE_ON_HOSTS = '/usr/local/lib/lab/node';
 
 export interface HostPlan extends Pick<RootPlan, 'options' | 'authorizedKey' | 'neighbours'> {
@@ -86,7 +87,8 @@ function environmentOf({ subnet, number, options, rootFileSystem, cgroups }: Hos
     DATA_MIB: options.dataDiskMiB ?? 64,
     SYSTEM_MIB: options.systemDiskMiB ?? 2048,
     ROOT_FILE_SYSTEM: rootFileSystem,
-    NODE: hostRuntime,
+    NODE: patchedRuntime(),
+    NODE_LIBRARY: RUNTIME_LIBRARY_FILE,
     CGROUPS: cgroups.join(' '),
     GATEWAY: `10.77.${subnet}.1`,
     FRONT_ADDRESS: front === null ? '' : `${front}/24`,

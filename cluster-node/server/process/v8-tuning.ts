@@ -35,11 +35,6 @@ const SKIPPED_PASSES = [
  * collect twice a second.
  */
 const RARE_FULL_COLLECTIONS = '--heap-growing-percent=300';
-/**
- * Frees the buffers of finished requests after 16 MiB instead of 64 MiB, because the C library keeps their peak memory.
- * Setting this flag at run time does not change the size of the young generation.
- */
-const EARLY_FREEING = '--scavenger-max-new-space-capacity-mb=4';
 /** Once a flag changes, V8 rejects Node's precompiled code. This delay lets the log's thread load first. */
 const LOADED_AFTER_MS = 1000;
 
@@ -52,7 +47,7 @@ const retainedTicks: object[] = [];
 /** Call this when the process starts. */
 export function tuneV8Heap(): void {
   process.nextTick(() => retainedTicks.push(executionAsyncResource()));
-  setTimeout(() => setFlags([RARE_FULL_COLLECTIONS, EARLY_FREEING]), LOADED_AFTER_MS).unref();
+  setTimeout(() => setFlags([RARE_FULL_COLLECTIONS]), LOADED_AFTER_MS).unref();
 }
 
 /** Call this when the node has started. */

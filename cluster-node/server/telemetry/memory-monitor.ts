@@ -16,8 +16,8 @@ import { type HostMemory, readHostMemory } from './host-memory.ts';
 import type { VoterLimit } from './voter-memory.ts';
 
 const MIB = 2 ** 20;
-/** Part of V8's heap limit that is reserved for short-lived objects (Node 24). */
-const YOUNG_BYTES = 192 * MIB;
+/** Part of V8's heap limit that is reserved for short-lived objects (Node 26). */
+const YOUNG_BYTES = 96 * MIB;
 /** Heap that a node needs besides its store. */
 const OWN_HEAP_BYTES = 64 * MIB;
 /** Puts are accepted again below this share of the quota. */

@@ -2,7 +2,6 @@
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { reduceFullGcs } from '../../engine/state/computer/garbage.ts';
 import { KeyFileError, MAX_KEY_FILE_BYTES, validateKeyFile } from '../../shared/key-file-reader.ts';
 import {
   type KeyExportChunk,
@@ -88,7 +87,6 @@ export const keyFileCommands = [
       'preview and import keys from a file of "kv export", "etcdctl get -w json" or "consul kv export"; never deletes keys and is safe to repeat',
     options: importOptions,
     async prepare({ file, changedAfter }) {
-      reduceFullGcs();
       const input = await openLargeInput(resolveLocalPath(file), MAX_KEY_FILE_BYTES);
       const stopTelling = showProgress(() => ['  validating the file']);
       try {

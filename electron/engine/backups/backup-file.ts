@@ -10,7 +10,6 @@ import {
 } from '../../../cluster-node/shared/formats/backup-format.ts';
 import { type BackupContent, type BackupManifest, backupManifestSchema } from '../../contract/changes/backup.ts';
 import { errorReason } from '../state/computer/error-text.ts';
-import { reduceFullGcs } from '../state/computer/garbage.ts';
 import { AGE_MAGIC, ageIdentityNeededError, type ByteSink } from './age.ts';
 import { badBackupError, bytesAt, forEachChunk, type ChunkConsumer } from './file-chunks.ts';
 import { isSavedSnapshot, readSavedSnapshot } from './saved-snapshot.ts';
@@ -84,7 +83,6 @@ export async function readBackup(
   // Checked first, because opening a named pipe would wait for a writer.
   if (!(await stat(path).catch(cannotBeRead)).isFile()) throw badBackupError(path, 'it is not a file');
   const file = await open(path, 'r').catch(cannotBeRead);
-  reduceFullGcs();
   try {
     if ((await bytesAt(file, 0, AGE_MAGIC.length)).equals(AGE_MAGIC)) throw ageIdentityNeededError(path);
     if (await isSavedSnapshot(file)) return await readSavedSnapshot(file, path, onSnapshot);

@@ -71,6 +71,7 @@ inside() {
   # Only now: cables are not slowed down by the host's limits nor frozen with it.
   for cgroup in $CGROUPS; do echo $$ >"$cgroup/cgroup.procs"; done
   local what=(--boot) binds=("--bind-ro=$NODE:/usr/local/lib/lab/node" "--bind=$folder/data:/srv/data")
+  binds+=("--bind-ro=${NODE%/*}/$NODE_LIBRARY:/usr/local/lib/lab/$NODE_LIBRARY")
   [ "$KIND" = full ] || { binds=(); what=(--as-pid2 /bin/sh -c 'mkdir -p /run/sshd && exec /usr/sbin/sshd -D -e'); }
   export SYSTEMD_NSPAWN_API_VFS_WRITABLE=network
   exec systemd-nspawn --quiet --register=no --keep-unit --directory="$root" --network-namespace-path=/proc/self/ns/net \

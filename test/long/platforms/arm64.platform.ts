@@ -55,7 +55,9 @@ it('gives each host the pinned runtime for its architecture', async () => {
   ({ tls } = JSON.parse(await synod('--json cluster access mixed')));
   const runtimes = lab.hosts.flatMap(({ home }) => globSync(join(home, '.synod/runtime/*/node')));
   const { x64, arm64 } = hostRuntimes;
-  expect(await Promise.all(runtimes.map((path) => sha256OfFile(path)))).toEqual([x64.sha256, x64.sha256, arm64.sha256]);
+  expect(await Promise.all(runtimes.map((path) => sha256OfFile(path)))).toEqual(
+    [x64, x64, arm64].map(({ patchedSha256 }) => patchedSha256),
+  );
 });
 
 it('lets the arm64 node follow and lead', async () => {

@@ -3,6 +3,7 @@ import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { serializeDuties } from '../../../cluster-node/shared/contract/services/duties.ts';
+import { copyPatchedRuntime } from '../../../electron/build/patched-runtime.ts';
 import { nodeBundle, hostRuntime } from '../../fixtures/built.ts';
 import { createTestCluster } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
@@ -26,7 +27,7 @@ it('verifies and restores an archive that both nodes have written', async () => 
     writeFileSync(join(dir, 'duties.json'), serializeDuties({ duties, secrets: {} }));
     mkdirSync(join(dir, 'run'), 0o700);
   }
-  copyFileSync(hostRuntime, join(root, 'node'));
+  copyPatchedRuntime(hostRuntime, join(root, 'node'), process.arch);
   copyFileSync(nodeBundle, join(root, 'node.cjs'));
   await server.copyIn(root);
   await server.sh(`chmod 755 ${root}; groupadd --gid 4000 backups; usermod -aG backups ops

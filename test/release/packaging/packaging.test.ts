@@ -187,7 +187,9 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
       await system.run('rpm -i --nodeps /run/packages/*.rpm; rpm --reinstall --nodeps /run/packages/*.rpm');
       expect(await system.asUser('synod --version')).toBe(version);
       const digests = await system.run('find /opt/Synod -name node -type f | xargs openssl dgst -sha256');
-      for (const { sha256 } of Object.values(hostRuntimes)) expect(digests).toContain(sha256);
+      // The package itself runs on the runtime of its architecture.
+      for (const [architecture, { sha256, patchedSha256 }] of Object.entries(hostRuntimes))
+        expect(digests).toContain(architecture === process.arch ? patchedSha256 : sha256);
       await compareLicences('/opt/Synod');
       await system.run('rpm -e synod');
       expect(await leftovers()).toBe('');

@@ -13,6 +13,7 @@ const PACKAGES = {
   packaging: 'rpm 7zip libnotify4 libsecret-1-0 xdg-utils',
   labHosts: 'debootstrap systemd-container nftables iproute2 python3-fusepy zstd',
   model: 'spin gcc libc6-dev',
+  runtimeLibrary: 'gcc-aarch64-linux-gnu',
   clients: 'patroni postgresql python3-etcd python3-idna python3-psycopg2 python3-etcd3 haproxy',
 };
 

@@ -27,6 +27,8 @@ const pinned = {
   version: '1.2.3',
   sha256: createHash('sha256').update(PROGRAM).digest('hex'),
   bytes: PROGRAM.length,
+  patches: [],
+  patchedSha256: createHash('sha256').update(PROGRAM).digest('hex'),
 };
 let folder = '';
 let served: Buffer | null = null;

@@ -12,6 +12,7 @@ import {
   SYSTEM_USER,
 } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { MemberAddress } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
+import { copyPatchedRuntime } from '../../../electron/build/patched-runtime.ts';
 import { nodeUnitText } from '../../../electron/engine/changes/install/plan/unit.ts';
 import {
   clientApiLeafRequest,
@@ -113,7 +114,7 @@ function writeProgram(tree: string, place: HostPaths, { versionLinks }: NodePath
   const [runtime, release] = [place.runtime(VERSION), place.release(VERSION)];
   for (const path of [runtime, release, versionLinks.runtime])
     mkdirSync(dirname(join(tree, path)), { recursive: true });
-  copyFileSync(hostRuntime, join(tree, runtime));
+  copyPatchedRuntime(hostRuntime, join(tree, runtime), process.arch);
   copyFileSync(nodeBundle, join(tree, release));
   symlinkSync(`../../runtime/${VERSION}`, join(tree, versionLinks.runtime));
   symlinkSync(`../../releases/${VERSION}`, join(tree, versionLinks.release));

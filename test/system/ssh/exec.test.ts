@@ -1,5 +1,5 @@
 /** Commands, channels and uploads, the same against OpenSSH's sshd and the embedded hosts, and with either transport. */
-import { randomBytes } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import {
   closeSync,
@@ -200,6 +200,28 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       await uploadOverSsh(connection, request('other', Buffer.alloc(content.length)));
       expect(await uploadOverSsh(connection, request('other'))).toMatchObject({ outcome: 'uploaded' });
       expect(readFileSync(request('other').remotePath).equals(content)).toBe(true);
+    });
+
+    it.for([
+      ['sent', {}],
+      ['compressed', { compress: true }],
+      ['copied on the host', {}],
+    ] as const)('patches a file that is %s, and leaves the local file alone', async ([name, options]) => {
+      const patch = { offset: 2 ** 20 - 2, bytes: Buffer.from("\0%s'\\\n") };
+      const expected = Buffer.from(content);
+      patch.bytes.copy(expected, patch.offset);
+      const sha256 = createHash('sha256').update(expected).digest('hex');
+      const { localPath, remotePath } = request(`patched ${name}`);
+      const result = await uploadOverSsh(connection, {
+        ...request(`patched ${name}`),
+        ...options,
+        alsoAt: name === 'copied on the host' ? localPath : undefined,
+        patches: [patch],
+        sha256,
+      });
+      expect(result.resumedFromBytes).toBe(name === 'copied on the host' ? content.length : 0);
+      expect(readFileSync(remotePath).equals(expected)).toBe(true);
+      expect(readFileSync(localPath).equals(content)).toBe(true);
     });
 
     it('takes an empty file', async () => {

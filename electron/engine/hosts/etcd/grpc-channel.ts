@@ -13,7 +13,6 @@ import {
   GRPC_PREFIX_BYTES,
   splitGrpcMessages,
 } from '../../../../cluster-node/shared/formats/grpc-messages.ts';
-import { reduceFullGcs } from '../../state/computer/garbage.ts';
 import { INITIAL_SEND_WINDOW_BYTES, sendPaced } from '../ssh/basics/paced-send.ts';
 import { type EtcdCallError, errorOfGrpcStatus } from './call-error.ts';
 import {
@@ -86,7 +85,6 @@ export class GrpcChannel {
       if (headers['grpc-status'] !== undefined) status = headers;
     });
     stream.on('trailers', (headers) => (status = headers));
-    reduceFullGcs();
     let silence: EtcdCallError | undefined;
     let receivedBytes = 0;
     const patience = this.#patience(connection, STREAM_SILENCE_MS, () => {

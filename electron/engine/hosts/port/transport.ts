@@ -1,5 +1,6 @@
 /** What carries the port's calls to a host: SSH (`ssh-transport.ts`), or a simulated fleet. */
 import type { Writable } from 'node:stream';
+import type { FilePatch } from '../../state/computer/file-patches.ts';
 import type { HostShellScript, ScriptLimits } from './script.ts';
 
 export interface HostLogin {
@@ -9,6 +10,8 @@ export interface HostLogin {
 
 export interface FileUpload {
   readonly localPath: string;
+  /** The host gets the file with these changes, which `sha256` includes. */
+  readonly patches?: readonly FilePatch[];
   /** Absolute. Its folder is created if it is missing. */
   readonly remotePath: string;
   /** The temporary file. Only one upload at a time may use it. */

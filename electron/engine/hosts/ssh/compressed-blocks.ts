@@ -10,7 +10,7 @@ export const COMPRESSION_BLOCK_BYTES = 1 << 20;
 /** A block is forgotten this long after it was made, so that the engine does not hold 40 MB for good. */
 const KEPT_MS = 60_000;
 /** Enough blocks to cache a whole runtime. A large backup is only partly cached at any time. */
-const MAX_KEPT = 128;
+const MAX_KEPT = 160;
 
 /** Programs that a host may have, the best first: zstd takes a third of gzip's time on both sides. */
 export const COMPRESSION_CODECS = ['zstd', 'gzip'] as const;
@@ -39,7 +39,7 @@ export async function* compressedBlocks(
   fromByte: number,
   onBlock: (endByte: number, sentBytes: number) => void,
 ): AsyncGenerator<Buffer> {
-  for (let at = fromByte; at < source.totalBytes; ) {
+  for (let at = fromByte; at < source.totalBytes;) {
     const end = Math.min(source.totalBytes, at - (at % COMPRESSION_BLOCK_BYTES) + COMPRESSION_BLOCK_BYTES);
     const block = await blockOf(source, codec, at, end);
     onBlock(end, block.length);

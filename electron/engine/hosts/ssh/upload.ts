@@ -9,7 +9,7 @@ import { stat } from 'node:fs/promises';
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { reduceFullGcs } from '../../state/computer/garbage.ts';
+import { type FilePatch, patchedChunks } from '../../state/computer/file-patches.ts';
 import { type ShellCommand, ShellFragment, sh } from './basics/shell-command.ts';
 import { SshError } from './basics/ssh-error.ts';
 import {
@@ -24,6 +24,8 @@ import type { CommandExecutor } from './elevation.ts';
 
 export interface UploadRequest {
   localPath: string;
+  /** The host gets the file with these changes. They require `sha256`, which is then the digest of the changed file. */
+  patches?: readonly FilePatch[] | undefined;
   /** Absolute, or relative to the home folder. Its folder is created if missing. */
   remotePath: string;
   /**
@@ -66,7 +68,6 @@ const DIGEST_OF = new ShellFragment(DIGEST_SHELL_FUNCTION);
 export const STAT_IDENTITY_FORMAT = '%d:%i:%s:%z:%y';
 
 const READ_CHUNK_BYTES = 256 << 10;
-const LARGE_BYTES = 32 << 20;
 /** Exit codes of the script on the host. */
 const PLACED = 0;
 const WRONG_DIGEST = 9;
@@ -96,14 +97,17 @@ export async function uploadOverSsh(connection: CommandExecutor, request: Upload
 }
 
 async function describeSource(connection: CommandExecutor, request: UploadRequest): Promise<CompressionSource> {
-  const { localPath } = request;
+  const { localPath, patches = [] } = request;
   try {
     const totalBytes = (await stat(localPath)).size;
     const sha256 = request.sha256 ?? (await sha256OfFile(localPath));
-    const read = (start: number, end: number): Readable =>
-      start === end
-        ? Readable.from([])
-        : createReadStream(localPath, { start, end: end - 1, highWaterMark: READ_CHUNK_BYTES });
+    const read = (start: number, end: number): Readable => {
+      if (start === end) return Readable.from([]);
+      const chunks = createReadStream(localPath, { start, end: end - 1, highWaterMark: READ_CHUNK_BYTES });
+      return patches.length === 0
+        ? chunks
+        : Readable.from(patchedChunks(chunks, patches, start), { objectMode: false });
+    };
     return { totalBytes, sha256, read };
   } catch (cause) {
     throw new SshError({
@@ -137,7 +141,7 @@ if own_file ${path} && [ "$(wc -c < ${path})" -eq ${file.totalBytes} ] &&
   [ "$(digest_of ${path})" = ${file.sha256} ]; then chmod ${octal(request.mode)} ${path}; echo placed
 elif own_file ${part}; then wc -c < ${part}
 elif [ -n ${also} ] && [ -r ${also} ] && [ "$(wc -c < ${also})" -eq ${file.totalBytes} ]; then
-  rm -f -- ${part}; cp -- ${also} ${part} && wc -c < ${part}
+  rm -f -- ${part}; cp -- ${also} ${part} && ${patchCommand(part, request.patches ?? [])} && wc -c < ${part}
 else echo 0; fi
 for codec in ${COMPRESSION_CODECS}; do ! command -v $codec > /dev/null || echo $codec; done`;
   const { stdout } = await withDiskFull(connection, request, () =>
@@ -151,6 +155,16 @@ for codec in ${COMPRESSION_CODECS}; do ! command -v $codec > /dev/null || echo $
   return { placed: false, partBytes: partBytes <= file.totalBytes ? partBytes : 0, codec };
 }
 
+function patchCommand(path: string, patches: readonly FilePatch[]): ShellFragment {
+  const writes = patches.map(({ offset, bytes }) => {
+    const escaped = Array.from(bytes, (byte) => `\\${octal(byte).padStart(3, '0')}`).join('');
+    return sh`printf ${escaped} | dd of=${path} bs=1 seek=${offset} conv=notrunc status=none`;
+  });
+  return new ShellFragment(
+    writes.reduce((all, one) => sh`${new ShellFragment(all)} && ${new ShellFragment(one)}`, sh`true`),
+  );
+}
+
 /** Returns the file's identity. null: the digest was wrong, and the temporary file is deleted. */
 async function send(
   connection: CommandExecutor,
@@ -160,7 +174,6 @@ async function send(
   const { totalBytes } = file;
   const onSent = (sentBytes: number) => request.onProgress?.({ sentBytes, totalBytes });
   onSent(fromByte);
-  if (totalBytes - fromByte > LARGE_BYTES) reduceFullGcs();
   const offsets = new CompressedBlockOffsets(fromByte);
   const chunks =
     codec === null ? file.read(fromByte, totalBytes) : compressedBlocks(file, codec, fromByte, offsets.add);

@@ -17,7 +17,6 @@ import type {
 import { settingTexts } from '../../../contract/model/settings.ts';
 import { addImportCounts, totalKeyCount, emptyImportCounts } from '../../../shared/key-transfer.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
-import { reduceFullGcs } from '../../state/computer/garbage.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askNodes, type NodesToAsk, withKnownCause } from './ask-nodes.ts';
@@ -52,7 +51,6 @@ export async function previewKeyImportBatch(
   { nodesFor }: KvDeps,
   asked: KeyImportPreviewRequest,
 ): Promise<KeyImportPreview> {
-  reduceFullGcs();
   const nodes = await nodesFor(asked);
   const { value: parts } = await askNodes(nodes, async (client) => {
     const compared = [];

@@ -10,7 +10,6 @@ import type {
   KeySearchResult,
 } from '../../../contract/keys/key-search.ts';
 import { type EtcdClient, rangeOfPrefix } from '../../hosts/etcd/client.ts';
-import { reduceFullGcs } from '../../state/computer/garbage.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import { askNodes } from './ask-nodes.ts';
@@ -42,7 +41,6 @@ export async function exportKeys(nodesFor: NodeSelector, asked: KeyExportRequest
 }
 
 async function exportPage(nodesFor: NodeSelector, asked: KeyExportRequest): Promise<KeyExportPage> {
-  if (asked.from !== null) reduceFullGcs();
   const nodes = await nodesFor(asked);
   const { value: page, member } = await askNodes(nodes, async (client) => {
     const scan = scanOf(asked);
@@ -79,7 +77,7 @@ export async function sizesOfKeys(nodesFor: NodeSelector, asked: KeySizesRequest
 async function addUp(client: EtcdClient, request: InspectionRequest<'Sizes'>) {
   const [total, loose, otherFolders] = [nothing(), nothing(), nothing()];
   const folders = new Map<string, KeySize>();
-  for (let { from } = request; ; ) {
+  for (let { from } = request; ;) {
     const { rows, next, revision } = await client.inspect('Sizes', { ...request, from });
     for (const row of rows) {
       add(total, row);

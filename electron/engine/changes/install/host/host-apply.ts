@@ -213,7 +213,7 @@ export class HostApplier {
 
   #sayPhase(phase: HostPhase, changed: number, all: number): string {
     const { resources, gathered } = this.inspected;
-    const shipped = resources.find((resource) => resource.phase === phase && resource.kind === 'shipped');
+    const shipped = resources.findLast((resource) => resource.phase === phase && resource.kind === 'shipped');
     if (shipped?.kind === 'shipped')
       return `${abbreviateHomePath(shipped.path, gathered.facts.home)}, ${formatBytes(shipped.bytes)}`;
     return changed === 0 ? 'nothing to do' : `${changed} changed, ${all} checked`;
@@ -233,7 +233,7 @@ export class HostApplier {
   }
 
   async #carryOut(steps: readonly HostStep[], report: StepProgressReporter): Promise<void> {
-    for (let at = 0; at < steps.length; ) {
+    for (let at = 0; at < steps.length;) {
       const step = steps[at];
       if (step === undefined) return;
       if (step.resource.kind === 'shipped') {

@@ -230,7 +230,7 @@ export function sha256(text: string): string {
 }
 
 /**
- * Caches the digests of large files, so that an inspection need not read 120 MB each time. The host reports whether
+ * Caches the digests of large files, so that an inspection need not read 150 MB each time. The host reports whether
  * each file has changed.
  */
 function rememberDigests(

@@ -1,18 +1,20 @@
 /**
- * The two large files for each host: the Node runtime for its architecture, and the release. Their digests are
+ * The programs for each host: the Node runtime for its architecture with its library, and the release. Their digests are
  * computed once.
  */
 
+import { dirname, join } from 'node:path';
 import pLimit, { type LimitFunction } from 'p-limit';
 import { SYSTEM_USER } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { HostCallOptions, HostAccess } from '../../../hosts/port/host-port.ts';
 import type { UploadedFile } from '../../../hosts/port/transport.ts';
 import { acquireConcurrencySlot } from '../../../hosts/ssh/basics/concurrency-limit.ts';
+import { builtRuntimeLibraryOf } from '../../../state/computer/host-runtime.ts';
 import type { EngineResources } from '../../../state/computer/resources.ts';
+import type { DesiredStateInput } from '../plan/desired.ts';
+import { runtimeArchitectures } from '../plan/platform.ts';
 import type { UploadedResource } from '../plan/resources.ts';
-import type { FileDigest, HostRuntimes } from './runtimes.ts';
-
-export type ProgramDigests = Readonly<Record<'runtime' | 'release', FileDigest>>;
+import type { HostRuntimes } from './runtimes.ts';
 
 export interface ProgramUploadOptions extends HostCallOptions {
   /** The host's name. */
@@ -39,12 +41,13 @@ export class ProgramUploader {
   }
 
   /** The files for a host with this architecture. Throws FailureError `wrongArchitecture`. */
-  async describe(architecture: string, host: string): Promise<ProgramDigests> {
+  async describe(architecture: string, host: string): Promise<DesiredStateInput['shipped']> {
     const [runtime, release] = await Promise.all([
       this.#runtimes.describe(architecture, host),
       this.#runtimes.factsOf(this.#resources.nodeBundlePath),
     ]);
-    return { runtime, release };
+    if (this.#runtimes.packageFor(architecture, host) === null) return { runtime, release };
+    return { runtime, release, library: await this.#runtimes.factsOf(this.#libraryPath(architecture)) };
   }
 
   /**
@@ -61,8 +64,10 @@ export class ProgramUploader {
     this.#limits.set(place, limit);
     const release = await acquireConcurrencySlot(limit, options.signal);
     try {
+      const pinned = file.source === 'runtime' ? this.#runtimes.packageFor(options.architecture, options.host) : null;
       const upload = {
         localPath: await this.#pathOf(file.source, options),
+        patches: pinned?.patches ?? [],
         remotePath: file.path,
         partPath: `${file.path}.part-${options.consoleId}`,
         mode: file.access.mode,
@@ -81,7 +86,12 @@ export class ProgramUploader {
   async #pathOf(source: UploadedResource['source'], options: ProgramUploadOptions): Promise<string> {
     if (source === 'release') return this.#resources.nodeBundlePath;
     if (source === 'runtime') return this.#runtimes.pathFor(options.architecture, options.host);
+    if (source === 'library') return this.#libraryPath(options.architecture);
     if (options.seedPath === null) throw new Error('there is no seed to ship');
     return options.seedPath;
+  }
+
+  #libraryPath(machine: string): string {
+    return join(dirname(this.#resources.nodeBundlePath), builtRuntimeLibraryOf(runtimeArchitectures[machine] ?? ''));
   }
 }

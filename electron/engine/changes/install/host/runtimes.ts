@@ -1,6 +1,7 @@
 /**
  * Finds the Node runtime for a host's architecture. Hosts may have no internet access, so it comes from this computer:
  * it is part of this installation, was downloaded before, or is downloaded now. It must have the pinned digest.
+ * It is patched on its way to the host, unless it is the one that a desktop package runs on, which is patched already.
  */
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rename, rm, stat } from 'node:fs/promises';
@@ -35,7 +36,12 @@ export class HostRuntimes {
   /** What a host must have. Needs no download. `machine`: output of `uname -m`. Throws FailureError `wrongArchitecture`. */
   async describe(machine: string, host: string): Promise<FileDigest> {
     const { pinned, installed } = this.#sourcesOf(machine, host);
-    return pinned ? { digest: pinned.sha256, bytes: pinned.bytes } : this.factsOf(installed ?? '');
+    return pinned ? { digest: pinned.patchedSha256, bytes: pinned.bytes } : this.factsOf(installed ?? '');
+  }
+
+  /** null: the runtime is not a pinned one, and goes to the host as it is. Throws FailureError `wrongArchitecture`. */
+  packageFor(machine: string, host: string): RuntimePackage | null {
+    return this.#sourcesOf(machine, host).pinned ?? null;
   }
 
   /** The path of a runtime file with a verified digest. Throws FailureError `wrongArchitecture`, `noRuntime`. */
@@ -48,7 +54,7 @@ export class HostRuntimes {
     for (const path of [installed, cached]) {
       if (path === undefined || !existsSync(path)) continue;
       const facts = await this.factsOf(path).catch(() => null);
-      if (facts?.digest === pinned.sha256) return path;
+      if (facts?.digest === pinned.sha256 || facts?.digest === pinned.patchedSha256) return path;
       damage.push(` ${path} ${facts === null ? 'cannot be read' : 'has the wrong digest and is not used'}.`);
     }
     const { runtimeDownloadUrl, unpackRuntime } = await import('./runtime-download.ts');

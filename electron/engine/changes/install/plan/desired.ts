@@ -22,14 +22,17 @@ import { type Labelled, labelOf } from '../../../../contract/model/labels.ts';
 import type { LoginLifetime } from '../../../hosts/registry/facts.ts';
 import { migrateNodeFileText } from '../../../migrations/host-files.ts';
 import type { NodeTlsKeys } from '../../../state/certificates/node-keys.ts';
+import { RUNTIME_LIBRARY_FILE } from '../../../state/computer/host-runtime.ts';
 import type { GenerationStart, StoredCluster } from '../../../state/store/records.ts';
 import { backupSenderResources } from './backup-sender.ts';
 import { bootStartOf, cronStartOf } from './boot-start.ts';
 import { smartTimerResources } from './drives-timer.ts';
 import { parentPathOf } from './observed-host.ts';
-import type { FileOwnerAndMode, FileResource, HostPhase, HostResource } from './resources.ts';
+import type { FileOwnerAndMode, FileResource, HostPhase, HostResource, UploadedResource } from './resources.ts';
 import { storageReaderResources } from './storage-reader.ts';
 import { nodeUnitText } from './unit.ts';
+
+type ShippedFile = Pick<UploadedResource, 'digest' | 'bytes'>;
 
 export interface DesiredStateInput {
   readonly place: HostPaths;
@@ -53,7 +56,8 @@ export interface DesiredStateInput {
   readonly dataFolder: string | null;
   /** In `home` mode: the SSH user, and how its processes can outlive a reboot. */
   readonly login: { readonly user: string; readonly life: LoginLifetime };
-  readonly shipped: Readonly<Record<'runtime' | 'release', { readonly digest: string; readonly bytes: number }>>;
+  /** `library`: what the runtime loads from its own folder, if anything. */
+  readonly shipped: { readonly runtime: ShippedFile; readonly library?: ShippedFile; readonly release: ShippedFile };
   /** Snapshot for a restored cluster. null: the cluster starts empty. */
   readonly seed: SeedFile | null;
   /** null: the keys are created when the plan is applied. */
@@ -200,15 +204,23 @@ export function programResources({
   const access = place.name === 'home' ? login : root;
   const [top = ''] = place.roots;
   const mode = place.name === 'home' ? 0o700 : 0o755;
-  const one = (phase: HostPhase, source: 'runtime' | 'release', path: string, fileMode: number): HostResource[] => [
+  const [runtime, release] = [place.runtime(cluster.runtimeVersion), place.release(cluster.releaseVersion)];
+  const foldersOf = (phase: HostPhase, path: string): HostResource[] => [
     folder(phase, parentPathOf(parentPathOf(path)), access(mode)),
     folder(phase, parentPathOf(path), access(mode)),
-    { phase, kind: 'shipped', path, access: access(fileMode), source, ...shipped[source] },
   ];
+  const upload = (phase: HostPhase, source: keyof typeof shipped, path: string, fileMode: number): HostResource[] => {
+    const file = shipped[source];
+    return file === undefined ? [] : [{ phase, kind: 'shipped', path, access: access(fileMode), source, ...file }];
+  };
   return [
     folder('Runtime', top, access(mode)),
-    ...one('Runtime', 'runtime', place.runtime(cluster.runtimeVersion), 0o755),
-    ...one('Node program', 'release', place.release(cluster.releaseVersion), 0o644),
+    ...foldersOf('Runtime', runtime),
+    // The library comes first, because scripts start any runtime that they find.
+    ...upload('Runtime', 'library', `${parentPathOf(runtime)}/${RUNTIME_LIBRARY_FILE}`, 0o644),
+    ...upload('Runtime', 'runtime', runtime, 0o755),
+    ...foldersOf('Node program', release),
+    ...upload('Node program', 'release', release, 0o644),
   ];
 }
 

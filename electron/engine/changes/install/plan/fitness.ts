@@ -18,7 +18,7 @@ import {
 import { diskFindings, type FolderSpaceRequirement } from './disk-fitness.ts';
 import { MIN_GLIBC_VERSION, isSupportedLibc, runtimeArchitectures } from './platform.ts';
 
-/** Space for the runtime (about 120 MB), the release and the beginning of the log. */
+/** Space for the runtime (about 150 MB), the release and the beginning of the log. */
 export const MIN_INSTALL_FREE_BYTES = 512 * 2 ** 20;
 /** Space for two log segments and a snapshot. */
 export const MIN_DATA_FREE_BYTES = 48 * 2 ** 20;

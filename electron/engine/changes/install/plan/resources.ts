@@ -48,7 +48,7 @@ export interface UploadedResource {
   readonly kind: 'shipped';
   readonly path: string;
   readonly access: FileOwnerAndMode;
-  readonly source: 'runtime' | 'release' | 'seed';
+  readonly source: 'runtime' | 'library' | 'release' | 'seed';
   readonly digest: string;
   readonly bytes: number;
   /** The resource is no longer needed when this path exists. */

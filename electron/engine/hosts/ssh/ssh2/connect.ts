@@ -27,7 +27,7 @@ import {
 } from '../keys/revoked-keys.ts';
 import { noCommonAlgorithmError, offeredAlgorithms } from './algorithms.ts';
 import { Ssh2Login } from './login.ts';
-import { limitLoginAlgorithms, ssh2Link, cacheSsh2DecryptionKey } from './ssh2-link.ts';
+import { limitLoginAlgorithms, ssh2Link } from './ssh2-link.ts';
 
 export interface SshConnectOptions {
   /** known_hosts files, unless the target has its own. */
@@ -104,7 +104,6 @@ class Attempt {
       this.#stage = 'greeting';
     });
     client.on('handshake', () => (this.#stage = 'loggingIn'));
-    client.on('handshake', () => cacheSsh2DecryptionKey(client));
     client.once('handshake', () =>
       limitLoginAlgorithms(client, loginAlgorithms(target), (all) => (this.#loginAlgorithms = all)),
     );

@@ -1,5 +1,4 @@
 /** A connection of Synod's own SSH after the login. */
-import { createSecretKey } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import type { Client, ClientCallback, ClientChannel } from 'ssh2';
 import ssh2Constants from 'ssh2/lib/protocol/constants.js';
@@ -64,15 +63,6 @@ function openChannel<T>(request: (answer: ClientCallback) => void, wrap: (channe
   return new Promise((resolve, reject) =>
     request((error, channel) => (error ? reject(error) : resolve(wrap(channel)))),
   );
-}
-
-/**
- * Converts ssh2's AES-GCM key to a key object once. ssh2 passes the key to Node for every packet, and for a buffer,
- * Node 24's type check throws two errors internally, which costs more than the decryption.
- */
-export function cacheSsh2DecryptionKey(client: Client): void {
-  const decipher = (client as unknown as { _protocol: { _decipher: { _decipherKey?: unknown } } })._protocol._decipher;
-  if (Buffer.isBuffer(decipher._decipherKey)) decipher._decipherKey = createSecretKey(decipher._decipherKey);
 }
 
 interface InnerProtocol {
