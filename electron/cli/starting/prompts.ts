@@ -52,5 +52,6 @@ async function answersTo(prompt: OperatorPrompt, signal: AbortSignal): Promise<s
 
 function labelOf({ kind, host, about }: OperatorPrompt, text: string): OutputLines {
   if (kind === 'questions') return labelledLines(`${host}: `, text);
-  return kind === 'sudo' ? `${text} of ${about} for sudo: ` : `${text} of ${about}: `;
+  // sudo may want the user's password, or root's.
+  return kind === 'sudo' ? `[${about}] ${text} for sudo: ` : `${text} of ${about}: `;
 }

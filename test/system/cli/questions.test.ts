@@ -286,8 +286,8 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
     it("yes, and sudo's password, the second time the right one: it is done", async () => {
       const checking = check();
       await checking.answer('Run these commands? [yes/no] ', 'yes\r');
-      await checking.answer('Password of ops on db1 for sudo: ', `${WRONG}\r`);
-      await checking.answer('Password of ops on db1 for sudo: ', 'right-for-sudo\r');
+      await checking.answer('[ops on db1] Password for sudo: ', `${WRONG}\r`);
+      await checking.answer('[ops on db1] Password for sudo: ', 'right-for-sudo\r');
       const { shown, settingsBefore, settingsAfter } = await checking.ended;
       expect(settingsAfter).toBe(settingsBefore);
       expect(shown).toContain('systemd-timesyncd, synchronised');

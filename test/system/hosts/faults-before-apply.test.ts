@@ -56,7 +56,7 @@ const faults: readonly Fault[] = [
     happens: "sed -i 's/NOPASSWD: //' /etc/sudoers.d/lab",
     cure: "sed -i 's/^ops .*/ops ALL=(ALL) NOPASSWD: ALL/' /etc/sudoers.d/lab",
     kind: 'sudoPasswordNeeded',
-    says: /On db1, sudo requires the password of ops/,
+    says: /On db1, sudo requires a password from ops/,
     nextStep: /Enter the password when asked/,
   },
   {

@@ -43,22 +43,28 @@ if [ -d /run/systemd/system ]; then
     fi
   fi
 fi
+denies_code=no
 cron_starts() {
   if [ -d /run/systemd/system ]; then
-    for unit in cron crond cronie; do [ "$(systemctl is-enabled $unit.service 2>/dev/null)" != enabled ] || return 0; done
+    for unit in cron crond cronie; do
+      [ "$(systemctl is-enabled $unit.service 2>/dev/null)" = enabled ] || continue
+      denies_code=$(systemctl show -p MemoryDenyWriteExecute --value $unit.service 2>/dev/null)
+      return 0
+    done
     return 1
   fi
   [ -e /run/crond.pid ] || [ -e /run/cron.pid ]
 }
 ${CRON_TABLE_SHELL_FUNCTION}
 if [ $lingers = no ] && command -v crontab >/dev/null 2>&1 && is_own_home && cron_starts && cron_table </dev/null >/dev/null 2>&1
-then say cron yes; fi
+then if [ "$denies_code" = yes ]; then say confinedCron $unit.service; else say cron yes; fi; fi
 [ -z "\${${LAB_ROOT_VARIABLE}:-}" ] || say trial yes`;
 
-/** Shell lines that need `say` and `first`. They print the limit of each control group of the login, in either version. */
+/** Shell lines that need `say` and `first`. They print the limits of each control group of the login, in either version. */
 const memoryLimitsScript = `[ ! -r /proc/$$/cgroup ] || while IFS=: read -r _ controller group; do
-  case $controller in '') mount= limit=max ;; memory) mount=/memory limit=limit_in_bytes ;; *) continue ;; esac
-  while first "/sys/fs/cgroup$mount$group/memory.$limit"; say memoryLimit "$line"; [ -n "$group" ]; do group=\${group%/*}; done
+  case $controller in '') mount= limits='max high' ;; memory) mount=/memory limits=limit_in_bytes ;; *) continue ;; esac
+  while for limit in $limits; do first "/sys/fs/cgroup$mount$group/memory.$limit"; say memoryLimit "$line"; done; [ -n "$group" ]
+  do group=\${group%/*}; done
 done < /proc/$$/cgroup`;
 
 /** An address and port that a program listens on. `0.0.0.0` and `::` are all addresses. */
@@ -259,8 +265,10 @@ export interface LoginLifetime {
   readonly lingering: 'on' | 'allowed' | 'bySudo' | 'byPassword' | 'needsPassword' | 'off';
   /** logind ends what a session has started. Not asked if lingering is on. */
   readonly isKilledAtLogout: boolean;
-  /** Cron starts with the host, and the login may use it. Not asked if lingering is on. */
+  /** Cron starts with the host, and the login may use it to start a node. Not asked if lingering is on. */
   readonly hasCron?: boolean;
+  /** Cron's unit, if only its `MemoryDenyWriteExecute` is in the way. Jobs inherit that setting, and Node crashes under it. */
+  readonly confinedCron?: string;
 }
 
 /** Reads whether processes of a login outlive its logout and a reboot, and whether the login can change that. */
@@ -273,7 +281,12 @@ export function parseLoginLifetime(
   if (linger === 'on') return { lingering: 'on', isKilledAtLogout: false };
   const kills = logindKillsAtLogout(said('logind'), user);
   const isKilledAtLogout = kills === true && isInLogindSession(said('cgroup'));
-  const others = { isKilledAtLogout, ...(said('cron') === 'yes' && { hasCron: true }) };
+  const confinedCron = said('confinedCron');
+  const others = {
+    isKilledAtLogout,
+    ...(said('cron') === 'yes' && { hasCron: true }),
+    ...(confinedCron !== '' && { confinedCron }),
+  };
   // logind escapes unusual characters in its linger file's name, so the result could not be checked.
   if (linger === '' || kills === null || !/^[\w.@ -]+$/.test(user)) return { lingering: 'off', ...others };
   if (linger === 'allowed' || privilege === 'root') return { lingering: 'allowed', ...others };

@@ -146,7 +146,7 @@ export class HostPrivileges {
       if (answer !== 'wrong') throw this.#refused(hostId, answer.refusal);
       wasWrong = true;
     }
-    throw this.#needed(hostId, wasWrong ? 'sudo rejected the password' : 'sudo requires the password');
+    throw this.#needed(hostId, wasWrong ? 'sudo rejected the password' : 'sudo requires a password');
   }
 
   /** The known password, without asking. */
@@ -199,8 +199,9 @@ export class HostPrivileges {
     return new SshError({
       kind: 'sudoPasswordNeeded',
       host: name,
-      problem: `On ${name}, ${what} of ${user}.`,
-      nextStep: 'Enter the password when asked. It is kept in memory only, unless you save it.',
+      problem: `On ${name}, ${what} from ${user}.`,
+      nextStep:
+        "Enter the password when asked. Some systems, such as SLES, want root's. It is kept in memory only, unless you save it.",
     });
   }
 }

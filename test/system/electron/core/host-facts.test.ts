@@ -78,6 +78,16 @@ describe('facts of a host', () => {
     ]);
   });
 
+  it.skipIf(process.getuid?.() !== 0).for(['max', 'high'])(
+    "have the limit in memory.%s of the login's control groups (needs root: mount)",
+    (limit) => {
+      const prepare = `mount -t tmpfs groups /sys/fs/cgroup; echo ${2 ** 28} >/sys/fs/cgroup/memory.${limit}; exec sh -s`;
+      const input = hostFactsScript({ address: '127.0.0.21' });
+      const stdout = execFileSync('unshare', ['--mount', 'sh', '-ec', prepare], { input, encoding: 'utf8' });
+      expect(parseHostFacts(stdout, at).memoryLimitBytes).toBe(2 ** 28);
+    },
+  );
+
   it('refuses what is not its own output', () => {
     expect(() => parseHostFacts('Welcome to alpha!\nhome=/home/ops\n', at)).toThrow(
       /returned unexpected system information/,

@@ -95,7 +95,7 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
       (await previewChange(under.client, { kind: 'clusterCreate', ...request(), hostIds: [plain], dataFolders: {} }))
         .refusals;
     // sudo tells who is not in sudoers only once it has the right password.
-    expect(await refusals()).toEqual([expect.stringMatching(/sudo requires the password of plain/)]);
+    expect(await refusals()).toEqual([expect.stringMatching(/sudo requires a password from plain/)]);
     await under.client.hosts.provideSecret({ hostId: plain, secret: PASSWORD, purpose: 'sudo' });
     expect(await refusals()).toEqual([
       expect.stringMatching(/^plain is not allowed to become root on plain: .*home installation mode/),
@@ -106,7 +106,7 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
   it('asks for the password that sudo asks for, and refuses a wrong one', async () => {
     const deploy = hostIds[1] ?? '';
     const refusals = async () => (await previewChange(under.client, { kind: 'clusterCreate', ...request() })).refusals;
-    expect(await refusals()).toEqual([expect.stringMatching(/^On db2, sudo requires the password of deploy/)]);
+    expect(await refusals()).toEqual([expect.stringMatching(/^On db2, sudo requires a password from deploy/)]);
     await under.client.hosts.provideSecret({ hostId: deploy, secret: 'wrong', purpose: 'sudo' });
     expect(await refusals()).toEqual([expect.stringMatching(/^On db2, sudo rejected the password/)]);
     const asked = await withAnswers(under.client, ['wrong, too', PASSWORD], async () =>

@@ -177,6 +177,10 @@ describe('whether nodes stay up', () => {
     expect(withFirst({ life, facts: { ...facts, serviceManager: 'none' } }).refusals).toEqual([
       expect.stringContaining('there is no systemd'),
     ]);
+    expect(withFirst({ life: { ...life, confinedCron: 'crond.service' } })).toMatchObject({
+      refusals: [expect.stringContaining('crond.service sets MemoryDenyWriteExecute')],
+      remedies: [{ kind: 'allowStayingDown' }],
+    });
     for (const fine of [{ life: { ...life, hasCron: true } }, { life, isTrial: true }])
       expect(withFirst(fine)).toMatchObject({ refusals: [], warnings: [] });
   });

@@ -28,6 +28,12 @@ export function rebootSurvivalFinding({ facts: { serviceManager, user }, life, i
   }
   if (start === 'cron') return passedCheck(CHECK, `cron; the crontab of ${user} starts nodes after a reboot`);
   const staysDown = 'Nodes in the home installation mode stay down after a reboot';
+  if (life.confinedCron !== undefined)
+    return failedCheck(
+      CHECK,
+      `${staysDown}: ${cannot}, and Node.js crashes in cron's jobs, because ${life.confinedCron} sets MemoryDenyWriteExecute`,
+      `${linger}, or use the system installation mode.`,
+    );
   const noCron = 'cron is not running or not allowed';
   return serviceManager === 'systemd'
     ? warningCheck(
@@ -46,7 +52,9 @@ export function rebootSurvivalFinding({ facts: { serviceManager, user }, life, i
 export function rebootObjections(hosts: readonly { view: HostView; gathered: Login | null }[]): string[] {
   const objections = hosts.flatMap(({ view, gathered }) => {
     const finding = gathered && rebootSurvivalFinding(gathered);
-    return finding?.verdict === 'warn' ? [{ host: view.name, text: `${finding.found}. ${finding.nextStep}` }] : [];
+    return finding && finding.verdict !== 'pass' && finding.refusal === undefined
+      ? [{ host: view.name, text: `${finding.found}. ${finding.nextStep}` }]
+      : [];
   });
   return [...Map.groupBy(objections, ({ text }) => text)].map(
     ([text, same]) => `${formatList(same.map(({ host }) => host))}: ${text}`,

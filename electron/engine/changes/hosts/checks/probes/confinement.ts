@@ -1,4 +1,4 @@
-/** Reads what may keep a node from running although its files are right: SELinux, fapolicyd and a read-only /tmp. */
+/** Reads what may keep a node from running although its files are right: SELinux, fapolicyd, a hardened unit and a read-only /tmp. */
 import * as z from 'zod';
 import { hostPaths } from '../../../../../../cluster-node/shared/contract/host/host-layout.ts';
 
@@ -20,6 +20,9 @@ if [ -n "$(active fapolicyd)" ]; then
   elif root test -e /etc/fapolicyd/fapolicyd.rules; then say fapolicyd oneFile
   else say fapolicyd refuses; fi
 fi
+[ ! -d /run/systemd/system ] || for unit in ssh sshd ssh@any sshd@any user@$(id -u); do
+  [ "$(systemctl show -p MemoryDenyWriteExecute --value $unit.service 2>/dev/null)" != yes ] || { say confinedUnit \${unit%any}.service; break; }
+done
 [ -w /tmp ] || [ ! -d /run/systemd/system ] || ! root true || root test -w /tmp || say tmp readOnly`;
 
 /** A field is missing if there is nothing to say. */
@@ -33,6 +36,8 @@ export const hostConfinementSchema = z.object({
   selinuxLabel: z.string().optional(),
   /** `oneFile`: fapolicyd denies the programs and has no rules.d, as before RHEL 8.6. */
   fapolicyd: z.enum(['unreadable', 'permissive', 'allows', 'oneFile', 'refuses']).optional(),
+  /** The unit of the SSH server or of the login's systemd, if it sets `MemoryDenyWriteExecute`. */
+  confinedUnit: z.string().optional(),
   /** systemd builds the unit's PrivateDevices in /tmp. Missing also if the system installation mode cannot be used. */
   tmp: z.literal('readOnly').optional(),
 });

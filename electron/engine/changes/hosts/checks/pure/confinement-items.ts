@@ -1,4 +1,4 @@
-/** Checks SELinux, fapolicyd and /tmp. A host on which they prevent nothing has no such items. */
+/** Checks SELinux, fapolicyd, hardened units and /tmp. A host on which they prevent nothing has no such items. */
 import { hostPaths } from '../../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { HostCheckResult } from '../../../../../contract/changes/checks.ts';
 import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../../install/plan/check-item.ts';
@@ -15,8 +15,17 @@ export function confinementChecks(found: HostConfinement): HostCheckResult[] {
   return [
     ...(found.selinux ? [selinuxItem(found), ...labelItems(found), ...loginItems(found)] : []),
     ...(found.fapolicyd ? [fapolicydItem(found.fapolicyd)] : []),
+    ...(found.confinedUnit ? [confinedUnitItem(found.confinedUnit)] : []),
     ...(found.tmp ? [readOnlyTmpItem()] : []),
   ];
+}
+
+function confinedUnitItem(unit: string): HostCheckResult {
+  return failedCheck(
+    'executable memory',
+    `${unit} sets MemoryDenyWriteExecute, and Node.js crashes in all processes that it starts`,
+    `As root, run \`systemctl edit ${unit}\`, and add MemoryDenyWriteExecute=no under [Service]. Then reboot the host.`,
+  );
 }
 
 function readOnlyTmpItem(): HostCheckResult {
