@@ -43,9 +43,7 @@ export function lazyConstantsPlugin(root: string): Plugin {
   const moduleAt = (path: string): Module => {
     const isLazy: IsLazy = (from, name) =>
       from.startsWith('.') && moduleAt(join(dirname(path), from)).lazyExports.has(name);
-    const module = modules.get(path) ?? readModule(path, PURE.test(nameOf(path)), isLazy);
-    modules.set(path, module);
-    return module;
+    return modules.getOrInsertComputed(path, () => readModule(path, PURE.test(nameOf(path)), isLazy));
   };
   return {
     name: 'lazy-constants',

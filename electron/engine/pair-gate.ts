@@ -42,11 +42,8 @@ const runSchema = z.object({ accepted: acceptedSchema.prefault({}) });
 export function withPairGate(deps: Deps, follower: Follower) {
   const { store, nodes } = deps;
   const firstReports = new Map<string, Promise<unknown>>();
-  const awaitFirstReport = (clusterId: string) => {
-    const waiting = firstReports.get(clusterId) ?? firstReportOf(deps, follower, clusterId);
-    firstReports.set(clusterId, waiting);
-    return waiting;
-  };
+  const awaitFirstReport = (clusterId: string) =>
+    firstReports.getOrInsertComputed(clusterId, () => firstReportOf(deps, follower, clusterId));
   const isPaired = (clusterId: string) => store.cluster(clusterId).pairs ?? currentRoleOf(nodes.status(clusterId));
 
   return os.middleware(async ({ next, path }, input: unknown, answer) => {

@@ -44,8 +44,7 @@ export function packageLicenceNotices(bundled: readonly string[], root: string):
   // The set grows during iteration.
   const queue = new Set(bundled.toSorted());
   for (const file of queue) {
-    const owner = owners.get(dirname(file)) ?? packageOf(file);
-    owners.set(dirname(file), owner);
+    const owner = owners.getOrInsertComputed(dirname(file), () => packageOf(file));
     if (owner.folder === root) continue;
     const key = `${owner.name} ${owner.version}`;
     if (!packages.has(key)) packages.set(key, { owner, files: [] });

@@ -36,7 +36,7 @@ import { isProcessAlive, signalProcess } from './process-identity.ts';
 import { type LabListeningReport, labServerReportSchema } from './server-report.ts';
 
 export interface LabServerProgram {
-  /** Node 24. */
+  /** The Node executable that runs `script`. */
   execPath: string;
   /** `server-main.ts`, or its bundle. */
   script: string;

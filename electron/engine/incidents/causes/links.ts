@@ -175,9 +175,7 @@ function isCongested(group: Episode<LinkEpisode>): boolean {
  * `cut`: the links that carried nothing. `stuck`: evidence that only large packets were lost.
  */
 export function linkInterruptions(facts: IndexedIncidentFacts) {
-  const found = knownInterruptions.get(facts) ?? findInterruptions(facts);
-  knownInterruptions.set(facts, found);
-  return found;
+  return knownInterruptions.getOrInsertComputed(facts, findInterruptions);
 }
 
 const knownInterruptions = new WeakMap<IndexedIncidentFacts, ReturnType<typeof findInterruptions>>();

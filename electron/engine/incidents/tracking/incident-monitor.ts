@@ -109,9 +109,10 @@ export class IncidentMonitor {
   }
 
   #trendOf(cluster: ClusterView): ClusterTrend {
-    const trend = this.#trends.get(cluster.clusterId) ?? new ClusterTrend(this.#progress(cluster).read().usualMs);
-    this.#trends.set(cluster.clusterId, trend);
-    return trend;
+    return this.#trends.getOrInsertComputed(
+      cluster.clusterId,
+      () => new ClusterTrend(this.#progress(cluster).read().usualMs),
+    );
   }
 
   #progress({ clusterId }: Pick<ClusterView, 'clusterId'>): IncidentSearchProgress {

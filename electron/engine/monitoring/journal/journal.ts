@@ -68,8 +68,7 @@ export async function* watchJournal(
   while (!signal.aborted) {
     const sources = logSourcesOf(deps, request.of);
     const round = sources.map((source) => {
-      const known = followed.get(source.sourceId) ?? new FollowedSource(source.sourceId, place);
-      followed.set(source.sourceId, known);
+      const known = followed.getOrInsertComputed(source.sourceId, () => new FollowedSource(source.sourceId, place));
       return known.ask(source, deps.clock);
     });
     await Promise.race([Promise.all(round), abortableSleep(PATIENCE_MS, signal)]);

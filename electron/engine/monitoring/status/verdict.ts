@@ -12,9 +12,7 @@ import { describeDifferingSettings } from './running-settings.ts';
 const verdicts = new WeakMap<ClusterStatus, HealthVerdict>();
 
 export function healthVerdictOf(status: ClusterStatus): HealthVerdict {
-  const verdict = verdicts.get(status) ?? judgeHealth(evidenceOf(status));
-  verdicts.set(status, verdict);
-  return verdict;
+  return verdicts.getOrInsertComputed(status, () => judgeHealth(evidenceOf(status)));
 }
 
 function evidenceOf(status: ClusterStatus): HealthEvidence {

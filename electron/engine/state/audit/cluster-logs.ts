@@ -141,9 +141,7 @@ export class ClusterAuditLogs {
 
   #log(clusterId: string): Log {
     const logs = this.#loaded();
-    const log = logs.get(clusterId) ?? { entries: new Map(), derived: null };
-    logs.set(clusterId, log);
-    return log;
+    return logs.getOrInsertComputed(clusterId, () => ({ entries: new Map(), derived: null }));
   }
 
   #loaded(): Map<string, Log> {

@@ -60,8 +60,7 @@ export class ProgramUploader {
     options: ProgramUploadOptions,
   ): Promise<UploadedFile> {
     const place = `${options.login.hostId} ${file.path}`;
-    const limit = this.#limits.get(place) ?? pLimit(1);
-    this.#limits.set(place, limit);
+    const limit = this.#limits.getOrInsertComputed(place, () => pLimit(1));
     const release = await acquireConcurrencySlot(limit, options.signal);
     try {
       const pinned = file.source === 'runtime' ? this.#runtimes.packageFor(options.architecture, options.host) : null;

@@ -61,8 +61,9 @@ export class HostRuntimes {
     const url = runtimeDownloadUrl(pinned);
     const brought = join(this.#resources.runtimeCacheDir, `${pinned.name}-${pinned.version}.tgz`);
     const from = existsSync(brought) ? brought : url;
-    const fetching = this.#fetching.get(cached) ?? install(pinned, cached, (to) => unpackRuntime(from, pinned, to));
-    this.#fetching.set(cached, fetching);
+    const fetching = this.#fetching.getOrInsertComputed(cached, () =>
+      install(pinned, cached, (to) => unpackRuntime(from, pinned, to)),
+    );
     try {
       await fetching;
       return cached;

@@ -293,9 +293,7 @@ export class AuditLogReplicator {
 
   #copies(clusterId: string): Copies {
     const stored = () => this.#deps.store.getDocument(COPIES, clusterId, copiesSchema) ?? { trust: '', nodes: {} };
-    const copies = this.#cached.get(clusterId) ?? stored();
-    this.#cached.set(clusterId, copies);
-    return copies;
+    return this.#cached.getOrInsertComputed(clusterId, stored);
   }
 
   #putCopies(clusterId: string, copies: Copies): void {

@@ -66,11 +66,7 @@ export async function sshConfigSnapshotOf(world: SshConfigEnvironment | SshConfi
 
 function once<T>(find: (key: string) => T): (key: string) => T {
   const found = new Map<string, T>();
-  return (key) => {
-    const value = found.get(key) ?? find(key);
-    found.set(key, value);
-    return value;
-  };
+  return (key) => found.getOrInsertComputed(key, find);
 }
 
 function indexOf(lines: readonly SshConfigFileLine[]): SshConfigSnapshot['linesFor'] {

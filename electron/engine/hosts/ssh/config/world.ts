@@ -137,7 +137,7 @@ function patternOf(part: string): RegExp | null {
   if (!/[*?[]/.test(part)) return null;
   const source = part.replace(/\[(!?)([^\]]+)\]|[\s\S]/g, (one, not: string | undefined, set: string | undefined) => {
     if (set !== undefined) return `[${not === '!' ? '^' : ''}${set.replace(/[\\^[]/g, '\\$&')}]`;
-    return one === '*' ? '.*' : one === '?' ? '.' : one.replace(/[\\^$.|+()[\]{}]/g, '\\$&');
+    return one === '*' ? '.*' : one === '?' ? '.' : RegExp.escape(one);
   });
   return new RegExp(`^${source}$`, 'su');
 }

@@ -3,11 +3,7 @@
 /** Returns a function that gives the same name the same placeholder. */
 export function placeholders(format: (number: number) => string): (name: string) => string {
   const given = new Map<string, string>();
-  return (name) => {
-    const placeholder = given.get(name) ?? format(given.size + 1);
-    given.set(name, placeholder);
-    return placeholder;
-  };
+  return (name) => given.getOrInsertComputed(name, () => format(given.size + 1));
 }
 
 /** Matches the longest of the words that stands alone, and captures it. Without words, it matches nothing. */
@@ -18,6 +14,6 @@ export function wordPattern(
   const escaped = [...new Set(words)]
     .filter((word) => word !== '')
     .toSorted((a, b) => b.length - a.length)
-    .map((word) => word.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&'));
+    .map((word) => RegExp.escape(word));
   return new RegExp(escaped.length === 0 ? '^(?!)()' : `${before}(${escaped.join('|')})${after}`, 'g');
 }

@@ -175,8 +175,10 @@ export class HistoryFile {
     for (const row of unpackMetricRows(rows)) {
       const kind = this.#kinds.get(row.subjectId);
       if (!kind) continue;
-      const rollup = interval.rollups.get(row.subjectId) ?? new MetricRollup(metricRowLayoutOf(kind));
-      interval.rollups.set(row.subjectId, rollup);
+      const rollup = interval.rollups.getOrInsertComputed(
+        row.subjectId,
+        () => new MetricRollup(metricRowLayoutOf(kind)),
+      );
       rollup.add(row.view, row);
     }
   }

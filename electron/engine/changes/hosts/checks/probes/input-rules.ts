@@ -38,11 +38,7 @@ function chainsOf(lines: readonly string[]): Map<string, Chain> {
   const chains = new Map<string, Chain>();
   let table = '';
   let current = '';
-  const chain = (name: string): Chain => {
-    const known = chains.get(`${table} ${name}`) ?? newChain();
-    chains.set(`${table} ${name}`, known);
-    return known;
-  };
+  const chain = (name: string): Chain => chains.getOrInsertComputed(`${table} ${name}`, newChain);
   for (const line of lines.map((one) => one.trim())) {
     const opened = /^(?:table (.*) \{|\*(.*))$/.exec(line);
     const named = /^chain (\S+) \{$/.exec(line) ?? /^:(\S+) (\S+)/.exec(line) ?? /^-A (\S+)/.exec(line);
