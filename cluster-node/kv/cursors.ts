@@ -80,7 +80,7 @@ export class WatchCursors<Member extends KeyTextRange> {
   /** The index of the first cursor that is not before `revision`. */
   #placeOf(revision: number): number {
     let low = 0;
-    for (let high = this.#ascending.length; low < high; ) {
+    for (let high = this.#ascending.length; low < high;) {
       const middle = (low + high) >>> 1;
       if ((this.#ascending[middle] as WatchCursor<Member>).next < revision) low = middle + 1;
       else high = middle;

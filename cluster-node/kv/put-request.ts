@@ -52,7 +52,7 @@ function writeField(bytes: Uint8Array, tag: number, field: Uint8Array, offset: n
 export function decodePut(bytes: Uint8Array, start: number): PutRequest {
   let key: Uint8Array = nothing;
   let value: Uint8Array = nothing;
-  for (let at = start; at < bytes.length; ) {
+  for (let at = start; at < bytes.length;) {
     const tag = bytes[at++];
     if (tag !== KEY_TAG && tag !== VALUE_TAG) return PutRequest.decode(bytes.subarray(start));
     let length = 0;

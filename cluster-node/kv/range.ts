@@ -14,8 +14,7 @@ import { keyRangeEnd, type MvccStore } from './store.ts';
 import type { VersionRef, VersionStore } from './versions.ts';
 
 export type RangeResult =
-  | { readonly kind: 'range'; readonly response: RangeResponse }
-  | { readonly kind: 'error'; readonly error: EtcdError };
+  { readonly kind: 'range'; readonly response: RangeResponse } | { readonly kind: 'error'; readonly error: EtcdError };
 
 const noValue = new Uint8Array(0);
 

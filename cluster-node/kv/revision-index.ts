@@ -126,7 +126,7 @@ export class RevisionIndex {
     if (revision > page.sortedUpTo) return page.length;
     let low = 0;
     // Watchers ask for the newest revisions, so the search begins at the end, with growing strides.
-    for (let high = page.length; low < high; ) {
+    for (let high = page.length; low < high;) {
       const middle = Math.max((low + high) >>> 1, 2 * high - page.length - 1);
       if (this.#versions.revision(refAt(page, middle)) < revision) low = middle + 1;
       else high = middle;

@@ -257,7 +257,7 @@ export class SnapshotChunkWriter {
   }
 
   bytes(source: Uint8Array): void {
-    for (let done = 0; done < source.length; ) {
+    for (let done = 0; done < source.length;) {
       if (this.#length === MAX_SNAPSHOT_CHUNK_BYTES) this.#cut();
       const part = Math.min(source.length - done, MAX_SNAPSHOT_CHUNK_BYTES - this.#length);
       this.#chunk.bytes.set(part === source.length ? source : source.subarray(done, done + part), this.#length);

@@ -131,7 +131,7 @@ const streamOf = (machine: KeyValueMachine) => collect(machine.snapshot().chunks
 
 /** Splits the bytes again, at random. Overwrites each chunk after its use, as the reader of a file does. */
 function* recut(bytes: Buffer, random: (below: number) => number): Generator<Uint8Array> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + random(random(2) ? 20 : 40_000);
     const chunk = Buffer.from(bytes.subarray(at, end));
     yield chunk;

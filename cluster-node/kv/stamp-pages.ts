@@ -31,7 +31,7 @@ export const stampAuthorAt = (page: StampPage, at: number) =>
 /** The last index below `length` that passes the test, or -1. All earlier indexes must pass too. */
 export function lastIndexWhere(length: number, holds: (at: number) => boolean): number {
   let low = 0;
-  for (let high = length; low < high; ) {
+  for (let high = length; low < high;) {
     const middle = (low + high) >>> 1;
     if (holds(middle)) low = middle + 1;
     else high = middle;

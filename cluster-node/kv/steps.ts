@@ -31,7 +31,7 @@ export function* sortedInSteps<T>(items: readonly T[], compare: (a: T, b: T) => 
   yield;
   const right = yield* sortedInSteps(items.slice(middle), compare);
   const merged: T[] = [];
-  for (let atLeft = 0, atRight = 0; merged.length < items.length; ) {
+  for (let atLeft = 0, atRight = 0; merged.length < items.length;) {
     const isLeft =
       atRight === right.length || (atLeft < left.length && compare(left[atLeft] as T, right[atRight] as T) <= 0);
     merged.push((isLeft ? left[atLeft++] : right[atRight++]) as T);

@@ -179,7 +179,7 @@ export class WatchRegistry {
   /** Delivers the changes in chunks. A watcher that stops taking them is removed from `places`, and waits. */
   #deliver(places: Set<Registration>, changes: readonly KeyChange[], versions: VersionStore): void {
     const crowd = places.size;
-    for (let at = 0; at < changes.length && places.size > 0; ) {
+    for (let at = 0; at < changes.length && places.size > 0;) {
       const chunk = changes.slice(at, endOfEventBatch(changes, at, versions));
       at += chunk.length;
       for (const place of places) {

@@ -192,14 +192,14 @@ function threadMain(): void {
     if (bytes === undefined || file === null) throw new Error('the log thread was not told what to write where');
     const length = shared[cell.length] as number;
     const offset = shared[cell.offset] as number;
-    for (let done = 0; done < length; ) {
+    for (let done = 0; done < length;) {
       const written = fs.writeSync(file, bytes, done, length - done, offset + done);
       if (written === 0) throw new Error(`nothing was written at offset ${offset + done}`);
       done += written;
     }
   };
   let receivedCount = 0;
-  for (let seen = 0; ; ) {
+  for (let seen = 0; ;) {
     Atomics.wait(shared, cell.asked, seen);
     seen = Atomics.load(shared, cell.asked);
     shared[cell.failed] = 0;

@@ -95,7 +95,7 @@ export function writeFileDurably(path: string, contents: Buffer): Promise<void> 
 
 /** Writes everything or throws: one `write` may write less than it was given. */
 export async function writeFully(handle: FileHandle, bytes: Buffer, position: number): Promise<void> {
-  for (let done = 0; done < bytes.length; ) {
+  for (let done = 0; done < bytes.length;) {
     const { bytesWritten } = await handle.write(bytes, done, bytes.length - done, position + done);
     if (bytesWritten === 0) throw new Error(`nothing was written at offset ${position + done}`);
     done += bytesWritten;

@@ -85,7 +85,7 @@ export class SnapshotEncoder {
   *add(bytes: Uint8Array): Generator<Buffer, void, void> {
     this.#hash.update(bytes);
     this.#machineBytes += bytes.length;
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const part = bytes.subarray(done, done + CHUNK_BYTES - this.#length);
       this.#block.set(part, this.#at + CHUNK_HEADER_BYTES + this.#length);
       this.#length += part.length;

@@ -77,7 +77,7 @@ export class JsonReader {
   }
 
   async value(): Promise<unknown> {
-    for (await this.peek(); ; ) {
+    for (await this.peek(); ;) {
       const start = (this.#itemsAt = this.#at);
       try {
         this.#skipValue(0);

@@ -180,7 +180,7 @@ export class LogDisk implements SimulatedDisk {
       if (command.kind !== 'write') return;
       const file = this.#file(command.file);
       const { offset, bytes } = command;
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         const end = Math.min(bytes.length, at + SECTOR_BYTES - ((offset + at) % SECTOR_BYTES));
         if (random.chance(0.5)) file.set(bytes.subarray(at, end), offset + at);
         at = end;

@@ -31,7 +31,7 @@ export function minimise(failed: Outcome, control: Control): Minimised {
     return true;
   };
   if (!stillFails(best.only)) best = { only: faultsOf(seed).map((_, at) => at), outcome: failed };
-  for (let parts = 2; best.only.length > 0 && runs.left > 0; ) {
+  for (let parts = 2; best.only.length > 0 && runs.left > 0;) {
     const size = Math.ceil(best.only.length / parts);
     const { only } = best;
     const starts = Array.from({ length: Math.ceil(only.length / size) }, (_, part) => part * size);

@@ -252,7 +252,7 @@ class Simulation {
 
   #expectWithin(boundMs: number, what: string, isDone: () => boolean): void {
     const world = this.#world;
-    for (const beganMs = world.nowMs; world.nowMs < beganMs + boundMs + 2 * this.#extraPatienceMs; ) {
+    for (const beganMs = world.nowMs; world.nowMs < beganMs + boundMs + 2 * this.#extraPatienceMs;) {
       for (const node of this.#nodes.values())
         this.#extraPatienceMs = Math.max(this.#extraPatienceMs, node.extraPatienceMs);
       if (world.runUntil(world.nowMs + HEARTBEAT_MS, isDone)) return;

@@ -113,7 +113,7 @@ test('a torn line costs only itself', async () => {
 test('pages give every line once', async () => {
   await record(50);
   const samples: unknown[] = [];
-  for (let fromUnixMs: number | null = 0; fromUnixMs !== null; ) {
+  for (let fromUnixMs: number | null = 0; fromUnixMs !== null;) {
     const page = await readFlightRecord(dataDir, { ...always, fromUnixMs }, { now, pageLength: 5000 });
     expect(page.samples.length).toBeLessThan(12);
     samples.push(...page.samples);

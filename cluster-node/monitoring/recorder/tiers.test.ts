@@ -60,7 +60,7 @@ function expire(...tracks: RecorderTrack[]): void {
 /** Reads small pages, so that every test also covers their boundaries. */
 async function read(request: Partial<FlightRecordRequest> = {}) {
   const samples = [];
-  for (let fromUnixMs: number | null = 0; fromUnixMs !== null; ) {
+  for (let fromUnixMs: number | null = 0; fromUnixMs !== null;) {
     const page = await readFlightRecord(dataDir, { ...always, ...request, fromUnixMs }, { now, pageLength: 30_000 });
     samples.push(...page.samples.map((packed) => unpackSample(...packed)));
     fromUnixMs = page.nextUnixMs;

@@ -27,8 +27,7 @@ export interface SnapshotReport {
 
 /** An existing metadata file: its contents, or what is wrong with it. */
 export type MetadataFileReport<T> =
-  | { readonly contents: T; readonly damage: null }
-  | { readonly contents: null; readonly damage: string };
+  { readonly contents: T; readonly damage: null } | { readonly contents: null; readonly damage: string };
 
 export interface AuxiliaryFilesReport {
   /** Newest first. */

@@ -43,7 +43,7 @@ function leaderWith(wrongByMs: (number | null)[], isWanted = true) {
     },
   );
   const pass = async (ms: number) => {
-    for (const endMs = node.nowMs + ms; node.nowMs < endMs; ) {
+    for (const endMs = node.nowMs + ms; node.nowMs < endMs;) {
       node.nowMs += 5000;
       for (const [at, byMs] of node.wrongByMs.entries())
         if (at > 0 && byMs !== null) stamper.hear(at + 1, NOON + node.nowMs + byMs);

@@ -196,7 +196,7 @@ export class CoreLoop {
       this.#takeInputs();
       this.#deps.onTicked();
     }
-    for (let hasTime = true; !this.#isStopped; ) {
+    for (let hasTime = true; !this.#isStopped;) {
       // Send messages before writing, so that the other nodes' disks work in parallel: waking the disk thread may preempt
       // this thread.
       this.#deps.peers.flush();

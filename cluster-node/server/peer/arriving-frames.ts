@@ -29,7 +29,7 @@ export class AsyncFrameReader {
 
   /** Takes a copy of the next bytes from the socket. */
   push(bytes: Buffer): void {
-    for (let at = 0; at < bytes.length && this.#failure === null; ) {
+    for (let at = 0; at < bytes.length && this.#failure === null;) {
       const copied = bytes.copy(this.#filling, this.#filled, at);
       at += copied;
       this.#filled += copied;

@@ -199,7 +199,7 @@ test('a stream is cut into the same frames wherever it is broken', () => {
     const cut = new Draw(seed);
     const splitter = new FrameSplitter();
     const seen: PeerFrame[] = [];
-    for (let at = 0; at < stream.length; ) {
+    for (let at = 0; at < stream.length;) {
       const end = Math.min(stream.length, at + 1 + cut.below(200));
       for (const body of splitter.push(stream.subarray(at, end))) seen.push(decodePeerFrame(body));
       at = end;

@@ -78,7 +78,7 @@ export async function fetchSnapshot(
     try {
       socket.write(encodeSnapshotFrame({ kind: 'take', offset }));
       const beganMs = performance.now();
-      for (let received = offset; received < offer.fileBytes; ) {
+      for (let received = offset; received < offer.fileBytes;) {
         const tookMs = performance.now() - beganMs;
         if (
           tookMs > (options.isLastResort ? LAST_RESORT_MS : PATIENCE_MS) &&

@@ -68,7 +68,7 @@ export async function serveSnapshot(socket: Socket, open: OpenSnapshot, onEnd: (
 
 async function send(socket: Socket, file: SnapshotFile, fromOffset: number): Promise<void> {
   const startedMs = performance.now();
-  for (let offset = fromOffset; offset < file.fileBytes; ) {
+  for (let offset = fromOffset; offset < file.fileBytes;) {
     const bytes = await file.read(offset, PART_BYTES);
     if (bytes.length === 0) throw new Error(`the snapshot file ends at ${offset} of its ${file.fileBytes} bytes`);
     if (socket.destroyed) throw new Error('the receiver hung up');

@@ -299,7 +299,7 @@ test.each(seeds)('a day of flapping links and failing receivers, seed %i', async
   const isQuiet = () =>
     [1, 2, 3].map((slot) => site.alerter(slot).status).every((one) => one.firing.length + one.failures.length === 0);
   const pass = async (ms: number) => {
-    for (const endMs = site.nowMs + ms; site.nowMs < endMs; ) {
+    for (const endMs = site.nowMs + ms; site.nowMs < endMs;) {
       const hadLeader = site.leader !== 0;
       await site.step(2000);
       if (site.leader === 0 && hadLeader) outages.push({ fromMs: site.nowMs, toMs: site.nowMs });

@@ -117,7 +117,7 @@ function contentFor(receiver: HttpReceiver, url: URL, { items, sender }: AlertDe
 }
 
 async function statusOf(url: URL, request: OutboundRequest): Promise<number> {
-  for (let waitedMs = 0; ; ) {
+  for (let waitedMs = 0; ;) {
     // Destroy the response without reading it, because its body may never end.
     const { statusCode = 0, headers } = (await sendOutboundRequest(url, request)).destroy();
     const waitMs = Math.max(250, 1000 * (Number(headers['retry-after']) || 1));

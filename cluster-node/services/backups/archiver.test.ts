@@ -59,7 +59,7 @@ class Site {
   /** Returns how far the store was behind at most. */
   async pass(ms: number): Promise<number> {
     let behindMs = 0;
-    for (const end = this.nowUnixMs + ms; this.nowUnixMs < end; ) {
+    for (const end = this.nowUnixMs + ms; this.nowUnixMs < end;) {
       this.nowUnixMs += SECOND;
       if (this.isWritten && this.running.length > 1) this.slot += 1;
       await Promise.all(this.running.map((one) => one.tick()));

@@ -86,7 +86,7 @@ export class FolderBackupStorage implements BackupStorage {
   async *read(name: string): AsyncIterable<Uint8Array> {
     await using file = await open(join(this.location, name), READ_ONLY);
     // Most segments are small, and a stream with a large buffer would cost more than reading them.
-    for (let length = 2 ** 13; ; ) {
+    for (let length = 2 ** 13; ;) {
       const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(length));
       if (bytesRead === 0) return;
       yield buffer.subarray(0, bytesRead);

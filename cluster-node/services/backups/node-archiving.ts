@@ -153,7 +153,7 @@ export async function* encodeArchivedSegment(
     throw new Error(`its disk does not have slot ${slot} yet`);
   };
   yield writer.start;
-  for (let slot = head.firstSlot; slot <= head.lastSlot; ) {
+  for (let slot = head.firstSlot; slot <= head.lastSlot;) {
     const entries = await read(slot);
     slot += entries.length;
     yield writer.add(entries);

@@ -79,7 +79,7 @@ export async function* streamBackupFiles(store: BackupStorage, names: readonly s
 /** The next parts of a file. A small file is read to its end, which frees its connection for the next file. */
 async function readSome(file: AsyncIterator<Uint8Array>): Promise<Uint8Array[]> {
   const parts: Uint8Array[] = [];
-  for (let bytes = 0; bytes < BUFFER_BYTES; ) {
+  for (let bytes = 0; bytes < BUFFER_BYTES;) {
     const next = await file.next();
     if (next.done) return [...parts, FILE_END_MARKER];
     if (next.value.length > 0) parts.push(fileStreamPartHeader(next.value.length), next.value);

@@ -149,7 +149,7 @@ async function* partsOf(name: string, bytes: ByteChunks, size: SizeAndDigest | u
     if (size) hash.update(chunk);
     total += chunk.length;
     if (size && total > size.fileBytes) break;
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (filled === part.length) {
         yield part;
         filled = 0;

@@ -59,7 +59,7 @@ class Site {
 
   /** The keepers' steps interleave, as their questions do on a network. */
   async pass(ms: number, stepMs = 5000): Promise<void> {
-    for (const end = this.nowUnixMs + ms; this.nowUnixMs < end; ) {
+    for (const end = this.nowUnixMs + ms; this.nowUnixMs < end;) {
       this.nowUnixMs += stepMs;
       await Promise.all(this.hosts.flatMap(({ keeper }) => keeper?.tick() ?? []));
     }

@@ -16,7 +16,7 @@ const ZERO: KeyText = '\0';
 /** false: a compaction came in between. Throws StandbyStopError if the keys differ. */
 export async function compareKeys({ source, node, clock, signal }: StandbyDeps): Promise<boolean> {
   const { revision } = node.machine;
-  for (let from: KeyText | null = ZERO; from !== null; ) {
+  for (let from: KeyText | null = ZERO; from !== null;) {
     signal.throwIfAborted();
     const beganAtMs = clock.nowMs();
     if (node.machine.history.compactedUpTo > revision) return false;

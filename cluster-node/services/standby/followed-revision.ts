@@ -81,7 +81,7 @@ function operationOf({ pair: { key, value, lease }, isDeletion, rangeEnd = NOTHI
 function withRanges(changes: readonly SourceChange[], keys: KeyValueMachine['keys']): SourceChange[] {
   const joined: SourceChange[] = [];
   const put = changes.filter((one) => !one.isDeletion).map(({ pair }) => keyText(pair.key));
-  for (let at = 0; at < changes.length; ) {
+  for (let at = 0; at < changes.length;) {
     const first = changes[at] as SourceChange;
     let end = at;
     if (first.isDeletion)

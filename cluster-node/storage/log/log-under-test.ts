@@ -81,7 +81,7 @@ export class LogUnderTest {
   /** Executes all commands. With `untilWrites`, stops before the log write of that number and returns it. */
   run(untilWrites = Number.POSITIVE_INFINITY): DiskCommand | null {
     this.planner.flush();
-    for (let writes = 0; ; ) {
+    for (let writes = 0; ;) {
       const command = this.planner.next('side') ?? this.planner.next('log');
       if (command === null) return null;
       if (command.lane === 'log' && ++writes >= untilWrites) return command;

@@ -76,7 +76,7 @@ export function* scanSegmentInSteps(bytes: Uint8Array, options: SegmentScanOptio
     const head = isWhole && header.kind === 'head' ? readBatchHeadRecord(frame, at + LOG_RECORD_HEADER_BYTES) : null;
     return { kind: 'record', header, isWhole, head, endOffset };
   };
-  for (let at = FIRST_LOG_RECORD_OFFSET, stepEnd = STEP_BYTES; ; ) {
+  for (let at = FIRST_LOG_RECORD_OFFSET, stepEnd = STEP_BYTES; ;) {
     if (at >= stepEnd) {
       stepEnd = at + STEP_BYTES;
       yield;

@@ -21,7 +21,7 @@ export function keyText(key: Uint8Array): string {
   const whole = decoded(key);
   if (whole !== null) return isPlainKey(whole) ? whole : Array.from(whole, writtenCharacter).join('');
   let text = '';
-  for (let at = 0; at < key.length; ) {
+  for (let at = 0; at < key.length;) {
     const sequence = key.subarray(at, at + sequenceBytes(key[at] ?? 0));
     const character = decoded(sequence);
     text += character === null ? writtenByte(key[at] ?? 0) : writtenCharacter(character);

@@ -40,7 +40,7 @@ export function fileSourceOfBlob(blob: Blob): FileSource {
 /** Like `decodeText`, for large files. Each block begins at an ASCII character, so no character or line end is split. */
 export async function* decodeTextChunks(file: FileSource, blockBytes = 64 * 1024): AsyncGenerator<string, void> {
   const encoding = encodingOf(await file.read(0, 4));
-  for (let offset = 0, length = blockBytes; offset < file.size; ) {
+  for (let offset = 0, length = blockBytes; offset < file.size;) {
     const bytes = await file.read(offset, length);
     if (bytes.length === 0) return;
     const end =

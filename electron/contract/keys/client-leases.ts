@@ -52,7 +52,7 @@ export async function* runLeaseRevocation(
   step: (order: LeaseRevocationStep) => Promise<LeaseRevocationProgress>,
   order: Omit<LeaseRevocationStep, 'before'>,
 ): AsyncGenerator<LeaseRevocationProgress> {
-  for (let before: LeaseRevocationProgress | null = null; !before?.isComplete; ) {
+  for (let before: LeaseRevocationProgress | null = null; !before?.isComplete;) {
     before = await step({ ...order, before });
     yield before;
   }

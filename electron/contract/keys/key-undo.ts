@@ -131,7 +131,7 @@ export async function* runKeyUndo(
   step: (order: KeyUndoStep) => Promise<KeyUndoProgress>,
   order: KeyUndoRequest,
 ): AsyncGenerator<KeyUndoProgress> {
-  for (let before: KeyUndoProgress | null = null; before?.next !== null; ) {
+  for (let before: KeyUndoProgress | null = null; before?.next !== null;) {
     before = await step({ ...order, before });
     yield before;
   }

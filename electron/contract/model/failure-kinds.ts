@@ -49,13 +49,7 @@ export type FailureKind = KindsByArea[keyof KindsByArea];
  * host said why it cannot run the agent, for example because its programs are missing.
  */
 export type AgentErrorKind =
-  | CallError['kind']
-  | 'notConnected'
-  | 'connectionLost'
-  | 'notStarted'
-  | 'silent'
-  | 'badAnswer'
-  | 'wrongVersion';
+  CallError['kind'] | 'notConnected' | 'connectionLost' | 'notStarted' | 'silent' | 'badAnswer' | 'wrongVersion';
 
 export type SshErrorKind =
   /** No route, unknown name, or no network. Nothing was executed. */

@@ -13,7 +13,7 @@ export async function forEachChunk(
   hash: Hash,
   take: ChunkConsumer,
 ): Promise<void> {
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     const bytes = await bytesAt(file, at, Math.min(READ_BYTES, to - at));
     if (bytes.length === 0) return;
     hash.update(bytes);

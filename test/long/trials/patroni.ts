@@ -121,7 +121,7 @@ async function historyOfLeaderKey(testbed: Testbed): Promise<(string | null)[]> 
   const etcd = (await testbed.whole()).connect();
   const names: (string | null)[] = [];
   try {
-    for (let revision = (await etcd.status()).header?.revision ?? 0n; revision > 0n; ) {
+    for (let revision = (await etcd.status()).header?.revision ?? 0n; revision > 0n;) {
       const [found] = (await etcd.range({ key: LEADER_KEY, revision })).kvs;
       const name = found ? Buffer.from(found.value).toString() : null;
       if (name !== names[0]) names.unshift(name);

@@ -69,7 +69,7 @@ export class ScenarioCluster extends SteppedCluster {
 
   tick(members: readonly MemberSlot[] | null, ms: number): void {
     const ticking = (members ?? [...this.#nodes.keys()]).map((member) => this.node(member));
-    for (const end = this.nowMs + ms; this.nowMs < end; ) {
+    for (const end = this.nowMs + ms; this.nowMs < end;) {
       this.nowMs += TICK_MS;
       for (const node of ticking) {
         node.tick();
@@ -80,7 +80,7 @@ export class ScenarioCluster extends SteppedCluster {
 
   /** Who comes first after a timeout is a matter of jitter: here it is this node. */
   stand(member: MemberSlot): void {
-    for (const end = this.nowMs + STAND_LIMIT_MS; this.node(member).status()?.role === 'follower'; ) {
+    for (const end = this.nowMs + STAND_LIMIT_MS; this.node(member).status()?.role === 'follower';) {
       if (this.nowMs >= end) throw new Error(`node ${member} does not stand for election`);
       const nodes = [...this.#nodes.values()];
       const isAnyContent = nodes.some((node) => node.isContent);

@@ -76,7 +76,7 @@ describe.runIf(missing === null)('Patroni', { timeout: 400_000 }, () => {
     const before = leaderOf(await shown());
     await cluster.killLeader();
     // Longer than the lease of Patroni's leader.
-    for (const endMs = performance.now() + 22_000; performance.now() < endMs; ) {
+    for (const endMs = performance.now() + 22_000; performance.now() < endMs;) {
       await pause(1000);
       expect(await membersAt('primary')).toEqual([before]);
     }

@@ -141,7 +141,7 @@ async function findControls(seeds: FleetSeeds, given: Options, write: Write): Pr
   const controls = [];
   for (const name of given.control === null ? seeds.controls : [given.control]) {
     let found: FleetOutcome | undefined;
-    for (let seed = first; seed < end && found === undefined; ) {
+    for (let seed = first; seed < end && found === undefined;) {
       const range = { seed, count: end - seed, control: name, isPairsOnly: given.pairs };
       const failed = (await seeds.run(range)).find(({ violation }) => violation);
       if (failed === undefined) break;

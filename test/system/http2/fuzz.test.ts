@@ -93,7 +93,7 @@ async function converse(port: number, seed: number): Promise<void> {
   const socket = connect(port, '127.0.0.1').on('error', () => {});
   const closed = new Promise((resolve) => socket.on('close', resolve));
   if (random.below(3) > 0) socket.resume();
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + 1 + random.below(random.below(2) === 0 ? 20 : 5000);
     await new Promise((resolve) => socket.write(bytes.subarray(at, end), resolve));
     at = end;

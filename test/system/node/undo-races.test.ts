@@ -107,7 +107,7 @@ async function race(site: Site, seed: number): Promise<string[]> {
 
 /** Continues after every interruption and outage, as an operator would. */
 async function undo({ kv, cluster }: Site, random: Random, spans: RevisionSpans): Promise<'complete' | 'compacted'> {
-  for (let seen: number | null = null; ; )
+  for (let seen: number | null = null; ;)
     try {
       const question = { clusterId, prefix: '', target: { kind: 'revisions', spans } } as const;
       const { plan }: Awaited<ReturnType<typeof kv.previewUndo>> = await kv.previewUndo({ ...question, seen });

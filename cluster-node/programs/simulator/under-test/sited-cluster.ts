@@ -95,7 +95,7 @@ export class SitedCluster {
 
   pass(timeouts: number): void {
     const { world } = this;
-    for (const endMs = world.nowMs + timeouts * TIMEOUT_MS; world.nowMs < endMs; ) {
+    for (const endMs = world.nowMs + timeouts * TIMEOUT_MS; world.nowMs < endMs;) {
       world.runUntil(world.nowMs + HEARTBEAT_MS, () => false);
       for (const site of this.#sites.values()) site.tick(world.nowMs);
     }

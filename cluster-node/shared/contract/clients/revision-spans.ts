@@ -24,7 +24,7 @@ export function mergeRevisionSpans(spans: Readonly<RevisionSpans>): RevisionSpan
 }
 
 export function isInRevisionSpans(spans: RevisionSpans, wanted: number): boolean {
-  for (let [low, high] = [0, spans.length]; low < high; ) {
+  for (let [low, high] = [0, spans.length]; low < high;) {
     const middle = (low + high) >>> 1;
     const [first, last] = spans[middle] as RevisionSpans[number];
     if (wanted < first) high = middle;

@@ -15,12 +15,7 @@ export type AdviceTargets = Readonly<Record<'nodes' | 'hosts' | 'ports', string>
 export const nodeRemedies = ['startNode', 'restartNode', 'replaceNode', 'moveNode', 'showLog', 'showHost'] as const;
 type View = 'showStatus' | 'showPlan' | 'showClients' | 'showAccess' | 'checkHosts';
 type ClusterChange =
-  | 'applyPlan'
-  | 'healFaults'
-  | 'unwatchPorts'
-  | 'disarmAlarms'
-  | 'rotateCertificates'
-  | 'recoverCluster';
+  'applyPlan' | 'healFaults' | 'unwatchPorts' | 'disarmAlarms' | 'rotateCertificates' | 'recoverCluster';
 /** The console's remedies that the catalog and the conditions recommend. */
 export type RemedyKind = (typeof nodeRemedies)[number] | View | ClusterChange;
 export type ClientRemedy =

@@ -35,8 +35,7 @@ export interface DataMoveFolders {
 
 /** `isChosen`: the operator chose the folder that is being deleted, so its empty parents are deleted too. */
 export type DataMoveAction =
-  | { readonly kind: 'copy' }
-  | { readonly kind: 'undo' | 'delete'; readonly isChosen: boolean };
+  { readonly kind: 'copy' } | { readonly kind: 'undo' | 'delete'; readonly isChosen: boolean };
 
 /** A long timeout: syncing the copy uses no CPU and so looks like a hang, and a timeout would leave the node down. */
 export const DATA_COPY_LIMITS = { patienceMs: 6 * 3_600_000 };

@@ -64,7 +64,7 @@ async function admit(port: NodeAccess, stop: NodeStopRequest): Promise<string | 
   const { clusterId } = consent;
   const watch = new NodeProgressMonitor(port.status(clusterId));
   let sinceUnixMs = port.clock();
-  for (let lateAnswers = 0; ; ) {
+  for (let lateAnswers = 0; ;) {
     const status = await checkNodeCanStop(port, stop);
     const { standing, memberSlot } = memberOf(status, nodeId);
     if (standing !== 'voter' || needsEveryVoter(status) || staysWithoutQuorum(status)) return undefined;

@@ -192,7 +192,7 @@ async function askLeader(
   acceptsLoss: boolean,
 ) {
   const order = { requestId: run.operationId, bumpIfLossy: acceptsLoss ? DEFAULT_REVISION_BUMP : null };
-  for (let heardAtUnixMs = clock(); clock() - heardAtUnixMs < progressTimeoutsMs.agreement; ) {
+  for (let heardAtUnixMs = clock(); clock() - heardAtUnixMs < progressTimeoutsMs.agreement;) {
     const leader = leaderMember(nodes.status(clusterId));
     const params = leader && { nodeId: leader.nodeId, ...order, timeoutMs: ASK_AGAIN_MS };
     const result: PromotionResult | null =

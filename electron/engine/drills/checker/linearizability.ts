@@ -102,7 +102,7 @@ function firstThat(last: number, holds: (tried: number) => boolean): number {
 function fewest<T>(items: readonly T[], holds: (rest: readonly T[]) => boolean): readonly T[] {
   let rest = items;
   for (let size = Math.ceil(rest.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2))
-    for (let at = 0; at < rest.length; ) {
+    for (let at = 0; at < rest.length;) {
       const fewer = [...rest.slice(0, at), ...rest.slice(at + size)];
       if (holds(fewer)) rest = fewer;
       else at += size;

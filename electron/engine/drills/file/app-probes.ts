@@ -39,9 +39,7 @@ const settingsOf = {
 } as const;
 const kinds = Object.keys(settingsOf) as AppProbeRequest['kind'][];
 export type AppProbeFileKey =
-  | (typeof common)[number]
-  | AppProbeRequest['kind']
-  | (typeof settingsOf)[AppProbeRequest['kind']][number];
+  (typeof common)[number] | AppProbeRequest['kind'] | (typeof settingsOf)[AppProbeRequest['kind']][number];
 
 const optional = (given: DrillFileSection, key: string) => (given.has(key) ? given.literal(key) : null);
 const contentIn = (given: DrillFileSection) => (given.has('contains') ? given.exact('contains') : null);

@@ -98,7 +98,7 @@ export class EtcdClient {
     const { key: first, rangeEnd } = rangeOfPrefix(bytesOf(prefix));
     let key = first;
     let revision = 0n;
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const page = await this.range({ key, rangeEnd, revision, serializable, limit: BigInt(pageSize) });
       yield* page.kvs;
       if (revision === 0n) revision = page.header?.revision ?? 0n;

@@ -178,7 +178,7 @@ export class Inventory {
       }
     }
     const seen = new Set<Group>();
-    for (let group = waiting.keys().next().value; group !== undefined; ) {
+    for (let group = waiting.keys().next().value; group !== undefined;) {
       seen.add(group);
       const [parent, origin] = [...group.parents].find(([one]) => waiting.has(one)) ?? [];
       if (parent && origin && seen.has(parent)) refuseInventory(origin, `the group ${group.name} contains itself.`);

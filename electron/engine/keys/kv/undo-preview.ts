@@ -138,7 +138,7 @@ async function spansSince(
   const picked: RevisionSpans = [];
   const counts = new Map<string, number>();
   let hasUnrecorded = false;
-  for (let upTo: number | null = end; upTo !== null && upTo > after; ) {
+  for (let upTo: number | null = end; upTo !== null && upTo > after;) {
     const page: InspectionAnswer<'Changes'> = await client.inspect('Changes', { ...filter, upTo, limit: 1000 });
     if (page.oldest.revision > after + 1) throw compacted(after + 1);
     for (const { revision, stamp } of page.changes.filter((change) => change.revision > after)) {
@@ -167,7 +167,7 @@ async function tally(
   asked: KeySelection & { spans: RevisionSpans; seen: number; requestBytes: number },
 ) {
   const sum = { tallies: emptyUndoCounts(), common: null as string | null, bytes: 0 };
-  for (let from = asked.spans.length === 0 ? null : ''; from !== null; ) {
+  for (let from = asked.spans.length === 0 ? null : ''; from !== null;) {
     const request = { ...asked, from, writing: null, knowsLiveLease: true, serializable: false };
     const page = await client.inspect('Undo', request).catch((error: unknown) => {
       throw error instanceof EtcdCallError && error.refusal === 'compacted'

@@ -175,7 +175,7 @@ export async function estimateDecisionTime(
 
 async function closeIn(howFar: HowFar, slot: number, whole: Period): Promise<DecisionTimeRange | null> {
   let found: DecisionTimeRange | null = null;
-  for (let period = whole; ; ) {
+  for (let period = whole; ;) {
     const rows = await howFar(period);
     const at = rows.findIndex(({ decidedUpTo }) => decidedUpTo >= slot);
     const reached = rows[at];

@@ -29,7 +29,7 @@ async function surveyNode(deps: HostContext, member: StoredMember, period: Perio
   try {
     const offsetMs = await clockOffsetMs(deps, hostId);
     const asked = { nodeId, ...shifted(period, offsetMs) };
-    for (let next: number | null = asked.fromUnixMs; next !== null; ) {
+    for (let next: number | null = asked.fromUnixMs; next !== null;) {
       const page: FlightRecordSummary = await deps.agents.call(hostId, 'recordSurvey', { ...asked, fromUnixMs: next });
       for (const list of ['recorded', 'transitions', 'summarized'] as const)
         found[list].push(...page[list].map((one) => shifted(one, -offsetMs)));

@@ -129,7 +129,7 @@ export async function build({
 }
 
 function* valuesIn(bytes: Buffer): Generator<[slot: number, value: Uint8Array]> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + ENTRY_HEADER_BYTES + bytes.readUInt32LE(at + 8);
     yield [readSafeInteger(bytes, at), bytes.subarray(at + ENTRY_HEADER_BYTES, end)];
     at = end;

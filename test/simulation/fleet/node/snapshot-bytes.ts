@@ -41,7 +41,7 @@ export function parseSnapshot(bytes: Buffer): Snapshot {
   const body = bytes.subarray(SNAPSHOT_PREAMBLE_BYTES, SNAPSHOT_PREAMBLE_BYTES + bytes.readUInt32LE(12));
   const nameEnd = 12 + body.readUInt32LE(8);
   const chunks: Buffer[] = [];
-  for (let at = SNAPSHOT_PREAMBLE_BYTES + body.length; bytes.readUInt32LE(at) > 0; ) {
+  for (let at = SNAPSHOT_PREAMBLE_BYTES + body.length; bytes.readUInt32LE(at) > 0;) {
     const end = at + CHUNK_HEADER_BYTES + bytes.readUInt32LE(at);
     chunks.push(bytes.subarray(at + CHUNK_HEADER_BYTES, end));
     at = end;

@@ -40,7 +40,7 @@ it.for(hasReleased() ? directions : [])(
     second.editConfig((config) => Object.assign(config, { electionTimeoutMs: 60_000, heartbeatMs: 300 }));
     const pair = [first, second];
     for (const { dir } of pair) cpSync(join(dir, 'data'), join(dir, 'kept'), { recursive: true });
-    for (let leader: TestNode | null = null; leader !== first; ) {
+    for (let leader: TestNode | null = null; leader !== first;) {
       for (const node of pair) {
         await node.kill();
         rmSync(join(node.dir, 'data'), { recursive: true });

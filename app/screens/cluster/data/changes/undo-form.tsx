@@ -13,8 +13,7 @@ import { parseChangeFilter, splitKeyPatterns, keyPatternsProblem } from './filte
 
 /** A filter provides the form's initial values. */
 export type UndoSelection =
-  | (Pick<KeyChangeFilter, 'prefix' | 'match'> & { readonly spans: RevisionSpans })
-  | KeyChangeFilter;
+  (Pick<KeyChangeFilter, 'prefix' | 'match'> & { readonly spans: RevisionSpans }) | KeyChangeFilter;
 
 interface Question {
   /** null: a field is missing or wrong. */

@@ -57,7 +57,9 @@ async function signsOfLife(
     deps.port.read(pingHostScript, null, { login: loginForInstallMode(cluster, member), signal: within });
   const [connections, { serving }] = await Promise.all([
     Promise.allSettled(lost.map(ask)),
-    keysOf(cluster.clusterId).consoleTls().then((tls) => probeClientPorts(lost, tls)),
+    keysOf(cluster.clusterId)
+      .consoleTls()
+      .then((tls) => probeClientPorts(lost, tls)),
   ]);
   signal.throwIfAborted();
   const back = lost.filter((_, at) => connections[at]?.status === 'fulfilled');

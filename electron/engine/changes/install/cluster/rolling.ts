@@ -58,7 +58,7 @@ export async function runRollingRestart(port: NodeAccess, rolling: RollingRestar
   const consent = rolling.consent ?? consentOf(found, { outage: needsEveryVoter(found) });
   const restarts: Restarts = { verb: 'restart', consent, away, signal: run.signal };
   try {
-    for (let lost = 0; left.length > 0; ) {
+    for (let lost = 0; left.length > 0;) {
       run.signal.throwIfAborted();
       const node = next(found, left);
       const stop = { ...restarts, nodeId: node.member.nodeId };

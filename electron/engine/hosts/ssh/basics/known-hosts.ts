@@ -34,8 +34,7 @@ export interface OfferedHostKey extends HostKeyLocation {
 
 /** `line`: the line that contradicts the key. `changed`: the known key of the same type, if there is one. */
 export type HostKeyJudgement =
-  | { verdict: 'known' | 'unknown' }
-  | { verdict: 'changed' | 'revoked'; line: KnownHostLine };
+  { verdict: 'known' | 'unknown' } | { verdict: 'changed' | 'revoked'; line: KnownHostLine };
 
 /** Ignores invalid lines, like ssh. */
 export function parseKnownHosts(text: string, path = ''): KnownHostLine[] {

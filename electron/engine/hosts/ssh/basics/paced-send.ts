@@ -33,7 +33,7 @@ export async function sendPaced(
     line.onArrived((arrivedBytes += bytes));
   };
   for await (const chunk of source)
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       while (sentBytes - arrivedBytes >= window.bytes) await inFlight.shift();
       const part = chunk.subarray(at, at + Math.min(MAX_CHUNK_BYTES, Math.ceil(window.bytes / CHUNKS_PER_WINDOW)));
       if (await new Promise((written) => line.to.write(part, written))) return;

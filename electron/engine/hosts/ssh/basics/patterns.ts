@@ -6,7 +6,7 @@ export function matchesSshPattern(pattern: string, text: string): boolean {
   let star = -1;
   let taken = 0;
   let at = 0;
-  for (let index = 0; index < text.length; ) {
+  for (let index = 0; index < text.length;) {
     if (pattern[at] === '*') {
       star = at++;
       taken = index;

@@ -148,7 +148,7 @@ async function walkArchive(
   const { archives, request } = deps.archive;
   const marks = toUnixMs === null ? [] : archivePositionsOf(await archives.list(request.clusterId));
   const end = marks.find(({ atUnixMs }) => atUnixMs >= (toUnixMs ?? 0) + MAX_WRITE_IN_FLIGHT_MS);
-  for (let upTo = Math.min(walk.upTo, end?.revision ?? Infinity); upTo > 1; ) {
+  for (let upTo = Math.min(walk.upTo, end?.revision ?? Infinity); upTo > 1;) {
     if (walk.count() >= limit) return upTo;
     try {
       const start = upTo;

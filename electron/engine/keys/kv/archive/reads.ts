@@ -98,7 +98,7 @@ export async function loadArchiveAroundTime(
   const upTo = Math.min(after?.revision ?? Infinity, compactedUpTo);
   const before = marks.findLast((mark) => mark.atUnixMs <= atUnixMs) ?? marks[0];
   // A file may contain writes from just after its time, and the first backup has some history from before its time.
-  for (let from = Math.min(before?.revision ?? upTo, upTo); ; ) {
+  for (let from = Math.min(before?.revision ?? upTo, upTo); ;) {
     const loaded = await archives.use({ ...request, from, upTo, isToEnd }, async (history) => history.loaded);
     if (loaded.from === 1 || (loaded.fromUnixMs ?? Infinity) <= atUnixMs) return { from: loaded.from, upTo };
     from = loaded.from - 1;

@@ -44,7 +44,7 @@ export function pairRoleOf(cluster: PairedCluster): PairRole | undefined {
 /** The side that serves this cluster's clients, which may be the cluster itself. undefined: it was destroyed. */
 export function servingSideOf({ clusterId, name, pairs }: PairedCluster & { name: string }): PairSide | undefined {
   const visited = new Set<string>();
-  for (let side: PairSide = { clusterId, name }; !visited.has(idOf(side)); ) {
+  for (let side: PairSide = { clusterId, name }; !visited.has(idOf(side));) {
     visited.add(idOf(side));
     const at = { clusterId: idOf(side), pairs };
     const next = sourceOf(at) ?? successorOf(at);
