@@ -37,7 +37,8 @@ describe.runIf(hasEtcdctl)('a restore under the original name, on a new console'
     await onFirst('node stop node-1 --yes');
     await site.succeeds('echo a long passphrase | synod cluster import-keys orders.keys --passphrase-stdin');
     expect((await site.run(RESTORE)).code).toBe(2);
-    expect(await site.succeeds(`${RESTORE} --confirm orders`)).toMatch(/orders\s+freezes\s+it/);
+    const { code, said } = await site.run(`${RESTORE} --confirm orders`);
+    expect([code, said]).toEqual([0, expect.stringMatching(/orders\s+freezes\s+it/)]);
     await site.succeeds('synod cluster restore orders.backup --into orders --confirm orders');
     await onFirst('node start node-1');
     await until('the freeze', async () => /Frozen by a standby/.exec(await onFirst('status orders')), WAIT_MS);
