@@ -1,7 +1,8 @@
 import { chmodSync, copyFileSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { RUNTIME_LIBRARY_FILE } from '../../cluster-node/shared/contract/host/host-layout.ts';
 import { patchFileSync } from '../engine/state/computer/file-patches.ts';
-import { hostRuntimes, RUNTIME_LIBRARY_FILE } from '../engine/state/computer/host-runtime.ts';
+import { hostRuntimes } from '../engine/state/computer/host-runtime.ts';
 
 /** Copies the hosts' runtime as a host gets it, with its library beside it. The copy runs on a Linux without libatomic. */
 export function copyPatchedRuntime(from: string, to: string, architecture: string): void {

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { RUNTIME_LIBRARY_FILE } from '../../electron/engine/state/computer/host-runtime.ts';
+import { RUNTIME_LIBRARY_FILE } from '../../cluster-node/shared/contract/host/host-layout.ts';
 import { patchedRuntime } from '../fixtures/patched-runtime.ts';
 import { run } from './command.ts';
 import type { HostOptions } from './host-options.ts';

@@ -28,6 +28,12 @@
  */
 export const HOME_INSTALL_FOLDER = '.synod';
 
+/**
+ * The name of the library beside a runtime's executable. It must be no longer than "libatomic.so.1". A console that
+ * removes a runtime deletes only the executable and the files that start with "node.part".
+ */
+export const RUNTIME_LIBRARY_FILE = 'node.parts.so';
+
 /** Paths relative to the home folder, with `/` as separator; `version` names a folder and is [A-Za-z0-9._-]+. */
 export const hostLayout = {
   runtime: (version: string) => `${HOME_INSTALL_FOLDER}/runtime/${version}/node`,

@@ -4,6 +4,7 @@
  * Node needs libatomic, which most servers lack. So a host gets the executable with three patches, which make it load a
  * library from its own folder instead: see docs/internals/adr/0036-runtime.md.
  */
+import { RUNTIME_LIBRARY_FILE } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { FilePatch } from './file-patches.ts';
 
 /** An npm package, and the executable `bin/node` in it. */
@@ -18,12 +19,6 @@ export interface RuntimePackage {
 }
 
 export const HOST_RUNTIME_VERSION = '26.15.1';
-
-/**
- * The library's name beside the executable. It must be no longer than "libatomic.so.1". A console that removes a runtime
- * deletes only the executable and the files that start with "node.part".
- */
-export const RUNTIME_LIBRARY_FILE = 'node.parts.so';
 
 /** The library for an architecture, in `dist/node`. Its source is in cluster-node/libatomic. */
 export const builtRuntimeLibraryOf = (architecture: string): string => `libatomic-${architecture}.so`;

@@ -8,13 +8,14 @@ import {
 import { TRUST_STORE_FILE } from '../../../../../cluster-node/shared/contract/cluster/trust.ts';
 import { tryParseJson } from '../../../../../cluster-node/shared/contract/common/parse-json.ts';
 import {
-  firstStartPathOf,
   dataDirUnder,
+  firstStartPathOf,
   type HostPaths,
   lingerFileOf,
   lingerMarkerPath,
   needrestartOverrideOf,
   nodeLayout,
+  RUNTIME_LIBRARY_FILE,
   SYSTEM_USER,
   unitWantsLinkOf,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
@@ -22,7 +23,6 @@ import { type Labelled, labelOf } from '../../../../contract/model/labels.ts';
 import type { LoginLifetime } from '../../../hosts/registry/facts.ts';
 import { migrateNodeFileText } from '../../../migrations/host-files.ts';
 import type { NodeTlsKeys } from '../../../state/certificates/node-keys.ts';
-import { RUNTIME_LIBRARY_FILE } from '../../../state/computer/host-runtime.ts';
 import type { GenerationStart, StoredCluster } from '../../../state/store/records.ts';
 import { backupSenderResources } from './backup-sender.ts';
 import { bootStartOf, cronStartOf } from './boot-start.ts';
