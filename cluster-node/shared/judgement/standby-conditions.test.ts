@@ -16,6 +16,15 @@ it('calls a replaced cluster an outage only if its successor is destroyed, or si
   expect([isOrphan([detached]), isOrphan([silent], 'serves')]).toEqual([false, false]);
 });
 
+it('warns that a replaced cluster still accepts writes, unless it is closed or its successor was destroyed', () => {
+  const replacedBy = (state: 'serves' | 'unknown' | 'destroyed') => ({ successor: { name: 'second', state } });
+  for (const state of ['serves', 'unknown'] as const)
+    expect(say([{}, {}, {}], replacedBy(state))).toBe('warn Replaced by second, but still accepts writes.');
+  expect(say([{}, {}, {}], replacedBy('destroyed'))).toBe('ok Fine.');
+  expect(say([serving({ standby: closeStandby })], replacedBy('serves'))).not.toContain('accepts writes');
+  expect(conditionsOf(['stopped'], replacedBy('serves'))).not.toContain('replacedByStandby');
+});
+
 it('calls a successor without clients an outage only after 30 s, and only if no node knows of a client', () => {
   const waiting = (clientsAwaitedMs?: number) =>
     serving({ standby: { ...closeStandby, stage: 'released', clientsAwaitedMs } });

@@ -4,6 +4,7 @@ import type { FormerSource } from '../contract/clients/former-source.ts';
 import { formatServiceParts } from '../contract/clients/service-summary.ts';
 import { standbysWithoutReceiversIn } from '../contract/clients/serving.ts';
 import {
+  isClosedIn,
   isStandbyStage,
   outdatedServiceIn,
   type StandbyReport,
@@ -14,6 +15,7 @@ import { formatDuration, pluralize, roundDuration } from '../contract/common/wor
 import {
   clusterHealthRule,
   type ClusterSituation,
+  type ConditionOccurrence,
   conditionOccurrence,
   type HealthCondition,
   tenselessOccurrence,
@@ -105,6 +107,15 @@ function missingSuccessorOf({ successor, nodes }: ClusterSituation): string | nu
   return isSilent ? `Its successor${successor ? ` ${successor.name}` : ''} no longer calls it, and may be lost.` : null;
 }
 
+/** Only a console knows of a successor that has not reached this cluster. */
+function unfrozenSourceOf({ successor, quorum, nodes }: ClusterSituation): ConditionOccurrence | null {
+  if (successor === undefined || successor.state === 'destroyed' || !quorum.hasQuorum) return null;
+  if (isClosedIn(nodes.map(({ report }) => report?.serving))) return null;
+  const { name } = successor;
+  const text = `${name} has replaced this cluster without freezing it, and lacks the writes that it accepts. Move its clients to ${name}, and export those writes. Then make this cluster a standby of ${name}, or destroy it.`;
+  return { ...tenselessOccurrence(text), headline: `Replaced by ${name}, but still accepts writes` };
+}
+
 const failureOf = ({ failure }: StandbyReport) => (failure === null ? '' : ` The last attempt failed: ${failure}.`);
 
 /** A node that has not heard of the first client yet must not outweigh one that has. */
@@ -167,7 +178,8 @@ export const frozenConditions = {
   },
   replacedByStandby: {
     rule: clusterHealthRule((now) => {
-      if (!isFrozen(now, 'replaced') || missingSuccessorOf(now) !== null) return null;
+      if (!isFrozen(now, 'replaced')) return unfrozenSourceOf(now);
+      if (missingSuccessorOf(now) !== null) return null;
       const { cluster, successor } = now;
       const lacked = successor?.found && describeLackedWrites(successor.found, cluster.name, successor.name);
       const first = lacked ? ` ${lacked} Export them first.` : '';
