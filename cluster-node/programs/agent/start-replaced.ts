@@ -13,9 +13,10 @@ export async function startAsReplaced(
   replacement: Replacement | undefined,
   start: () => Promise<ServiceState>,
 ): Promise<ServiceState> {
-  if (replacement === undefined) return start();
   const path = join(dirname(downtimePath), nodeLayout.replacement);
-  await rm(path, { force: true });
+  // An earlier start has left its note if the node never came up. A folder that cannot be changed has none.
+  await rm(path, { force: true }).catch(() => undefined);
+  if (replacement === undefined) return start();
   // The agent may be root, so it follows no link in the node's folder. A new node has no folder yet, and no data.
   const file = await open(path, 'wx').catch(nullIfMissing);
   try {

@@ -1,0 +1,23 @@
+import { existsSync } from 'node:fs';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { ServiceState } from '../../shared/contract/calls/sample.ts';
+import type { Replacement } from '../../shared/contract/clients/standby.ts';
+import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
+import { startAsReplaced } from './start-replaced.ts';
+
+test('the note of a start that has not finished does not freeze the cluster at a start after its thaw', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'synod-replaced-'));
+  const findsNote = async (replacement: Replacement | undefined, reason: string | null) => {
+    let isFound = false;
+    await startAsReplaced({ downtimePath: join(folder.path, 'downtime') }, replacement, async () => {
+      isFound = existsSync(join(folder.path, nodeLayout.replacement));
+      return { reason } as ServiceState;
+    });
+    return isFound;
+  };
+  expect(await findsNote({ successorId: 'c-standby1', isDetached: false }, 'it does not answer')).toBe(true);
+  expect(await findsNote(undefined, null)).toBe(false);
+});
