@@ -1,7 +1,12 @@
 /** What a standby holds when its source is restored or recovered, and whether promoting it would lose less. Pure. */
 import { formatLag } from '../../../../cluster-node/shared/judgement/standby-conditions.ts';
 import type { DataLossReport } from '../../../contract/changes/recovery.ts';
-import { type ClusterStatus, isServing, standbyReportOf } from '../../monitoring/status/cluster-status.ts';
+import {
+  type ClusterStatus,
+  highestRevisionOf,
+  isServing,
+  standbyReportOf,
+} from '../../monitoring/status/cluster-status.ts';
 import { advice } from '../../state/failures/pure/advice.ts';
 import { type Cell, standbysIn } from './situation.ts';
 
@@ -13,9 +18,6 @@ interface Held {
 
 /** Whether the standby has writes that the change would lose. null: it may have. */
 type HasMore = (held: Held, source: ClusterStatus) => boolean | null;
-
-const highestRevisionOf = ({ members }: ClusterStatus) =>
-  Math.max(0, ...members.map(({ sample }) => sample?.revision ?? 0));
 
 /** A source that serves has all that its standby has, so its restore is meant to take writes back. */
 export const onRestore = (backupRevision: number | undefined) =>

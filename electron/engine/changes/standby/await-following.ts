@@ -4,7 +4,7 @@ import {
   STANDBY_BEHIND_AFTER_MS,
   STANDBY_STOP_TEXTS,
 } from '../../../../cluster-node/shared/judgement/standby-conditions.ts';
-import { type ClusterStatus, standbyReportOf } from '../../monitoring/status/cluster-status.ts';
+import { highestRevisionOf, standbyReportOf } from '../../monitoring/status/cluster-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import { pairsAfterReport } from '../../state/store/pure/pairs.ts';
@@ -39,11 +39,10 @@ export function endingAsStandby(plan: ChangePlan<ProvisioningDeps>, more = ''): 
 
 /** Waits for as long as the standby makes progress. */
 async function awaitFollowing({ deps: { nodes, clock }, cluster: { clusterId, name }, run }: ClusterStepContext) {
-  const revisionOf = ({ members }: ClusterStatus) => Math.max(0, ...members.map(({ sample }) => sample?.revision ?? 0));
   const wait = { clusterId, timeoutMs: progressTimeoutsMs.start, signal: run.signal };
   const beganAtUnixMs = clock();
   for (;;) {
-    const before = revisionOf(nodes.status(clusterId));
+    const before = highestRevisionOf(nodes.status(clusterId));
     const found = await waitForStatus(nodes, wait, (status) => {
       const { isFirstHand, stop = null, lagMs = null, source = '' } = standbyReportOf(status) ?? {};
       const isCurrent = lagMs !== null && lagMs < Math.min(STANDBY_BEHIND_AFTER_MS, clock() - beganAtUnixMs);
@@ -51,7 +50,7 @@ async function awaitFollowing({ deps: { nodes, clock }, cluster: { clusterId, na
     });
     if (typeof found === 'object' && found !== null) return found;
     const status = nodes.status(clusterId);
-    if (found === null && revisionOf(status) > before) continue;
+    if (found === null && highestRevisionOf(status) > before) continue;
     const cause = found
       ? STANDBY_STOP_TEXTS[found]
       : `The last attempt failed: ${standbyReportOf(status)?.failure ?? 'the cause is unknown'}.`;

@@ -207,6 +207,10 @@ export function standbyReportOf({ members }: ClusterStatus): StandbyReport | und
   return standbyReportIn(members.map(({ sample }) => sample?.serving));
 }
 
+/** 0: no node reports. */
+export const highestRevisionOf = ({ members }: ClusterStatus) =>
+  Math.max(0, ...members.map(({ sample }) => sample?.revision ?? 0));
+
 export const isFrozenByStandby = ({ members }: ClusterStatus) => members.some(({ sample }) => sample?.serving.freeze);
 
 export const isClosedToClients = ({ members }: ClusterStatus) =>
