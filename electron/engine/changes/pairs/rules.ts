@@ -2,7 +2,12 @@
 import type { Remedy } from '../../../contract/model/remedies.ts';
 import { canStartFrozen } from '../../migrations/minimum-release.ts';
 import { isFrozenByStandby, isServing, standbyReportOf } from '../../monitoring/status/cluster-status.ts';
-import { followedSourceOf, replacementAtStart, replacementOf } from '../../monitoring/status/pair-status.ts';
+import {
+  followedSourceOf,
+  followsClosely,
+  replacementAtStart,
+  replacementOf,
+} from '../../monitoring/status/pair-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { advice } from '../../state/failures/pure/advice.ts';
 import { formerSourceOf, servingSideOf, sourceOf, standbysOf } from '../../state/store/pure/pairs.ts';
@@ -194,14 +199,11 @@ export const leavesSource: Cell = (situation) => {
   const source = statusOf(servingSideOf(status.cluster));
   if (standbyReportOf(status)?.stage === 'promoting')
     return { warnings: [{ kind: 'outage', text: `${name} is being promoted, so ${owner} may stay frozen.` }] };
-  const isAway = source !== undefined && isServing(source) !== true;
-  return {
-    warnings: [
-      isAway
-        ? `${why}, and ${owner} does not respond. ${name} may have the last copy of its data.`
-        : `${why}. ${owner} goes on serving its clients.`,
-    ],
-  };
+  // Only the standby reports on etcd, and on a cluster that this console lacks or has destroyed.
+  if (source ? isServing(source) === true : followsClosely(status))
+    return { warnings: [`${why}. ${owner} goes on serving its clients.`] };
+  const state = source ? 'does not respond' : 'may be lost';
+  return { warnings: [`${why}, and ${owner} ${state}. ${name} may have the last copy of its data.`] };
 };
 
 export const leavesSuccessor: Cell = (situation) => {

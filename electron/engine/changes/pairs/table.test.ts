@@ -114,6 +114,18 @@ describe('the table of pairs', () => {
     expect([configure({ leaderSite: 'b' }), configure({ maxTxnOps: 500 }, ofEtcd)]).toEqual([undefined, undefined]);
   });
 
+  it('warns of the last copy before a standby is destroyed, unless its source is known to serve', () => {
+    const destroy = (nodes: Record<string, Change>) =>
+      judge({ kind: 'clusterDestroy' }, { pairs: FOLLOWING, nodes }).text;
+    const behind: Change = {
+      sample: { serving: { ...idleNodeSample.serving, standby: { ...closeStandby, lagMs: 60_000 } } },
+    };
+    for (const nodes of [{ west: behind }, { west: STOPPED }, { west: behind, east: STOPPED }])
+      expect(destroy(nodes)).toContain('may have the last copy');
+    for (const nodes of [{ west: followsAt(5) }, { west: STOPPED, east: UP }])
+      expect(destroy(nodes)).toContain('goes on serving');
+  });
+
   it('allows a restore into a frozen cluster once its successor is destroyed', () => {
     const pairs = [pair('east', 'west', 'orphaned')];
     expect(judge({ kind: 'clusterRestore' }, { pairs, nodes: { east: UP } }).refusal).toBeUndefined();

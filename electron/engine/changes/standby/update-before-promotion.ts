@@ -1,7 +1,7 @@
 /** A promotion first brings the standby up to date. What it cannot bring is a risk. */
 import { formatServiceParts } from '../../../../cluster-node/shared/contract/clients/service-summary.ts';
-import { STANDBY_BEHIND_AFTER_MS } from '../../../../cluster-node/shared/judgement/standby-conditions.ts';
 import { type ClusterStatus, standbyReportOf } from '../../monitoring/status/cluster-status.ts';
+import { followsClosely } from '../../monitoring/status/pair-status.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import type { ClusterStep, ProvisioningDeps } from '../install/cluster/rollout.ts';
@@ -11,11 +11,6 @@ import { isRiskAccepted, type PlannedRisk } from '../runner/risks.ts';
 import { describeServiceGap } from './copy-service.ts';
 import { findServiceGap, followedClusterId, reportedOutdatedParts, type ServiceGap } from './service-gap.ts';
 import { closeServiceGap } from './update-standby.ts';
-
-function followsClosely(status: ClusterStatus): boolean {
-  const { isFirstHand = false, lagMs = null } = standbyReportOf(status) ?? {};
-  return isFirstHand && lagMs !== null && lagMs < STANDBY_BEHIND_AFTER_MS;
-}
 
 /** Reads the source's record, unless the standby's nodes have just found that nothing differs. */
 export async function findGapBeforePromotion(deps: ReadOnlyChangeContext<ProvisioningDeps>, status: ClusterStatus) {

@@ -1,6 +1,7 @@
 /** A cluster's roles in its pairs, and the advice that follows from them. Pure. */
 import { isStandbyStage, type Replacement } from '../../../../cluster-node/shared/contract/clients/standby.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { STANDBY_BEHIND_AFTER_MS } from '../../../../cluster-node/shared/judgement/standby-conditions.ts';
 import type { PairRole, PairView } from '../../../contract/model/pair-view.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';
 import {
@@ -40,6 +41,12 @@ function isUnrecordedStandby({ cluster, operations = [] }: ClusterStatus): boole
 
 export const followedSourceOf = ({ cluster }: ClusterStatus): PairSide | undefined =>
   sourceOf(cluster) ?? cluster.duties?.standby;
+
+/** The standby's leader has reached its source, and caught up, within the last seconds. */
+export function followsClosely(status: ClusterStatus): boolean {
+  const { isFirstHand = false, lagMs = null } = standbyReportOf(status) ?? {};
+  return isFirstHand && lagMs !== null && lagMs < STANDBY_BEHIND_AFTER_MS;
+}
 
 /** The cluster that serves in place of this frozen one, or in place of this standby's source. */
 export function replacementOf(cluster: Named): PairSide | undefined {
