@@ -84,9 +84,9 @@ export function changesByKey(
       const revision = versions.revision(ref);
       if (revision < from) break;
       if (revision > upTo) continue;
-      // One transaction may have put a key and then deleted it.
-      const isUndone = found.at(-1)?.revision === revision && found.at(-1)?.key === key;
-      found.splice(isUndone ? -1 : found.length, 0, { revision, key, ref });
+      // One transaction may have changed the key several times.
+      const at = 1 + found.findLastIndex((other) => other.revision !== revision || other.key !== key);
+      found.splice(at, 0, { revision, key, ref });
     }
     return isWithinLimits();
   });
@@ -95,7 +95,7 @@ export function changesByKey(
 
 /** The key-value pair that this change replaced. `NO_VERSION`: the key did not exist, or that pair was compacted. */
 export function previousVersion(versions: VersionStore, { revision, ref }: KeyChange): VersionRef {
-  const before = versions.at(versions.previous(ref), revision - 1);
+  const before = versions.version(ref) === 1 ? NO_VERSION : versions.at(versions.previous(ref), revision - 1);
   return before === NO_VERSION || versions.isDeletion(before) ? NO_VERSION : before;
 }
 

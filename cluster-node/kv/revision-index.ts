@@ -56,10 +56,12 @@ export class RevisionIndex {
     this.size++;
   }
 
-  /** Swaps the two changes that were added last, which both have this revision. */
-  swapLast(revision: number): void {
+  /** Moves the change that was added last before `later`, which was added just before it. Both have this revision. */
+  moveLastBefore(revision: number, later: VersionRef): void {
     const page = this.#pages.get(pageOf(revision));
-    page?.refs.subarray(page.length - 2, page.length).reverse();
+    if (page === undefined || revision < this.keptFrom) return;
+    const [last, at] = [refAt(page, page.length - 1), page.refs.lastIndexOf(later, page.length - 1)];
+    page.refs.copyWithin(at + 1, at, page.length - 1)[at] = last;
   }
 
   /** The number of changes in these revisions, both inclusive. Counting may stop once it is above `atMost`. */

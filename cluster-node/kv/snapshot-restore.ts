@@ -279,9 +279,9 @@ class Builder {
     const newer = this.#newer;
     if (this.#key === null) return 'a version has no key';
     const limit = newer === null ? this.#revision : newer.revision - 1;
-    // One transaction may have put the key and then deleted it.
-    const isUndone = newer?.version === 0 && fields.version > 0 && fields.revision === limit + 1;
-    if (!(fields.revision > 1 && (fields.revision <= limit || isUndone))) return 'versions are out of order';
+    // One transaction may have put the key and then deleted it, or in etcd the other way round.
+    const alternates = newer?.revision === fields.revision && (newer.version === 0) !== (fields.version === 0);
+    if (!(fields.revision > 1 && (fields.revision <= limit || alternates))) return 'versions are out of order';
     if (newer !== null && newer.revision <= this.#compactedUpTo) return 'a version should have been compacted';
     if (newer === null && fields.lease !== 0n && store.leases.get(fields.lease) === undefined)
       return 'a key is attached to a lease that does not exist';

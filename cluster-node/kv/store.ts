@@ -320,8 +320,8 @@ export class MvccStore {
     const { revision } = version;
     const ref = isPair || revision === this.#compactedUpTo ? versions.add(version) : versions.addDeletion(revision);
     this.byRevision.add(revision, ref);
-    // One transaction may have put the key and then deleted it.
-    if (newer !== NO_VERSION && versions.revision(newer) === revision) this.byRevision.swapLast(revision);
+    // One transaction may have changed the key several times.
+    if (newer !== NO_VERSION && versions.revision(newer) === revision) this.byRevision.moveLastBefore(revision, newer);
     if (newer !== NO_VERSION) versions.setPrevious(newer, ref);
     else {
       this.#keys.set(keyText(version.key), ref);

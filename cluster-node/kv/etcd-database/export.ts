@@ -52,10 +52,15 @@ function* listHistory(view: MvccStoreView): Generator<void, History, void> {
       const revision = versions.revision(ref);
       if (revision > view.revision) continue;
       if (!versions.isKept(ref, compactedUpTo)) break;
-      const key = versions.isDeletion(ref) ? keys.push(at.key) - 1 : 0;
-      // Deletions come last in their revision, because one transaction may have put a key and then deleted it.
-      rows.add({ ref, key, rank: 2 * revision + Number(versions.isDeletion(ref)) });
-      if (versions.isLastKept(ref, compactedUpTo)) break;
+      const isDeletion = versions.isDeletion(ref);
+      const isLast = versions.isLastKept(ref, compactedUpTo);
+      const previous = isDeletion || isLast ? NO_VERSION : versions.previous(ref);
+      // One transaction may have deleted a key, put it, and deleted it again. All other deletions come last in their revision.
+      const wasDeleted = previous !== NO_VERSION && versions.revision(previous) === revision;
+      if (wasDeleted) rows.add({ ref: previous, key: keys.push(at.key) - 1, rank: 2 * revision });
+      rows.add({ ref, key: isDeletion ? keys.push(at.key) - 1 : 0, rank: 2 * revision + Number(isDeletion) });
+      if (isLast) break;
+      if (wasDeleted) ref = previous;
     }
   }
   return { keys, rows, order: yield* rows.orderBy('rank', 2 * view.revision + 1) };
