@@ -6,10 +6,10 @@ import { inspectionCalls, inspectionMethodPath } from '../../shared/contract/cli
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { hasGrpcCode, REVISION_REQUEST, type SourceClient } from './source-client.ts';
 import { haveUsersChanged, readUsersFromSnapshot } from './source-users.ts';
+import { createSourceWatch } from './source-watch.ts';
 import type { SourceAccess } from './source.ts';
 
 const RANGE = '/etcdserverpb.KV/Range';
-const ALL_KEYS = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 const { GET, ACTIVATE, DEACTIVATE } = pb.AlarmRequest_AlarmAction;
 
 /** `scratchPath`: where a snapshot of the source may be stored for a moment. */
@@ -31,16 +31,7 @@ export function createEtcdSource(client: SourceClient, scratchPath: string): Sou
   return {
     id: client.etcdClusterId,
     revision: async () => Number(pb.RangeResponse.decode(await client.unary(RANGE, REVISION_REQUEST)).header?.revision),
-    async *watch(fromRevision) {
-      const value = { ...ALL_KEYS, startRevision: BigInt(fromRevision), fragment: true };
-      const request = pb.WatchRequest.fromPartial({ requestUnion: { $case: 'createRequest', value } });
-      const connection = await client.connection();
-      for await (const message of connection.stream(
-        '/etcdserverpb.Watch/Watch',
-        pb.WatchRequest.encode(request).finish(),
-      ))
-        yield pb.WatchResponse.decode(message);
-    },
+    watch: createSourceWatch(client),
     async range(request) {
       try {
         const encoded = pb.RangeRequest.encode(pb.RangeRequest.create(request)).finish();

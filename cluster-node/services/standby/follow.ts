@@ -1,12 +1,6 @@
 /** Watches all keys of the source, and proposes each revision as one command. */
 import type { WatchResponse } from '../../shared/contract/etcd/rpc.ts';
-import {
-  commandBytesOf,
-  followedRevisionOf,
-  hasManyDeletions,
-  type SourceChange,
-  sourceChangeOf,
-} from './followed-revision.ts';
+import { RevisionCollector, sourceChangeOf } from './followed-revision.ts';
 import { type StandbyDeps, StandbyStopError } from './source.ts';
 
 /** Limits on the commands that are proposed and not applied. */
@@ -22,13 +16,24 @@ export async function followRevisions({ source, node, signal }: StandbyDeps): Pr
   let pendingBytes = 0;
   let isOver = false;
 
-  const propose = async (revision: number, changes: readonly SourceChange[]) => {
+  const begin = (revision: number) => {
     if (revision !== next++) throw new StandbyStopError('differs', `the source has skipped revision ${next - 1}`);
-    if (hasManyDeletions(changes)) await Promise.all(pending);
+    return new RevisionCollector(revision);
+  };
+
+  const condense = async (changes: RevisionCollector) => {
+    await Promise.all(pending);
+    if (node.machine.revision !== changes.revision - 1)
+      throw new Error(`revision ${changes.revision} is not the next one`);
+    changes.condense(node.machine);
+  };
+
+  const propose = async (changes: RevisionCollector) => {
+    const { revision } = changes;
+    if (changes.isLarge) await condense(changes);
     signal.throwIfAborted();
     if (isOver) throw new Error('an earlier revision has failed');
-    const bytes = commandBytesOf(changes);
-    const request = followedRevisionOf(revision, changes, node.machine);
+    const { request, bytes } = changes.finish();
     const applied: Promise<void> = node
       .propose({ kind: 'follow', request })
       .then((outcome) => {
@@ -46,28 +51,32 @@ export async function followRevisions({ source, node, signal }: StandbyDeps): Pr
     if (pending.size >= MAX_PENDING || pendingBytes >= MAX_PENDING_BYTES) await Promise.all(pending);
   };
 
+  /** A response may hold many revisions, and a revision may continue in the next response if this one is a fragment. */
   const watch = async () => {
-    for await (const { revision, changes } of revisionsIn(source.watch(next))) await propose(revision, changes);
+    let held: RevisionCollector | null = null;
+    for await (const response of source.watch(next)) {
+      for (const change of changesIn(response)) {
+        const revision = Number(change.pair.modRevision);
+        if (held?.revision !== revision) {
+          if (held !== null) await propose(held);
+          held = begin(revision);
+        }
+        held.add(change);
+        if (held.isFull) await condense(held);
+      }
+      if (held === null || response.fragment || response.events.length === 0) continue;
+      await propose(held);
+      held = null;
+    }
     throw new Error('the source has ended the watch');
   };
   // A quiet watch would not notice that a proposal has failed.
   await Promise.race([watch(), failed.promise]).finally(() => (isOver = true));
 }
 
-/** A response may hold many revisions, and a revision may continue in the next response if this one is a fragment. */
-async function* revisionsIn(responses: AsyncIterable<WatchResponse>) {
-  const held = { revision: 0, changes: [] as SourceChange[] };
-  const release = () => (held.changes.length === 0 ? [] : [{ ...held, changes: held.changes.splice(0) }]);
-  for await (const { events, fragment, canceled, cancelReason, compactRevision } of responses) {
-    if (compactRevision > 0n)
-      throw new StandbyStopError('compacted', `the source has compacted its history up to revision ${compactRevision}`);
-    if (canceled) throw new Error(`the source has cancelled the watch: ${cancelReason}`);
-    for (const change of events.map(sourceChangeOf)) {
-      const revision = Number(change.pair.modRevision);
-      if (held.revision !== revision) yield* release();
-      held.revision = revision;
-      held.changes.push(change);
-    }
-    if (!fragment && events.length > 0) yield* release();
-  }
+function changesIn({ events, canceled, cancelReason, compactRevision }: WatchResponse) {
+  if (compactRevision > 0n)
+    throw new StandbyStopError('compacted', `the source has compacted its history up to revision ${compactRevision}`);
+  if (canceled) throw new Error(`the source has cancelled the watch: ${cancelReason}`);
+  return events.map(sourceChangeOf);
 }

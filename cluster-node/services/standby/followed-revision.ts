@@ -1,6 +1,11 @@
-/** Turns the events of one revision into the command that repeats them. */
+/**
+ * Turns the events of one revision into the command that repeats them.
+ *
+ * A small request can cause gigabytes of events: the deletion of a range, the end of a lease, or puts that keep their
+ * values. Such events are condensed as they arrive, so that neither the node's memory nor the command grows with them.
+ */
 import type { KeyValueMachine } from '../../kv/machine.ts';
-import { keyText } from '../../kv/ordered-map.ts';
+import { type KeyText, keyText } from '../../kv/ordered-map.ts';
 import type { FollowedRevision } from '../../kv/standby.ts';
 import { NO_VERSION } from '../../kv/versions.ts';
 import { MAX_REQUEST_BYTES } from '../../shared/contract/cluster/cluster-settings.ts';
@@ -13,18 +18,24 @@ import {
 } from '../../shared/contract/etcd/rpc.ts';
 import { StandbyStopError } from './source.ts';
 
-/** A revision with more deletions than this is logged as ranges. */
-const MAX_LISTED_DELETIONS = 1000;
-/** Leaves room for the largest value that a source may have. */
+/** Limits on the changes that are not condensed. */
+const MAX_LISTED_CHANGES = 1000;
+const MAX_LISTED_BYTES = 2 * 2 ** 20;
+/** Leaves room for the largest request that a node accepts. */
 const MAX_COMMAND_BYTES = MAX_REQUEST_BYTES + 2 ** 20;
-const CHANGE_OVERHEAD_BYTES = 40;
+/** Upper bound on the size of an operation or a comparison, besides its keys and value. */
+const OVERHEAD_BYTES = 32;
 const NOTHING = new Uint8Array(0);
+
+type Machine = Pick<KeyValueMachine, 'keys' | 'leases'>;
 
 export interface SourceChange {
   readonly pair: KeyValue;
   readonly isDeletion: boolean;
   /** The deletion covers all keys up to this one, which is excluded. */
   readonly rangeEnd?: Uint8Array;
+  /** The put leaves the key's value as it is. */
+  readonly ignoreValue?: true;
 }
 
 export const sourceChangeOf = ({ type, kv = KeyValue.create() }: Event): SourceChange => ({
@@ -32,83 +43,144 @@ export const sourceChangeOf = ({ type, kv = KeyValue.create() }: Event): SourceC
   isDeletion: type === EventType.DELETE,
 });
 
-/** An upper bound on the size of the command. */
-export const commandBytesOf = (changes: readonly SourceChange[]): number =>
-  changes.reduce((sum, { pair }) => sum + CHANGE_OVERHEAD_BYTES + 3 * pair.key.length + pair.value.length, 0);
+const operationBytesOf = ({ pair, rangeEnd = NOTHING }: SourceChange) =>
+  OVERHEAD_BYTES + pair.key.length + pair.value.length + rangeEnd.length;
 
-/** Whether `followedRevisionOf` needs a machine that is at the revision before. */
-export const hasManyDeletions = (changes: readonly SourceChange[]): boolean =>
-  changes.length > MAX_LISTED_DELETIONS && changes.filter((one) => one.isDeletion).length > MAX_LISTED_DELETIONS;
+export class RevisionCollector {
+  readonly revision: number;
+  #listed: SourceChange[] = [];
+  #listedBytes = 0;
+  readonly #condensed: SourceChange[] = [];
+  #condensedBytes = 0;
+  readonly #putKeys: KeyText[] = [];
+  /** The lease whose keys are all that the condensed changes delete. null: there is none. undefined: no change yet. */
+  #lease: { readonly id: bigint; keysLeft: number } | null | undefined;
 
-/** Throws StandbyStopError. */
-export function followedRevisionOf(
-  revision: number,
-  all: readonly SourceChange[],
-  machine: Pick<KeyValueMachine, 'keys' | 'leases'>,
-): FollowedRevision {
-  const changes = hasManyDeletions(all) ? withRanges(all, machine.keys) : all;
-  const bytes = commandBytesOf(changes);
-  if (bytes <= MAX_COMMAND_BYTES) {
-    const txn = { compare: expectationsOf(revision, changes), success: changes.map(operationOf), failure: [] };
-    return { revision, txn, endedLease: 0n };
+  constructor(revision: number) {
+    this.revision = revision;
   }
-  const endedLease = leaseEndedBy(all, machine);
-  if (endedLease === 0n) throw new StandbyStopError('tooLarge', `revision ${revision} has about ${bytes} bytes`);
-  return { revision, txn: { compare: [], success: [], failure: [] }, endedLease };
+
+  add(change: SourceChange): void {
+    this.#listed.push(change);
+    this.#listedBytes += operationBytesOf(change);
+  }
+
+  /** Call `condense` before the next change. */
+  get isFull(): boolean {
+    return this.#listed.length >= MAX_LISTED_CHANGES || this.#listedBytes >= MAX_LISTED_BYTES;
+  }
+
+  /** Call `condense` once more before `finish`. */
+  get isLarge(): boolean {
+    return this.#condensedBytes > 0;
+  }
+
+  /** The machine must be at the revision before. */
+  condense(machine: Machine): void {
+    const listed = this.#listed;
+    [this.#listed, this.#listedBytes] = [[], 0];
+    this.#countAgainstLease(listed, machine);
+    for (let at = 0; at < listed.length && this.#condensedBytes <= MAX_COMMAND_BYTES; ) {
+      const first = listed[at] as SourceChange;
+      const end = first.isDeletion ? this.#endOfRange(listed, at, machine) : at + 1;
+      const change = end > at + 1 ? rangeOf(first, listed[end - 1] as SourceChange) : withoutKeptValue(first, machine);
+      if (!change.isDeletion) this.#putKeys.push(keyText(change.pair.key));
+      // The key is a view of the received bytes, and would keep them all in memory.
+      this.#condensed.push({ ...change, pair: { ...change.pair, key: Buffer.from(change.pair.key) } });
+      this.#condensedBytes += operationBytesOf(change);
+      at = end;
+    }
+  }
+
+  /** `bytes` is an upper bound on the size of the command. Throws StandbyStopError. */
+  finish(): { request: FollowedRevision; bytes: number } {
+    const { revision } = this;
+    const bytes = this.#condensedBytes + this.#listedBytes;
+    if (bytes > MAX_COMMAND_BYTES) {
+      if (this.#lease?.keysLeft !== 0)
+        throw new StandbyStopError('tooLarge', `revision ${revision} has at least ${bytes} bytes`);
+      const txn = { compare: [], success: [], failure: [] };
+      return { request: { revision, txn, endedLease: this.#lease.id }, bytes: OVERHEAD_BYTES };
+    }
+    const changes = this.isLarge ? [...this.#condensed, ...this.#listed] : this.#listed;
+    const checkedBytes = changes.reduce((sum, { pair }) => sum + OVERHEAD_BYTES + pair.key.length, bytes);
+    // Without the comparisons, the next comparison of all keys still finds a difference.
+    const compare = checkedBytes <= MAX_COMMAND_BYTES ? expectationsOf(changes) : [];
+    const txn = { compare, success: changes.map(operationOf), failure: [] };
+    return { request: { revision, txn, endedLease: 0n }, bytes: checkedBytes };
+  }
+
+  /** The index after the deletions from `at` on that leave no key between them. */
+  #endOfRange(changes: readonly SourceChange[], at: number, { keys }: Machine): number {
+    const from = keyText((changes[at] as SourceChange).pair.key);
+    // The machine lacks the keys that this revision has created so far, and a range must spare them.
+    const bound = this.#putKeys.reduce<KeyText | null>(
+      (lowest, key) => (key > from && (lowest === null || key < lowest) ? key : lowest),
+      null,
+    );
+    let end = at;
+    keys.forEachFrom(from, (newest, key) => {
+      const next = changes[end];
+      if (!next?.isDeletion || (bound !== null && key >= bound)) return false;
+      const wanted = keyText(next.pair.key);
+      if (keys.versions.isDeletion(newest)) return key < wanted;
+      end += Number(key === wanted);
+      return key === wanted;
+    });
+    return Math.max(end, at + 1);
+  }
+
+  #countAgainstLease(changes: readonly SourceChange[], { keys, leases }: Machine): void {
+    if (this.#lease === null) return;
+    const first = keys.latest(changes[0]?.pair.key ?? NOTHING);
+    const lease = leases.get(this.#lease?.id ?? (first === NO_VERSION ? 0n : keys.versions.lease(first)));
+    const isOfLease = lease && changes.every(({ pair, isDeletion }) => isDeletion && lease.keys.has(keyText(pair.key)));
+    this.#lease = isOfLease
+      ? { id: lease.id, keysLeft: (this.#lease?.keysLeft ?? lease.keys.size) - changes.length }
+      : null;
+  }
 }
 
-/** Each key must have the version that it had at the source. That detects a source whose history was replaced. */
-function expectationsOf(revision: number, changes: readonly SourceChange[]): Compare[] {
-  const seen = new Set<string>();
-  return changes.flatMap(({ pair: { key, version }, isDeletion }): Compare | [] => {
-    const isRepeated = seen.has(keyText(key));
-    seen.add(keyText(key));
-    if (isRepeated && isDeletion) return [];
-    if (isRepeated)
-      throw new StandbyStopError('differs', `revision ${revision} puts a key that it has already changed`);
+const rangeOf = (first: SourceChange, last: SourceChange): SourceChange => ({
+  ...first,
+  rangeEnd: Buffer.concat([last.pair.key, Uint8Array.of(0)]),
+});
+
+function withoutKeptValue(change: SourceChange, { keys }: Machine): SourceChange {
+  const { pair, isDeletion } = change;
+  const latest = isDeletion ? NO_VERSION : keys.latest(pair.key);
+  const isKept =
+    latest !== NO_VERSION &&
+    keys.versions.version(latest) + 1 === Number(pair.version) &&
+    Buffer.compare(keys.versions.value(latest), pair.value) === 0;
+  return isKept ? { ...change, pair: { ...pair, value: NOTHING }, ignoreValue: true } : change;
+}
+
+/**
+ * Each key must have the version that it had at the source. That detects a source whose history was replaced. Only a key's
+ * first change counts, because a transaction may delete a key and put it again.
+ */
+function expectationsOf(changes: readonly SourceChange[]): Compare[] {
+  const seen = new Set<KeyText>();
+  const ranges: (readonly [from: KeyText, end: KeyText])[] = [];
+  return changes.flatMap(({ pair: { key, version }, isDeletion, rangeEnd }): Compare | [] => {
+    const text = keyText(key);
+    const isRepeated = seen.has(text) || (!isDeletion && ranges.some(([from, end]) => from <= text && text < end));
+    seen.add(text);
+    if (rangeEnd !== undefined) ranges.push([text, keyText(rangeEnd)]);
+    if (isRepeated) return [];
     const [result, value] = isDeletion ? [Comparison.GREATER, 0n] : [Comparison.EQUAL, version - 1n];
     return { key, rangeEnd: NOTHING, target: Target.VERSION, result, targetUnion: { $case: 'version', value } };
   });
 }
 
-function operationOf({ pair: { key, value, lease }, isDeletion, rangeEnd = NOTHING }: SourceChange): RequestOp {
+function operationOf({
+  pair: { key, value, lease },
+  isDeletion,
+  rangeEnd = NOTHING,
+  ignoreValue,
+}: SourceChange): RequestOp {
   if (isDeletion) return { request: { $case: 'requestDeleteRange', value: { key, rangeEnd, prevKv: false } } };
-  const put = { key, value, lease, prevKv: false, ignoreValue: false, ignoreLease: false };
+  const put = { key, value, lease, prevKv: false, ignoreValue: ignoreValue ?? false, ignoreLease: false };
   return { request: { $case: 'requestPut', value: put } };
-}
-
-/** Joins the deletions of neighbouring keys. */
-function withRanges(changes: readonly SourceChange[], keys: KeyValueMachine['keys']): SourceChange[] {
-  const joined: SourceChange[] = [];
-  const put = changes.filter((one) => !one.isDeletion).map(({ pair }) => keyText(pair.key));
-  for (let at = 0; at < changes.length;) {
-    const first = changes[at] as SourceChange;
-    let end = at;
-    if (first.isDeletion)
-      keys.forEachFrom(keyText(first.pair.key), (newest, key) => {
-        if (keys.versions.isDeletion(newest)) return true;
-        const next = changes[end];
-        const isNext = next?.isDeletion === true && keyText(next.pair.key) === key;
-        end += Number(isNext);
-        return isNext;
-      });
-    const [from, last] = [keyText(first.pair.key), changes[end - 1]?.pair.key ?? NOTHING];
-    // A range must not cover a key that this revision creates.
-    const isRange = end > at + 1 && !put.some((key) => from <= key && key <= keyText(last));
-    const next = Math.max(end, at + 1);
-    if (isRange) joined.push({ ...first, rangeEnd: Buffer.concat([last, Uint8Array.of(0)]) });
-    else for (const change of changes.slice(at, next)) joined.push(change);
-    at = next;
-  }
-  return joined;
-}
-
-/** 0: the changes are not the deletions of exactly one lease's keys. */
-function leaseEndedBy(changes: readonly SourceChange[], { keys, leases }: Pick<KeyValueMachine, 'keys' | 'leases'>) {
-  const first = keys.latest(changes[0]?.pair.key ?? NOTHING);
-  const lease = first === NO_VERSION ? undefined : leases.get(keys.versions.lease(first));
-  const isWhole =
-    lease?.keys.size === changes.length &&
-    changes.every(({ pair, isDeletion }) => isDeletion && lease.keys.has(keyText(pair.key)));
-  return isWhole ? lease.id : 0n;
 }

@@ -18,6 +18,7 @@ import { createServiceAsker } from './ask-for-service.ts';
 import { ClientArrival, type ClientArrivalDeps } from './client-arrival.ts';
 import { createEtcdSource } from './etcd-source.ts';
 import { FormerSourceNotes } from './former-source-notes.ts';
+import { RequestMeter } from './request-meter.ts';
 import { ServiceMonitor, type ServiceMonitorDeps } from './service-monitor.ts';
 import { SourceClient } from './source-client.ts';
 import { SourceUseMonitor } from './source-use-monitor.ts';
@@ -53,6 +54,7 @@ export class NodeStandby {
   readonly arrival: ClientArrival;
   readonly #deps: NodeStandbyDeps;
   readonly #notes: FormerSourceNotes;
+  readonly #requests = new RequestMeter();
   #repeatedAtMs = -Infinity;
   #duty: ReturnType<typeof dutyOf> = null;
   #isDetached = false;
@@ -118,6 +120,9 @@ export class NodeStandby {
       failure: leader?.failure ?? null,
       isSourceFrozen: state.isSourceFrozen,
       ...(this.#duty !== null && this.#duty.source.clusterId === undefined && { isOfEtcd: true }),
+      ...(this.#followsEtcd && {
+        etcdData: { ...this.#requests.largest, isCompacted: this.#deps.machine().history.compactedUpTo > 1 },
+      }),
       formerSource: this.#notes.current()?.found,
       clientsAwaitedMs: this.arrival.awaitedMs(),
       isFirstHand: leader !== undefined,
@@ -150,6 +155,7 @@ export class NodeStandby {
   #poll(): void {
     const { nodeFor, machine, leads, scratchPath, logger } = this.#deps;
     this.#repeatNote();
+    if (this.#followsEtcd) this.#requests.step(machine());
     if (this.#duty === null || !this.#hasWork(machine().admin.standby) || !leads()) return this.#endTerm();
     if (this.#term !== null) return;
     const { source, secrets } = this.#duty;
@@ -189,6 +195,11 @@ export class NodeStandby {
     if (note === null || clock.nowMs() - this.#repeatedAtMs < REPEAT_NOTE_MS) return;
     this.#repeatedAtMs = clock.nowMs();
     this.#deps.tellPeers(note);
+  }
+
+  get #followsEtcd(): boolean {
+    const isOfEtcd = this.#duty !== null && this.#duty.source.clusterId === undefined;
+    return isOfEtcd && isStandbyStage(this.#deps.machine().admin.standby?.stage);
   }
 
   #hasWork(state: StandbyState | null): boolean {

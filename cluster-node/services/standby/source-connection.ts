@@ -17,6 +17,9 @@ const STREAM_WINDOW_BYTES = 4 << 20;
 /** A list of leases comes in one message. */
 const MAX_MESSAGE_BYTES = 256 << 20;
 
+/** Some releases of etcd refuse even this call if it carries an expired token. */
+export const AUTHENTICATE = '/etcdserverpb.Auth/Authenticate';
+
 export class SourceCallError extends Error {
   override readonly name = 'SourceCallError';
   /** gRPC status code. null: the source sent none. */
@@ -117,8 +120,13 @@ export class SourceConnection {
     return answer;
   }
 
-  /** Throws SourceCallError. A stream has no timeout, but ends when another call finds the source silent. */
-  async *stream(path: string, request: Uint8Array, headers = {}): AsyncGenerator<Uint8Array, void, void> {
+  /** The messages in `body`. */
+  stream(path: string, request: Uint8Array, headers = {}): AsyncGenerator<Uint8Array, void, void> {
+    return splitGrpcMessages(this.body(path, request, headers), MAX_MESSAGE_BYTES);
+  }
+
+  /** Throws SourceCallError. It has no timeout, but ends when another call finds the source silent. */
+  async *body(path: string, request: Uint8Array, headers = {}): AsyncGenerator<Buffer, void, void> {
     let status: IncomingHttpHeaders = {};
     try {
       const stream = this.#session.request({
@@ -131,12 +139,12 @@ export class SourceConnection {
         // A member that has lost its leader then ends the watch.
         hasleader: 'true',
         [STANDBY_HEADER]: '1',
-        ...(this.token !== undefined && { token: this.token }),
+        ...(this.token !== undefined && path !== AUTHENTICATE && { token: this.token }),
         ...headers,
       });
       for (const event of ['response', 'trailers']) stream.on(event, (sent: IncomingHttpHeaders) => (status = sent));
       stream.end(framedGrpcMessage(request));
-      yield* splitGrpcMessages(this.#noting(stream), MAX_MESSAGE_BYTES);
+      yield* this.#noting(stream);
     } catch (error) {
       throw new SourceCallError(`${this.endpoint}: ${this.isOpen ? (error as Error).message : this.#failure}`, null);
     }

@@ -33,6 +33,8 @@ export const standbyReportSchema = z.object({
   isSourceFrozen: z.boolean(),
   /** The source was given by its endpoints. Missing: it is a cluster of the console. */
   isOfEtcd: z.literal(true).optional(),
+  /** What the node's copy of etcd's data shows. Missing: the node follows no etcd. */
+  etcdData: z.object({ requestBytes: z.number(), txnOps: z.number(), isCompacted: z.boolean() }).optional(),
   /** Missing: the standby was not promoted, or the node knows nothing of the source's data. */
   formerSource: formerSourceSchema.optional(),
   /** Time since the promotion, if the source had clients and none has arrived. */

@@ -12,6 +12,7 @@ export const DEFAULT_MAX_TXN_OPS = 128;
 export const DEFAULT_MAX_REQUEST_BYTES = 1.5 * 2 ** 20;
 /** An entry must fit into one frame between nodes and one segment of the log, which have 16 MiB. */
 export const MAX_REQUEST_BYTES = 10 * 2 ** 20;
+export const MAX_TXN_OPS = 65_536;
 export const DEFAULT_MAX_CONNECTIONS = 2048;
 
 /** Addresses that every host has: loopback, and all interfaces. */
@@ -71,7 +72,7 @@ export const clusterSettingsSchema = z.object({
    * The maximum number of comparisons or operations in each list of a transaction. Absent: `DEFAULT_MAX_TXN_OPS`, the least
    * that the console needs.
    */
-  maxTxnOps: z.number().int().min(DEFAULT_MAX_TXN_OPS).max(65_536).optional(),
+  maxTxnOps: z.number().int().min(DEFAULT_MAX_TXN_OPS).max(MAX_TXN_OPS).optional(),
   /** Size of a request that changes keys. Absent: `DEFAULT_MAX_REQUEST_BYTES`. */
   maxRequestBytes: z.number().int().min(65_536).max(MAX_REQUEST_BYTES).optional(),
   /** Connections of clients to one node. Absent: `DEFAULT_MAX_CONNECTIONS`. A node's unit allows 65,536 open files. */

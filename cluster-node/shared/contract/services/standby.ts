@@ -14,6 +14,8 @@ export const standbySourceSchema = z.object({
   etcdClusterId: stringOf('safe').regex(/^\d{1,20}$/),
   /** "https://host:port" or "http://host:port". */
   endpoints: z.array(stringOf('address')).min(1),
+  /** Those of the endpoints that are no member's own, and may be a load balancer. */
+  indirectEndpoints: z.array(stringOf('address')).optional(),
   /** The source's certificates still name these addresses, which a standby does not need. */
   formerAddresses: z.array(stringOf('address')).optional(),
   /** PEM. Missing: Node.js's CAs verify the source. */
