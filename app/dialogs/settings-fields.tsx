@@ -22,30 +22,44 @@ interface SettingsFieldsProps {
   /** Default: all. */
   readonly names?: readonly SettingName[];
   readonly before: ClusterSettings;
+  /** The preview proposes these, so their fields are empty until they are edited. */
+  readonly proposed?: readonly SettingName[] | undefined;
   /** Why a valid value does not fit the cluster. */
   readonly misfits?: Partial<Record<SettingName, string>>;
   readonly typed: SettingsForm;
   readonly onChange: (typed: SettingsForm) => void;
 }
 
-export function SettingsFields({ names = settingNames, before, misfits, typed, onChange }: SettingsFieldsProps) {
+export function SettingsFields({
+  names = settingNames,
+  before,
+  proposed,
+  misfits,
+  typed,
+  onChange,
+}: SettingsFieldsProps) {
   return (
     <div className="grid grid-cols-2 gap-3 *:only:col-span-2">
       {names.map((name) => {
         const { label, meaning, forms, choices, show, showPlain = show } = settingTexts[name];
-        const text = typed[name] ?? showPlain(before);
+        const isProposed = proposed?.includes(name) ?? false;
+        const text = typed[name] ?? (isProposed ? '' : showPlain(before));
         const field = {
           label,
           value: text,
-          onChange: (event: { target: { value: string } }) => onChange({ ...typed, [name]: event.target.value }),
+          onChange: ({ target: { value } }: { target: { value: string } }) => {
+            const { [name]: _, ...others } = typed;
+            onChange(isProposed && value === '' ? others : { ...others, [name]: value });
+          },
         };
         const options = choices?.map((value) => ({ value, label: value }));
         if (options) return <SelectField key={name} {...field} hint={meaning} options={options} />;
-        const change = parseSetting(name, text);
+        const change = isProposed && text === '' ? {} : parseSetting(name, text);
         return (
           <TextField
             key={name}
             {...field}
+            placeholder={isProposed ? 'to suit the source' : undefined}
             hint={`${meaning}: ${forms}`}
             problem={typeof change === 'string' ? change : misfits?.[name]}
           />

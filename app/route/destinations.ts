@@ -182,7 +182,7 @@ export const navDestinations: readonly NavDestination[] = [
     tab: 'settings',
     dialog: 'settings',
     words: 'compaction defragment history prometheus metrics port',
-    remedies: ['raiseSetting'],
+    remedies: ['raiseSetting', 'keepHistory'],
   },
   {
     label: 'Raise the quota',

@@ -62,6 +62,9 @@ function hintFor({ kind, cluster, host }: Remedy): Hint | undefined {
     backUpFromNode: {
       text: "To back up one node's copy of an earlier generation, run `synod cluster backup CLUSTER --to FILE --as-known-by NODE --generation N`. To back up its current data, choose the node as the backup's “Content”.",
     },
+    chooseCompaction: {
+      text: 'To keep less, go back and enter a period such as 1h in “Automatic compaction”, under “Compaction, quota, metrics and additional names”.',
+    },
     setPrometheus: { text: 'Set the Prometheus address on the command line: `synod history prometheus URL`' },
     ...(!cluster && {
       giveS3Ca: { text: 'Enter the CA under “Custom CA”, below the credentials.' },

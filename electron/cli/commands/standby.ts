@@ -38,6 +38,10 @@ export const standbyCommands = [
 The command checks the source from the standby's hosts, shows its plan, and asks for confirmation.
 The source is not changed. If the command is interrupted, run it again.
 
+For etcd, give the endpoints of its members, not a proxy or a load balancer. The plan proposes the
+settings that suit it. If it has never compacted, choose with --auto-compaction: --yes alone keeps
+all history.
+
 With the name of an existing cluster, omit --hosts. A standby that follows this source only gets
 the new endpoints and credentials. Any other cluster, such as a former source or a standby that
 has stopped, starts again from a snapshot of the source, and its own data is set aside.

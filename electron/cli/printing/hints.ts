@@ -156,6 +156,8 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
     ['standby', 'promote', cluster, '--refuse-clients'],
   ],
   promoteStandby: ({ cluster }) => ['To promote it', ['standby', 'promote', cluster]],
+  chooseCompaction: () => ['To keep only an hour of history', { '--auto-compaction': '1h' }],
+  keepHistory: ({ cluster }) => ['To keep all history', ['cluster', 'configure', cluster, '--auto-compaction', 'off']],
   detachSource: ({ cluster }) => ['To end the watch over the former source', ['standby', 'detach', cluster]],
   exportWrites: ({ cluster, endpoints, revision }) =>
     endpoints

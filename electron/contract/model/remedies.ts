@@ -52,6 +52,8 @@ export const remedySchema = z.object({
     'createStandby',
     'promoteStandby',
     'promoteOutdatedStandby',
+    'chooseCompaction',
+    'keepHistory',
     'detachSource',
     'exportWrites',
     'importWrites',

@@ -6,6 +6,7 @@ import type { HostView } from '../../../../electron/contract/model/model.ts';
 import {
   type ClusterSettings,
   newClusterSettings,
+  type SettingName,
   settingNames,
 } from '../../../../electron/contract/model/settings.ts';
 import { CaChoice } from '../../../dialogs/cas/ca-choice.tsx';
@@ -33,6 +34,8 @@ interface ClusterFormViewProps {
   readonly settings?: ClusterSettings | undefined;
   /** The cluster is a standby that gets its CAs and most settings from its source. */
   readonly followsService?: boolean;
+  /** The settings that the preview proposes unless they are edited. */
+  readonly proposed?: readonly SettingName[] | undefined;
 }
 
 const placementSettings = settingNames.filter((name) => settingOwners[name] === 'placement');
@@ -42,6 +45,7 @@ export function ClusterFormView({
   hosts,
   settings: before = newClusterSettings,
   followsService,
+  proposed,
 }: ClusterFormViewProps) {
   const { values: fields, set } = form;
   return (
@@ -82,6 +86,7 @@ export function ClusterFormView({
         <SettingsFields
           names={followsService ? placementSettings : settingNames}
           before={before}
+          proposed={proposed}
           typed={fields.settings}
           onChange={(settings) => set({ settings })}
         />

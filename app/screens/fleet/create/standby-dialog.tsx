@@ -20,6 +20,7 @@ const blank = {
   files: {} as Partial<Record<'ca' | 'cert' | 'key', string | undefined>>,
 };
 const TAKEN = 'a cluster has this name; choose another, or select that cluster as the standby';
+const FITTED_TO_ETCD = ['autoCompaction', 'watchProgressMs', 'maxTxnOps', 'maxRequestBytes', 'tlsSans'] as const;
 const FILE_LABELS = { ca: 'CA file', cert: 'Client certificate', key: 'Its key' } as const;
 
 export function CreateStandbyDialog({
@@ -101,6 +102,7 @@ export function CreateStandbyDialog({
             hosts={hosts}
             settings={followed?.settings}
             followsService={followed !== undefined}
+            proposed={followed === undefined ? FITTED_TO_ETCD : undefined}
           />
         )}
       </div>

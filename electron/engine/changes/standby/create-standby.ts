@@ -78,6 +78,10 @@ export const standbyCreationCalls: ChangeCalls<StandbyRequest, ProvisioningDeps>
     const { source, version, bytes, revision, doubts } = route.facts;
     const about = `copy ${source.name}: ${source.clusterId ? '' : `etcd ${version}, `}${formatBytes(bytes)} at revision ${revision}`;
     const unreached = doubts.map((doubt) => `An endpoint of the source does not work: ${doubt}.`);
+    if (source.indirectEndpoints?.length === source.endpoints.length)
+      unreached.push(
+        `The source's only member does not advertise ${source.name}. If that is a load balancer, specify the member's own endpoint instead: a failed promotion must reach the frozen source to thaw it.`,
+      );
     if (route.kind !== 'new') {
       const preview = await existingClusterCalls[route.kind].preview(deps, route);
       return {
@@ -99,7 +103,8 @@ export const standbyCreationCalls: ChangeCalls<StandbyRequest, ProvisioningDeps>
       runs: steps,
       refusals,
       warnings: [...own.warnings, ...warnings],
-      remedies: [...(own.remedies ?? []), ...remedies],
+      // After a refusal, every remedy reads as a way out of it.
+      remedies: refusals.length > 0 ? remedies : [...(own.remedies ?? []), ...remedies],
     };
   },
 

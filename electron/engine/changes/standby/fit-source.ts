@@ -2,9 +2,10 @@
 import { X509Certificate } from 'node:crypto';
 import {
   clusterSettingsSchema,
+  MAX_REQUEST_BYTES,
   MAX_TLS_SANS,
 } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { StandbyRequest } from '../../../contract/changes/standby.ts';
 import type { SettingsChange } from '../../../contract/model/settings.ts';
 import { certificateSubjectOf, isIssuedBy, readCertificates } from '../../state/certificates/ca-files.ts';
@@ -12,6 +13,7 @@ import { splitPemCertificates } from '../../state/certificates/certificates.ts';
 import type { IntermediateIssuer } from '../../state/certificates/issuer.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { SourceFacts } from './check-source.ts';
+import { describeLimits, raisedLimits } from './source-limits.ts';
 import type { SourceLogin } from './source-login.ts';
 
 const KUBERNETES: SettingsChange = { autoCompaction: null, watchProgressMs: 5000 };
@@ -20,7 +22,7 @@ const MIN_RSA_BITS = 2048;
 /** The request's own options win. `issuer`: the CA that it names for the nodes. */
 export function fitToSource(request: StandbyRequest, facts: SourceFacts, issuer: IntermediateIssuer | null) {
   const { name } = request;
-  const { login, hasKubernetes, hasPatroni, withoutCertificate } = facts;
+  const { login, hasKubernetes, hasPatroni, hasCompacted, limits, withoutCertificate } = facts;
   const isPlain = login.endpoints.some((endpoint) => endpoint.startsWith('http:'));
   const trusted = splitPemCertificates(login.ca ?? '');
   const shown = splitPemCertificates(login.cert ?? '');
@@ -28,7 +30,14 @@ export function fitToSource(request: StandbyRequest, facts: SourceFacts, issuer:
   const clientCas = trusted.filter((ca) => new X509Certificate(ca).ca && shown.some((one) => isIssuedBy(one, ca)));
   const isName = (one: string) => clusterSettingsSchema.shape.tlsSans.safeParse([one]).success;
   const names = [...new Set(facts.names.filter(isName))].slice(0, MAX_TLS_SANS);
+  const { settings: own = {} } = request;
+  const raised = Object.entries(limits === null ? {} : raisedLimits(limits, {}));
+  const proposedLimits = Object.fromEntries(
+    raised.filter(([setting]) => own[setting as keyof SettingsChange] === undefined),
+  );
   const settings: SettingsChange = {
+    ...(!hasCompacted && { autoCompaction: null }),
+    ...proposedLimits,
     ...(hasKubernetes && KUBERNETES),
     ...(withoutCertificate === 'logIn' && { clientCertificates: 'optional' }),
     ...(names.length > 0 && { tlsSans: names }),
@@ -38,6 +47,17 @@ export function fitToSource(request: StandbyRequest, facts: SourceFacts, issuer:
   const notes: (Advice | false)[] = [
     hasKubernetes &&
       'Kubernetes uses the source, so the proposed settings are no automatic compaction and watch progress every 5 s.',
+    !hasCompacted &&
+      !hasKubernetes &&
+      own.autoCompaction === undefined &&
+      advice(
+        `The source has never compacted, so its clients may read old revisions. Choose how much history ${name} keeps after the promotion. The proposal keeps all of it, until the quota is full.`,
+        { kind: 'chooseCompaction' },
+      ),
+    Object.keys(proposedLimits).length > 0 &&
+      `The source admits larger requests than the default, so the proposal sets ${describeLimits(proposedLimits)}.`,
+    limits?.maxRequestBytes === Infinity &&
+      `The source admits requests above ${formatBytes(MAX_REQUEST_BYTES)}, which Synod cannot. Such a write would stop the standby.`,
     hasPatroni &&
       'Patroni uses the source. It keeps its primary through the promotion if it reaches both clusters through a load balancer, with use_proxies: true.',
     withoutCertificate === 'logIn' &&

@@ -28,6 +28,7 @@ import { awaitHostReports, waitForStatus } from '../runner/follow.ts';
 import { isRiskAccepted, type PlannedRisk } from '../runner/risks.ts';
 import { replacementOf } from '../../monitoring/status/pair-status.ts';
 import { findPasswordUsers, passwordUserWarnings } from './password-users.ts';
+import { withFittedSettings } from './fit-before-promotion.ts';
 import type { ServiceGap } from './service-gap.ts';
 import { findGapBeforePromotion, withServiceUpdate } from './update-before-promotion.ts';
 
@@ -125,7 +126,7 @@ export const promoteStandbyChange: Change<{ readonly clusterId: string }, Facts,
           outcome: `It is unknown whether ${name} was promoted, because it has no leader that responds. Its next leader finishes the promotion or thaws ${source}. Check its status, and promote it again.`,
         },
     };
-    return withServiceUpdate(plan, { status, gap });
+    return withFittedSettings(withServiceUpdate(plan, { status, gap }), { cluster, status });
   },
 };
 
@@ -155,7 +156,14 @@ async function promote(work: ClusterStepContext, { source, acceptsLoss }: { sour
   const result = await askLeader(work, acceptsLoss);
   if (result === null) return null;
   if (result.state === 'failed') {
-    const thaw = result.mayBeFrozen ? ` If ${source} was frozen, ${name} thaws it as soon as it responds.` : '';
+    const { endpoints, indirectEndpoints = [] } = cluster.duties?.standby ?? {};
+    const byHand =
+      indirectEndpoints.length === endpoints?.length
+        ? " Behind a load balancer it never will, so disarm the alarm at etcd's member."
+        : '';
+    const thaw = result.mayBeFrozen
+      ? ` If ${source} was frozen, ${name} thaws it as soon as it responds.${byHand}`
+      : '';
     const age = describeAge(name, standbyReportOf(deps.nodes.status(clusterId))?.lagMs ?? null);
     throw new FailureError({
       kind: result.hasRival ? 'refused' : 'lossNotAccepted',

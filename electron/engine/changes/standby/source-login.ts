@@ -9,7 +9,7 @@ import {
 } from '../../../../cluster-node/shared/contract/services/standby.ts';
 import type { StandbyRequest, StandbySourceRequest } from '../../../contract/changes/standby.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
-import { EtcdClient } from '../../hosts/etcd/client.ts';
+import { type EtcdChannel, EtcdClient } from '../../hosts/etcd/client.ts';
 import type { EtcdEndpoint } from '../../hosts/etcd/open-session.ts';
 import { badCaError, readCertificates, readCertificatesAndKeys } from '../../state/certificates/ca-files.ts';
 import { loadDuties } from '../../state/certificates/duty-secrets.ts';
@@ -19,8 +19,10 @@ import { endpointOf, type StoredCluster, type StoredMember } from '../../state/s
 import type { SourceDuty } from '../install/cluster/duties.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 
-const TIMEOUTS = { callMs: 10_000, connectMs: 5000, isPatient: true };
+const TIMEOUTS = { callMs: 10_000, connectMs: 5000 };
 const AUTH_IS_OFF = 9;
+/** gRPC's codes for an expired token. etcd's maintenance calls report it as an unknown error. */
+const MAY_BE_EXPIRED = new Set<number | null>([2, 16]);
 
 export interface SourceLogin extends Omit<StandbySource, 'etcdClusterId'> {
   readonly key?: string | undefined;
@@ -90,23 +92,45 @@ export function sourceDutyOf({ key, password, ...source }: SourceLogin, etcdClus
   return { source: { ...source, etcdClusterId }, secrets };
 }
 
+export type SourceRoute = Pick<EtcdEndpoint, 'endpoint' | 'tunnel'>;
+type Credentials = Omit<SourceLogin, 'name' | 'endpoints'>;
+
 /** Calls `use` with a client that has logged in, and closes it. Rejects with EtcdCallError. */
-export async function withSourceClient<Result>(
-  route: Pick<EtcdEndpoint, 'endpoint' | 'tunnel'>,
-  { ca, cert, key, user, password = '' }: Omit<SourceLogin, 'name' | 'endpoints'>,
+export function withSourceClient<Result>(
+  route: SourceRoute,
+  login: Credentials,
   use: (client: EtcdClient) => Promise<Result>,
 ): Promise<Result> {
+  return withSourceChannel({ route, login, isPatient: true }, (channel) => use(new EtcdClient(channel)));
+}
+
+/** Like `withSourceClient`. A call whose token has expired is repeated with a new one. */
+export async function withSourceChannel<Result>(
+  { route, login, isPatient }: { route: SourceRoute; login: Credentials; isPatient: boolean },
+  use: (channel: EtcdChannel) => Promise<Result>,
+): Promise<Result> {
+  const { ca, cert, key, user, password = '' } = login;
   // With a user agent, a Synod cluster sends etcd's database as its snapshot.
   const headers: Record<string, string> = { 'user-agent': 'synod', [STANDBY_HEADER]: '1' };
-  const client = new EtcdClient({ ...route, tls: { ca, cert, key }, headers }, TIMEOUTS);
+  const channel = EtcdClient.openChannel({ ...route, tls: { ca, cert, key }, headers }, { ...TIMEOUTS, isPatient });
+  const logIn = async () => {
+    if (user === undefined) return;
+    delete headers['token'];
+    await new EtcdClient(channel).auth('Authenticate', pb.AuthenticateRequest.encode({ name: user, password })).then(
+      (answer) => (headers['token'] = pb.AuthenticateResponse.decode(answer).token),
+      (error: unknown) => (error instanceof EtcdCallError && error.code === AUTH_IS_OFF) || Promise.reject(error),
+    );
+  };
+  const unary: EtcdChannel['unary'] = (path, request) =>
+    channel.unary(path, request).catch(async (error: unknown) => {
+      if (user === undefined || !(error instanceof EtcdCallError && MAY_BE_EXPIRED.has(error.code))) throw error;
+      await logIn();
+      return channel.unary(path, request);
+    });
   try {
-    if (user !== undefined)
-      await client.auth('Authenticate', pb.AuthenticateRequest.encode({ name: user, password })).then(
-        (answer) => (headers['token'] = pb.AuthenticateResponse.decode(answer).token),
-        (error: unknown) => (error instanceof EtcdCallError && error.code === AUTH_IS_OFF) || Promise.reject(error),
-      );
-    return await use(client);
+    await logIn();
+    return await use({ unary, stream: (path, request) => channel.stream(path, request), close: () => channel.close() });
   } finally {
-    client.close();
+    channel.close();
   }
 }

@@ -4,7 +4,7 @@ import { type ClusterStatus, standbyReportOf } from '../../monitoring/status/clu
 import { followsClosely } from '../../monitoring/status/pair-status.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { progressTimeoutsMs } from '../../state/failures/limits.ts';
-import type { ClusterStep, ProvisioningDeps } from '../install/cluster/rollout.ts';
+import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { ChangePlan, ReadOnlyChangeContext } from '../runner/change.ts';
 import { waitForStatus } from '../runner/follow.ts';
 import { isRiskAccepted, type PlannedRisk } from '../runner/risks.ts';
@@ -75,7 +75,7 @@ const updateStep = (gap: ServiceGap, isNeeded: boolean): ClusterStep => ({
   effect: 'none',
   says: `copy the ${describeServiceGap(gap)} of ${gap.source.cluster.name}`,
   async run(work) {
-    const { deps, cluster, run, accepted } = work;
+    const { cluster, run, accepted } = work;
     await closeServiceGap(work, gap).catch((error: unknown) => {
       run.signal.throwIfAborted();
       if (!isNeeded || isRiskAccepted({ kind: 'lockout' }, accepted)) return;
@@ -87,13 +87,18 @@ const updateStep = (gap: ServiceGap, isNeeded: boolean): ClusterStep => ({
         remedies: [...(remedies ?? []), { kind: 'promoteOutdatedStandby', cluster: cluster.name }],
       });
     });
-    const timeoutMs = isRiskAccepted({ kind: 'loss' }, accepted)
-      ? progressTimeoutsMs.nextSample
-      : progressTimeoutsMs.election;
-    await waitForStatus(
-      deps.nodes,
-      { clusterId: cluster.clusterId, timeoutMs, signal: run.signal },
-      (now) => followsClosely(now) || null,
-    );
+    await awaitFollowingAgain(work);
   },
 });
+
+/** After an update, which may have restarted the nodes. */
+export async function awaitFollowingAgain({ deps, cluster, run, accepted }: ClusterStepContext): Promise<void> {
+  const timeoutMs = isRiskAccepted({ kind: 'loss' }, accepted)
+    ? progressTimeoutsMs.nextSample
+    : progressTimeoutsMs.election;
+  await waitForStatus(
+    deps.nodes,
+    { clusterId: cluster.clusterId, timeoutMs, signal: run.signal },
+    (now) => followsClosely(now) || null,
+  );
+}

@@ -11,6 +11,7 @@ import { changedSettingNames, describeSettingChanges } from '../../../contract/m
 import { standbyReportOf } from '../../monitoring/status/cluster-status.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { progressTimeoutsMs } from '../../state/failures/limits.ts';
+import type { StepProgressReporter } from '../../state/operations/operations.ts';
 import { sourceOf, standbysOf } from '../../state/store/pure/pairs.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { clusterApplyChange } from '../clusters/provisioning.ts';
@@ -115,31 +116,18 @@ function describeUnreachableService({ nodes }: Reader, clusterId: string): strin
 
 /** Runs as operations of their own on the standby. Returns a sentence. Throws FailureError. */
 export async function closeServiceGap(work: Work, gap: ServiceGap, outer?: ChangeCaller['outer']): Promise<string> {
-  const { deps, run, asPart } = work;
+  const { deps, run } = work;
   const { clusterId, name } = gap.standby.cluster;
-  const caller = { askedBy: run.operationId, why: asPart.why ?? null, outer, isFollowing: true };
   const lacked = describeServiceGap(gap);
   const { detail } = await run.step({ ...CLUSTER_WIDE_STEP, step: `Bring ${name} up to date` }, async (report) => {
-    const finish = async (begun: Operation) => {
-      const { state, failure } = await awaitSubOperation(work, begun, report);
-      // An apply that has skipped hosts is in effect on a majority.
-      if (state === 'succeeded' || (begun.kind === 'clusterCreate' && failure?.kind === 'hostsLeft')) return;
-      throw new FailureError(
-        failure ?? {
-          kind: 'unknownOutcome',
-          message: `The outcome of "${begun.title}" is unknown.`,
-          nextStep: 'Run this again.',
-        },
-      );
-    };
-    await finish(await beginChange(deps, copyServiceChange, { ...caller, order: gap }));
+    await finishPart(
+      work,
+      await beginChange(deps, copyServiceChange, { ...callerOf(work, outer), order: gap }),
+      report,
+    );
     if (gap.parts.includes('settings')) {
       refuseUnaskedApply(deps, gap);
-      const consent = consentOf(deps.nodes.status(clusterId), { outage: true });
-      const order = { clusterId, follows: true };
-      await finish(
-        await beginChange(deps, clusterApplyChange, { ...caller, order, consent, risks: RISKS_FOR_CLIENTS }),
-      );
+      await applyToStandby(work, { clusterId, outer }, report);
     }
     const wait = { clusterId, timeoutMs: progressTimeoutsMs.election, signal: run.signal };
     await waitForStatus(deps.nodes, wait, (now) => reportedOutdatedParts(now).length === 0 || null);
@@ -152,6 +140,37 @@ export async function closeServiceGap(work: Work, gap: ServiceGap, outer?: Chang
   if (away.length === 0) return done;
   run.recommend([{ kind: 'applyPlan', cluster: name }]);
   return `${done} Its hosts did not all respond, so apply its plan later for ${formatList(away.map((one) => one.name))}.`;
+}
+
+const callerOf = ({ run, asPart }: Work, outer: ChangeCaller['outer']) => ({
+  askedBy: run.operationId,
+  why: asPart.why ?? null,
+  outer,
+  isFollowing: true,
+});
+
+/** Gives a standby's nodes its saved settings, as an operation of its own. Throws FailureError. */
+export async function applyToStandby(
+  work: Work,
+  { clusterId, outer }: { clusterId: string; outer?: ChangeCaller['outer'] },
+  report: StepProgressReporter,
+): Promise<void> {
+  const consent = consentOf(work.deps.nodes.status(clusterId), { outage: true });
+  const call = { ...callerOf(work, outer), order: { clusterId, follows: true }, consent, risks: RISKS_FOR_CLIENTS };
+  await finishPart(work, await beginChange(work.deps, clusterApplyChange, call), report);
+}
+
+async function finishPart(work: Work, begun: Operation, report: StepProgressReporter): Promise<void> {
+  const { state, failure } = await awaitSubOperation(work, begun, report);
+  // An apply that has skipped hosts is in effect on a majority.
+  if (state === 'succeeded' || (begun.kind === 'clusterCreate' && failure?.kind === 'hostsLeft')) return;
+  throw new FailureError(
+    failure ?? {
+      kind: 'unknownOutcome',
+      message: `The outcome of "${begun.title}" is unknown.`,
+      nextStep: 'Run this again.',
+    },
+  );
 }
 
 function stillOutdatedError({ standby, source }: ServiceGap, parts: string): FailureError {
