@@ -1,25 +1,28 @@
 /**
  * `npm run bench -- standby`: a standby of three nodes on light lab hosts follows one member of etcd 3.5.
  *
- *   load    its lag and the source's median put at 1,000 puts a second. The two sides get separate processors.
- *   pause   how long a client cannot write during a promotion, and during a snapshot and restore of the same data.
- *   silent  how long `standby promote` takes if the source is a Synod cluster whose site drops all packets.
+ *   load      its lag and the source's median put at 1,000 puts a second. The two sides get separate processors.
+ *   deletion  how long it needs for the deletion of a large prefix, and how much CPU time the source spends on sending it.
+ *   pause     how long a client cannot write during a promotion, and during a snapshot and restore of the same data.
+ *   silent    how long `standby promote` takes if the source is a Synod cluster whose site drops all packets.
  *
- *   --only ROWS        default: load,pause,silent
+ *   --only ROWS        default: load,deletion,pause,silent
+ *   --keys LIST        sizes for the deletion; default 60000,500000
  *   --megabytes LIST   sizes for the pause; default 10,1000
  *
- * It exits with 1 if the lag exceeds 1 s, the put rises by more than a tenth, or a promotion pauses for more than 3 s.
- * With a silent site, the limit is 15 s.
+ * It exits with 1 if the lag exceeds 1 s, the put rises by more than a tenth, a deletion takes more than 10 s,
+ * or a promotion pauses for more than 3 s. With a silent site, the limit is 15 s.
  */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
+import { EtcdClient, rangeOfPrefix } from '../../../electron/engine/hosts/etcd/client.ts';
 import { startEtcd } from '../../fixtures/etcd/real-etcd.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { buildLightDist } from '../../fixtures/light.ts';
+import { until } from '../../fixtures/until.ts';
 import { Site } from '../../system/runbooks/site.ts';
 import {
   awaitStatus,
@@ -28,11 +31,12 @@ import {
   etcdctlOf,
   FOLLOWS,
   metricOf,
+  putManyKeys,
   REVISION,
 } from '../../system/standby/source.ts';
 import { parseCount } from '../options.ts';
 
-const LIMITS = { lagMs: 1000, putRatio: 1.1, pauseMs: 3000, silentMs: 15_000 };
+const LIMITS = { lagMs: 1000, putRatio: 1.1, deletionMs: 10_000, pauseMs: 3000, silentMs: 15_000 };
 const HOSTS = ['db1', 'db2', 'db3'];
 const VALUE_BYTES = 10_000;
 const LOAD_MS = 8000;
@@ -53,13 +57,16 @@ function report(line: string, isWithinLimit: boolean): void {
 
 export async function benchStandby(args: readonly string[]): Promise<void> {
   const options = {
-    only: { type: 'string', default: 'load,pause,silent' },
+    only: { type: 'string', default: 'load,deletion,pause,silent' },
+    keys: { type: 'string', default: '60000,500000' },
     megabytes: { type: 'string', default: '10,1000' },
   } as const;
   const { values } = parseArgs({ args: [...args], options });
   const sizes = values.megabytes.split(',').map((text) => parseCount('megabytes', text));
+  const keyCounts = values.keys.split(',').map((text) => parseCount('keys', text));
   buildLightDist();
   if (values.only.includes('load')) await measureLoad();
+  if (values.only.includes('deletion')) for (const count of keyCounts) await measureDeletion(count);
   if (values.only.includes('pause')) for (const megabytes of sizes) await measurePause(megabytes);
   if (values.only.includes('silent')) await measureSilentSite();
 }
@@ -72,8 +79,8 @@ async function openSite(stack: AsyncDisposableStack, hosts = HOSTS): Promise<Sit
 
 async function openSource(stack: AsyncDisposableStack) {
   const flags = ['--unsafe-no-fsync=false', `--quota-backend-bytes=${8 * 2 ** 30}`];
-  const { endpoint } = stack.adopt(await startEtcd({ flags }), (one) => one.stop());
-  return { endpoint, client: stack.adopt(new EtcdClient({ endpoint, tls: null }), (one) => one.close()) };
+  const { endpoint, healthPort } = stack.adopt(await startEtcd({ flags }), (one) => one.stop());
+  return { endpoint, healthPort, client: stack.adopt(new EtcdClient({ endpoint, tls: null }), (one) => one.close()) };
 }
 
 async function measureLoad(): Promise<void> {
@@ -128,6 +135,33 @@ async function load(client: EtcdClient, standbyRevision: () => Promise<number>) 
     while (puts.length < performance.now() - beganAtMs) puts.push(put(`load/${puts.length % 1000}`));
   await Promise.all([watching, ...puts]);
   return { putMs: medianOf(times), lagMs: Math.max(0, ...lags) };
+}
+
+async function measureDeletion(count: number): Promise<void> {
+  await using stack = new AsyncDisposableStack();
+  const [site, { endpoint, healthPort, client }] = [await openSite(stack), await openSource(stack)];
+  const prefix = '/registry/events/default/';
+  await putManyKeys(client, prefix, count);
+  const [port = 0] = await freePorts(1);
+  await site.succeeds(
+    `synod standby create orders --hosts ${HOSTS.join()} --from ${endpoint} --listen-metrics ${port} --yes`,
+  );
+  await awaitStatus(site, 'orders', FOLLOWS, 600_000);
+  const [node = ''] = await endpointsOf(site, 'orders');
+  await site.closeConsole();
+  const patient = stack.adopt(new EtcdClient({ endpoint, tls: null }, { callMs: 60_000, connectMs: 5000 }), (one) =>
+    one.close(),
+  );
+  const { header } = await patient.deleteRange(rangeOfPrefix(Buffer.from(prefix)));
+  const beganAtMs = performance.now();
+  const cpuSeconds = () => metricOf(endpoint, healthPort, 'process_cpu_seconds_total');
+  const before = await cpuSeconds();
+  await until('the deletion', async () => (await metricOf(node, port, REVISION)) >= Number(header?.revision), 600_000);
+  const [tookMs, spent] = [performance.now() - beganAtMs, (await cpuSeconds()) - before];
+  report(
+    `a deletion of ${count} keys reaches the standby after ${(tookMs / 1000).toFixed(1)} s, and costs the source ${spent.toFixed(1)} s of CPU time`,
+    tookMs <= LIMITS.deletionMs,
+  );
 }
 
 async function measurePause(megabytes: number): Promise<void> {

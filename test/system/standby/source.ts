@@ -1,5 +1,7 @@
 /** An etcd that a standby can follow, and ways to judge both sides that do not involve Synod's own code. */
 import { copyFileSync } from 'node:fs';
+import { op, times, txnOf } from '../../../cluster-node/kv/machine-under-test.ts';
+import type { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { AS_CLIENT, Company } from '../../fixtures/company-ca.ts';
 import { type etcdReleases, startEtcdMembers } from '../../fixtures/etcd/real-etcd.ts';
 import { until } from '../../fixtures/until.ts';
@@ -39,6 +41,13 @@ export async function startSecureEtcd(site: Site, release: keyof typeof etcdRele
   ])
     await etcdctl(words);
   return { members, etcdctl, company };
+}
+
+export async function putManyKeys(client: EtcdClient, prefix: string, count: number): Promise<void> {
+  for (let done = 0; done < count; done += 125) {
+    const success = times(Math.min(125, count - done), (at) => op.put(`${prefix}${1e8 + done + at}`));
+    await client.txn(txnOf({ success }));
+  }
 }
 
 export type Etcdctl = ((words: string) => Promise<string>) & { readonly line: string };
