@@ -80,7 +80,7 @@ export class RevisionCollector {
     const listed = this.#listed;
     [this.#listed, this.#listedBytes] = [[], 0];
     this.#countAgainstLease(listed, machine);
-    for (let at = 0; at < listed.length && this.#condensedBytes <= MAX_COMMAND_BYTES; ) {
+    for (let at = 0; at < listed.length && this.#condensedBytes <= MAX_COMMAND_BYTES;) {
       const first = listed[at] as SourceChange;
       const end = first.isDeletion ? this.#endOfRange(listed, at, machine) : at + 1;
       const change = end > at + 1 ? rangeOf(first, listed[end - 1] as SourceChange) : withoutKeptValue(first, machine);
