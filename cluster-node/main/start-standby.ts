@@ -89,8 +89,8 @@ export function startStandby(
         return port.machine;
       },
       freezeId: freezeIdOf(loaded.config.clusterId),
-      async propose(operation) {
-        const result = await port.propose(operation, PROPOSAL_MS, by);
+      async propose(operation, stamp) {
+        const result = await port.propose(operation, PROPOSAL_MS, { ...by, ...stamp });
         if (result.kind !== 'standby') throw new Error(`the log has answered with the result of a ${result.kind}`);
         return result.response.outcome;
       },

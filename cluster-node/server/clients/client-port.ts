@@ -322,7 +322,7 @@ export class NodeClientApiBackend implements ClientApiBackend {
     }
     const { sequence, acknowledgedBelow } = pending.next();
     const request = this.requestId(sequence);
-    const stamp = this.stamper.stamp(by?.author);
+    const stamp = this.stamper.stamp(by?.author, by?.atUnixMs);
     const envelope = { request, acknowledgedBelow, user: by?.user, stamp };
     if (by?.narrow !== undefined) {
       const { narrow } = by;

@@ -36,9 +36,9 @@ export class RevisionStamper {
     this.#deps = deps;
   }
 
-  /** undefined: the command gets no stamp. */
-  stamp(author: EncodedAuthor = LEASE_EXPIRY_AUTHOR): StoredStamp | undefined {
-    return this.#deps.isWanted ? { atUnixMs: this.unixMs(), author } : undefined;
+  /** undefined: the command gets no stamp. A given time is never stamped ahead of this cluster's clock. */
+  stamp(author: EncodedAuthor = LEASE_EXPIRY_AUTHOR, atUnixMs = Infinity): StoredStamp | undefined {
+    return this.#deps.isWanted ? { atUnixMs: Math.min(atUnixMs, this.unixMs()), author } : undefined;
   }
 
   /** True if this node has received no peer's clock since it started, so an error in its own clock would go uncorrected. */

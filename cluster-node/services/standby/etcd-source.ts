@@ -2,7 +2,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { authDataSchema } from '../../kv/admin/admin-change.ts';
 import { grpcCode } from '../../kv/errors.ts';
-import { inspectionCalls, inspectionMethodPath } from '../../shared/contract/clients/inspection.ts';
+import {
+  type InspectionAnswer,
+  type InspectionCallName,
+  type InspectionRequest,
+  inspectionCalls,
+  inspectionMethodPath,
+} from '../../shared/contract/clients/inspection.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { hasGrpcCode, REVISION_REQUEST, type SourceClient } from './source-client.ts';
 import { haveUsersChanged, readUsersFromSnapshot } from './source-users.ts';
@@ -18,20 +24,23 @@ export function createEtcdSource(client: SourceClient, scratchPath: string): Sou
     const request = pb.AlarmRequest.encode({ action, memberID, alarm: pb.AlarmType.CORRUPT }).finish();
     return pb.AlarmResponse.decode(await client.unary('/etcdserverpb.Maintenance/Alarm', request)).alarms;
   };
-  const askSynod = async (withUsers: boolean) => {
-    const request = Buffer.from(JSON.stringify({ serializable: false, withUsers }));
+  /** null: the source does not have this call. */
+  const inspect = async <Name extends InspectionCallName>(name: Name, request: InspectionRequest<Name>) => {
     try {
-      const answer = await client.unary(inspectionMethodPath('ForStandby'), request);
-      return inspectionCalls.ForStandby.answer.parse(JSON.parse(Buffer.from(answer).toString()));
+      const answer = await client.unary(inspectionMethodPath(name), Buffer.from(JSON.stringify(request)));
+      return inspectionCalls[name].answer.parse(JSON.parse(Buffer.from(answer).toString())) as InspectionAnswer<Name>;
     } catch (error) {
       if (hasGrpcCode(error, grpcCode.unimplemented)) return null;
       throw error;
     }
   };
+  const askSynod = (withUsers: boolean) => inspect('ForStandby', { serializable: false, withUsers });
   return {
     id: client.etcdClusterId,
     revision: async () => Number(pb.RangeResponse.decode(await client.unary(RANGE, REVISION_REQUEST)).header?.revision),
     watch: createSourceWatch(client),
+    // The node that has sent the revision answers, because all calls share its connection.
+    stamps: async (from) => (await inspect('Stamps', { serializable: true, from }))?.stamps ?? null,
     async range(request) {
       try {
         const encoded = pb.RangeRequest.encode(pb.RangeRequest.create(request)).finish();

@@ -2,19 +2,21 @@
 import type { WatchResponse } from '../../shared/contract/etcd/rpc.ts';
 import { RevisionCollector, sourceChangeOf } from './followed-revision.ts';
 import { type StandbyDeps, StandbyStopError } from './source.ts';
+import { createStampLookup } from './source-stamps.ts';
 
 /** Limits on the commands that are proposed and not applied. */
 const MAX_PENDING = 1024;
 const MAX_PENDING_BYTES = 8 * 2 ** 20;
 
 /** Follows until the watch or a proposal fails, and then throws. Throws StandbyStopError if trying again cannot help. */
-export async function followRevisions({ source, node, signal }: StandbyDeps): Promise<void> {
+export async function followRevisions({ source, node, clock, signal }: StandbyDeps): Promise<void> {
   await node.catchUp();
   let next = node.machine.revision + 1;
   const failed = Promise.withResolvers<never>();
   const pending = new Set<Promise<void>>();
   let pendingBytes = 0;
   let isOver = false;
+  const stampOf = createStampLookup(source, clock);
 
   const begin = (revision: number) => {
     if (revision !== next++) throw new StandbyStopError('differs', `the source has skipped revision ${next - 1}`);
@@ -30,12 +32,13 @@ export async function followRevisions({ source, node, signal }: StandbyDeps): Pr
 
   const propose = async (changes: RevisionCollector) => {
     const { revision } = changes;
+    const stamp = await stampOf(revision);
     if (changes.isLarge) await condense(changes);
     signal.throwIfAborted();
     if (isOver) throw new Error('an earlier revision has failed');
     const { request, bytes } = changes.finish();
     const applied: Promise<void> = node
-      .propose({ kind: 'follow', request })
+      .propose({ kind: 'follow', request }, stamp)
       .then((outcome) => {
         if (outcome === 'differs') throw new StandbyStopError('differs', `revision ${revision} does not fit the keys`);
         if (outcome === 'outdated') throw new Error(`revision ${revision} was not the next one`);

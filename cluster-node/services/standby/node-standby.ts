@@ -38,7 +38,7 @@ const clock: StandbyClock = {
 };
 
 export interface NodeStandbyDeps {
-  /** The name of the source is the author of its revisions. */
+  /** The name of the source is the author of the revisions whose author it does not report. */
   readonly nodeFor: (source: string) => StandbyNodeAccess;
   readonly machine: () => StandbyNodeAccess['machine'];
   readonly leads: () => boolean;

@@ -2,6 +2,7 @@
 import type { AuthData } from '../../kv/admin/admin-change.ts';
 import type { KvOperation } from '../../kv/command.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
+import type { StoredStamp } from '../../kv/stamps.ts';
 import type { StandbyOutcome } from '../../kv/standby.ts';
 import type { AgedClientLimits } from '../../shared/contract/clients/client-limits.ts';
 import type { StandbyStop } from '../../shared/contract/clients/standby.ts';
@@ -17,6 +18,8 @@ export interface SourceAccess {
   revision(): Promise<number>;
   /** The changes of all keys. The stream ends when its consumer leaves it. */
   watch(fromRevision: number): AsyncIterable<WatchResponse>;
+  /** The stamps of this revision and some later ones. null: the source reports none. */
+  stamps(fromRevision: number): Promise<readonly (StoredStamp | null)[] | null>;
   /** null: the revision is compacted. */
   range(request: Partial<RangeRequest>): Promise<KeyValue[] | null>;
   leaseIds(): Promise<bigint[]>;
@@ -43,8 +46,11 @@ export interface StandbyNodeAccess {
   readonly machine: KeyValueMachine;
   /** Identifies the standby in its freezes. */
   readonly freezeId: number;
-  /** A rejection leaves open whether the command is applied. */
-  propose(operation: Extract<KvOperation, { kind: 'follow' | 'standby' }>): Promise<StandbyOutcome>;
+  /** A rejection leaves open whether the command is applied. `stamp`: as the source has recorded it. */
+  propose(
+    operation: Extract<KvOperation, { kind: 'follow' | 'standby' }>,
+    stamp?: StoredStamp | null,
+  ): Promise<StandbyOutcome>;
   /** Resolves when the machine has applied everything that was decided before the call. */
   catchUp(): Promise<void>;
   addSigner(signer: string): Promise<void>;

@@ -148,6 +148,7 @@ export class StandbyWorld {
           yield { ...WatchResponse.create(), events };
         }
       },
+      stamps: async () => null,
       range: ({ key = Buffer.of(), rangeEnd, revision, countOnly }) =>
         call(() => {
           const at = Number(revision ?? etcd.revision);

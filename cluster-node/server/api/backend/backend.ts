@@ -84,6 +84,8 @@ export interface Requester {
   readonly user?: string | undefined;
   /** Needed for operations that change keys. */
   readonly author?: EncodedAuthor;
+  /** When a standby's source made the change. */
+  readonly atUnixMs?: number;
   /** The request waits for a leader until its timeout. Other requests are refused after four election timeouts. */
   readonly isPatient: boolean;
   /** Left out for a write that must happen even if the client has gone. */

@@ -94,13 +94,15 @@ export type ListedLock = z.infer<typeof listedLockSchema>;
 /** `type` and the range are etcd's. */
 const permissionSchema = z.object({ type: z.literal([0, 1, 2]), key: z.string(), rangeEnd: z.string() });
 
+const storedStampSchema = z.object({ atUnixMs: z.number(), author: z.string() });
+
 /** One change of one key. `value` is in base64; null: a deletion. Only the first change of a revision has its stamp. */
 export const tailedKeyChangeSchema = z.object({
   revision: count,
   key: z.string(),
   value: z.string().nullable(),
   lease: leaseIdSchema.nullable(),
-  stamp: z.object({ atUnixMs: z.number(), author: z.string() }).nullable(),
+  stamp: storedStampSchema.nullable(),
 });
 export type TailedKeyChange = z.infer<typeof tailedKeyChangeSchema>;
 
@@ -269,6 +271,11 @@ export const inspectionCalls = {
       /** All leases that exist. null until `upTo` is complete. */
       leases: z.array(leaseIdSchema).nullable(),
     }),
+  },
+  /** The stamps of a bounded number of revisions, from `from` on. null: not recorded. */
+  Stamps: {
+    request: reading.extend({ from: count }),
+    answer: z.object({ stamps: z.array(storedStampSchema.nullable()) }),
   },
   /** Lists leases in the order of their grants. `text` must occur in the id or a key. `lease` selects one lease. */
   Leases: {

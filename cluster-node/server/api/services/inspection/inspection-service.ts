@@ -38,6 +38,7 @@ import { listLeases, listLocks } from './leases.ts';
 import { planUndo } from './undo.ts';
 
 const ANSWER_BYTES = 256 * 1024;
+const STAMP_OVERHEAD_BYTES = 40;
 
 /** A machine that was loaded from a snapshot may have the changes of a revision in another order. */
 const orderIds = new WeakMap<KvMachineAccess['machine'], string>();
@@ -76,6 +77,7 @@ export function inspectionMethods(backend: ClientApiBackend): [string, UnaryMeth
     method('OlderMembers', inspectionCalls.OlderMembers.request, () => ({ names: [] })),
     method('GrantedLeases', inspectionCalls.GrantedLeases.request, grantedLeases),
     method('Tail', inspectionCalls.Tail.request, tailChanges),
+    method('Stamps', inspectionCalls.Stamps.request, stampsFrom),
     method('Leases', inspectionCalls.Leases.request, listLeases),
     method('Locks', inspectionCalls.Locks.request, listLocks),
     method('LeaseClients', inspectionCalls.LeaseClients.request, leaseClients),
@@ -129,6 +131,16 @@ function accessOf({ machine }: ClientApiBackend): InspectionAnswer<'Access'> {
   const { isEnabled, users, roles } = machine.admin.auth.content();
   const shown = users.map((user) => ({ name: user.name, hasPassword: user.passwordHash !== null, roles: user.roles }));
   return { isEnabled, users: shown, roles };
+}
+
+function stampsFrom({ machine }: KvMachineAccess, { from }: InspectionRequest<'Stamps'>): InspectionAnswer<'Stamps'> {
+  const stamps = [];
+  for (let [revision, bytes] = [from, 0]; revision <= machine.revision && bytes < ANSWER_BYTES; revision++) {
+    const stamp = machine.stamps.of(revision);
+    stamps.push(stamp);
+    bytes += STAMP_OVERHEAD_BYTES + (stamp?.author.length ?? 0);
+  }
+  return { stamps };
 }
 
 /** The latest changes with their values. A console appends them to the archived history, which ends a little earlier. */
