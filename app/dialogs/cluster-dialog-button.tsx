@@ -1,5 +1,6 @@
 import type { ComponentProps } from 'react';
 import { Button } from '../ui/button.tsx';
+import { dialogWrites } from './dialog-writes.ts';
 import { openClusterDialog } from './requests.ts';
 
 interface Props extends ComponentProps<typeof Button> {
@@ -9,5 +10,6 @@ interface Props extends ComponentProps<typeof Button> {
 
 /** A small button that opens one of a cluster's dialogs. */
 export function ClusterDialogButton({ dialog, clusterId, ...button }: Props) {
-  return <Button needsEngine size="sm" onClick={() => openClusterDialog(dialog, clusterId)} {...button} />;
+  const open = () => openClusterDialog(dialog, clusterId);
+  return <Button needsEngine size="sm" writes={dialogWrites[dialog]} onClick={open} {...button} />;
 }

@@ -1,4 +1,5 @@
 /** The fields for the settings of a new or existing cluster. */
+import { settingOwners } from '../../cluster-node/shared/contract/services/service.ts';
 import {
   type ClusterSettings,
   parseSetting,
@@ -8,6 +9,9 @@ import {
   settingTexts,
 } from '../../electron/contract/model/settings.ts';
 import { SelectField, TextField } from '../ui/field.tsx';
+
+/** The settings that each side of a pair has for itself. */
+export const placementSettings = settingNames.filter((name) => settingOwners[name] === 'placement');
 
 /** Texts of the fields that were edited. */
 export type SettingsForm = Readonly<Partial<Record<SettingName, string>>>;

@@ -8,6 +8,7 @@ import { useLinkKeepingPeriod } from '../../route/router.ts';
 import { NotFound } from '../../ui/not-found.tsx';
 import { SubTabs } from '../../ui/segmented.tsx';
 import { TabLink } from '../../ui/tab-link.tsx';
+import { WriteObstacles, writeObstaclesOf } from '../../ui/write-obstacles.ts';
 import { AccessTab } from './access/access-tab.tsx';
 import { BackupsTab } from './backups/backups-tab.tsx';
 import { ClientsTab } from './clients/clients-tab.tsx';
@@ -25,8 +26,6 @@ import { AlertsCard } from './settings/alerts-card.tsx';
 import { SettingsTab } from './settings/settings-tab.tsx';
 import { ClusterStatusHeader } from './status/status-band.tsx';
 import { ClusterUpgradeScreen } from './upgrade-screen.tsx';
-import { WriteObstacles } from '../../ui/write-obstacles.ts';
-import { writeObstaclesOf } from './status/pair-links.tsx';
 
 const sectionsOf = (tab: ClusterTab) =>
   clusterTabs.filter((each) => clusterTabNames[each][0] === clusterTabNames[tab][0]);
@@ -60,8 +59,8 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
   const linkAtTime = useLinkKeepingPeriod();
   const linkTo = (to: ClusterTab) => linkAtTime({ screen: 'cluster', clusterId, tab: to });
   const sections = sectionsOf(tab);
-  const { data, service } = writeObstaclesOf(cluster);
-  const obstacles = useMemo(() => ({ data, service }), [data, service]);
+  const { data, service, duties } = writeObstaclesOf(cluster);
+  const obstacles = useMemo(() => ({ data, service, duties }), [data, service, duties]);
   return (
     <WriteObstacles value={obstacles}>
       <ClusterStatusHeader cluster={cluster}>

@@ -3,6 +3,7 @@ import { type Runbook, runbookSchema, runbookTitles } from '../../../cluster-nod
 import type { ChangeOffer } from '../../../electron/contract/change-kinds.ts';
 import type { FleetSnapshot } from '../../../electron/contract/fleet.ts';
 import type { ClusterView, HostView } from '../../../electron/contract/model/model.ts';
+import { dialogWrites } from '../../dialogs/dialog-writes.ts';
 import { goToNavDestination, openChangeDialog } from '../../dialogs/requests.ts';
 import { type NavDestination, navDestinations, opensDialog } from '../../route/destinations.ts';
 import {
@@ -17,6 +18,7 @@ import {
 import { goToRoute } from '../../route/router.ts';
 import { openTerminal } from '../../terminal/open-terminals.ts';
 import { openedRunbook } from '../../ui/runbook-link.tsx';
+import { type WriteKind, writeObstaclesOf } from '../../ui/write-obstacles.ts';
 import type { SearchItem } from './search.ts';
 
 export interface PaletteEntry extends SearchItem {
@@ -95,10 +97,14 @@ export function paletteEntries(
   ];
 }
 
-function ofCluster({ clusterId, name, needsUpgrade }: ClusterView, offers: readonly ChangeOffer[]): PaletteEntry[] {
+function ofCluster(cluster: ClusterView, offers: readonly ChangeOffer[]): PaletteEntry[] {
+  const { clusterId, name, needsUpgrade } = cluster;
+  const obstacles = writeObstaclesOf(cluster);
+  const isRefused = (writes: WriteKind | undefined) => writes !== undefined && obstacles[writes] !== undefined;
   const jobs = listed
     .filter((one) => one.tab !== undefined)
     .filter(({ dialog }) => !needsUpgrade || dialog === 'apply')
+    .filter(({ dialog }) => !isRefused(dialog && dialogWrites[dialog]))
     .map((one) => job(one, [one.label, one.preposition ?? 'of', name].filter(Boolean).join(' '), clusterId));
   return [...offers.map((offer) => act(offer, name)), ...jobs];
 }

@@ -20,6 +20,16 @@ export function documented(heading: string, endpoints: readonly string[]): strin
   return code.replace(/db(\d):2379/g, (_, number) => endpoints[Number(number) - 1] ?? '');
 }
 
+/** The `haproxy.cfg` of docs/operating/standby.md, which listens at `address`. */
+export function documentedBalancer(address: string, servers: readonly { endpoint: string; healthPort: number }[]) {
+  const page = readFileSync(join(import.meta.dirname, '../../../docs/operating/standby.md'), 'utf8');
+  const lines = servers.map(({ endpoint, healthPort }) => {
+    const { host } = new URL(endpoint);
+    return `  server s${host} ${host} port ${healthPort}\n`;
+  });
+  return (/# haproxy.cfg\n(.*?)  server /s.exec(page)?.[1] ?? '').replace('192.0.2.17:2379', address) + lines.join('');
+}
+
 export function skipWithout(program: keyof typeof condaPackages, { skip }: TestContext): void {
   const reason = `${program} is missing: "npm run test:setup" installs conda-forge's ${condaPackages[program]}`;
   skip(!existsSync(join(condaFolder, 'bin', program)), reason);

@@ -2,21 +2,20 @@
  * Three members of etcd and their standby are behind the manual's HAProxy. kube-apiserver, Patroni, a password client, a
  * lock and a watcher work through the promotion, and none of them is touched.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 import { expect, test } from 'vitest';
-import { root } from '../../fixtures/cli/synod.ts';
 import { missing, startPatroni } from '../../fixtures/clients/patroni.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { until } from '../../fixtures/until.ts';
 import { Site } from '../../system/runbooks/site.ts';
 import { AS_ROOT, endpointsOf, etcdctlAt, startSecureEtcd } from '../../system/standby/source.ts';
 import { HAPROXY } from '../site/data-centre.ts';
-import { programsIn, skipWithout, WAIT_MS } from './client-site.ts';
+import { documentedBalancer, programsIn, skipWithout, WAIT_MS } from './client-site.ts';
 import { MAPS, type Resource, startApiServer } from './kube-apiserver.ts';
 
 /** Longer than Patroni's lease and the lock's. */
@@ -39,16 +38,10 @@ test.for(['3.4', '3.5'] as const)(
     const [port = 0, metricsPort = 0] = await freePorts(2);
     const balancer = `127.0.0.1:${port}`;
     const programs = programsIn(site.dir, context);
-    const page = readFileSync(join(root, 'docs/operating/standby.md'), 'utf8');
-    const serverLine = (endpoint: string, check: number) =>
-      `  server s${new URL(endpoint).host} ${new URL(endpoint).host} port ${check}\n`;
-    const configure = (nodes: readonly string[]) =>
-      programs.write(
-        'haproxy.cfg',
-        (/# haproxy.cfg\n(.*?)  server /s.exec(page)?.[1] ?? '').replace('192.0.2.17:2379', balancer) +
-          members.map(({ endpoint, healthPort }) => serverLine(endpoint, healthPort)).join('') +
-          nodes.map((node) => serverLine(node, metricsPort)).join(''),
-      );
+    const configure = (nodes: readonly string[]) => {
+      const servers = [...members, ...nodes.map((endpoint) => ({ endpoint, healthPort: metricsPort }))];
+      programs.write('haproxy.cfg', documentedBalancer(balancer, servers));
+    };
     configure([]);
     const haproxy = programs.start(`${HAPROXY} -W -f haproxy.cfg`);
     context.onTestFinished(async () => void haproxy.kill('SIGTERM'));

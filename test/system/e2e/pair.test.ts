@@ -1,8 +1,10 @@
 /** The pages of a source, its standby, and the frozen source after a promotion. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Locator } from 'playwright-core';
 import { expect, it } from 'vitest';
 import { runChange } from '../../../electron/contract/change-kinds.ts';
+import { settingTexts } from '../../../electron/contract/model/settings.ts';
 import { root } from '../../fixtures/cli/synod.ts';
 import { hasChromium, launchBrowser } from '../../fixtures/e2e/browser.ts';
 import { ConsoleInBrowser } from '../../fixtures/e2e/consoles-in-browser.ts';
@@ -28,15 +30,42 @@ it("a pair's pages name the other side, and offer writes only on the side that s
   const source = { kind: 'cluster', clusterId } as const;
   const creation = await runChange(client, { kind: 'standbyCreate', name: 'orders-b', ...on(1), source });
   await succeeded(client, creation.operationId);
+  await client.keys.put({ clusterId, key: 'limit', value: btoa('100'), seenRevision: 0, why: 'for the sale' });
 
   const browser = await launchBrowser();
   onTestFinished(() => browser.close());
   const shown = await ConsoleInBrowser.open(browser, desk);
   onTestFinished(() => shown.close());
   const { page, dialog } = shown;
-  const offersWrites = async () => {
+  const areEnabled = (...buttons: Locator[]) => Promise.all(buttons.map((button) => button.isEnabled()));
+  /** Whether the buttons that write keys, and those that change the backups and alerts, are enabled. */
+  const offers = async () => {
     await shown.tab('Data');
-    return [await shown.at('key-new').isEnabled(), await shown.at('keys-import').isEnabled()];
+    const data = await areEnabled(shown.at('key-new'), shown.at('keys-import'));
+    await shown.tab('Alerts');
+    const duties = await areEnabled(shown.button('Add a receiver…'));
+    await shown.tab('Backups');
+    data.push(...(await areEnabled(shown.at('backup-restore'))));
+    duties.push(...(await areEnabled(shown.at('backup-schedule'), shown.button('Destination…'))));
+    return { data: [...new Set(data)], duties: [...new Set(duties)] };
+  };
+  const offersServiceSettings = async () => {
+    await shown.tab('General');
+    await shown.at('maintain-settings').click();
+    await dialog.getByLabel(settingTexts.listenMetrics.label).waitFor();
+    const hasQuota = (await dialog.getByLabel(settingTexts.quotaBytes.label).count()) > 0;
+    await shown.closeDialog();
+    await shown.tab('Access');
+    await shown.at('maintain-rotate').click();
+    const mayReplaceCa = await dialog.getByLabel('Replace the CA too').isEnabled();
+    await shown.closeDialog();
+    return [hasQuota, mayReplaceCa];
+  };
+  const listedChanges = async () => {
+    await shown.tab('Data');
+    await page.getByText('Changes', { exact: true }).click();
+    await shown.shown(shown.at('changes'), /limit/);
+    return shown.at('changes').innerText();
   };
   const goToOtherSide = () => shown.at('pair').getByRole('link').click();
   await page
@@ -44,27 +73,36 @@ it("a pair's pages name the other side, and offer writes only on the side that s
     .first()
     .click();
   await shown.shown(shown.at('pair'), /Standby: orders-b/);
-  expect(await offersWrites()).toEqual([true, true]);
+  expect(await offers()).toEqual({ data: [true], duties: [true] });
+  expect(await offersServiceSettings()).toEqual([true, true]);
+  const changes = await listedChanges();
+  expect(changes).toMatch(/a console.*for the sale/s);
   await goToOtherSide();
   await shown.shown(shown.at('pair'), /Source: orders/);
-  expect(await offersWrites()).toEqual([false, false]);
+  expect(await offers()).toEqual({ data: [false], duties: [false] });
+  expect(await offersServiceSettings()).toEqual([false, false]);
+  expect(await listedChanges()).toBe(changes);
 
   const standbyId = (await client.fleet.get()).clusters.find(({ name }) => name === 'orders-b')?.clusterId ?? '';
   const promotion = { kind: 'standbyPromote', clusterId: standbyId } as const;
   const risks = [{ kind: 'deletion', subject: 'orders-b' } as const];
   await succeeded(client, (await runChange(client, promotion, { accepted: { risks } })).operationId);
   await shown.shown(shown.at('pair'), /Successor of orders/);
-  expect(await offersWrites()).toEqual([true, true]);
+  expect(await offers()).toEqual({ data: [true], duties: [true] });
   await goToOtherSide();
   await shown.shown(shown.at('pair'), /Replaced by orders-b/);
-  expect(await offersWrites()).toEqual([false, false]);
+  // A frozen cluster still takes backups and sends alerts, which an operator may want to end.
+  expect(await offers()).toEqual({ data: [false], duties: [true] });
+  expect(await offersServiceSettings()).toEqual([false, false]);
 
   await shown.button('Make it a standby…').click();
   const standby = dialog.getByLabel('Standby', { exact: true });
   expect(await standby.inputValue()).toBe('orders');
   expect(await dialog.getByLabel('Source', { exact: true }).inputValue()).toBe(promotion.clusterId);
   await standby.selectOption('');
+  await dialog.getByRole('checkbox').first().check();
   await dialog.getByLabel('Name', { exact: true }).fill('orders-b');
   await shown.shown(dialog, /a cluster has this name/i);
+  expect(await shown.at('standby-next').isEnabled()).toBe(false);
   expect(shown.complaints).toEqual([]);
 });

@@ -63,15 +63,15 @@ export class Site {
     this.#names = names;
   }
 
-  /** Without the small disk. All hosts can lose their power. */
-  async openPlain(): Promise<void> {
+  /** Without the small disk. All hosts can lose their power. `dist`: the build of the first console. */
+  async openPlain(dist = lightDist): Promise<void> {
     const names = this.#names.filter((name) => name !== null);
     mkdirSync(join(this.dir, 'bin'));
     this.#install(lightDist);
     await this.succeeds(`synod --state ${this.#labDir} lab up --hosts ${names.length}`);
     this.#lab = (await labStatus(labRootFor(this.#labDir))).state;
     for (const host of names) await this.powerOn(host);
-    await this.openNewConsole();
+    await this.openNewConsole(dist);
     await this.addHosts(names);
   }
 
@@ -114,8 +114,8 @@ export class Site {
   }
 
   /** A console with an empty state folder takes the place of the one before. */
-  openNewConsole(): Promise<void> {
-    return this.useConsole(join(this.dir, `state-${++this.#consoles}`));
+  openNewConsole(dist = lightDist): Promise<void> {
+    return this.useConsole(join(this.dir, `state-${++this.#consoles}`), dist);
   }
 
   async useConsole(stateDir: string, dist = lightDist): Promise<void> {
@@ -143,6 +143,10 @@ export class Site {
 
   async addHosts(names: readonly string[]): Promise<void> {
     for (const name of names) await this.succeeds(`synod host add ${name} ${this.loginTo(name)}`);
+  }
+
+  addressOf(name: string): string {
+    return this.#host(name).address;
   }
 
   /** The options of `synod host add`. */

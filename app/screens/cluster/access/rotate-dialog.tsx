@@ -9,6 +9,7 @@ import { Collapsible } from '../../../ui/collapsible.tsx';
 import { Link } from '../../../ui/link.tsx';
 import { MessageList } from '../../../ui/message-list.tsx';
 import { useForm } from '../../../ui/use-form.ts';
+import { writeObstaclesOf } from '../../../ui/write-obstacles.ts';
 
 /** Replaces certificates. What it offers depends on the state of the keys when it opens. */
 export function RotateCertificatesDialog(props: ClusterDialogProps) {
@@ -25,6 +26,7 @@ function Renew(props: ClusterDialogProps) {
   const isContinued = props.cluster.remedies?.some(({ kind }) => kind === 'continueAuthority') ?? false;
   const form = useForm({ clients: false, authority: isContinued });
   const { clients, authority } = form.values;
+  const { service: obstacle } = writeObstaclesOf(props.cluster);
   return (
     <Rotation
       {...props}
@@ -46,8 +48,12 @@ function Renew(props: ClusterDialogProps) {
       />
       <CheckboxField
         label="Replace the CA too"
-        hint="Synod pauses once the nodes trust both CAs. Give clients their new certificate files during the pause, then finish the replacement here."
+        hint={
+          obstacle ??
+          'Synod pauses once the nodes trust both CAs. Give clients their new certificate files during the pause, then finish the replacement here.'
+        }
         {...form.check('authority')}
+        disabled={obstacle !== undefined}
       />
     </Rotation>
   );
@@ -118,13 +124,15 @@ function Rotation(
       preview={formPreview}
     >
       {children}
-      <Collapsible title="Company CA" testId="ca-of-rotation">
-        <CaChoice canKeep value={ca} onChange={setCa} />
-        <p className="mt-1 text-xs text-faint">
-          If your choice changes the root CA that clients must trust, select “Replace the CA too” when you start the
-          replacement. Then give every client its new certificate files.
-        </p>
-      </Collapsible>
+      {writeObstaclesOf(cluster).service === undefined && (
+        <Collapsible title="Company CA" testId="ca-of-rotation">
+          <CaChoice canKeep value={ca} onChange={setCa} />
+          <p className="mt-1 text-xs text-faint">
+            If your choice changes the root CA that clients must trust, select “Replace the CA too” when you start the
+            replacement. Then give every client its new certificate files.
+          </p>
+        </Collapsible>
+      )}
     </RequestDialog>
   );
 }

@@ -42,16 +42,10 @@ export function RestoreCard({ cluster }: { cluster: ClusterView }) {
       <ClusterDialogButton dialog="verifyBackup" clusterId={clusterId} data-testid="backup-check">
         Test…
       </ClusterDialogButton>
-      <ClusterDialogButton
-        writes="data"
-        dialog="restoreInPlace"
-        clusterId={clusterId}
-        variant="danger"
-        data-testid="backup-restore"
-      >
+      <ClusterDialogButton dialog="restoreInPlace" clusterId={clusterId} variant="danger" data-testid="backup-restore">
         Restore…
       </ClusterDialogButton>
-      <ClusterDialogButton writes="data" dialog="restoreToTime" clusterId={clusterId} variant="danger">
+      <ClusterDialogButton dialog="restoreToTime" clusterId={clusterId} variant="danger">
         Point in time…
       </ClusterDialogButton>
       <ClusterDialogButton

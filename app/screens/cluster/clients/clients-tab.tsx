@@ -273,6 +273,7 @@ function ActiveLimits({ cluster: { clusterId, nodes, wayOut } }: { cluster: Clus
       <Button
         needsEngine
         size="sm"
+        writes="duties"
         onClick={() => openChangeDialog({ kind: 'clientUnlimit', clusterId, client: limit.client })}
       >
         Remove the limit…

@@ -29,13 +29,22 @@ type Asked =
   | { readonly dialog: 'remove'; readonly name: string }
   | { readonly dialog: 'endSilence'; readonly hostId: string | null };
 
+/** Each side of a pair has its own silences. */
+const OWN_DIALOGS = new Set<Asked['dialog']>(['silence', 'endSilence']);
+
 const row = 'flex items-center gap-3 border-line py-2 not-first:border-t';
 
 export function AlertsCard({ cluster }: { cluster: ClusterView }) {
   const [asked, ask] = useState<Asked | null>(null);
   const { alerts, clusterId } = cluster;
   const opens = (label: string, wanted: Asked) => (
-    <Button needsEngine size="sm" className="shrink-0" onClick={() => ask(wanted)}>
+    <Button
+      needsEngine
+      size="sm"
+      className="shrink-0"
+      writes={OWN_DIALOGS.has(wanted.dialog) ? undefined : 'duties'}
+      onClick={() => ask(wanted)}
+    >
       {label}
     </Button>
   );

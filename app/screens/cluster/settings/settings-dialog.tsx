@@ -3,18 +3,24 @@ import { type ReactNode, useState } from 'react';
 import { paxosTimingBounds } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import type { ConfigureClusterRequest } from '../../../../electron/contract/changes/clusters.ts';
 import { parseDurationInput } from '../../../../electron/contract/basics/quantities.ts';
-import { pendingSettingsOf } from '../../../../electron/contract/model/settings.ts';
+import { pendingSettingsOf, settingNames } from '../../../../electron/contract/model/settings.ts';
 import { settingMisfitsOf } from '../../../../electron/shared/setting-misfits.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import { type ClusterDialogProps, openClusterDialog } from '../../../dialogs/requests.ts';
 import { applyPlan, PLAN_REMAINING_LABEL, planPreview } from '../../../dialogs/rollout/apply.tsx';
-import { settingsChangeFromForm, SettingsFields, type SettingsForm } from '../../../dialogs/settings-fields.tsx';
+import {
+  placementSettings,
+  settingsChangeFromForm,
+  SettingsFields,
+  type SettingsForm,
+} from '../../../dialogs/settings-fields.tsx';
 import { useHosts } from '../../../live/fleet.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { TextField } from '../../../ui/field.tsx';
 import { MessageList } from '../../../ui/message-list.tsx';
 import { useForm } from '../../../ui/use-form.ts';
+import { writeObstaclesOf } from '../../../ui/write-obstacles.ts';
 
 export function ClusterSettingsDialog(props: ClusterDialogProps) {
   const [typed, setTyped] = useState<SettingsForm>({});
@@ -23,9 +29,18 @@ export function ClusterSettingsDialog(props: ClusterDialogProps) {
   const hosts = useHosts().filter(({ hostId }) => nodes.some((node) => node.hostId === hostId));
   const misfits = settingMisfitsOf(settings ?? {}, { nodes, hosts });
   const change = settings === null || Object.keys(misfits).length > 0 ? null : { settings };
+  const { pair } = props.cluster;
+  const owner = writeObstaclesOf(props.cluster).service && (pair?.successor ?? pair?.source)?.name;
   return (
     <SaveThenApply {...props} title={`Settings of ${props.cluster.name}`} change={change}>
-      <SettingsFields before={props.cluster.settings ?? {}} misfits={misfits} typed={typed} onChange={setTyped} />
+      {owner && <p>Change the other settings on {owner}.</p>}
+      <SettingsFields
+        names={owner ? placementSettings : settingNames}
+        before={props.cluster.settings ?? {}}
+        misfits={misfits}
+        typed={typed}
+        onChange={setTyped}
+      />
     </SaveThenApply>
   );
 }

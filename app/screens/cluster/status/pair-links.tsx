@@ -7,7 +7,6 @@ import { type RemedyAction, remedyActionsOf } from '../../../dialogs/remedy-acti
 import { useCluster } from '../../../live/fleet.ts';
 import { clusterUrl } from '../../../route/route.ts';
 import { Link } from '../../../ui/link.tsx';
-import type { WriteKind } from '../../../ui/write-obstacles.ts';
 
 type Side = PairView['standbys'][number];
 
@@ -47,15 +46,4 @@ function otherSidesOf({ role, source, standbys, formerSource, successor }: PairV
 /** etcd, and a cluster that this console does not know, have no page. */
 function SideLink({ name, clusterId = '' }: Side) {
   return useCluster(clusterId) === null ? name : <Link href={clusterUrl(clusterId, 'overview')}>{name}</Link>;
-}
-
-export function writeObstaclesOf({ name, pair }: ClusterView): Partial<Record<WriteKind, string>> {
-  if (pair?.role !== 'standby' && pair?.role !== 'frozen') return {};
-  const owner = pair.successor ?? pair.source;
-  const what = pair.role === 'standby' ? 'a standby' : 'frozen';
-  const data = `${name} is ${what}, and accepts no writes.${owner ? ` Write to ${owner.name} instead.` : ''}`;
-  // etcd has no service that a standby could take over.
-  return owner?.clusterId === undefined
-    ? { data }
-    : { data, service: `${name} is ${what}. Make this change to ${owner.name}.` };
 }

@@ -1,6 +1,5 @@
 /** The form for a new cluster. Fields with good defaults are folded. */
 import { useState } from 'react';
-import { settingOwners } from '../../../../cluster-node/shared/contract/services/service.ts';
 import type { NewClusterRequest } from '../../../../electron/contract/changes/clusters.ts';
 import type { HostView } from '../../../../electron/contract/model/model.ts';
 import {
@@ -13,7 +12,12 @@ import { CaChoice } from '../../../dialogs/cas/ca-choice.tsx';
 import { CertificateFilesField } from '../../../dialogs/cas/certificate-files-field.tsx';
 import { folderFieldProblem, nameFieldProblem, portFieldProblem } from '../../../dialogs/field-problems.ts';
 import { NodePortFields, portOf } from '../../../dialogs/port-field.tsx';
-import { settingsChangeFromForm, SettingsFields, type SettingsForm } from '../../../dialogs/settings-fields.tsx';
+import {
+  placementSettings,
+  settingsChangeFromForm,
+  SettingsFields,
+  type SettingsForm,
+} from '../../../dialogs/settings-fields.tsx';
 import { CheckboxField } from '../../../ui/check-field.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
@@ -37,8 +41,6 @@ interface ClusterFormViewProps {
   /** The settings that the preview proposes unless they are edited. */
   readonly proposed?: readonly SettingName[] | undefined;
 }
-
-const placementSettings = settingNames.filter((name) => settingOwners[name] === 'placement');
 
 export function ClusterFormView({
   form,
