@@ -49,7 +49,8 @@
  *   run the current code. Tests with real nodes cover these cases.
  * - Simulated nodes do not upload backups or archived segments. A test double (`log-store.ts`) writes these files
  *   instead, in the real formats.
- * - The source of a standby is always a Synod cluster. `../standby` simulates etcd as a source.
+ * - The source of a standby is always a Synod cluster. `../standby` simulates etcd as a source. Nodes do not count
+ *   the simulated clients, so no successor waits for their arrival.
  * - Slow links have high latency, but unlimited bandwidth.
  * - A company CA signs certificates, but its chain and name constraints are not checked.
  * - A run ends early if two consoles have each recovered the cluster, because a person must then choose between the two
@@ -128,7 +129,7 @@ async function play(
     return hasEnded || story.violation !== null;
   };
   await time.runUntil(Number.POSITIVE_INFINITY, isOver).catch(fail);
-  story.count('acknowledged writes', world.clients.acknowledged.length);
+  story.count('acknowledged writes', (day instanceof PairDay ? day : world).clients.acknowledged.length);
   const outcome = {
     seed,
     violation: story.violation,

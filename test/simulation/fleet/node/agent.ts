@@ -98,9 +98,9 @@ export class SimulatedAgent {
     return {
       clock: () => ({ unixMs: Date.now() }),
       nodes: () => ({ nodes: keeper.nodeIdsIn(this.#place).map((nodeId) => keeper.state(nodeId)) }),
-      start: ({ nodeId }) => keeper.service(nodeId).start(),
+      start: ({ nodeId, replacement }) => keeper.service(nodeId).start(replacement),
       stop: ({ nodeId }) => keeper.service(nodeId).stop(),
-      restart: ({ nodeId }) => keeper.service(nodeId).restart(),
+      restart: ({ nodeId, replacement }) => keeper.service(nodeId).restart(replacement),
       kill: ({ nodeId }) => keeper.service(nodeId).kill(),
       logTail: () => ({ lines: [] }),
       logPage: () => ({ entries: [], skippedLines: 0 }),

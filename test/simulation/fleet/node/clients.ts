@@ -212,7 +212,8 @@ export class Clients {
       one.isAlive &&
       session.uses(one) &&
       reaches(session.location, one.machine) &&
-      !one.deps.port.machine.admin.isClosed;
+      !one.deps.port.machine.admin.isClosed &&
+      !one.deps.port.isFreezing;
     const known = this.#nodes.running().filter(isUsable);
     for (let tries = 0; tries < known.length; tries++) {
       const process = (session.process ??= known[session.turn++ % known.length] as NodeProcess);

@@ -11,6 +11,7 @@ import {
 import { SUPERSEDED_MARKER_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import type { BriefNodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { idleNodeSample } from '../../../../cluster-node/shared/contract/calls/sample-under-test.ts';
+import type { Replacement } from '../../../../cluster-node/shared/contract/clients/standby.ts';
 import { CertificateError } from '../../../../cluster-node/server/startup/node-certificates.ts';
 import { CommitStallDetector } from '../../../../cluster-node/server/clients/stall.ts';
 import { briefNodeSample } from '../../../../cluster-node/server/telemetry/sample.ts';
@@ -40,6 +41,7 @@ interface ProcessDeps extends World {
   readonly node: Installed;
   readonly recovered: Recovered;
   readonly certificates: Certificates;
+  readonly replacement: Replacement | null;
   readonly pid: number;
   /** The process has ended by itself. */
   readonly onExit: (reason: ExitReason) => void;

@@ -2,6 +2,7 @@
 import { type ExitReason, nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import type { NodePaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import type { Replacement } from '../../../../cluster-node/shared/contract/clients/standby.ts';
 import { ConfigError } from '../../../../cluster-node/server/startup/load-config.ts';
 import { CertificateError, KeyUnreadableError } from '../../../../cluster-node/server/startup/node-certificates.ts';
 import { DataDamagedError, DataMismatchError } from '../../../../cluster-node/storage/errors.ts';
@@ -37,6 +38,8 @@ export class Service {
   #loading: number | null = null;
   /** Calls that wait for the outcome of a start. */
   #starting: (() => void)[] = [];
+  /** Tells the next process that its cluster was replaced. It lasts for one start. */
+  #replacement: Replacement | null = null;
   /** Changes are carried out in the order of their requests. */
   #queue: Promise<unknown> = Promise.resolve();
 
@@ -52,16 +55,16 @@ export class Service {
   }
 
   /** Rejects with CallFailedError if the node does not come up. */
-  start(): Promise<ServiceState> {
-    return this.#inTurn(() => this.#start());
+  start(replacement?: Replacement): Promise<ServiceState> {
+    return this.#inTurn(() => this.#start(replacement));
   }
 
   stop(): Promise<ServiceState> {
     return this.#inTurn(() => this.#stop());
   }
 
-  restart(): Promise<ServiceState> {
-    return this.#inTurn(() => this.#stop().then(() => this.#start()));
+  restart(replacement?: Replacement): Promise<ServiceState> {
+    return this.#inTurn(() => this.#stop().then(() => this.#start(replacement)));
   }
 
   kill(): { killedPid: number } {
@@ -100,10 +103,12 @@ export class Service {
     return done;
   }
 
-  async #start(): Promise<ServiceState> {
+  async #start(replacement: Replacement | null = null): Promise<ServiceState> {
     if (this.process !== null || this.#loading === this.#attempt) return this.state;
     if (this.#state.state !== 'restarting' || this.#isFailing) this.launch();
+    this.#replacement = replacement;
     await new Promise<void>((resolve) => this.#starting.push(resolve));
+    if (this.#loading !== this.#attempt) this.#replacement = null;
     const { state } = this;
     if (state.state === 'running') return state;
     const message = `node ${state.nodeId} did not start: ${state.reason}`;
@@ -154,7 +159,8 @@ export class Service {
     if (!Object.values(portsOf(node)).every((port) => network.isFree(machine, port)))
       return this.#onExit('portUnavailable', 'one of its ports or addresses is unavailable');
     this.#state = { state: 'running', restarts: this.#state.restarts, reason: null };
-    const own = { node, recovered, certificates, pid: random.integer(100, 4_000_000) };
+    const own = { node, recovered, certificates, replacement: this.#replacement, pid: random.integer(100, 4_000_000) };
+    this.#replacement = null;
     const process = new NodeProcess({ ...this.#deps, ...own, onExit: (reason) => this.#onExit(reason, null) });
     if (!process.isAlive) return;
     this.process = process;

@@ -10,6 +10,8 @@ import { Duties } from './duties.ts';
 import type { Revocations } from './revocations.ts';
 import { callersOfSources, type SourceCaller } from './source-connection.ts';
 
+const FREEZING = { isClosed: true, freeze: 'replaced', awaitsSuccessor: false } as const;
+
 type Parts = Parameters<typeof startStandby>[0];
 type Running = Parameters<typeof startStandby>[1];
 
@@ -67,7 +69,7 @@ export class StandbyWork {
 
   /** As in the report of server/clients/serving-monitor.ts. */
   role(): Partial<ClientServiceReport> {
-    const { isClosed, freeze, awaitsSuccessor } = this.#port.machine.admin;
+    const { isClosed, freeze, awaitsSuccessor } = this.#port.isFreezing ? FREEZING : this.#port.machine.admin;
     const standby = this.#real.report();
     return {
       ...(standby && { standby }),

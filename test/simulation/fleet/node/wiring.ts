@@ -28,6 +28,8 @@ import { LeaderPlacement } from '../../../../cluster-node/server/members/leader-
 import { MemberChangeForwarder } from '../../../../cluster-node/server/members/member-changes.ts';
 import { NodeMembership } from '../../../../cluster-node/server/members/membership.ts';
 import { Reconfigurer } from '../../../../cluster-node/server/members/reconfiguring.ts';
+import type { Replacement } from '../../../../cluster-node/shared/contract/clients/standby.ts';
+import { SelfFreeze } from '../../../../cluster-node/services/standby/self-freeze.ts';
 import { StateManager } from '../../../../cluster-node/server/state/state-manager.ts';
 import { MemoryMonitor } from '../../../../cluster-node/server/telemetry/memory-monitor.ts';
 import { NodeMeters } from '../../../../cluster-node/server/telemetry/sample.ts';
@@ -44,6 +46,7 @@ import { StandbyWork } from './standby-work.ts';
 import type { Revocations } from './revocations.ts';
 
 export const HANDOVER_ON_STOP_MS = 1000;
+const PROPOSAL_MS = 7000;
 const MEMORY = { heapBytes: 2 ** 32, machineBytes: 2 ** 33, takenBytes: 0 };
 const logger = pino({ enabled: false });
 const nothing = () => undefined;
@@ -55,6 +58,7 @@ export interface WiringDeps {
   readonly machine: Machine;
   readonly node: Installed;
   readonly recovered: Recovered;
+  readonly replacement: Replacement | null;
   readonly boot: number;
   readonly tls: () => Tls;
   readonly certificates: () => Certificates;
@@ -171,6 +175,10 @@ export class Wiring {
       memberChanges: new MemberChangeForwarder({ ...following, reconfiguring, links, stepDown }),
       revoked: () => deps.revocations.all,
       service: { limits: () => [], summary: () => this.standby.serviceSummary() },
+      selfFreeze: new SelfFreeze(deps.replacement, {
+        admin: () => this.port.machine.admin,
+        propose: (operation, user) => this.port.propose(operation, PROPOSAL_MS, { user, isPatient: true }),
+      }),
       isLeaseHeld: (id) => this.standby.holdsLease(id),
       metricSources: () => {
         throw new Error('a simulated node has no metrics');

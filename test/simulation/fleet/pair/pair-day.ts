@@ -68,6 +68,10 @@ export class PairDay {
     this.#backup = { path: join(world.folder, 'backup'), orderedAtMs: 0 };
   }
 
+  get clients() {
+    return this.#checks.clients;
+  }
+
   async play(): Promise<void> {
     const world = this.#world;
     const [random, { story }] = [this.#random, world];
