@@ -26,6 +26,8 @@ import { drawSites, isInstalledAt, type Site } from './sides.ts';
 const MOST_REMEDIES = 10;
 /** For two writes on a side that has just opened, and for the checks to see them. */
 const AFTERMATH_MS = 3000;
+/** A console has tried again to reach a host that has returned. */
+const RECONNECTED_MS = 35_000;
 
 /** All but `moves` are chances. */
 const drawHabits = (random: Random) => ({
@@ -163,7 +165,8 @@ export class PairDay {
     // Another console may lack a side, or the key of a new CA.
     const isOfOwner =
       this.#operators.length === 1 && clusters.find(({ name }) => name === cluster)?.pair?.role === 'source';
-    const wasCalm = wasWhole && this.#checks.isWhole && this.#world.isUnchangedSince(fromMs);
+    const span = { fromMs: fromMs - RECONNECTED_MS, toMs: this.#world.scheduler.nowMs };
+    const wasCalm = wasWhole && this.#checks.isWhole && this.#world.wasCalm(span);
     if (hasSucceeded && isOfOwner && wasCalm) service.checkUpToDate();
     return hasSucceeded;
   }
