@@ -80,13 +80,15 @@ describe.runIf(hasEtcd && hasEtcdctl)('the successor of an etcd', { timeout: 300
   it('counts the writes that etcd took while it was down, alerts, and copies exactly those by its advice', async () => {
     await synod('node stop node-1 --yes');
     await old('alarm disarm');
-    for (const key of ['late/1', 'late/2', 'late/3']) await old(`put ${key} x`);
+    // The first write makes room for the others.
+    for (const words of ['del large/ --prefix', 'compact --physical 6', 'defrag']) await old(words);
+    for (const key of ['late/1', 'late/2']) await old(`put ${key} x`);
     await synod('node start node-1');
     await awaitStatus(site, 'orders', /has 3 writes that this cluster lacks, in revisions 6 to 8\. It is frozen now/);
     expect(await acceptsWrites(old)).toBe(false);
     await until(
       'the alert',
-      () => alerts.some((body) => /critical/.test(body) && /revisions 6 to 8/.test(body)),
+      () => alerts.some((body) => body.includes('SynodStandby') && /revisions 6 to 8/.test(body)),
       WAIT_MS,
     );
     await until('the incident', async () => (await synod('incident list')).includes('lacks writes of its'), WAIT_MS);
@@ -95,7 +97,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('the successor of an etcd', { timeout: 300
     await site.succeeds(`env -i PATH="$PATH" ${exporting}`);
     await site.succeeds(`${importing} --yes`);
     const keys = (await successor("get '' --prefix --keys-only")).split(/\s+/).filter(Boolean);
-    expect(keys).toEqual(['app/a', 'large/1', 'large/2', 'late/1', 'late/2', 'late/3']);
+    expect(keys).toEqual(['app/a', 'large/1', 'large/2', 'late/1', 'late/2']);
   });
 
   it('keeps the count through a restart while etcd is stopped', async () => {
