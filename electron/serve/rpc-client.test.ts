@@ -4,10 +4,9 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { createORPCClient } from '@orpc/client';
 import { RPCLink } from '@orpc/client/websocket';
 import { os, type RouterClient } from '@orpc/server';
-import { RPCHandler } from '@orpc/server/ws';
 import { expect, it } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
-import { serveRpcClient } from './rpc-client.ts';
+import { createRpcHandler, serveRpcClient } from './rpc-client.ts';
 
 const MAX_ENTRIES = 200;
 
@@ -19,7 +18,7 @@ it('stops reading a stream while the client reads nothing', async () => {
     }),
   };
   const server = new WebSocketServer({ port: 0, host: '127.0.0.1' });
-  server.on('connection', (socket) => serveRpcClient(socket, new RPCHandler(router)));
+  server.on('connection', (socket) => serveRpcClient(socket, createRpcHandler(router)));
   await once(server, 'listening');
   const socket = new WebSocket(`ws://127.0.0.1:${(server.address() as AddressInfo).port}`);
   await once(socket, 'open');

@@ -12,14 +12,13 @@ import { stat } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { extname, join, normalize, sep } from 'node:path';
-import { RPCHandler } from '@orpc/server/ws';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { BUNDLE_PAGE_PARAMETER, BUNDLE_URL_PATH } from '../contract/incidents/bundle.ts';
 import type { Engine } from '../engine/engine.ts';
 import { tryOrNull } from '../engine/state/basics/attempt.ts';
 import { LINK_TOKEN_PARAMETER, RPC_SUBPROTOCOL, SESSION_HEADER, SESSION_URL_PATH } from '../shared/browser-session.ts';
 import { contentSecurityPolicy } from '../shared/content-policy.ts';
-import { serveRpcClient, MAX_RPC_MESSAGE_BYTES } from './rpc-client.ts';
+import { createRpcHandler, MAX_RPC_MESSAGE_BYTES, serveRpcClient } from './rpc-client.ts';
 import { BrowserSessions } from './session.ts';
 
 const contentTypes: Record<string, string> = {
@@ -41,7 +40,7 @@ export interface ConsoleServer {
 export type BrowserSocketHandler = (browser: WebSocket) => void;
 
 export function createBrowserSocketHandler({ router }: Engine): BrowserSocketHandler {
-  const rpc = new RPCHandler(router);
+  const rpc = createRpcHandler(router);
   return (browser) => serveRpcClient(browser, rpc);
 }
 

@@ -1,12 +1,11 @@
 /** Serves the contract to the programs that connect to the engine's socket. */
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import { RPCHandler } from '@orpc/server/ws';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { Engine } from '../engine/engine.ts';
 import { type EngineCaller, engineCallerSchema } from '../engine/state/computer/caller.ts';
 import { failedCallError } from '../engine/state/failures/failed-calls.ts';
-import { serveRpcClient, MAX_RPC_MESSAGE_BYTES } from './rpc-client.ts';
+import { createRpcHandler, MAX_RPC_MESSAGE_BYTES, serveRpcClient } from './rpc-client.ts';
 import {
   CONSOLE_ADDRESS_PATH,
   ENGINE_OWNER_HEADER,
@@ -37,7 +36,7 @@ export function createEngineSocketHandler(
     const url = request.url === CONSOLE_ADDRESS_PATH ? (newUrl?.() ?? null) : null;
     response.writeHead(url === null ? 404 : 200).end(url ?? '');
   });
-  const rpc = new RPCHandler(router);
+  const rpc = createRpcHandler(router);
   const refuse = () => Promise.reject(failedCallError(otherVersionError(stateDir)));
   const admitted = new WeakMap<Socket, EngineCaller>();
   const sockets = new WebSocketServer({ server, maxPayload: MAX_RPC_MESSAGE_BYTES });
@@ -51,7 +50,7 @@ export function createEngineSocketHandler(
       serveRpcClient(webSocket, rpc, caller);
     };
     if (headers[VERSION_HEADER] === OWN_VERSION) onIntroduction(webSocket, admit);
-    else serveRpcClient(webSocket, new RPCHandler(router, { clientInterceptors: [refuse] }));
+    else serveRpcClient(webSocket, createRpcHandler(router, refuse));
   });
   return async (socket) => {
     if (socket.destroyed) return;
