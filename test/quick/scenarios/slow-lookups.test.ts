@@ -56,8 +56,18 @@ test('a mail server is reached', async () => {
   expect(failure?.reason).toContain('SMTP 554');
 });
 
-test("a standby's source is reached", async () => {
+// An attempt may not wait for the lookup, because a promotion waits for the attempt.
+test("a standby's source is reached by the attempt after the lookup", async () => {
   const port = await listen(createHttp2Server());
-  const connection = await withSlowLookup((signal) => SourceConnection.open(`http://etcd.invalid:${port}`, {}, signal));
+  const open = (signal: AbortSignal) => SourceConnection.open(`http://etcd.invalid:${port}`, {}, signal);
+  const connection = await withSlowLookup(async (signal) => {
+    await expect(open(signal)).rejects.toThrow('no connection in time');
+    await dns.lookup('etcd.invalid');
+    await vi.advanceTimersByTimeAsync(0);
+    // This lookup never ends, so only the kept answer can serve.
+    vi.useRealTimers();
+    vi.mocked(dns.lookup).mockReturnValue(new Promise(() => undefined));
+    return open(signal);
+  });
   expect(connection.isOpen).toBe(true);
 });
