@@ -4,11 +4,11 @@ import { expect, it } from 'vitest';
 import { clientName, clientSelectorsOf } from '../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { clientSelectorSchema } from '../../../cluster-node/shared/contract/clients/client-limits.ts';
 import { type Remedy, remedySchema } from '../../contract/model/remedies.ts';
-import { formatRerunCommand, withActualCommandName } from './rerun-command.ts';
 import { normalizeCommand } from '../parsing/spellings.ts';
-import { remedyHintsFor, nextStepWithHints } from './hints.ts';
-import { renderLines } from './lines.ts';
 import { createCliProgram } from '../program.ts';
+import { nextStepWithHints, remedyHintsFor } from './hints.ts';
+import { renderLines } from './lines.ts';
+import { formatRerunCommand, withActualCommandName } from './rerun-command.ts';
 
 const typed = ['cluster', 'backup', 'orders', '--to', 'my file'];
 
@@ -57,6 +57,7 @@ async function parse(hint: string): Promise<void> {
 const FAILED_COMMANDS = [
   ['giveS3', 'backup list'],
   ['restoreRevision', 'cluster restore --into orders --at 10m'],
+  ['chooseCompaction', 'standby create orders --hosts db1 --from etcd1:2379'],
   ['allow', 'cluster create orders --hosts db1'],
 ] as const;
 
