@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import * as z from 'zod';
 import { commandsIn, isBuilt } from '../../fixtures/cli/synod.ts';
-import { until } from '../../fixtures/until.ts';
 import { ETCDCTL, hasEtcdctl } from '../../fixtures/etcd/real-etcd.ts';
+import { until } from '../../fixtures/until.ts';
 
 const tlsSchema = z.object({ ca: z.string(), cert: z.string(), key: z.string() });
 const accessSchema = z.object({ endpoints: z.array(z.string()), tls: tlsSchema });
@@ -95,11 +95,16 @@ describe.skipIf(!isBuilt || !hasEtcdctl)('with only --yes (needs etcdctl)', { ti
   it('a permission is in use if a transaction has any key in it, and not if only a neighbouring folder is used', async () => {
     for (const folder of ['first', 'second', 'unused'])
       await synod(`auth role grant-permission app readwrite a/b/${folder}/ --prefix --yes`);
-    const txn = spawn(ETCDCTL, [...withCertificate(0), 'txn']);
+    // The operator has written keys outside any folder, which counts as a use of every permission.
+    await synod('auth user revoke-role operator app --yes --refuse-clients');
+    await synod('auth user add writer --role app --yes');
+    const { tls } = accessSchema.parse((await synod('cluster access orders --user writer')).result);
+    const txn = spawn(ETCDCTL, [...at(0), '--cert', tls.cert, '--key', tls.key, 'txn']);
     txn.stdin.end('\nput a/b/first/k 1\nput a/b/second/k 1\n\n\n');
     expect(await once(txn, 'exit')).toEqual([0, null]);
     await synod('auth role revoke-permission app a/b/second/ --prefix --yes', 2);
     await synod('auth role revoke-permission app a/b/unused/ --prefix --yes');
+    await synod('auth user grant-role operator app --yes');
   });
 
   it('a cluster file that moves every node to another client port is refused', async () => {

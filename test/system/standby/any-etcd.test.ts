@@ -16,7 +16,6 @@ import {
   contentsOf,
   endpointsOf,
   etcdctlAt,
-  etcdctlOf,
   FOLLOWS,
   metricOf,
   putManyKeys,
@@ -142,10 +141,18 @@ describe.runIf(hasEtcd && hasEtcdctl)('a standby', { timeout: 400_000 }, () => {
       await source('put config small');
       await awaitCaughtUp();
       await awaitStatus(site, name, FOLLOWS);
+      // The nodes measure their data in the background.
+      const preview = () => site.run(`synod standby promote ${name}`);
+      await until(
+        'the raised limit',
+        async () => /max-request-bytes\s+to\s+4MiB/.test((await preview()).said),
+        WAIT_MS,
+      );
       expect(await said(`synod standby promote ${name} --confirm ${name}`, 0)).toMatch(
         /no write was lost.* max-request-bytes to 4MiB/,
       );
-      const successor = await etcdctlOf(site, name);
+      const { endpoints, tls } = await site.useAccess(`synod cluster access ${name}`);
+      const successor = etcdctlAt(site, endpoints, `--cacert ${tls.ca} --cert ${tls.cert} --key ${tls.key} ${AS_ROOT}`);
       expect(await contentsOf(successor)).toBe(await contentsOf(source));
       await site.succeeds(`${successor.line} put config < large`);
       const puts = `seq 1000 | sed 's/.*/put & 1/'`;
