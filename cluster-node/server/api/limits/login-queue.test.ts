@@ -70,6 +70,14 @@ it.each([200, 15_000])('lets right passwords in at once, %i ms into guesses from
   expect(await rightLoginMs('10.0.2.1', 'worker')).toBeLessThanOrEqual(2 * HASH_MS);
 });
 
+it('lets a user who has mistyped in at once, while guesses at another user begin from 100 addresses', async () => {
+  const { flood, login, rightLoginMs } = node();
+  void login(BALANCER, 'app', 'mistyped');
+  start(100, (at) => flood(`10.0.1.${at}`, () => 'worker'));
+  await vi.advanceTimersByTimeAsync(1000);
+  expect(await rightLoginMs(BALANCER, 'app')).toBeLessThanOrEqual(2 * HASH_MS);
+});
+
 it('gives an address one guess per second at a user, also beside 20,000 invented names', async () => {
   const { flood, login, checked } = node();
   start(20, () => flood(BALANCER, () => 'worker'));

@@ -131,22 +131,21 @@ export class LoginQueue {
   }
 
   /**
-   * The pair with the fewest failures: its own, then its user's, then its address's. Pairs without any go in order of
-   * arrival. Among other equals the newest wins, so that a login need not wait for a flood from many fresh addresses.
+   * The least suspect pair, then the one whose address has the fewest failures. Pairs without any go in order of arrival.
+   * Among other equals the newest wins, so that a login need not wait for a flood from many fresh addresses.
    */
   #nextDue(): Pair | undefined {
     const { pair: ofPair, user: ofUser, address: ofAddress } = this.#failures;
-    let best: { pair: Pair; own: number; user: number; address: number } | undefined;
+    let best: { pair: Pair; suspicion: number; address: number } | undefined;
     for (const pair of this.#pairs.values()) {
       if (this.#throttles.pair.waitMs(pair.key) > 0 || this.#throttles.address.waitMs(pair.address) > 0) continue;
-      const [own, user, address] = [
-        ofPair.countOf(pair.key),
-        ofUser.countOf(pair.user),
-        ofAddress.countOf(pair.address),
-      ];
-      if (own + user + address === 0) return pair;
-      if (best === undefined || (own - best.own || user - best.user || address - best.address) <= 0)
-        best = { pair, own, user, address };
+      // A user's failures count, or one mistyped password would wait behind each address of a flood. They count less
+      // than the pair's own, so that the user who is being guessed can still log in.
+      const suspicion = ofPair.countOf(pair.key) + Math.log2(1 + ofUser.countOf(pair.user));
+      const address = ofAddress.countOf(pair.address);
+      if (suspicion + address === 0) return pair;
+      if (best === undefined || (suspicion - best.suspicion || address - best.address) <= 0)
+        best = { pair, suspicion, address };
     }
     return best?.pair;
   }
