@@ -78,6 +78,15 @@ it('lets a user who has mistyped in at once, while guesses at another user begin
   expect(await rightLoginMs(BALANCER, 'app')).toBeLessThanOrEqual(2 * HASH_MS);
 });
 
+it('drops invented names before a user who has mistyped, even if none of them has been checked yet', async () => {
+  const { login, rightLoginMs } = node();
+  void login(BALANCER, 'app', 'mistyped');
+  await vi.advanceTimersByTimeAsync(HASH_MS);
+  void login('10.0.1.1', 'worker', 'guess');
+  start(1000, (at) => login(BALANCER, `invented ${at}`, 'guess'));
+  expect(await rightLoginMs(BALANCER, 'app')).toBeLessThanOrEqual(2 * HASH_MS);
+});
+
 it('gives an address one guess per second at a user, also beside 20,000 invented names', async () => {
   const { flood, login, checked } = node();
   start(20, () => flood(BALANCER, () => 'worker'));

@@ -163,7 +163,8 @@ export class LoginQueue {
     const { pair: ofPair, user: ofUser, address: ofAddress } = this.#failures;
     let worst: { pair: Pair; isUserFailing: boolean; load: number } | undefined;
     for (const pair of this.#pairs.values()) {
-      const isUserFailing = ofUser.countOf(pair.user) > 0;
+      // An invented name is certain to fail.
+      const isUserFailing = pair.user === '' || ofUser.countOf(pair.user) > 0;
       if (!isUserFailing && (worst?.isUserFailing || ofAddress.countOf(pair.address) === 0)) continue;
       const load = ofPair.countOf(pair.key) + pair.waiting.length;
       if (worst === undefined || isUserFailing !== worst.isUserFailing || load > worst.load)
