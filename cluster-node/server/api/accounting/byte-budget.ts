@@ -54,6 +54,37 @@ export class ByteBudget implements BudgetAccount {
   }
 }
 
+/** Charges a shared budget only for what exceeds a reserve, so that other holders can never take the first bytes. */
+export class BudgetWithReserve implements BudgetAccount {
+  readonly #shared: BudgetAccount;
+  /** Negative while the shared budget is in use. */
+  #reserveLeft: number;
+
+  constructor(reservedBytes: number, shared: BudgetAccount) {
+    this.#reserveLeft = reservedBytes;
+    this.#shared = shared;
+  }
+
+  get usedRatio(): number {
+    return this.#reserveLeft > 0 ? 0 : this.#shared.usedRatio;
+  }
+
+  get isScarce(): boolean {
+    return this.#reserveLeft <= 0 && this.#shared.isScarce;
+  }
+
+  take(bytes: number): boolean {
+    if (!this.#shared.take(Math.max(0, bytes - Math.max(0, this.#reserveLeft)))) return false;
+    this.#reserveLeft -= bytes;
+    return true;
+  }
+
+  give(bytes: number): void {
+    this.#shared.give(Math.min(bytes, Math.max(0, -this.#reserveLeft)));
+    this.#reserveLeft += bytes;
+  }
+}
+
 /**
  * The bytes that one stream has taken from a budget. When the stream ends, the rest is returned and no more can be
  * taken.

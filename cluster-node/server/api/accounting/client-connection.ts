@@ -4,7 +4,7 @@ import { type Client, isConsoleClient } from '../../../shared/contract/clients/c
 import { remoteAddressOf } from '../../net/address.ts';
 import { commonNameOf, isAnonymous, MAX_CALLER_NAME_LENGTH } from '../identity/caller.ts';
 import type { ConnectionResources } from '../transport/grpc/call-stages.ts';
-import { type BudgetAccount, ByteBudget, ByteAccount } from './byte-budget.ts';
+import { type BudgetAccount, BudgetWithReserve, ByteAccount, ByteBudget } from './byte-budget.ts';
 import type { ClientResourceAccount, ClientResourceAccounts } from './client-accounts.ts';
 import { TimeSliceQueue } from './time-slices.ts';
 
@@ -19,8 +19,8 @@ const MAX_CALLS_OF_UNUSED = 2;
 const MAX_BYTES_BEFORE_LOGIN = 1 << 20;
 /** The same for streams. A library may resume a thousand watches with an old token at once, each in its own stream. */
 const MAX_STREAM_BYTES_BEFORE_LOGIN = 12 << 20;
-/** The first streams of such a connection begin in half of this, whatever other connections hold. */
-const RESERVED_STREAM_BYTES = 24 * 1024;
+/** Such a connection has room for one login and its first streams, whatever other connections hold. */
+const RESERVED_BYTES = { calls: 24 * 1024, streams: 16 * 1024, healthWatches: 8 * 1024 };
 
 /** The budgets for the requests of one client on one connection. */
 interface Binding {
@@ -30,7 +30,7 @@ interface Binding {
   /** The part of `budget` for memory that the client may hold indefinitely. */
   readonly lasting: BudgetAccount;
   /** Replaces `budget` for streams without a certificate or token. */
-  readonly beforeLogin: Record<'reserved' | 'streams' | 'healthWatches', BudgetAccount> | null;
+  readonly beforeLogin: Record<'streams' | 'healthWatches', BudgetAccount> | null;
   /** Schedules the messages of the client's streaming calls. */
   readonly timeSlices: TimeSliceQueue;
 }
@@ -80,8 +80,6 @@ export class ClientConnection implements ConnectionResources {
   openStreamRoom(path: string): ByteAccount {
     const { budget, beforeLogin } = this.current;
     if (beforeLogin === null) return new ByteAccount(budget);
-    const reserved = new ByteAccount(beforeLogin.reserved);
-    if (reserved.has(RESERVED_STREAM_BYTES / 2)) return reserved;
     return new ByteAccount(path === HEALTH_WATCH_PATH ? beforeLogin.healthWatches : beforeLogin.streams);
   }
 
@@ -124,16 +122,17 @@ export class ClientConnection implements ConnectionResources {
   #bind(user: string | null): Binding {
     const account = this.#accounts.acquire({ ...this.#origin, user: user?.slice(0, MAX_CALLER_NAME_LENGTH) ?? null });
     const { bytes, anonymousBytes } = account.share;
+    const sharedBudget = (use: keyof typeof RESERVED_BYTES) =>
+      new BudgetWithReserve(RESERVED_BYTES[use], anonymousBytes[use]);
     const beforeLogin =
       this.#isAnonymous && user === null
         ? {
-            reserved: new ByteBudget(RESERVED_STREAM_BYTES, bytes),
-            streams: new ByteBudget(MAX_STREAM_BYTES_BEFORE_LOGIN, anonymousBytes.streams, bytes),
-            healthWatches: new ByteBudget(MAX_BYTES_BEFORE_LOGIN, anonymousBytes.healthWatches, bytes),
+            streams: new ByteBudget(MAX_STREAM_BYTES_BEFORE_LOGIN, sharedBudget('streams'), bytes),
+            healthWatches: new ByteBudget(MAX_BYTES_BEFORE_LOGIN, sharedBudget('healthWatches'), bytes),
           }
         : null;
     const budget = beforeLogin
-      ? new ByteBudget(MAX_BYTES_BEFORE_LOGIN, anonymousBytes.calls, bytes)
+      ? new ByteBudget(MAX_BYTES_BEFORE_LOGIN, sharedBudget('calls'), bytes)
       : new ByteBudget(this.#maxBytes, bytes);
     const { lastingBytes, timeSlices } = account.share;
     const lasting = new ByteBudget(this.#maxBytes * STREAM_BUDGET_SHARE, beforeLogin?.streams ?? budget, lastingBytes);
