@@ -7,15 +7,15 @@ import { readFileSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
 import type { LoadedCertificates } from '../../shared/contract/calls/sample.ts';
+import { hostNamesIn, LOOPBACK_NAMES } from '../../shared/contract/cluster/host-names.ts';
 import {
-  isCertificateRevoked,
   EMPTY_TRUST_STORE,
+  isCertificateRevoked,
   type NodeTrustStore,
   nodeTrustStoreSchema,
   type RevokedCertificate,
 } from '../../shared/contract/cluster/trust.ts';
 import { parseCertificates, ReloadableTlsPems, type TlsPems } from '../net/current-tls.ts';
-import { hostNamesIn, LOOPBACK_NAMES } from '../net/host-names.ts';
 
 /** The files are replaced one by one, so for a moment a key does not match its certificate. */
 const FAILED_POLLS_TOLERATED = 2;

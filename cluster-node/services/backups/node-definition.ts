@@ -1,21 +1,22 @@
 /** The cluster's definition as this node has it, for its backups. */
+
+import type { ClientLimits } from '../../server/api/limits/client-limits.ts';
 import { parseCertificates } from '../../server/net/current-tls.ts';
-import { hostNamesIn, LOOPBACK_NAMES } from '../../server/net/host-names.ts';
+import type { DutiesFileMonitor } from '../../server/startup/duties-monitor.ts';
 import type { LoadedNodeConfig } from '../../server/startup/load-config.ts';
 import { clusterSettingsSchema } from '../../shared/contract/cluster/cluster-settings.ts';
+import { hostNamesIn, LOOPBACK_NAMES } from '../../shared/contract/cluster/host-names.ts';
+import { clientAddressOf, clientEndpointOf } from '../../shared/contract/cluster/node-addresses.ts';
+import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
+import { EMPTY_TRUST_STORE } from '../../shared/contract/cluster/trust.ts';
+import { hostPaths } from '../../shared/contract/host/host-layout.ts';
 import {
   type ClusterDefinition,
   lastingClientLimits,
   sharedPortsOf,
 } from '../../shared/contract/services/definition.ts';
-import { clientAddressOf, clientEndpointOf } from '../../shared/contract/cluster/node-addresses.ts';
-import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
-import { EMPTY_TRUST_STORE } from '../../shared/contract/cluster/trust.ts';
-import { hostPaths } from '../../shared/contract/host/host-layout.ts';
 import type { NodeDuties } from '../../shared/contract/services/duties.ts';
 import type { DefinitionSource } from './node-backups.ts';
-import type { ClientLimits } from '../../server/api/limits/client-limits.ts';
-import type { DutiesFileMonitor } from '../../server/startup/duties-monitor.ts';
 
 export interface DefinitionParts {
   readonly loaded: Pick<LoadedNodeConfig, 'config' | 'self' | 'peerTls' | 'clientTls' | 'dutiesPath'>;

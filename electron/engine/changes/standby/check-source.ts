@@ -1,12 +1,12 @@
 /** Examines a source from the hosts of its standby, as their nodes will reach it. Changes nothing. */
 import { parseFreezeAlarm } from '../../../../cluster-node/shared/contract/clients/standby.ts';
+import { hostNamesIn } from '../../../../cluster-node/shared/contract/cluster/host-names.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { compareReleases } from '../../../contract/changes/downgrade.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { type EtcdChannel, EtcdClient, rangeOfPrefix } from '../../hosts/etcd/client.ts';
 import { openEtcdSession } from '../../hosts/etcd/open-session.ts';
-import { hostNamesIn } from '../../state/certificates/names.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { SourceDuty } from '../install/cluster/duties.ts';
 import type { ClusterContext } from '../install/host/context.ts';
@@ -166,5 +166,5 @@ async function certificateNamesAt(route: SourceRoute, { ca, cert, key }: SourceL
   const limits = { connectMs: 5000, signal: new AbortController().signal };
   const { session, certificate } = await openEtcdSession({ ...route, tls: { ca, cert, key } }, limits);
   session.destroy();
-  return certificate ? hostNamesIn(certificate) : [];
+  return hostNamesIn(certificate ?? undefined);
 }

@@ -46,8 +46,3 @@ export function hasRequestedHostNames(certificate: string, { hosts }: LeafCertif
     (at > 0 && LOCAL.test(host)) || names.includes(`DNS:${host}`) || isIssuedFor(certificate, host);
   return hosts.every(has) && found.length <= hosts.filter((host) => !LOCAL.test(host)).length;
 }
-
-/** The host names and addresses that a certificate is issued for. */
-export function hostNamesIn({ subjectAltName = '' }: X509Certificate): string[] {
-  return Array.from(subjectAltName.matchAll(/(?:DNS|IP Address):([^,]+)/g), ([, name = '']) => name);
-}
