@@ -9,11 +9,12 @@ import {
   inspectionCalls,
   inspectionMethodPath,
 } from '../../shared/contract/clients/inspection.ts';
+import { REVISION_REQUEST } from '../../shared/contract/clients/revision-request.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
-import { hasGrpcCode, REVISION_REQUEST, type SourceClient } from './source-client.ts';
+import type { SourceAccess } from './source.ts';
+import { hasGrpcCode, type SourceClient } from './source-client.ts';
 import { haveUsersChanged, readUsersFromSnapshot } from './source-users.ts';
 import { createSourceWatch } from './source-watch.ts';
-import type { SourceAccess } from './source.ts';
 
 const RANGE = '/etcdserverpb.KV/Range';
 const { GET, ACTIVATE, DEACTIVATE } = pb.AlarmRequest_AlarmAction;

@@ -1,5 +1,6 @@
 /** Calls a standby's source at whichever endpoint works, with its login. It never calls another cluster. */
 import { grpcCode } from '../../kv/errors.ts';
+import { REVISION_REQUEST } from '../../shared/contract/clients/revision-request.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import type { DutySecrets } from '../../shared/contract/services/duties.ts';
 import {
@@ -28,10 +29,6 @@ const MAY_NEED_LOGIN = new Set<number | null>([
 ]);
 /** A failed attempt to connect is the result of all calls for this long, so that wrong passwords do not flood the source. */
 const RETRY_MS = 500;
-
-export const REVISION_REQUEST = pb.RangeRequest.encode(
-  pb.RangeRequest.create({ key: Uint8Array.of(0), countOnly: true }),
-).finish();
 
 export const hasGrpcCode = (error: unknown, code: number) => error instanceof SourceCallError && error.code === code;
 

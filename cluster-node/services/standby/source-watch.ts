@@ -1,9 +1,10 @@
 /** Watches all keys of the source. */
 import { grpcCode } from '../../kv/errors.ts';
+import { REVISION_REQUEST } from '../../shared/contract/clients/revision-request.ts';
 import { WatchRequest } from '../../shared/contract/etcd/rpc.ts';
-import { hasGrpcCode, REVISION_REQUEST, type SourceClient } from './source-client.ts';
-import type { SourceConnection } from './source-connection.ts';
 import type { SourceAccess } from './source.ts';
+import { hasGrpcCode, type SourceClient } from './source-client.ts';
+import type { SourceConnection } from './source-connection.ts';
 import { watchResponsesIn } from './watch-responses.ts';
 
 const ALL_KEYS = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };

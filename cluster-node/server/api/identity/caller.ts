@@ -5,19 +5,24 @@
 import type { Socket } from 'node:net';
 import { unescape } from 'node:querystring';
 import { TLSSocket } from 'node:tls';
-import type { PermissionCheck } from '../../../kv/admin/rights.ts';
+import { type PermissionCheck, rootOnly } from '../../../kv/admin/rights.ts';
 import { authErrors, type EtcdError } from '../../../kv/errors.ts';
 import { FAIL_FAST_HEADER, PROBE_HEADER } from '../../../shared/contract/clients/client-calls.ts';
 import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
 import {
+  CHANGE_REASON_HEADER,
   type EncodedAuthor,
   encodeAuthor,
-  MAX_OPERATOR_NAME_LENGTH,
   MAX_CHANGE_REASON_LENGTH,
+  MAX_OPERATOR_NAME_LENGTH,
   OPERATOR_HEADER,
-  CHANGE_REASON_HEADER,
 } from '../../../shared/contract/clients/stamp.ts';
-import { AFTER_PROMOTION, type FreezeAlarm, STANDBY_HEADER } from '../../../shared/contract/clients/standby.ts';
+import {
+  AFTER_PROMOTION,
+  DETACHED_FREEZE,
+  type FreezeAlarm,
+  STANDBY_HEADER,
+} from '../../../shared/contract/clients/standby.ts';
 import { lastCommonName } from '../../../shared/contract/cluster/trust.ts';
 import { remoteAddressOf } from '../../net/address.ts';
 import { presentedChainOf } from '../../net/current-tls.ts';
@@ -33,6 +38,7 @@ interface Connection {
   readonly commonName: () => string;
   readonly authorOf: (user: string | null) => EncodedAuthor;
   readonly isAnonymous?: boolean;
+  /** The request has `STANDBY_HEADER`, which any client can send. */
   readonly isStandby?: boolean;
 }
 
@@ -124,17 +130,28 @@ export class ApiCaller {
     return this.#connection.commonName() === CONSOLE_USER;
   }
 
-  /** The cluster is a standby or frozen, and then answers only consoles and its own standbys. */
+  get claimsToBeStandby(): boolean {
+    return this.#connection.isStandby === true;
+  }
+
+  /**
+   * The cluster is a standby or frozen, and then answers only consoles. A standby has a console's certificate, unless it
+   * was given this cluster's endpoints and root's login. Then it is answered only while it copies the last writes.
+   */
   get isTurnedAway(): boolean {
-    const { backend, commonName, isStandby } = this.#connection;
-    const isClosed = backend.machine.admin.isClosed || backend.isFreezing === true;
-    return isClosed && !isStandby && commonName() !== CONSOLE_USER;
+    const { machine, isFreezing = false } = this.#connection.backend;
+    if (!(machine.admin.isClosed || isFreezing) || this.isConsole) return false;
+    return isFreezing || machine.admin.freeze !== 'frozen' || !this.#mayActAsStandby;
+  }
+
+  get #mayActAsStandby(): boolean {
+    return this.claimsToBeStandby && this.denial(rootOnly) === null;
   }
 
   /** A standby ends only the freeze of an attempt that it has given up. After a promotion, that takes a console. */
-  mayChangeFreeze({ attempt }: FreezeAlarm, { thaws }: { readonly thaws: boolean }): boolean {
-    const { commonName, isStandby = false } = this.#connection;
-    return isStandby && (!thaws || attempt !== AFTER_PROMOTION || commonName() === CONSOLE_USER);
+  mayChangeFreeze({ standby, attempt }: FreezeAlarm, { thaws }: { readonly thaws: boolean }): boolean {
+    const needsConsole = attempt === AFTER_PROMOTION && (thaws || standby === DETACHED_FREEZE.standby);
+    return needsConsole ? this.claimsToBeStandby && this.isConsole : this.#mayActAsStandby;
   }
 
   /** The token comes from a node that had applied more of the log than this one has. */

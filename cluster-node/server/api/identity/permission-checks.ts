@@ -5,12 +5,13 @@
  * answers only what its operator needs.
  */
 import { rootOnly } from '../../../kv/admin/rights.ts';
+import { REVISION_REQUEST } from '../../../shared/contract/clients/revision-request.ts';
 import { LOCAL_SNAPSHOT_METHOD } from '../../../shared/contract/cluster/snapshot-preamble.ts';
 import { type ClientApiBackend, MAX_CALL_TIMEOUT_MS } from '../backend/backend.ts';
-import { rethrowAsGrpcError, budgetExhaustedError, tryAnotherNodeError } from '../transport/grpc/errors.ts';
+import { budgetExhaustedError, rethrowAsGrpcError, tryAnotherNodeError } from '../transport/grpc/errors.ts';
 import type { BidiHandler } from '../transport/grpc/methods.ts';
 import type { ApiCaller } from './caller.ts';
-import type { BidiMethod, BidiStream, UnaryMethod, StreamingMethod, GrpcMethods } from './identified-call.ts';
+import type { BidiMethod, BidiStream, GrpcMethods, StreamingMethod, UnaryMethod } from './identified-call.ts';
 
 /** These methods check permissions themselves, because the request decides what is needed. */
 const SELF_CHECKING = [
@@ -37,6 +38,11 @@ const FOR_OPERATORS = [
   LOCAL_SNAPSHOT_METHOD,
 ];
 
+/** A standby connects with these calls, also to a closed cluster. They show no keys, and check the caller themselves. */
+const isStandbyGreeting = (path: string, request: Uint8Array) =>
+  path === '/etcdserverpb.Auth/Authenticate' ||
+  (path === '/etcdserverpb.KV/Range' && Buffer.compare(request, REVISION_REQUEST) === 0);
+
 /** Overhead in bytes of one waiting message. */
 const MESSAGE_BYTES = 256;
 
@@ -47,21 +53,28 @@ export function withPermissionChecks(
   const catchUp = (caller: ApiCaller, timeoutMs: number) =>
     backend.readBarrier(Math.min(timeoutMs, MAX_CALL_TIMEOUT_MS), caller).catch(rethrowAsGrpcError);
   /** What a call must wait for; null: nothing. */
-  const waitFor = (caller: ApiCaller, timeoutMs: number, isServing: boolean): Promise<void> | null => {
-    if (isServing && caller.isTurnedAway) return Promise.reject(tryAnotherNodeError());
+  const waitFor = (caller: ApiCaller, timeoutMs: number, isServing: boolean): Promise<void> | null =>
+    isServing && caller.isTurnedAway
+      ? Promise.reject(tryAnotherNodeError())
+      : waitForNode(caller, timeoutMs, isServing);
+  const waitForNode = (caller: ApiCaller, timeoutMs: number, isServing: boolean): Promise<void> | null => {
     const admission = isServing ? backend.admission() : null;
     if (admission !== null)
       return admission.then(() => (caller.isAhead ? catchUp(caller, timeoutMs) : undefined), rethrowAsGrpcError);
     return caller.isAhead ? catchUp(caller, timeoutMs) : null;
   };
   return {
-    methods: wrap(methods, (method, { needsRoot, isServing }): UnaryMethod => {
+    methods: wrap(methods, (method, { path, needsRoot, isServing }): UnaryMethod => {
       const checked: UnaryMethod = (request, call) => {
         if (needsRoot) call.caller.require(rootOnly);
         return method(request, call);
       };
-      return (request, call) =>
-        waitFor(call.caller, call.timeoutMs, isServing)?.then(() => checked(request, call)) ?? checked(request, call);
+      return (request, call) => {
+        const wait = call.caller.claimsToBeStandby && isStandbyGreeting(path, request) ? waitForNode : waitFor;
+        return (
+          wait(call.caller, call.timeoutMs, isServing)?.then(() => checked(request, call)) ?? checked(request, call)
+        );
+      };
     }),
     streams: wrap(
       streams,
@@ -86,9 +99,13 @@ export function withPermissionChecks(
 
 function wrap<Method>(
   table: ReadonlyMap<string, Method>,
-  guard: (method: Method, kind: { readonly needsRoot: boolean; readonly isServing: boolean }) => Method,
+  guard: (
+    method: Method,
+    kind: { readonly path: string; readonly needsRoot: boolean; readonly isServing: boolean },
+  ) => Method,
 ): Map<string, Method> {
   const kindOf = (path: string) => ({
+    path,
     needsRoot: !SELF_CHECKING.some((prefix) => path.startsWith(prefix)),
     isServing: !FOR_OPERATORS.some((prefix) => path.startsWith(prefix)),
   });

@@ -4,8 +4,8 @@ import { formerSourceSchema } from './former-source.ts';
 import { servicePartSchema } from './service-summary.ts';
 
 /**
- * A standby's calls carry this header. A frozen Synod cluster answers them, although it refuses all clients. No call
- * without it can freeze or thaw a Synod cluster.
+ * A standby's calls carry this header, so that no etcd client freezes or thaws a Synod cluster by accident. The rights
+ * for that come from the caller's identity.
  */
 export const STANDBY_HEADER = 'synod-standby';
 

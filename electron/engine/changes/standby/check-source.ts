@@ -134,7 +134,6 @@ async function examine(client: EtcdClient) {
   const { version, dbSize, dbSizeInUse, header } = await client.status();
   if (compareReleases(version, MIN_ETCD_VERSION) < 0)
     throw refusal(`The source runs etcd ${version}.`, 'Upgrade it to 3.4 or later, or restore its snapshot instead.');
-  await client.auth('UserList', pb.AuthUserListRequest.encode({}));
   const corrupt = await client.alarm({
     action: pb.AlarmRequest_AlarmAction.GET,
     memberID: 0n,
@@ -143,6 +142,7 @@ async function examine(client: EtcdClient) {
   if (corrupt.alarms.some(({ memberID }) => parseFreezeAlarm(memberID) !== null))
     throw refusal('Another standby has frozen the source.', 'Follow the cluster that has replaced it.');
   if (corrupt.alarms.length > 0) throw refusal('The source has a CORRUPT alarm.', 'Repair the source first.');
+  await client.auth('UserList', pb.AuthUserListRequest.encode({}));
   const keysBelow = async (prefix: string, limit: bigint) =>
     (await client.range({ ...rangeOfPrefix(Buffer.from(prefix)), keysOnly: true, limit })).kvs.map(({ key }) =>
       Buffer.from(key).toString(),

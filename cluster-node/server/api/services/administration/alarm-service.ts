@@ -2,6 +2,7 @@
  * etcdserverpb.Maintenance/Alarm. An alarm that a client activates is replicated and stays until a client deactivates it. A node's own
  * alarm ends with its cause and cannot be deactivated. A standby's freeze is listed as an alarm, but no etcd client can change it.
  */
+import { rootOnly } from '../../../../kv/admin/rights.ts';
 import { etcdErrors, grpcCode } from '../../../../kv/errors.ts';
 import { parseFreezeAlarm } from '../../../../shared/contract/clients/standby.ts';
 import * as pb from '../../../../shared/contract/etcd/rpc.ts';
@@ -46,6 +47,8 @@ async function change(
   if ((action !== ACTIVATE && action !== DEACTIVATE) || (alarm !== NOSPACE && alarm !== CORRUPT))
     throwEtcdError({ code: grpcCode.invalidArgument, message: 'unknown alarm or action' });
   const freeze = alarm === CORRUPT ? parseFreezeAlarm(memberID) : null;
+  // A standby logs in again only if it learns that its token has expired.
+  if (freeze !== null && call.caller.claimsToBeStandby) call.caller.require(rootOnly);
   if (freeze !== null && !call.caller.mayChangeFreeze(freeze, { thaws: action === DEACTIVATE }))
     throwEtcdError(etcdErrors.notThawed);
   const verb = action === ACTIVATE ? 'alarm activate' : 'alarm disarm';
