@@ -1,4 +1,6 @@
 /** Connects the scheduled backups to a running node. */
+import { freezeAlarmOf } from '../kv/admin/admin-state.ts';
+import type { ClientLimits } from '../server/api/limits/client-limits.ts';
 import { waitUntilApplied } from '../server/api/services/basics/wait-until-applied.ts';
 import type { NodeClientApiBackend } from '../server/clients/client-port.ts';
 import type { ServingGate } from '../server/clients/serving-gate.ts';
@@ -7,14 +9,14 @@ import type { CoreLoop } from '../server/loop/core-loop.ts';
 import type { PeerLinks } from '../server/loop/peer-links.ts';
 import type { LinkFaultFilter } from '../server/peer/link-filter.ts';
 import { HeldSeed } from '../services/backups/held-seed.ts';
-import { NodeBackups } from '../services/backups/node-backups.ts';
 import type { ArchiverLogSource } from '../services/backups/node-archiving.ts';
+import { NodeBackups, type NodeBackupsDeps } from '../services/backups/node-backups.ts';
+import { createDefinitionSource } from '../services/backups/node-definition.ts';
 import type { NodeStandby } from '../services/standby/node-standby.ts';
+import { AFTER_PROMOTION } from '../shared/contract/clients/standby.ts';
 import { generationHasServed, generationIdOf } from '../shared/contract/cluster/generation.ts';
 import { isNoSpaceError } from '../storage/errors.ts';
 import type { NodeComponents } from './node-parts.ts';
-import type { ClientLimits } from '../server/api/limits/client-limits.ts';
-import { createDefinitionSource } from '../services/backups/node-definition.ts';
 
 const READ_BARRIER_MS = 7000;
 
@@ -53,6 +55,7 @@ export function startBackups(parts: NodeComponents, running: Running): NodeBacku
     everyMs,
     definition: createDefinitionSource({ ...parts, limits: running.limits }),
     sourceService: () => running.standby.serviceMonitor,
+    freeze: () => freezeOf(port),
     log: loaded.config.recordChanges ? logSourceOf(parts, running) : null,
     standing: () => {
       const { role, believedLeader, quorumConnected } = loop.status();
@@ -77,6 +80,16 @@ export function startBackups(parts: NodeComponents, running: Running): NodeBacku
     if (isNoSpaceError(error)) backups.onDiskFull();
   });
   return backups;
+}
+
+function freezeOf({ machine: { admin }, isFreezing }: Running['port']): ReturnType<NodeBackupsDeps['freeze']> {
+  if (isFreezing) return 'replaced';
+  if (admin.freeze === null) return null;
+  // The alarm of an attempt stays after the promotion. A source that was lost gets none.
+  const hasAttempt = admin.alarms.some(
+    (alarm) => (freezeAlarmOf(alarm)?.attempt ?? AFTER_PROMOTION) !== AFTER_PROMOTION,
+  );
+  return hasAttempt ? 'promoting' : 'replaced';
 }
 
 function startsFromSeed({ loaded: { seed }, recovered: { core, machine } }: NodeComponents): boolean {

@@ -40,15 +40,22 @@ function startNode(
 ) {
   const program = process.argv.splice(1, 1, join(import.meta.dirname, '../../../test/fixtures/backup-job.ts'));
   const dataDir = temporaryDisk();
-  const node = { slot: 5, keptFrom: null as number | null, aheadMs: 0 };
+  const node = {
+    slot: 5,
+    keptFrom: null as number | null,
+    aheadMs: 0,
+    freeze: null as ReturnType<NodeBackupsDeps['freeze']>,
+  };
   const applied = async () => ({ slot: node.slot, revision: node.slot, checksum: checksumAt(node.slot) });
   const config = { clusterId: CLUSTER, clusterName: 'test' };
+  const redefinitions: ((atUnixMs: number) => void)[] = [];
   const backups = new NodeBackups({
     loaded: { config, self: exampleMember(1), dataDir, dutiesPath: 'duties', peerTls: { ca: '', cert: '', key: '' } },
     everyMs: 3_600_000,
-    definition: { read: () => undefined, follow: () => undefined },
+    definition: { read: () => undefined, follow: (listener) => void redefinitions.push(listener) },
     duties: { follow: (listener) => listener(file), loaded: Promise.resolve(), areUnknown: file === null },
     sourceService: () => source,
+    freeze: () => node.freeze,
     logger: pino({ enabled: false }),
     standing: () => ({ leads: true, hasQuorum: true, voters: [1] }),
     peers: () => peers,
@@ -81,7 +88,7 @@ function startNode(
     backups.close();
     process.argv.splice(1, 1, ...program);
   });
-  return { node, backups, dataDir };
+  return { node, backups, dataDir, redefine: (atUnixMs: number) => redefinitions[0]?.(atUnixMs) };
 }
 
 test('a node sends an encrypted backup, and keeps the log after it until that is archived', async () => {
@@ -172,6 +179,37 @@ test("a standby's node asks its source before each write, and sends nothing once
   await until('a segment is refused', () => (backups.schedule(), asked.refused > 0), 120_000);
   expect(await backups.test({ testId: 't', timeoutMs: 60_000 })).toMatchObject({ state: 'failed' });
   expect(files()).toEqual(before);
+});
+
+async function startArchiving() {
+  const path = temporaryDisk();
+  const started = startNode({ duties: { revision: 1, backups: { store: { kind: 'folder', path } } }, secrets: {} });
+  const files = () => globSync(['*.backup', '*/**'], { cwd: path }).toSorted();
+  const archivedUpTo = () => Math.max(0, ...files().map((name) => parseArchivedSegmentName(name)?.lastSlot ?? 0));
+  const { backups } = started;
+  await until('the first segment', () => (backups.schedule(), archivedUpTo() === 5), 120_000);
+  return { ...started, files, archivedUpTo };
+}
+
+test('a node archives the end of its log when a promotion freezes it, and nothing at a later stop', async () => {
+  const { node, backups, archivedUpTo } = await startArchiving();
+  Object.assign(node, { slot: 8, freeze: 'promoting' });
+  await until('the last segment', () => (backups.schedule(), archivedUpTo() === 8), 120_000);
+  expect(backups.prepareStop()).toBeNull();
+});
+
+test('a replaced cluster keeps its backups and its log to itself, unless a console asks for a backup', async () => {
+  const { node, backups, files, dataDir, redefine } = await startArchiving();
+  const before = files();
+  Object.assign(node, { slot: 8, aheadMs: ARCHIVE_INTERVAL_MS, freeze: 'replaced' });
+  expect(backups.prepareStop()).toBeNull();
+  redefine(Date.now());
+  const isTaken = () => globSync('**/*.backup', { cwd: dataDir }).length === 2 && backups.report().isSettled;
+  await until('a backup on its own disk', () => (backups.schedule(), isTaken()), 120_000);
+  expect(files()).toEqual(before);
+  const request = () => (backups.schedule(), backups.test({ testId: 't', timeoutMs: 50 }));
+  await until('the requested backup', async () => (await request()).state === 'taken', 120_000);
+  expect(backups.report().sent).toMatchObject({ revision: 8 });
 });
 
 test('a node that cannot read its duties keeps its whole log, and takes no backup, which might be unencrypted', async () => {

@@ -2,56 +2,56 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
-import type { DutiesFileMonitor } from '../../server/startup/duties-monitor.ts';
 import type { TlsPems } from '../../server/net/current-tls.ts';
 import { peerNodeIds } from '../../server/peer/identity.ts';
+import type { DutiesFileMonitor } from '../../server/startup/duties-monitor.ts';
 import { VERSION } from '../../shared/basics/version.ts';
 import type { AdminParams, AdminResult } from '../../shared/contract/calls/admin.ts';
 import { generationIdOf } from '../../shared/contract/cluster/generation.ts';
 import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
+import type { ArchiverState } from '../../shared/contract/services/archiving.ts';
 import {
   archiveExtentSchema,
-  missingBackupSettingOf,
   type DestinationWithLogin,
   destinationWithLogin,
+  missingBackupSettingOf,
 } from '../../shared/contract/services/backup-jobs.ts';
 import {
+  type BackupDestination,
   type BackupMetadata,
   type BackupReport,
-  type BackupDestination,
-  backupName,
   backupMetadataSchema,
+  backupName,
   DEFAULT_BACKUP_RETENTION,
-  summarizeBackupSettings,
   formatBackupDestination,
+  summarizeBackupSettings,
 } from '../../shared/contract/services/backups.ts';
+import type { ClusterDefinition } from '../../shared/contract/services/definition.ts';
 import type { DutiesFile } from '../../shared/contract/services/duties.ts';
 import { beginsHistory } from '../../shared/contract/services/histories.ts';
-import type { ArchiverState } from '../../shared/contract/services/archiving.ts';
 import type { BackupVerifierState } from '../../shared/contract/services/verification.ts';
+import type { ServiceMonitor } from '../standby/service-monitor.ts';
 import {
-  strictArchiveSearch,
   type ArchiveHistoryDeps,
+  type ArchiveSearch,
   assignBackupHistories,
   logPointOfBackup,
-  type ArchiveSearch,
+  strictArchiveSearch,
   withLogPointChecksums,
 } from './archive-history.ts';
-import { serveBackupRequest, fetchBackupInventory } from './exchange.ts';
-import { BackupScheduler, type BackupSchedulerDeps } from './scheduler.ts';
-import type { BackupPolicy } from './needs.ts';
-import { type ArchiverLogSource, prepareFinalSegment, createArchiver } from './node-archiving.ts';
-import { NodeBackupVerification } from './node-verification.ts';
+import type { LogArchiver } from './archiver.ts';
+import { fetchBackupInventory, serveBackupRequest } from './exchange.ts';
 import type { BackupSource, HeldSeed } from './held-seed.ts';
 import { LocalBackups } from './local-backups.ts';
-import { MAX_SEGMENT_PRUNING_MS } from './segment-jobs.ts';
+import type { BackupPolicy } from './needs.ts';
+import { type ArchiverLogSource, createArchiver, prepareFinalSegment } from './node-archiving.ts';
+import { NodeBackupVerification } from './node-verification.ts';
 import { MAX_BACKUP_JOB_MS, spawnBackupJob } from './run-job.ts';
+import { BackupScheduler, type BackupSchedulerDeps } from './scheduler.ts';
+import { MAX_SEGMENT_PRUNING_MS } from './segment-jobs.ts';
 import { sendToBackupDestination } from './sender.ts';
-import type { LogArchiver } from './archiver.ts';
 import { removeBackup, writeBackupMetadata } from './store.ts';
 import { describeHistoryFork } from './verification-problems.ts';
-import type { ClusterDefinition } from '../../shared/contract/services/definition.ts';
-import type { ServiceMonitor } from '../standby/service-monitor.ts';
 
 export interface DefinitionSource {
   readonly read: () => ClusterDefinition | undefined;
@@ -72,6 +72,11 @@ export interface NodeBackupsDeps {
   readonly duties: Pick<DutiesFileMonitor, 'follow' | 'loaded' | 'areUnknown'>;
   /** A standby writes to the destination only with the settings that its source has. null: the cluster is no standby. */
   readonly sourceService: () => Pick<ServiceMonitor, 'isConfirmed' | 'confirm'> | null;
+  /**
+   * A frozen cluster does not learn its successor's settings, so it writes to the destination only when a console asks.
+   * `promoting`: a standby has frozen it for a promotion, and has the same settings at that moment. null: not frozen.
+   */
+  readonly freeze: () => 'promoting' | 'replaced' | null;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
   readonly standing: BackupSchedulerDeps['standing'];
   /** The other members that this node is connected to. */
@@ -101,6 +106,9 @@ export class NodeBackups {
   readonly #verification: NodeBackupVerification;
   #isOpen = false;
   #wasPaused = false;
+  /** At the last tick, the cluster had a quorum and was not frozen. */
+  #wasOpen = false;
+  #requestedBackups = 0;
   readonly #closed = new AbortController();
   #dutiesChanged = new AbortController();
   #wantedAfterUnixMs: number | null = null;
@@ -127,7 +135,7 @@ export class NodeBackups {
       self: loaded.self,
       nowUnixMs: () => Date.now(),
       nowMs: () => performance.now(),
-      policy: () => ({ ...this.#policy(), ...(this.#isPaused && { store: undefined }) }),
+      policy: () => ({ ...this.#policy(), ...(this.#sendsNoBackups && { store: undefined }) }),
       standing,
       askOthers: async (lastAtUnixMs) => {
         const voters = deps.peers().filter(({ memberSlot }) => standing().voters.includes(memberSlot));
@@ -201,6 +209,7 @@ export class NodeBackups {
   prepareStop(): (() => Promise<void>) | null {
     const { log, logger } = this.#deps;
     if (log === null || this.#archiver === null || this.#duties?.duties.backups?.store === undefined) return null;
+    if (this.#deps.freeze() !== null && !this.#isJustFrozen) return null;
     const sendTail = prepareFinalSegment(log, this.#archiver);
     return () =>
       sendTail().catch(({ message }: Error) => logger.warn(`could not archive the end of the log: ${message}`));
@@ -253,7 +262,8 @@ export class NodeBackups {
   async #takeAndVerify(): Promise<AdminResult<'testBackup'>> {
     const { store, revision } = this.#policy();
     if (store !== undefined) await this.#deps.sourceService()?.confirm(revision);
-    const note = await this.#keeper.takeNow();
+    this.#requestedBackups++;
+    const note = await this.#keeper.takeNow().finally(() => this.#requestedBackups--);
     const { problems, verifiedBy, notice } = await this.#verification.test();
     const failed = problems.find(({ kind }) => kind !== 'ownDisk');
     if (failed) return { state: 'failed', reason: failed.text, nextStep: failed.nextStep };
@@ -276,9 +286,11 @@ export class NodeBackups {
   schedule(): void {
     if (!this.#isOpen || this.#closed.signal.aborted) return;
     if (this.#duties?.duties.backups?.store === undefined) this.#deps.seed?.release();
+    if (this.#isJustFrozen && this.#deps.standing().leads) void this.prepareStop()?.();
+    this.#wasOpen = this.#deps.freeze() === null && this.#deps.log?.standing().isAble === true;
     void this.#archiver?.tick();
     const { verifier } = this.#verification;
-    if (!this.#isPaused) this.#verification.tick();
+    if (!this.#isUnconfirmed) this.#verification.tick();
     if (this.#wasPaused && !this.#isPaused) this.#keeper.hurry();
     this.#wasPaused = this.#isPaused;
     // With a destination, even a new cluster takes its first backup at once.
@@ -291,9 +303,22 @@ export class NodeBackups {
     void this.#keeper.tick();
   }
 
-  /** The standby's own conditions say why, so a pause is no backup problem. */
+  /** The conditions of a standby or a frozen cluster say why, so a pause is no backup problem. */
   get #isPaused(): boolean {
+    return this.#isUnconfirmed || this.#deps.freeze() !== null;
+  }
+
+  get #isUnconfirmed(): boolean {
     return this.#deps.sourceService()?.isConfirmed === false;
+  }
+
+  get #sendsNoBackups(): boolean {
+    return this.#requestedBackups > 0 ? this.#isUnconfirmed : this.#isPaused;
+  }
+
+  /** The last moment at which the end of the log may be archived. */
+  get #isJustFrozen(): boolean {
+    return this.#wasOpen && this.#deps.freeze() === 'promoting';
   }
 
   #archiverOn(log: ArchiverLogSource, onFailure: (text: string) => void): LogArchiver {

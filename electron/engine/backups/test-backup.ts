@@ -1,9 +1,10 @@
 /** Asks a node to take a scheduled backup now, so that an operator sees whether the settings work. */
-import { formatBackupDestination } from '../../../cluster-node/shared/contract/services/backups.ts';
+
 import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBackupDestination } from '../../../cluster-node/shared/contract/services/backups.ts';
 import {
-  MOUNT_SHARE_ADVICE,
   describeLocalDiskRisk,
+  MOUNT_SHARE_ADVICE,
 } from '../../../cluster-node/shared/contract/services/verification.ts';
 import type { Operation } from '../../contract/model/model.ts';
 import type { LiveFleetContext } from '../monitoring/live/context.ts';
@@ -11,6 +12,7 @@ import type { ClusterStatus } from '../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../monitoring/status/member-status.ts';
 import { FailureError } from '../state/failures/failure.ts';
 import type { OperationRun } from '../state/operations/operations.ts';
+import { frozenBackupRefusal } from './frozen-backups.ts';
 import { missingSettingAdvice } from './store-advice.ts';
 
 const ASK_AGAIN_MS = 3000;
@@ -84,6 +86,8 @@ export async function requestBackup(
 export function testBackup(deps: LiveFleetContext, clusterId: string): Operation {
   const { store, operations, nodes } = deps;
   const { name, duties } = store.cluster(clusterId);
+  const refusal = frozenBackupRefusal(store, store.cluster(clusterId));
+  if (refusal) throw refusal;
   const tester = chooseBackupTester(nodes.status(clusterId));
   const { hostId } = tester;
   const host = store.getHost(hostId)?.name ?? null;

@@ -6,10 +6,7 @@ import { generationIdOf } from '../../../../../cluster-node/shared/contract/clus
 import { formatBackupDestination } from '../../../../../cluster-node/shared/contract/services/backups.ts';
 import { generationOfBackup } from '../../../../../cluster-node/shared/contract/services/histories.ts';
 import { describeLocalDiskRisk } from '../../../../../cluster-node/shared/contract/services/verification.ts';
-import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import { progressTimeoutsMs } from '../../../state/failures/limits.ts';
-import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
-import { requestServiceState } from '../../actions/node-service.ts';
+import { frozenBackupRefusal } from '../../../backups/frozen-backups.ts';
 import {
   backupLocationsOf,
   failureOfAllListings,
@@ -18,6 +15,10 @@ import {
   withArchivedSegments,
 } from '../../../backups/scheduled.ts';
 import { chooseBackupTester, requestBackup } from '../../../backups/test-backup.ts';
+import { FailureError, failureOf } from '../../../state/failures/failure.ts';
+import { progressTimeoutsMs } from '../../../state/failures/limits.ts';
+import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
+import { requestServiceState } from '../../actions/node-service.ts';
 import { hasReportsSince, waitForStatus } from '../../runner/follow.ts';
 import { storedDuties } from './duties.ts';
 import type { ClusterStepContext } from './rollout.ts';
@@ -110,7 +111,7 @@ export class LastWrites {
     const { working, quorumSize } = this.#work.deps.nodes.status(this.#work.cluster.clusterId);
     const isServing = !this.#isStopped && working.length >= quorumSize;
     // A listing cannot show that a file is damaged. The nodes verify a new backup, which needs no earlier file.
-    if (isServing && !isEmpty) await this.#backUp();
+    if (isServing && !isEmpty && !frozenBackupRefusal(this.#work.deps.store, this.#work.cluster)) await this.#backUp();
     if (isServing || isEmpty || this.#archive.unreadable === undefined) {
       if ((await this.stopAndCompare()) === null) return;
     }
@@ -187,6 +188,8 @@ export class LastWrites {
   /** Throws FailureError `lossNotAccepted`. */
   async #backUp(): Promise<void> {
     const { deps, cluster, run } = this.#work;
+    const frozen = frozenBackupRefusal(deps.store, cluster);
+    if (frozen) throw this.#refusal(frozen.failure.nextStep.replace(/\.$/, ''), frozen.message);
     try {
       const tester = chooseBackupTester(deps.nodes.status(cluster.clusterId));
       const { isOnOwnDisk = false } = await requestBackup(deps, tester, { run, cluster: cluster.name });
