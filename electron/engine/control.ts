@@ -4,40 +4,48 @@
  */
 import { createRouterClient, lazy, os, type Router } from '@orpc/server';
 import pLimit from 'p-limit';
+import { FetchedBackups } from './backups/fetched.ts';
+import { type ChangeDeps, changeHandlers } from './change-kinds.ts';
 import { suspendLeaderPlacement } from './changes/actions/leader-holds.ts';
 import { faultTraitsOf } from './changes/actions/registry.ts';
-import { ClusterRecordSyncer } from './changes/sharing/adoption/follower.ts';
+import { caHandlers } from './changes/certificates/ca-calls.ts';
+import type { ClusterFileContract } from './changes/cluster-file/parts.ts';
 import { alertHandlers } from './changes/clusters/alerts/alert-calls.ts';
-import { FetchedBackups } from './backups/fetched.ts';
 import { clusterHandlers } from './changes/clusters/cluster-calls.ts';
 import { abandonChanges, createProvisioningDeps, monitorReturningHosts } from './changes/clusters/clusters.ts';
+import { FormerMemberMonitor } from './changes/generations/recover/former-member-monitor.ts';
+import { PointInTimeRestores } from './changes/generations/restore/point-in-time/restores.ts';
+import { restoreHandlers } from './changes/generations/restore/restore-calls.ts';
 import { previewAbandonGeneration } from './changes/generations/steps/abandon.ts';
+import { blockedPathsTo } from './changes/hosts/checks/new-address.ts';
+import { previewHostRemoval } from './changes/hosts/maintenance/host-removal.ts';
+import { sshRebootParts } from './changes/hosts/maintenance/reboot-host.ts';
 import { storedDuties } from './changes/install/cluster/duties.ts';
 import { forgetCluster } from './changes/install/cluster/removal.ts';
 import type { ProvisioningDeps } from './changes/install/cluster/rollout.ts';
 import type { ApplyContext } from './changes/install/host/context.ts';
+import { ProgramUploader } from './changes/install/host/program-uploader.ts';
 import { HostRuntimes } from './changes/install/host/runtimes.ts';
 import { SeedSnapshots } from './changes/install/host/seeds.ts';
-import { ProgramUploader } from './changes/install/host/program-uploader.ts';
-import { LogArchives, createLogArchiveDeps } from './keys/kv/archive/archives.ts';
-import { recordThaw } from './changes/standby/record-thaw.ts';
-import { disarmAlarms } from './keys/kv/disarm.ts';
-import { createNodeSelector } from './keys/kv/nodes-to-ask.ts';
-import { previewHostRemoval } from './changes/hosts/maintenance/host-removal.ts';
 import { forgetNodesOn } from './changes/members/gone-host.ts';
-import { blockedPathsTo } from './changes/hosts/checks/new-address.ts';
-import { AuditLogReplicator } from './changes/sharing/record/audit-copies.ts';
-import { FormerMemberMonitor } from './changes/generations/recover/former-member-monitor.ts';
-import { PointInTimeRestores } from './changes/generations/restore/point-in-time/restores.ts';
-import { restoreHandlers } from './changes/generations/restore/restore-calls.ts';
 import { backupHandlers, clusterFileHandlers } from './changes/routes.ts';
 import { findConflictingOperation } from './changes/runner/conflicts.ts';
+import { awaitHostReports } from './changes/runner/follow.ts';
 import { markChangesInterrupted } from './changes/runner/progress.ts';
+import { ClusterRecordSyncer } from './changes/sharing/adoption/follower.ts';
+import { AuditLogReplicator } from './changes/sharing/record/audit-copies.ts';
+import { recordThaw } from './changes/standby/record-thaw.ts';
+import { updateStandbysAfter } from './changes/standby/update-standby.ts';
 import { withClusterRecordSync } from './following-calls.ts';
 import { ClientRoutes } from './hosts/registry/client-routes.ts';
 import type { PromptQueue } from './hosts/registry/prompts.ts';
 import { hostHandlers } from './hosts/routes.ts';
+import { createLogArchiveDeps, LogArchives } from './keys/kv/archive/archives.ts';
+import { disarmAlarms } from './keys/kv/disarm.ts';
+import { createNodeSelector } from './keys/kv/nodes-to-ask.ts';
 import { LiveFleet } from './live-fleet.ts';
+import { clientListsDependenciesOf } from './monitoring/clients/client-lists.ts';
+import { fetchRecentClients } from './monitoring/clients/recent-clients.ts';
 import { CommandFaults } from './monitoring/faults/command-faults.ts';
 import { FaultLedger } from './monitoring/faults/ledger.ts';
 import { HostHealthMonitor } from './monitoring/health/host-health.ts';
@@ -49,25 +57,17 @@ import { LeaderChanges } from './monitoring/telemetry/leader-changes.ts';
 import { ChartMarkStore } from './monitoring/telemetry/marks.ts';
 import { ObservationStore } from './monitoring/telemetry/observations.ts';
 import { TimelineRecorder } from './monitoring/telemetry/timeline.ts';
+import { withPairGate } from './pair-gate.ts';
 import { fleetHandlers } from './routes.ts';
 import { AuditLog } from './state/audit/audit.ts';
+import { CaStore } from './state/certificates/ca-store.ts';
 import { CertificateDates } from './state/certificates/certificate-dates.ts';
 import { ClusterTlsKeys } from './state/certificates/cluster-keys.ts';
-import { CaStore } from './state/certificates/ca-store.ts';
+import { BackgroundWork } from './state/operations/background.ts';
 import { OperationManager } from './state/operations/operations.ts';
 import { auditHandlers, operationHandlers } from './state/routes.ts';
 import type { StateFolder } from './state/store/state-folder.ts';
-import { BackgroundWork } from './state/operations/background.ts';
 import { withUpgradeGate } from './upgrade-gate.ts';
-import { type ChangeDeps, changeHandlers } from './change-kinds.ts';
-import { caHandlers } from './changes/certificates/ca-calls.ts';
-import { updateStandbysAfter } from './changes/standby/update-standby.ts';
-import { sshRebootParts } from './changes/hosts/maintenance/reboot-host.ts';
-import { clientListsDependenciesOf } from './monitoring/clients/client-lists.ts';
-import type { ClusterFileContract } from './changes/cluster-file/parts.ts';
-import { fetchRecentClients } from './monitoring/clients/recent-clients.ts';
-import { withPairGate } from './pair-gate.ts';
-import { awaitHostReports } from './changes/runner/follow.ts';
 
 type Given = 'store' | 'hosts' | 'privileges' | 'port' | 'agents' | 'history' | 'resources' | 'log' | 'clock';
 
@@ -127,6 +127,7 @@ export function composeControlPlane(outside: EngineEnvironment) {
       return fetchRecentClients(clientListsDependenciesOf(shared), status);
     },
     followRecord: (clusterId): Promise<boolean> => follower.follow(clusterId, { isForced: true }),
+    measureRequests: ({ hostId, nodeId }) => agents.call(hostId, 'measureRequests', { nodeId }),
     updateStandbys: (work, change) => updateStandbysAfter({ ...work, deps: shared }, change),
   });
   const auditCopies = new AuditLogReplicator(shared);

@@ -10,20 +10,20 @@ import {
 } from '../../shared/contract/cluster/stored-slots.ts';
 import { faultName, type NodeFault } from '../../shared/contract/faults/fault.ts';
 import type { AlertTestOutcome } from '../../shared/contract/services/alerts.ts';
-import type { MaintenanceLockResult, MaintenanceLockRequest } from '../../shared/contract/services/maintenance.ts';
-import type { PromotionOrder, PromotionResult } from '../../shared/contract/services/standby.ts';
-import type { StoredSlotReader } from '../../storage/stored-slot-reader.ts';
+import type { MaintenanceLockRequest, MaintenanceLockResult } from '../../shared/contract/services/maintenance.ts';
+import type { PromotionOrder, PromotionResult, RequestSize } from '../../shared/contract/services/standby.ts';
 import type { NodeStorage } from '../../storage/storage.ts';
-import { AdminCallError, type AdminHandlers } from './admin-socket.ts';
+import type { StoredSlotReader } from '../../storage/stored-slot-reader.ts';
 import type { ClientApiBackend } from '../api/backend/backend.ts';
-import type { LoadedNodeConfig } from '../startup/load-config.ts';
 import type { ServingMonitor } from '../clients/serving-monitor.ts';
 import type { NodeEventLog } from '../events/event-log.ts';
 import type { LeaderHandover } from '../members/handover.ts';
 import type { LeaderPlacement } from '../members/leader-placement.ts';
 import type { NodeMembership } from '../members/membership.ts';
 import type { Reconfigurer } from '../members/reconfiguring.ts';
+import type { LoadedNodeConfig } from '../startup/load-config.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
+import { AdminCallError, type AdminHandlers } from './admin-socket.ts';
 import type { NodeFaults } from './node-faults.ts';
 import { toDisplayValue } from './shown-value.ts';
 
@@ -46,7 +46,10 @@ export interface AdminHandlerDeps extends AcceptorSources {
   readonly glance: () => BriefNodeSample;
   readonly port: Pick<ClientApiBackend, 'meter' | 'machine'>;
   readonly serving: Pick<ServingMonitor, 'unwatchBroken'>;
-  readonly standby: { promote(order: PromotionOrder, timeoutMs: number): Promise<PromotionResult> };
+  readonly standby: {
+    measureRequests(): Promise<RequestSize>;
+    promote(order: PromotionOrder, timeoutMs: number): Promise<PromotionResult>;
+  };
   /** null: the cluster takes no scheduled backups. */
   readonly backups: { readonly test: AdminHandlers['testBackup']; readonly copy: AdminHandlers['copyBackup'] } | null;
 }
@@ -82,6 +85,7 @@ export function adminHandlers(deps: AdminHandlerDeps): AdminHandlers {
     testAlerts: async ({ receiver, testId }) => ({ results: await deps.alerts.test(receiver, testId) }),
     testBackup: (params) => deps.backups?.test(params) ?? NO_BACKUPS,
     copyBackup: (params) => deps.backups?.copy(params) ?? NO_BACKUPS,
+    measureRequests: () => deps.standby.measureRequests(),
     promoteStandby: ({ timeoutMs, ...order }) => deps.standby.promote(order, timeoutMs),
     takeTurn: ({ forNodeId, ...request }) => deps.locks.take(forNodeId, request),
     releaseTurn: ({ forNodeId, isForced, turnId }) => deps.locks.release(forNodeId, isForced, turnId),

@@ -10,6 +10,7 @@ import type { DutiesFile } from '../../shared/contract/services/duties.ts';
 import {
   type PromotionOrder,
   type PromotionResult,
+  type RequestSize,
   STANDBY_KEY_SECRET_NAME,
   STANDBY_PASSWORD_SECRET_NAME,
 } from '../../shared/contract/services/standby.ts';
@@ -20,10 +21,10 @@ import { createEtcdSource } from './etcd-source.ts';
 import { FormerSourceNotes } from './former-source-notes.ts';
 import { RequestMeter } from './request-meter.ts';
 import { ServiceMonitor, type ServiceMonitorDeps } from './service-monitor.ts';
-import { SourceClient } from './source-client.ts';
-import { SourceUseMonitor } from './source-use-monitor.ts';
-import { createSourceUseReader } from './source-use.ts';
 import type { StandbyClock, StandbyNodeAccess } from './source.ts';
+import { SourceClient } from './source-client.ts';
+import { createSourceUseReader } from './source-use.ts';
+import { SourceUseMonitor } from './source-use-monitor.ts';
 import { StandbyLeader } from './standby-leader.ts';
 
 const POLL_MS = 200;
@@ -136,13 +137,17 @@ export class NodeStandby {
     return this.#term?.leader.guard.holdsLease(id) ?? true;
   }
 
+  measureRequests(): Promise<RequestSize> {
+    return this.#requests.measure(this.#deps.machine, clock);
+  }
+
   /** The promotion goes on after the timeout, and whether or not the caller asks again. */
   async promote(order: PromotionOrder, timeoutMs: number): Promise<PromotionResult> {
     const leader = this.#term?.leader;
     if (leader && this.#promotion?.requestId !== order.requestId) {
       // Clients may have come in the last seconds. The promotion does not wait for the answer.
       if (this.#isStandby) void this.#term?.use.check();
-      this.#promotion = { requestId: order.requestId, result: leader.promote(order) };
+      this.#promotion = { requestId: order.requestId, result: leader.promote(order, this.#requests) };
     }
     const promotion = this.#promotion;
     if (promotion?.requestId !== order.requestId) return RUNNING;

@@ -4,10 +4,11 @@
  * The log decides whether an attempt opens the standby or is given up, and only an attempt that was given up is thawed.
  * So the two sides never both accept writes, whichever leader fails at whichever step.
  */
-import { freezeMemberId, parseFreezeAlarm, AFTER_PROMOTION } from '../../shared/contract/clients/standby.ts';
+import { AFTER_PROMOTION, freezeMemberId, parseFreezeAlarm } from '../../shared/contract/clients/standby.ts';
 import type { PromotionOrder } from '../../shared/contract/services/standby.ts';
 import type { LagMeter } from './lag-meter.ts';
 import { mirrorAccess } from './mirror.ts';
+import type { RequestMeter } from './request-meter.ts';
 import { type StandbyDeps, StandbyStopError } from './source.ts';
 import type { StandbyEditor } from './state-editor.ts';
 
@@ -21,16 +22,22 @@ export class RivalStandbyError extends Error {
   override readonly message = 'another standby has frozen the source';
 }
 
+export class RequestLimitError extends Error {
+  override readonly name = 'RequestLimitError';
+  override readonly message = 'the source has accepted a request that the standby would refuse';
+}
+
 export interface Promotion extends StandbyDeps {
   readonly editor: StandbyEditor;
   readonly lag: LagMeter;
+  readonly requests: RequestMeter;
   /** Whether the keys were found equal, and the watch has not broken since. A source that was away may have been restored. */
   readonly isVerified: () => boolean;
   readonly verify: () => Promise<void>;
 }
 
 /** Returns how long the source was frozen before the standby opened. After an error, call `abandonPromotion`. */
-export async function promoteStandby(promotion: Promotion, { bumpIfLossy }: PromotionOrder): Promise<number> {
+export async function promoteStandby(promotion: Promotion, { bumpIfLossy, limits }: PromotionOrder): Promise<number> {
   const { source, node, clock, editor } = promotion;
   const succeeds = (step: Promise<void>) =>
     step.then(
@@ -38,6 +45,7 @@ export async function promoteStandby(promotion: Promotion, { bumpIfLossy }: Prom
       (error: Error) => (bumpIfLossy === null || error instanceof RivalStandbyError ? Promise.reject(error) : false),
     );
   const isPrepared = await succeeds(prepare(promotion));
+  await checkLimits(promotion, limits);
   const attempt = editor.state.attempt + 1;
   await editor.change({ set: { stage: 'promoting', attempt } });
   const frozenAtMs = clock.nowMs();
@@ -47,12 +55,19 @@ export async function promoteStandby(promotion: Promotion, { bumpIfLossy }: Prom
     !(await succeeds(source.setCorruptAlarm(freeze, true).then(() => checkFreeze(promotion, freeze)))) ||
     editor.state.stop !== null ||
     !(await succeeds(Promise.race([drain(promotion, { freeze, isThorough: !isPrepared }), timeOut(promotion)])));
+  await checkLimits(promotion, limits);
   promotion.signal.throwIfAborted();
   await editor.change({
     set: { stage: 'promoted', isLossy, isSourceFrozen: !isLossy },
     revisionBump: isLossy ? (bumpIfLossy ?? undefined) : undefined,
   });
   return clock.nowMs() - frozenAtMs;
+}
+
+async function checkLimits({ requests, node, clock }: Promotion, limits: PromotionOrder['limits']): Promise<void> {
+  if (limits === undefined) return;
+  const { requestBytes, txnOps } = await requests.measure(() => node.machine, clock);
+  if (requestBytes > limits.requestBytes || txnOps > limits.txnOps) throw new RequestLimitError();
 }
 
 /** Does the slow work while the source still serves. */

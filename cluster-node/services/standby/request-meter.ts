@@ -2,6 +2,8 @@
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import type { KeyText } from '../../kv/ordered-map.ts';
 import { NO_VERSION } from '../../kv/versions.ts';
+import type { RequestSize } from '../../shared/contract/services/standby.ts';
+import type { StandbyClock } from './source.ts';
 
 const VERSIONS_PER_STEP = 10_000;
 
@@ -18,6 +20,14 @@ export class RequestMeter {
   step(machine: Machine): void {
     if (this.#nextKey === null) this.#readHistory(machine);
     else this.#readKeys(machine, this.#nextKey);
+  }
+
+  /** Does all the work that is left. */
+  async measure(machine: () => Machine, clock: Pick<StandbyClock, 'sleep'>): Promise<RequestSize> {
+    for (; ; await clock.sleep(0)) {
+      this.step(machine());
+      if (this.#nextRevision > machine().history.revision) return { ...this.largest };
+    }
   }
 
   #readKeys({ keys }: Machine, from: KeyText): void {

@@ -7,9 +7,16 @@ import { compareKeys } from './compare.ts';
 import { followRevisions } from './follow.ts';
 import { LagMeter } from './lag-meter.ts';
 import { mirrorAccess, mirrorCompaction } from './mirror.ts';
-import { abandonPromotion, checkNotReplaced, promoteStandby, RivalStandbyError } from './promotion.ts';
-import { SourceGuard } from './source-guard.ts';
+import {
+  abandonPromotion,
+  checkNotReplaced,
+  promoteStandby,
+  RequestLimitError,
+  RivalStandbyError,
+} from './promotion.ts';
+import { RequestMeter } from './request-meter.ts';
 import { type StandbyDeps, StandbyStopError } from './source.ts';
+import { SourceGuard } from './source-guard.ts';
 import { StandbyEditor } from './state-editor.ts';
 
 const PAUSES_MS = { follow: 200, probe: 250, mirror: 3000, compare: 1000, guard: 500 };
@@ -79,14 +86,21 @@ export class StandbyLeader {
     return (isStandbyStage(this.#state?.stage) ? (of('probe') ?? of('mirror') ?? of('follow')) : of('guard')) ?? null;
   }
 
-  /** Never rejects. */
-  async promote(order: PromotionOrder): Promise<PromotionResult> {
+  /** Never rejects. `requests`: a meter that has done most of its work already. */
+  async promote(order: PromotionOrder, requests = new RequestMeter()): Promise<PromotionResult> {
     const deps = this.#deps;
     const outcome = await this.#edit(async (editor) => {
       if (!isStandbyStage(editor.state.stage)) return null;
       await editor.change({ set: this.findings });
       return promoteStandby(
-        { ...deps, editor, lag: this.#lag, isVerified: () => this.#isVerified, verify: () => this.#compare() },
+        {
+          ...deps,
+          editor,
+          requests,
+          lag: this.#lag,
+          isVerified: () => this.#isVerified,
+          verify: () => this.#compare(),
+        },
         order,
       );
     }).catch((error: Error) => error);
@@ -102,7 +116,8 @@ export class StandbyLeader {
         () => false,
         () => true,
       );
-      return { state: 'failed', reason: outcome.message, hasRival: outcome instanceof RivalStandbyError, mayBeFrozen };
+      const [hasRival, exceedsLimits] = [outcome instanceof RivalStandbyError, outcome instanceof RequestLimitError];
+      return { state: 'failed', reason: outcome.message, hasRival, exceedsLimits, mayBeFrozen };
     }).catch(() => ({ state: 'running' }));
   }
 

@@ -137,17 +137,11 @@ describe.runIf(hasEtcd && hasEtcdctl)('a standby', { timeout: 400_000 }, () => {
       await etcd.kill();
       flags.push(`--max-request-bytes=${3 << 20}`);
       etcd.start();
-      await until('etcd', () => site.succeeds(`${source.line} put config < large`), WAIT_MS);
-      await source('put config small');
+      await until('etcd', () => source('put config small'), WAIT_MS);
       await awaitCaughtUp();
       await awaitStatus(site, name, FOLLOWS);
-      // The nodes measure their data in the background.
-      const preview = () => site.run(`synod standby promote ${name}`);
-      await until(
-        'the raised limit',
-        async () => /max-request-bytes\s+to\s+4MiB/.test((await preview()).said),
-        WAIT_MS,
-      );
+      await site.succeeds(`${source.line} put config < large`);
+      await source('put config small');
       expect(await said(`synod standby promote ${name} --confirm ${name}`, 0)).toMatch(
         /no write was lost.* max-request-bytes to 4MiB/,
       );

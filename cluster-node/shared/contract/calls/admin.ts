@@ -3,29 +3,29 @@
  * one answer a line, matched by `id`.
  */
 import * as z from 'zod';
-import { alarmKindSchema } from '../common/alarms.ts';
-import { alertTestOutcomeSchema, ALERT_SEND_TIMEOUT_MS } from '../services/alerts.ts';
-import { missingBackupSettingSchema } from '../services/backup-jobs.ts';
-import { backupMetadataSchema } from '../services/backups.ts';
-import { memberChangeRefusalSchema, configurationChangeSchema, configurationSchema } from '../cluster/configuration.ts';
-import { exitReasonSchema } from '../common/exit-codes.ts';
-import { activeNodeFaultSchema, nodeFaultLeaseSchema } from '../faults/fault.ts';
-import { storedSlotsSchema, storedSlotValueSchema, slotWindowSchema } from '../cluster/stored-slots.ts';
-import {
-  releaseMaintenanceLockSchema,
-  acquireMaintenanceLockSchema,
-  maintenanceLockResultSchema,
-} from '../services/maintenance.ts';
-import { reportedWorkProgressSchema } from '../common/node-work.ts';
-import { promotionOrderSchema, promotionResultSchema } from '../services/standby.ts';
-import { briefNodeSampleSchema, nodeSampleSchema } from './sample.ts';
-import { prefixSizesSchema, clientTrafficSchema } from '../clients/traffic.ts';
-import { driveBaselineSchema } from '../host/hardware.ts';
-import { hostReportSchema } from '../host/host-report.ts';
-import { systemErrorSchema } from '../common/system-error.ts';
 import { activeClientLimitSchema, clientLimitRequestSchema } from '../clients/client-limits.ts';
 import { clientNeedsSchema } from '../clients/needs.ts';
+import { clientTrafficSchema, prefixSizesSchema } from '../clients/traffic.ts';
+import { configurationChangeSchema, configurationSchema, memberChangeRefusalSchema } from '../cluster/configuration.ts';
+import { slotWindowSchema, storedSlotsSchema, storedSlotValueSchema } from '../cluster/stored-slots.ts';
+import { alarmKindSchema } from '../common/alarms.ts';
+import { exitReasonSchema } from '../common/exit-codes.ts';
+import { reportedWorkProgressSchema } from '../common/node-work.ts';
 import { stringOf } from '../common/string-kinds.ts';
+import { systemErrorSchema } from '../common/system-error.ts';
+import { activeNodeFaultSchema, nodeFaultLeaseSchema } from '../faults/fault.ts';
+import { driveBaselineSchema } from '../host/hardware.ts';
+import { hostReportSchema } from '../host/host-report.ts';
+import { ALERT_SEND_TIMEOUT_MS, alertTestOutcomeSchema } from '../services/alerts.ts';
+import { missingBackupSettingSchema } from '../services/backup-jobs.ts';
+import { backupMetadataSchema } from '../services/backups.ts';
+import {
+  acquireMaintenanceLockSchema,
+  maintenanceLockResultSchema,
+  releaseMaintenanceLockSchema,
+} from '../services/maintenance.ts';
+import { promotionOrderSchema, promotionResultSchema, requestSizeSchema } from '../services/standby.ts';
+import { briefNodeSampleSchema, nodeSampleSchema } from './sample.ts';
 
 const nothing = z.object({});
 export const nodeEventSchema = z.object({
@@ -167,6 +167,8 @@ export const adminCalls = {
       z.object({ state: z.literal('failed'), reason: z.string() }),
     ]),
   },
+  /** The largest request that a standby's data shows, up to the node's last revision. */
+  measureRequests: { params: nothing, result: requestSizeSchema },
   /** Only the leader promotes. Repeat the call while the answer is `running`. */
   promoteStandby: {
     params: promotionOrderSchema.extend({ timeoutMs: z.number().int().min(50).max(30_000) }),

@@ -3,18 +3,18 @@
  * most 1 MiB. The engine sends requests; the agent sends replies (matched by `id`) and pushes.
  */
 import * as z from 'zod';
-import { adminCalls, callErrorSchema, nodeEventSchema } from './admin.ts';
 import { replacementSchema } from '../clients/standby.ts';
+import { hostAddressSchema } from '../cluster/node-config.ts';
 import { activeFaultSchema, faultLeaseSchema } from '../faults/fault.ts';
 import { packetMatchSchema } from '../faults/fault-traffic.ts';
+import { adminCalls, callErrorSchema, nodeEventSchema } from './admin.ts';
 import { logPageRequestSchema, logPageSchema } from './log-page.ts';
-import { hostAddressSchema } from '../cluster/node-config.ts';
 import {
-  neighbourProcessSchema,
-  recordedPeriodSchema,
   flightRecordPageSchema,
   flightRecordRequestSchema,
   flightRecordSummarySchema,
+  neighbourProcessSchema,
+  recordedPeriodSchema,
 } from './recording.ts';
 import { agentSampleSchema, serviceStateSchema } from './sample.ts';
 
@@ -58,6 +58,7 @@ export const forwardedAdminCalls = {
   testAlerts: passedOn(adminCalls.testAlerts),
   testBackup: passedOn(adminCalls.testBackup),
   copyBackup: passedOn(adminCalls.copyBackup),
+  measureRequests: passedOn(adminCalls.measureRequests),
   promoteStandby: passedOn(adminCalls.promoteStandby),
   takeTurn: passedOn(adminCalls.takeTurn),
   releaseTurn: passedOn(adminCalls.releaseTurn),

@@ -29,11 +29,17 @@ export const standbySourceSchema = z.object({
 });
 export type StandbySource = z.infer<typeof standbySourceSchema>;
 
+/** The size of a request. */
+export const requestSizeSchema = z.object({ requestBytes: z.number(), txnOps: z.number() });
+export type RequestSize = z.infer<typeof requestSizeSchema>;
+
 export const promotionOrderSchema = z.object({
   /** Calls with the same id ask about the same attempt. */
   requestId: z.string().max(100),
   /** Opens the standby even if it cannot get the source's last writes, and then skips this many revisions. null: no loss. */
   bumpIfLossy: z.number().int().min(1).nullable(),
+  /** The standby stays closed if its data shows a larger request. */
+  limits: requestSizeSchema.optional(),
 });
 export type PromotionOrder = z.infer<typeof promotionOrderSchema>;
 
@@ -47,6 +53,8 @@ export const promotionResultSchema = z.discriminatedUnion('state', [
     reason: z.string(),
     /** Another standby has frozen the source, so even accepting a loss does not help. */
     hasRival: z.boolean(),
+    /** The data shows a request above the order's limits. */
+    exceedsLimits: z.boolean().optional(),
     /** The source may be frozen until the standby reaches it again. */
     mayBeFrozen: z.boolean(),
   }),

@@ -3,22 +3,23 @@
 import type { HostContext } from '../../hosts/registry/context.ts';
 import type { UnfinishedWork } from '../../monitoring/status/unfinished.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
+import { saveKnownClusterRecord } from '../../state/store/known-records.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { abandonGenerationChange } from '../generations/steps/abandon.ts';
 import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { ApplyContext } from '../install/host/context.ts';
 import { restoreOrphanedNodes } from '../members/returned-host.ts';
-import { ExclusiveClusterAccess } from '../sharing/record/claim.ts';
-import { saveKnownClusterRecord } from '../../state/store/known-records.ts';
-import { OperationLock } from '../sharing/record/operation-lock.ts';
-import { refuseWhileLocked } from '../sharing/record/shared-record.ts';
-import type { ChangeOutcome } from '../runner/change.ts';
+import type { ChangeOutcome, ChangeRunnerContext } from '../runner/change.ts';
 import { markChangesAbandoned } from '../runner/progress.ts';
 import { runChangeInOperation } from '../runner/runner.ts';
-import type { ChangeRunnerContext } from '../runner/change.ts';
+import { ExclusiveClusterAccess } from '../sharing/record/claim.ts';
+import { OperationLock } from '../sharing/record/operation-lock.ts';
+import { refuseWhileLocked } from '../sharing/record/shared-record.ts';
 
 export function createProvisioningDeps(
-  deps: ApplyContext & Pick<ProvisioningDeps, 'followRecord'> & Pick<ChangeRunnerContext, 'updateStandbys'>,
+  deps: ApplyContext &
+    Pick<ProvisioningDeps, 'followRecord' | 'measureRequests'> &
+    Pick<ChangeRunnerContext, 'updateStandbys'>,
 ): ProvisioningDeps {
   return {
     ...deps,

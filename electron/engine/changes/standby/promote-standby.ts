@@ -2,7 +2,7 @@
 import { CLIENT_ARRIVAL_MS } from '../../../../cluster-node/shared/contract/clients/client-arrival.ts';
 import { isStandbyStage, type StandbyReport } from '../../../../cluster-node/shared/contract/clients/standby.ts';
 import { asSentence, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { PromotionResult } from '../../../../cluster-node/shared/contract/services/standby.ts';
+import type { PromotionResult, RequestSize } from '../../../../cluster-node/shared/contract/services/standby.ts';
 import {
   formatLag,
   STANDBY_BEHIND_AFTER_MS,
@@ -16,6 +16,7 @@ import {
   standbyReportOf,
 } from '../../monitoring/status/cluster-status.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
+import { replacementOf } from '../../monitoring/status/pair-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import { pairsAfterReport } from '../../state/store/pure/pairs.ts';
@@ -26,9 +27,8 @@ import { CLUSTER_WIDE_STEP, type ClusterStepContext, type ProvisioningDeps } fro
 import type { Change, ChangePlan } from '../runner/change.ts';
 import { awaitHostReports, waitForStatus } from '../runner/follow.ts';
 import { isRiskAccepted, type PlannedRisk } from '../runner/risks.ts';
-import { replacementOf } from '../../monitoring/status/pair-status.ts';
+import { limitsToCheck, measureRequests, withFittedSettings } from './fit-before-promotion.ts';
 import { findPasswordUsers, passwordUserWarnings } from './password-users.ts';
-import { withFittedSettings } from './fit-before-promotion.ts';
 import type { ServiceGap } from './service-gap.ts';
 import { findGapBeforePromotion, withServiceUpdate } from './update-before-promotion.ts';
 
@@ -41,6 +41,7 @@ interface Facts {
   readonly endpoints: readonly string[];
   readonly gap: ServiceGap | null;
   readonly passwordUsers: readonly string[] | null;
+  readonly measured: RequestSize | null;
 }
 
 export const promoteStandbyChange: Change<{ readonly clusterId: string }, Facts, ProvisioningDeps> = {
@@ -70,9 +71,10 @@ export const promoteStandbyChange: Change<{ readonly clusterId: string }, Facts,
     const gap = await findGapBeforePromotion(deps, status);
     const passwordUsers = await findPasswordUsers(deps, status);
     const endpoints = store.listMembers(clusterId).map(endpointOf);
-    return { gap, passwordUsers, cluster: store.cluster(clusterId), status, endpoints };
+    const measured = await measureRequests(deps, status);
+    return { gap, passwordUsers, measured, cluster: store.cluster(clusterId), status, endpoints };
   },
-  plan(_, { cluster, status, endpoints, gap, passwordUsers }) {
+  plan(_, { cluster, status, endpoints, gap, passwordUsers, measured }) {
     const { name } = cluster;
     const report = standbyReportOf(status);
     const source = report?.source ?? 'the source';
@@ -126,7 +128,7 @@ export const promoteStandbyChange: Change<{ readonly clusterId: string }, Facts,
           outcome: `It is unknown whether ${name} was promoted, because it has no leader that responds. Its next leader finishes the promotion or thaws ${source}. Check its status, and promote it again.`,
         },
     };
-    return withFittedSettings(withServiceUpdate(plan, { status, gap }), { cluster, status });
+    return withFittedSettings(withServiceUpdate(plan, { status, gap }), { cluster, status, measured });
   },
 };
 
@@ -165,9 +167,17 @@ async function promote(work: ClusterStepContext, { source, acceptsLoss }: { sour
       ? ` If ${source} was frozen, ${name} thaws it as soon as it responds.${byHand}`
       : '';
     const age = describeAge(name, standbyReportOf(deps.nodes.status(clusterId))?.lagMs ?? null);
+    const message = `${name} was not promoted: ${asSentence(result.reason)}${thaw}`;
+    if (result.exceedsLimits)
+      throw new FailureError({
+        kind: 'refused',
+        message,
+        nextStep: 'Promote it again, which raises its limits first.',
+        remedies: [{ kind: 'promoteStandby', cluster: name }],
+      });
     throw new FailureError({
       kind: result.hasRival ? 'refused' : 'lossNotAccepted',
-      message: `${name} was not promoted: ${asSentence(result.reason)}${thaw}`,
+      message,
       nextStep: result.hasRival
         ? 'Find out which cluster has replaced the source, and make this one its standby.'
         : `Fix the cause, and promote it again. If the source is lost, accept the loss. ${age}`,
@@ -195,11 +205,14 @@ async function promote(work: ClusterStepContext, { source, acceptsLoss }: { sour
 }
 
 /** null: no leader has answered for a long time. */
-async function askLeader(
-  { deps: { nodes, clock }, cluster: { clusterId }, run }: ClusterStepContext,
-  acceptsLoss: boolean,
-) {
-  const order = { requestId: run.operationId, bumpIfLossy: acceptsLoss ? DEFAULT_REVISION_BUMP : null };
+async function askLeader(work: ClusterStepContext, acceptsLoss: boolean) {
+  const {
+    deps: { nodes, clock },
+    cluster: { clusterId },
+    run,
+  } = work;
+  const bumpIfLossy = acceptsLoss ? DEFAULT_REVISION_BUMP : null;
+  const order = { requestId: run.operationId, bumpIfLossy, limits: limitsToCheck(work) };
   for (let heardAtUnixMs = clock(); clock() - heardAtUnixMs < progressTimeoutsMs.agreement;) {
     const leader = leaderMember(nodes.status(clusterId));
     const params = leader && { nodeId: leader.nodeId, ...order, timeoutMs: ASK_AGAIN_MS };

@@ -1,15 +1,15 @@
 /** The agent of a simulated host: the calls of contract/calls/agent.ts, and what it reports each second. */
 import { hash } from 'node:crypto';
 import { posix } from 'node:path';
+import { callFailedError } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
 import type {
   AgentCall,
   AgentMessage,
   AgentParams,
   AgentResult,
 } from '../../../../cluster-node/shared/contract/calls/agent.ts';
+import type { AgentSample, HostSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { auditLogPathOf, type InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { HostSample, AgentSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { callFailedError } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
 import type { Keeper } from './keeper.ts';
 import type { NodeProcess } from './process.ts';
 
@@ -135,6 +135,7 @@ export class SimulatedAgent {
       testAlerts: notSimulated,
       testBackup: notSimulated,
       copyBackup: notSimulated,
+      measureRequests: notSimulated,
       injectFault: notSimulated,
       acceptDrives: notSimulated,
       busiest: notSimulated,

@@ -1,16 +1,17 @@
 /** The context of changes that work on a cluster's hosts, and the `Rollout` that their steps share. */
 
+import type { RequestSize } from '../../../../../cluster-node/shared/contract/services/standby.ts';
 import type { OperationStepName } from '../../../state/operations/operations.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../../state/store/records.ts';
-import type { ExclusiveClusterAccess } from '../../sharing/record/claim.ts';
 import {
-  type ClusterLockContext,
-  type ClusterLockRequest,
-  sharedStepValue,
   type ChangeRunnerContext,
   type ChangeStep,
   type ChangeStepContext,
+  type ClusterLockContext,
+  type ClusterLockRequest,
+  sharedStepValue,
 } from '../../runner/change.ts';
+import type { ExclusiveClusterAccess } from '../../sharing/record/claim.ts';
 import type { ApplyContext } from '../host/context.ts';
 import { HostApplier, stepNameOnHost } from '../host/host-apply.ts';
 import { desiredHostsOf } from './planning.ts';
@@ -23,6 +24,8 @@ export interface ProvisioningDeps extends ApplyContext {
   readonly refuseWhileHeld: ChangeRunnerContext['refuseWhileHeld'];
   /** Updates this console's copy of a cluster from its hosts. false: none has answered. Never throws. */
   readonly followRecord: (clusterId: string) => Promise<boolean>;
+  /** Asks a standby's node for the largest request that its data shows. */
+  readonly measureRequests: (node: Pick<StoredMember, 'hostId' | 'nodeId'>) => Promise<RequestSize>;
 }
 
 export type ClusterStepContext = ChangeStepContext<ProvisioningDeps>;
