@@ -4,14 +4,14 @@ import { dirname, join } from 'node:path';
 import type * as z from 'zod';
 import { waitUntilApplied } from '../server/api/services/basics/wait-until-applied.ts';
 import type { NodeClientApiBackend } from '../server/clients/client-port.ts';
+import type { FairSharingExchange } from '../server/clients/sharing-exchange.ts';
 import type { CoreLoop } from '../server/loop/core-loop.ts';
 import type { PeerLinks } from '../server/loop/peer-links.ts';
 import type { CertificateRevocations } from '../server/members/revocations.ts';
-import type { FairSharingExchange } from '../server/clients/sharing-exchange.ts';
 import { type DefinitionParts, nodeDefinitionOf } from '../services/backups/node-definition.ts';
 import { storedClientArrivalSchema } from '../services/standby/client-arrival.ts';
 import { NodeStandby } from '../services/standby/node-standby.ts';
-import { freezeIdOf, SelfFreeze } from '../services/standby/self-freeze.ts';
+import { freezeIdOf, SelfFreeze, takeReplacement } from '../services/standby/self-freeze.ts';
 import { serviceFindingsSchema } from '../services/standby/service-monitor.ts';
 import type { StandbyNodeAccess } from '../services/standby/source.ts';
 import type { MemberCall } from '../shared/contract/calls/member-call.ts';
@@ -63,13 +63,12 @@ export function serviceSummaryOf(parts: StandbyParts): ServiceSummary | null {
   };
 }
 
-/** Takes the note that a console has left for this start, if any. */
 export function startSelfFreeze({ loaded, logger }: NodeComponents, port: () => NodeClientApiBackend): SelfFreeze {
-  const path = join(dirname(loaded.firstStartPath), nodeLayout.replacement);
-  const note = new StateFile(path, jsonCodec(replacementSchema), logger);
-  const replacement = note.readSync();
-  if (replacement !== null) void note.write(null);
-  return new SelfFreeze(replacement, {
+  const noteAt = (name: string) =>
+    new StateFile(join(dirname(loaded.firstStartPath), name), jsonCodec(replacementSchema), logger);
+  const notes = { given: noteAt(nodeLayout.replacement), pending: noteAt(nodeLayout.pendingFreeze) };
+  return new SelfFreeze(takeReplacement(notes), {
+    onSettled: () => void notes.pending.write(null),
     admin: () => port().machine.admin,
     propose: (operation, user) => port().propose(operation, PROPOSAL_MS, { user, isPatient: true }),
   });

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,11 +13,12 @@ test('the note of a start that has not finished does not freeze the cluster at a
   const findsNote = async (replacement: Replacement | undefined, reason: string | null) => {
     let isFound = false;
     await startAsReplaced({ downtimePath: join(folder.path, 'downtime') }, replacement, async () => {
-      isFound = existsSync(join(folder.path, nodeLayout.replacement));
+      isFound = [nodeLayout.replacement, nodeLayout.pendingFreeze].some((name) => existsSync(join(folder.path, name)));
       return { reason } as ServiceState;
     });
     return isFound;
   };
   expect(await findsNote({ successorId: 'c-standby1', isDetached: false }, 'it does not answer')).toBe(true);
+  writeFileSync(join(folder.path, nodeLayout.pendingFreeze), '{}');
   expect(await findsNote(undefined, null)).toBe(false);
 });

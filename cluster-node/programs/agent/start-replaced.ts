@@ -7,7 +7,7 @@ import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { nullIfMissing } from '../../storage/errors.ts';
 import type { NodeFolder } from './node-folders.ts';
 
-/** The note must not outlast this start, because the cluster may be thawed before the next one. */
+/** No note may outlast the next start by a console, because the cluster may have been thawed by then. */
 export async function startAsReplaced(
   { downtimePath }: Pick<NodeFolder, 'downtimePath'>,
   replacement: Replacement | undefined,
@@ -16,7 +16,10 @@ export async function startAsReplaced(
   const path = join(dirname(downtimePath), nodeLayout.replacement);
   // An earlier start has left its note if the node never came up. A folder that cannot be changed has none.
   await rm(path, { force: true }).catch(() => undefined);
-  if (replacement === undefined) return start();
+  if (replacement === undefined) {
+    await rm(join(dirname(path), nodeLayout.pendingFreeze), { force: true }).catch(() => undefined);
+    return start();
+  }
   // The agent may be root, so it follows no link in the node's folder. A new node has no folder yet, and no data.
   const file = await open(path, 'wx').catch(nullIfMissing);
   try {

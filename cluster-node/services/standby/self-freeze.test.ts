@@ -2,7 +2,8 @@ import { setImmediate as nextIteration } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { AdminState } from '../../kv/admin/admin-state.ts';
 import { NEW_STANDBY } from '../../kv/admin/standby-state.ts';
-import { SelfFreeze } from './self-freeze.ts';
+import type { Replacement } from '../../shared/contract/clients/standby.ts';
+import { SelfFreeze, takeReplacement } from './self-freeze.ts';
 
 function replacedCluster() {
   const cluster = { admin: new AdminState(new Map()), hasQuorum: true };
@@ -47,4 +48,26 @@ test('a former source that has become a standby is not frozen by its start', asy
   cluster.admin.restore({ auth: cluster.admin.auth.content(), alarms: [], places: [], standby: NEW_STANDBY });
   await poll(start());
   expect(cluster.admin.freeze).toBeNull();
+});
+
+test('a node that crashes without a quorum stays closed after its restart, until the log has the freeze', async () => {
+  const noteWith = (stored: Replacement | null) => ({
+    readSync: () => stored,
+    write: async (value: Replacement | null) => void (stored = value),
+  });
+  const notes = { given: noteWith({ successorId: 'c-standby1', isDetached: false }), pending: noteWith(null) };
+  const admin = new AdminState(new Map());
+  const start = () =>
+    new SelfFreeze(takeReplacement(notes), {
+      admin: () => admin,
+      propose: async (operation) => operation.kind === 'admin' && admin.change(operation.request),
+      onSettled: () => void notes.pending.write(null),
+    });
+  await nextIteration(start());
+  const restarted = start();
+  expect([notes.given.readSync(), restarted.isPending]).toEqual([null, true]);
+  await nextIteration(restarted.poll());
+  expect([restarted.isPending, admin.freeze]).toEqual([false, 'replaced']);
+  for (const alarm of admin.alarms) admin.change({ verb: 'alarm disarm', alarm });
+  expect(start().isPending).toBe(false);
 });

@@ -14,11 +14,27 @@ import {
   type Replacement,
 } from '../../shared/contract/clients/standby.ts';
 import { AlarmType } from '../../shared/contract/etcd/rpc.ts';
+import type { StateFile } from '../../storage/state-file.ts';
 
 /** Identifies a standby in the alarms with which it freezes its source. */
 export const freezeIdOf = (clusterId: string) => hash('sha256', clusterId, 'buffer').readUIntBE(0, 3);
 
+type Note = Pick<StateFile<Replacement>, 'readSync' | 'write'>;
+
+/** Moves the note that a console has left for this start to `pending`, so that it survives a crash without a quorum. */
+export function takeReplacement({ given, pending }: { given: Note; pending: Note }): Replacement | null {
+  const replacement = given.readSync();
+  if (replacement === null) return pending.readSync();
+  pending
+    .write(replacement)
+    .then(() => given.write(null))
+    .catch(() => undefined);
+  return replacement;
+}
+
 interface Deps {
+  /** The note is no longer needed. */
+  readonly onSettled?: () => void;
   readonly admin: () => Pick<AdminState, 'freeze' | 'awaitsSuccessor' | 'standby' | 'isUsed'>;
   readonly propose: (operation: KvOperation, user: string | undefined) => Promise<unknown>;
 }
@@ -40,8 +56,10 @@ export class SelfFreeze {
     const { freeze, awaitsSuccessor, standby } = this.#deps.admin();
     const isLogged = freeze === 'replaced' && !(this.#replacement.isDetached && awaitsSuccessor);
     // A cluster that has become a standby is closed anyway, and must be able to open.
-    if (isLogged || isStandbyStage(standby?.stage)) this.#replacement = null;
-    return this.#replacement !== null;
+    if (!isLogged && !isStandbyStage(standby?.stage)) return true;
+    this.#replacement = null;
+    this.#deps.onSettled?.();
+    return false;
   }
 
   /** Call it often. It proposes the freeze until the log has it. */

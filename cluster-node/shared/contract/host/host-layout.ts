@@ -79,6 +79,8 @@ export const nodeLayout = {
   formerQuorum: 'former-quorum.json',
   /** Exists while a console starts a node of a replaced cluster. Stored in `stateDir`. */
   replacement: 'replacement.json',
+  /** The node's own copy of that note, until the log has the freeze. Stored in `stateDir`. */
+  pendingFreeze: 'pending-freeze.json',
   /** What V8 compiled at an earlier start. Stored in `stateDir`. */
   compiled: 'compiled.cache',
   tlsDir: 'tls',
