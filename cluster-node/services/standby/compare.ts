@@ -12,6 +12,7 @@ const PAGE_BYTES = 1 << 20;
 const REST_FACTOR = 3;
 /** As a key, the lowest. As the end of a range, no end. */
 const ZERO: KeyText = '\0';
+const ZERO_BYTE = Uint8Array.of(0);
 
 /** false: a compaction came in between. Throws StandbyStopError if the keys differ. */
 export async function compareKeys({ source, node, clock, signal }: StandbyDeps): Promise<boolean> {
@@ -43,6 +44,23 @@ export async function hasCopiedKeys({ source, node }: StandbyDeps, copiedUpTo: n
     .slice(0, SAMPLED_KEYS);
   const theirs = await Promise.all(oldest.map(({ key }) => source.range({ key, keysOnly: true })));
   return oldest.some(({ createRevision }, at) => theirs[at]?.[0]?.createRevision === createRevision);
+}
+
+/** Like `hasCopiedKeys`, but also finds keys that were deleted here. It may cost etcd a scan of all keys. */
+export async function hasKeysOfHistory({ source, node }: StandbyDeps, copiedUpTo: number): Promise<boolean> {
+  const theirs = await source.range({ key: ZERO_BYTE, rangeEnd: ZERO_BYTE, keysOnly: true, limit: BigInt(PAGE_KEYS) });
+  const { history } = node.machine;
+  const { versions } = history;
+  return (theirs ?? []).some(({ key, createRevision, modRevision }) => {
+    let isKnown = false;
+    history.forEachIn({ key, rangeEnd: new Uint8Array(0) }, (newest) => {
+      const refs = newest === NO_VERSION ? [] : [newest, versions.at(newest, Number(modRevision))];
+      isKnown = refs.some(
+        (ref) => ref !== NO_VERSION && !versions.isDeletion(ref) && versions.createRevision(ref) === Number(createRevision),
+      );
+    });
+    return isKnown && createRevision <= copiedUpTo;
+  });
 }
 
 /** The pairs are copies. `next`: the first key after them; null: there is none. */

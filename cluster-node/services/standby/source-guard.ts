@@ -8,7 +8,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type FormerSource, formerSourceAt, uncountedSourceAt } from '../../shared/contract/clients/former-source.ts';
 import { AFTER_PROMOTION, freezeMemberId, parseFreezeAlarm } from '../../shared/contract/clients/standby.ts';
-import { hasCopiedKeys } from './compare.ts';
+import { hasCopiedKeys, hasKeysOfHistory } from './compare.ts';
 import type { StandbyDeps } from './source.ts';
 import type { StandbyEditor } from './state-editor.ts';
 
@@ -25,6 +25,8 @@ export class SourceGuard {
   #source: 'silent' | 'answers' | 'refusesClients' = 'answers';
   #silentSinceMs = 0;
   #refusedAtMs = -Infinity;
+  /** The source has answered ever since it was found wiped, so nobody has restored it meanwhile. */
+  #isStillWiped = false;
 
   constructor(deps: StandbyDeps) {
     this.#deps = deps;
@@ -38,6 +40,7 @@ export class SourceGuard {
     if (node.machine.admin.freeze === 'replaced') return editor.change({ set: { stage: 'released' } });
     if (node.machine.admin.freeze === 'frozen') return;
     const watched = await this.#watch(editor.state).catch((error: unknown) => {
+      this.#isStillWiped = false;
       if (this.#source === 'answers') [this.#source, this.#silentSinceMs] = ['silent', clock.nowMs()];
       throw error;
     });
@@ -61,7 +64,8 @@ export class SourceGuard {
     const known = before?.found ?? uncountedSourceAt(revision, { mayLackMore: state.isLossy || state.stop !== null });
     const note = (found: FormerSource) => isDeepStrictEqual(found, before?.found) || notes.update(before, found);
     const mayBeWiped = isEtcd && (known.isWiped || revision < known.foundAt) && !alarms.some(parseFreezeAlarm);
-    if (mayBeWiped && !(await hasCopiedKeys(this.#deps, known.copiedUpTo))) {
+    this.#isStillWiped = mayBeWiped && !(await this.#wasRestored(known));
+    if (this.#isStillWiped) {
       note({ ...known, isWiped: true });
       this.#source = 'refusesClients';
       return 'wiped';
@@ -79,6 +83,16 @@ export class SourceGuard {
     }
     if (!isEtcd) this.#source = 'refusesClients';
     return 'frozen';
+  }
+
+  /** Tells an etcd that was restored from a backup from a new one with the same id. */
+  async #wasRestored({ copiedUpTo, isWiped }: FormerSource): Promise<boolean> {
+    if (await hasCopiedKeys(this.#deps, copiedUpTo)) return true;
+    if (this.#isStillWiped) return false;
+    if (await hasKeysOfHistory(this.#deps, copiedUpTo)) return true;
+    // All keys of the backup may be gone here. But an etcd that has only just appeared has compacted nothing yet.
+    const first = { key: Uint8Array.of(0), countOnly: true, revision: 1n };
+    return !isWiped && (await this.#deps.source.range(first)) === null;
   }
 
   /** etcd 3.4 and 3.5 stop refusing changes whenever NOSPACE is raised or cleared, although CORRUPT stays listed. */

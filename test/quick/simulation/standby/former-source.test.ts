@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { FormerSourceNotes } from '../../../../cluster-node/services/standby/former-source-notes.ts';
+import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { StandbyWorld } from '../../../simulation/standby/world.ts';
 
 /** A standby that was promoted at revision 4. */
@@ -52,6 +53,25 @@ describe('a successor', () => {
     expect(etcd.acceptsWrites).toBe(false);
     expect(found()).toMatchObject({ isWiped: false, foundAt: 3, mayLackMore: true });
   });
+
+  it.for([false, true])(
+    'freezes a restored etcd whose keys it has all deleted (compacted: %s)',
+    async (isCompacted) => {
+      const { world, etcd, pass, found } = await promoted();
+      world.decide({ kind: 'deleteRange', request: { key: Buffer.of(0), rangeEnd: Buffer.of(0), prevKv: false } });
+      if (isCompacted) {
+        world.decide({ kind: 'put', request: PutRequest.create({ key: Buffer.from('new') }) });
+        world.decide({ kind: 'compact', request: { revision: BigInt(world.machine.revision), physical: false } });
+        while (world.machine.sweep(100));
+      }
+      const backup = etcd.history.slice(2, 4);
+      etcd.wipe();
+      etcd.history.push(...backup);
+      etcd.compactedUpTo = isCompacted ? 3 : 0;
+      await pass(2000);
+      expect([etcd.acceptsWrites, found()?.isWiped]).toEqual([false, false]);
+    },
+  );
 
   it('counts from the present revision if it has no notes of a promotion without loss', async () => {
     const { etcd, pass, write, found, loseNotes } = await promoted();
