@@ -1,8 +1,10 @@
 /** Compares all keys with the source's at one revision, in pages. etcd's own hash differs from Synod's. */
 import type { KeyValueMachine } from '../../kv/machine.ts';
-import type { KeyText } from '../../kv/ordered-map.ts';
+import { type KeyText, keyText } from '../../kv/ordered-map.ts';
 import { NO_VERSION } from '../../kv/versions.ts';
-import type { KeyValue } from '../../shared/contract/etcd/kv.ts';
+import { KeyValue } from '../../shared/contract/etcd/kv.ts';
+import type { RangeRequest } from '../../shared/contract/etcd/rpc.ts';
+import type { SourceChange } from './followed-revision.ts';
 import { type StandbyDeps, StandbyStopError } from './source.ts';
 
 const SAMPLED_KEYS = 5;
@@ -34,6 +36,30 @@ export async function compareKeys({ source, node, clock, signal }: StandbyDeps):
 }
 
 /**
+ * The changes of the source's next revision, found by comparing all keys. Throws StandbyStopError if that revision is
+ * compacted.
+ */
+export async function* changesOfNextRevision({ source, node, signal }: StandbyDeps): AsyncGenerator<SourceChange> {
+  const before = node.machine.revision;
+  const revision = BigInt(before + 1);
+  const read = async (request: Partial<RangeRequest>) =>
+    (await source.range({ ...request, revision })) ??
+    Promise.reject(new StandbyStopError('compacted', `the source has compacted revision ${revision}`));
+  for (let from: KeyText | null = ZERO; from !== null;) {
+    signal.throwIfAborted();
+    const { pairs, next } = pageOf(node.machine, from, before);
+    const [key, rangeEnd] = [Buffer.from(from, 'latin1'), Buffer.from(next ?? ZERO, 'latin1')];
+    const theirs = await read({ key, rangeEnd, keysOnly: true });
+    const kept = new Set(theirs.map((pair) => keyText(pair.key)));
+    for (const { key } of pairs)
+      if (!kept.has(keyText(key))) yield { pair: KeyValue.create({ key, modRevision: revision }), isDeletion: true };
+    for (const { key, modRevision } of theirs)
+      for (const pair of modRevision === revision ? await read({ key }) : []) yield { pair, isDeletion: false };
+    from = next;
+  }
+}
+
+/**
  * Whether the source has one of the oldest keys that were copied from it. An etcd that was restored from a backup has,
  * and a new etcd with the same peer URLs and token, and therefore the same id, has not.
  */
@@ -56,7 +82,8 @@ export async function hasKeysOfHistory({ source, node }: StandbyDeps, copiedUpTo
     history.forEachIn({ key, rangeEnd: new Uint8Array(0) }, (newest) => {
       const refs = newest === NO_VERSION ? [] : [newest, versions.at(newest, Number(modRevision))];
       isKnown = refs.some(
-        (ref) => ref !== NO_VERSION && !versions.isDeletion(ref) && versions.createRevision(ref) === Number(createRevision),
+        (ref) =>
+          ref !== NO_VERSION && !versions.isDeletion(ref) && versions.createRevision(ref) === Number(createRevision),
       );
     });
     return isKnown && createRevision <= copiedUpTo;

@@ -1,5 +1,6 @@
 /** Watches all keys of the source, and proposes each revision as one command. */
 import type { WatchResponse } from '../../shared/contract/etcd/rpc.ts';
+import { changesOfNextRevision } from './compare.ts';
 import { RevisionCollector, sourceChangeOf } from './followed-revision.ts';
 import { type StandbyDeps, StandbyStopError } from './source.ts';
 import { createStampLookup } from './source-stamps.ts';
@@ -9,7 +10,8 @@ const MAX_PENDING = 1024;
 const MAX_PENDING_BYTES = 8 * 2 ** 20;
 
 /** Follows until the watch or a proposal fails, and then throws. Throws StandbyStopError if trying again cannot help. */
-export async function followRevisions({ source, node, clock, signal }: StandbyDeps): Promise<void> {
+export async function followRevisions(deps: StandbyDeps): Promise<void> {
+  const { source, node, clock, signal } = deps;
   await node.catchUp();
   let next = node.machine.revision + 1;
   const failed = Promise.withResolvers<never>();
@@ -54,10 +56,26 @@ export async function followRevisions({ source, node, clock, signal }: StandbyDe
     if (pending.size >= MAX_PENDING || pendingBytes >= MAX_PENDING_BYTES) await Promise.all(pending);
   };
 
+  const readNextRevision = async () => {
+    await Promise.all(pending);
+    if (node.machine.revision !== next - 1) throw new Error(`revision ${next} is not the next one`);
+    let changes: RevisionCollector | null = null;
+    // A read of a future revision fails like that of a compacted one.
+    if ((await source.revision()) >= next)
+      for await (const change of changesOfNextRevision(deps)) {
+        (changes ??= begin(next)).add(change);
+        if (changes.isFull) await condense(changes);
+      }
+    if (changes === null) throw new Error('the source has cancelled the watch');
+    await propose(changes);
+  };
+
   /** A response may hold many revisions, and a revision may continue in the next response if this one is a fragment. */
   const watch = async () => {
     let held: RevisionCollector | null = null;
     for await (const response of source.watch(next)) {
+      // A Synod source cancels a watch at a revision that is too large to send.
+      if (response.canceled && !response.created && response.compactRevision === 0n && held === null) return;
       for (const change of changesIn(response)) {
         const revision = Number(change.pair.modRevision);
         if (held?.revision !== revision) {
@@ -73,8 +91,11 @@ export async function followRevisions({ source, node, clock, signal }: StandbyDe
     }
     throw new Error('the source has ended the watch');
   };
+  const follow = async () => {
+    for (;;) await watch().then(readNextRevision);
+  };
   // A quiet watch would not notice that a proposal has failed.
-  await Promise.race([watch(), failed.promise]).finally(() => (isOver = true));
+  await Promise.race([follow(), failed.promise]).finally(() => (isOver = true));
 }
 
 function changesIn({ events, canceled, cancelReason, compactRevision }: WatchResponse) {

@@ -294,3 +294,28 @@ test.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
     expect(nodes.map(({ watches }) => watches.size)).toEqual([0, 0]);
   },
 );
+
+test('a watch gets every revision before one that is too large to send', () => {
+  const node = new Node();
+  const put = (key: string, value: Uint8Array) =>
+    pb.RequestOp.create({ request: { $case: 'requestPut', value: { key: Buffer.from(key), value } } });
+  const large = Buffer.alloc(8 * 2 ** 20);
+  const revisions = [[put('a', VALUES.subarray(0, 9))], Array.from({ length: 9 }, (_, at) => put(`${at}`, large))];
+  const responses: pb.WatchResponse[] = [];
+  const client = Object.assign(new Client(new Model(), 0), {
+    send: (head: Uint8Array, tail = Buffer.of()) =>
+      responses.push(pb.WatchResponse.decode(Buffer.concat([head, tail]))),
+  });
+  client.connect(node);
+  client.create({ key: Buffer.of(0), rangeEnd: Buffer.of(0) });
+  for (const [at, success] of revisions.entries()) {
+    const envelope = { request: { origin: 1, boot: 1, sequence: at + 1 }, acknowledgedBelow: at + 1 };
+    node.machine.apply(
+      at + 1,
+      encodeCommand(envelope, { kind: 'txn', request: { compare: [], success, failure: [] } }),
+    );
+  }
+  node.watches.onApplied();
+  client.close();
+  expect(responses.slice(1)).toMatchObject([{ events: [{ kv: { modRevision: 2n } }] }, { canceled: true }]);
+});

@@ -3,7 +3,7 @@
  * are applied, so a node that is cut off reports late, but never wrongly and never twice.
  */
 import type { PermissionCheck } from '../../../../kv/admin/rights.ts';
-import { type EtcdError, etcdErrors, grpcCode, formatGrpcStatus } from '../../../../kv/errors.ts';
+import { type EtcdError, etcdErrors, formatGrpcStatus, grpcCode } from '../../../../kv/errors.ts';
 import type { KeyChange } from '../../../../kv/key-change.ts';
 import { isOpenEndedRange, type KeyRange } from '../../../../kv/store.ts';
 import type { VersionStore } from '../../../../kv/versions.ts';
@@ -20,12 +20,12 @@ import type { RateLimitGate } from '../../limits/rate-limit-gate.ts';
 import type { BidiHandler } from '../../transport/grpc/methods.ts';
 import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
 import { methodsOf } from '../basics/unary-method.ts';
-import { WatchEventBuffer, shouldBatchEvents, type WatchEventRecipient } from './watch-event-buffer.ts';
+import { shouldBatchEvents, WatchEventBuffer, type WatchEventRecipient } from './watch-event-buffer.ts';
 import {
-  WatchEventBatchCache,
-  type WatchEventOptions,
   emptyWatchResponse,
   WATCH_RESPONSE_OVERHEAD_BYTES,
+  WatchEventBatchCache,
+  type WatchEventOptions,
 } from './watch-events.ts';
 import { type WatchRequest, WatchRequestQueue } from './watch-requests.ts';
 
@@ -325,7 +325,9 @@ class StreamWatcher implements Watcher, WatchEventRecipient {
     const { bidiCall, batches, held } = this.#stream;
     const batch = batches.of(changes, versions, this.#deps);
     if (batch.bytes > MAX_NEWS_BYTES) {
-      this.onLost(null);
+      // Only the batch's last revision can be that large, and the client must learn which one it is.
+      const earlier = changes.filter(({ revision }) => revision !== changes.at(-1)?.revision);
+      if (earlier.length === 0 || this.deliver(earlier, versions, crowd)) this.onLost(null);
       return false;
     }
     // The event buffer charges the budget itself.
