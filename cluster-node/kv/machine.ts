@@ -6,8 +6,8 @@
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Barrier } from '../shared/contract/cluster/barrier.ts';
 import { isConfigurationValue } from '../shared/contract/cluster/configuration.ts';
-import type { RangeRequest, TxnRequest } from '../shared/contract/etcd/rpc.ts';
 import type { RequestId } from '../shared/contract/cluster/peer.ts';
+import type { RangeRequest, TxnRequest } from '../shared/contract/etcd/rpc.ts';
 import type { EtcdDatabaseMetadata } from '../shared/formats/etcd-buckets.ts';
 import { AdminState } from './admin/admin-state.ts';
 import { etcdAuthOf } from './admin/etcd-auth.ts';
@@ -15,12 +15,12 @@ import { checkKvOperation, checkRangeRequest } from './check.ts';
 import { decodeCommand } from './command.ts';
 import type { EtcdError } from './errors.ts';
 import { executeKvOperation, type KvOperationResult } from './execute.ts';
-import type { StoreMemoryUsage } from './memory-usage.ts';
 import type { KeyHistory } from './key-change.ts';
 import { hashKeys } from './key-hash.ts';
 import type { LeaseTable } from './leases.ts';
-import { type RangeResult, executeRange, revisionError } from './range.ts';
+import type { StoreMemoryUsage } from './memory-usage.ts';
 import { RangeCountCache } from './page-counts.ts';
+import { executeRange, type RangeResult, revisionError } from './range.ts';
 import { ReadTransaction } from './reading.ts';
 import { mixHash, runningChecksum } from './running-checksum.ts';
 import { ClientSessions } from './sessions.ts';
@@ -118,6 +118,7 @@ export class KeyValueMachine {
     | 'versions'
     | 'revision'
     | 'compactedUpTo'
+    | 'recreatedAt'
   > {
     return this.#store;
   }

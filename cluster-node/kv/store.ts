@@ -9,12 +9,12 @@
  * revision at which they read.
  */
 import { hashAfterChange } from './change-hash.ts';
-import { type StoreMemoryUsage, memoryUsageOf } from './memory-usage.ts';
 import { LeaseTable } from './leases.ts';
+import { memoryUsageOf, type StoreMemoryUsage } from './memory-usage.ts';
 import { type KeyText, keyText, type MapEntry, OrderedMap } from './ordered-map.ts';
 import { RevisionIndex } from './revision-index.ts';
 import { RevisionStamps, type StoredStamp } from './stamps.ts';
-import { type WorkSteps, sortedInSteps } from './steps.ts';
+import { sortedInSteps, type WorkSteps } from './steps.ts';
 import { CompactionSweeper } from './sweeper.ts';
 import { type NewKeyVersion, NO_VERSION, type VersionRef, VersionStore } from './versions.ts';
 
@@ -70,6 +70,8 @@ export class MvccStore {
   readonly #views = new Set<MvccStoreView>();
   #revision = 1;
   #compactedUpTo = -1;
+  /** The last revision that has deleted a key and put it again, which only etcd's transactions do. 0: there is none. */
+  recreatedAt = 0;
   #changes = 0;
   #liveKeys = 0;
   #liveBytes = 0;
@@ -321,7 +323,10 @@ export class MvccStore {
     const ref = isPair || revision === this.#compactedUpTo ? versions.add(version) : versions.addDeletion(revision);
     this.byRevision.add(revision, ref);
     // One transaction may have changed the key several times.
-    if (newer !== NO_VERSION && versions.revision(newer) === revision) this.byRevision.moveLastBefore(revision, newer);
+    if (newer !== NO_VERSION && versions.revision(newer) === revision) {
+      this.byRevision.moveLastBefore(revision, newer);
+      if (!isPair) this.recreatedAt = Math.max(this.recreatedAt, revision);
+    }
     if (newer !== NO_VERSION) versions.setPrevious(newer, ref);
     else {
       this.#keys.set(keyText(version.key), ref);
@@ -346,6 +351,8 @@ export class MvccStore {
     const wasLive = previous !== NO_VERSION && !versions.isDeletion(previous);
     versions.setPrevious(ref, previous);
     if (isPair && wasLive) versions.setAsSuccessorOf(ref, previous);
+    else if (isPair && previous !== NO_VERSION && versions.revision(previous) > this.#revision)
+      this.recreatedAt = versions.revision(ref);
     const previousLease = wasLive && versions.hasLease(previous) ? versions.lease(previous) : null;
     if (previousLease !== null) this.leases.detach(previousLease, text);
     if (versions.hasLease(ref)) {

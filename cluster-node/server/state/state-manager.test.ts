@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
+import { NEW_STANDBY } from '../../kv/admin/standby-state.ts';
+import { encodeCommand, type KvOperation } from '../../kv/command.ts';
+import { KeyValueMachine } from '../../kv/machine.ts';
 import { InvariantError } from '../../shared/basics/invariant.ts';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
-import { KeyValueMachine } from '../../kv/machine.ts';
+import { RequestOp } from '../../shared/contract/etcd/rpc.ts';
 import { AlarmRegistry } from '../events/alarms.ts';
 import { NodeMembership } from '../members/membership.ts';
 import { StateManager, type StateManagerDeps } from './state-manager.ts';
@@ -19,10 +22,10 @@ function machineAt(slot: number): KeyValueMachine {
 const nothing = () => undefined;
 const alarms = new AlarmRegistry({ record: () => undefined });
 
-function keeperAt(slot: number, deps: Partial<StateManagerDeps> = {}): StateManager {
-  return new StateManager(machineAt(slot), {
+function keeperAt(slot: number, deps: Partial<StateManagerDeps> = {}, machine = machineAt(slot)): StateManager {
+  return new StateManager(machine, {
     membership: new NodeMembership(configuration, { named: [], contacts: [] }),
-    snapshots: { take: () => undefined },
+    snapshots: { take: nothing, renew: nothing },
     check: { onApplied: nothing, onInstalled: nothing, onSnapshotDue: nothing, onSnapshot: nothing },
     alarms,
     onConfiguration: () => undefined,
@@ -55,7 +58,7 @@ test.for([
   { slot: 1_048_576, isTaken: true },
 ])('the snapshot of slot $slot is taken: $isTaken', ({ slot, isTaken }) => {
   let taken = 0;
-  keeperAt(slot - 1, { snapshots: { take: () => taken++ } }).apply(slot, new Uint8Array(0));
+  keeperAt(slot - 1, { snapshots: { take: () => taken++, renew: nothing } }).apply(slot, new Uint8Array(0));
   expect(taken).toBe(Number(isTaken));
 });
 
@@ -64,3 +67,32 @@ test.for([1, 2, 4])('slot %i after slot 2 violates an invariant, and is not appl
   expect(() => keeper.apply(slot, new Uint8Array(0))).toThrow(InvariantError);
   expect(keeper.machine.appliedUpTo).toBe(2);
 });
+
+test.for([false, true])(
+  'a compaction past a key that was deleted and put again renews the snapshot (loaded: %s)',
+  async (isLoaded) => {
+    let machine = machineAt(0);
+    machine.admin.restore({ auth: machine.admin.auth.content(), alarms: [], places: [], standby: NEW_STANDBY });
+    const next = (operation: KvOperation) => {
+      const sequence = machine.appliedUpTo + 1;
+      return [
+        sequence,
+        encodeCommand({ request: { origin: 1, boot: 1, sequence }, acknowledgedBelow: sequence }, operation),
+      ] as const;
+    };
+    const [put, deletion] = (['requestPut', 'requestDeleteRange'] as const).map(($case) =>
+      RequestOp.create({ request: { $case, value: { key: Buffer.from('a') } } }),
+    ) as [RequestOp, RequestOp];
+    for (const success of [[put], [deletion], [put], [deletion, put], [put]]) {
+      const request = { revision: machine.revision + 1, endedLease: 0n, txn: { compare: [], success, failure: [] } };
+      machine.apply(...next({ kind: 'follow', request }));
+    }
+    if (isLoaded) machine = await KeyValueMachine.restore(machine.snapshot().chunks());
+    const renewedAt: number[] = [];
+    const renew = () => renewedAt.push(machine.keys.compactedUpTo);
+    const keeper = keeperAt(0, { snapshots: { take: nothing, renew } }, machine);
+    for (const compactTo of [4, 5, 6])
+      keeper.apply(...next({ kind: 'standby', request: { after: machine.admin.standby?.version ?? 0, compactTo } }));
+    expect(renewedAt).toEqual([5]);
+  },
+);

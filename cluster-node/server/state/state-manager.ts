@@ -2,10 +2,11 @@
  * The replicated state of this node, and what follows from each applied slot: a new configuration, a snapshot that is
  * due, a comparison with the other members. Installing a peer's snapshot replaces the whole machine.
  */
+
+import type { ApplyProgress, KeyValueMachine } from '../../kv/machine.ts';
 import { reportInvariantViolation } from '../../shared/basics/invariant.ts';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { Configuration } from '../../shared/contract/cluster/configuration.ts';
-import type { KeyValueMachine, ApplyProgress } from '../../kv/machine.ts';
 import type { AlarmRegistry } from '../events/alarms.ts';
 import { configurationAfter, type NodeMembership } from '../members/membership.ts';
 import type { DivergenceMonitor } from './replica-check.ts';
@@ -13,7 +14,7 @@ import type { ReplicatedState, SnapshotManager } from './snapshots.ts';
 
 export interface StateManagerDeps {
   readonly membership: NodeMembership;
-  readonly snapshots: Pick<SnapshotManager, 'take'>;
+  readonly snapshots: Pick<SnapshotManager, 'take' | 'renew'>;
   /** Whether the database is close to its quota. */
   readonly isMemoryTight?: () => boolean;
   /** Compares this node's state with that of the other members. */
@@ -25,6 +26,7 @@ export interface StateManagerDeps {
 
 export class StateManager {
   #machine: KeyValueMachine;
+  #renewedFor = 0;
   readonly #deps: StateManagerDeps;
   /** States built from peers' snapshots, by slot. */
   readonly #prepared = new Map<Slot, ReplicatedState>();
@@ -56,7 +58,16 @@ export class StateManager {
     if (configuration !== membership.configuration) onConfiguration(configuration, slot + 1);
     check.onApplied(slot, this.#machine.checksum);
     if (this.#machine.isSnapshotDue || this.#machine.isExtraSnapshotDue) this.takeSnapshot();
+    this.#renewOnceCompacted();
     return applied;
+  }
+
+  /** A downgraded node cannot load a key that one revision has deleted and put again, so a compaction must end that on disk too. */
+  #renewOnceCompacted(): void {
+    const { recreatedAt, compactedUpTo } = this.#machine.keys;
+    if (recreatedAt <= this.#renewedFor || recreatedAt > compactedUpTo) return;
+    this.#renewedFor = recreatedAt;
+    this.#deps.snapshots.renew();
   }
 
   /** Must not be called while an entry is partly executed. */

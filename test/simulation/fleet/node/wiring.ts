@@ -4,19 +4,13 @@
  */
 import { posix } from 'node:path';
 import { pino } from 'pino';
-import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import { firstConfiguration } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
-import { generationHasServed } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
-import { nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { membersInConfig } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
+import type { PaxosCoreEvent, PaxosCoreInput } from '../../../../cluster-node/paxos/interface.ts';
+import { MaintenanceLockFile } from '../../../../cluster-node/programs/maintenance/lock-file.ts';
 import {
   MAINTENANCE_REPLY_TIMEOUT_MS,
   MaintenanceLockManager,
 } from '../../../../cluster-node/programs/maintenance/lock-manager.ts';
-import { MaintenanceLockFile } from '../../../../cluster-node/programs/maintenance/lock-file.ts';
-import type { PaxosCoreEvent, PaxosCoreInput } from '../../../../cluster-node/paxos/interface.ts';
-import { createPaxosCore } from '../../../../cluster-node/server/startup/create-core.ts';
+import type { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import { NodeClientApiBackend } from '../../../../cluster-node/server/clients/client-port.ts';
 import { PendingClientCalls } from '../../../../cluster-node/server/clients/pending.ts';
 import { AlarmRegistry } from '../../../../cluster-node/server/events/alarms.ts';
@@ -28,22 +22,28 @@ import { LeaderPlacement } from '../../../../cluster-node/server/members/leader-
 import { MemberChangeForwarder } from '../../../../cluster-node/server/members/member-changes.ts';
 import { NodeMembership } from '../../../../cluster-node/server/members/membership.ts';
 import { Reconfigurer } from '../../../../cluster-node/server/members/reconfiguring.ts';
-import type { Replacement } from '../../../../cluster-node/shared/contract/clients/standby.ts';
-import { SelfFreeze } from '../../../../cluster-node/services/standby/self-freeze.ts';
+import { createPaxosCore } from '../../../../cluster-node/server/startup/create-core.ts';
 import { StateManager } from '../../../../cluster-node/server/state/state-manager.ts';
 import { MemoryMonitor } from '../../../../cluster-node/server/telemetry/memory-monitor.ts';
 import { NodeMeters } from '../../../../cluster-node/server/telemetry/sample.ts';
-import type { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
+import { SelfFreeze } from '../../../../cluster-node/services/standby/self-freeze.ts';
+import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
+import type { Replacement } from '../../../../cluster-node/shared/contract/clients/standby.ts';
+import { firstConfiguration } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { generationHasServed } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { membersInConfig } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
+import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
+import { nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Certificates, Tls } from './certificates.ts';
 import { type Installed, type Recovered, stateOf } from './data-folder.ts';
 import { Links, type Peer } from './links.ts';
 import { LogFile } from './log-file.ts';
 import { type Machine, textAt } from './machine.ts';
 import type { Network } from './network.ts';
+import type { Revocations } from './revocations.ts';
 import { parseSnapshot, type Snapshot, snapshotFile } from './snapshot-bytes.ts';
 import type { SourceNode } from './source-connection.ts';
 import { StandbyWork } from './standby-work.ts';
-import type { Revocations } from './revocations.ts';
 
 export const HANDOVER_ON_STOP_MS = 1000;
 const PROPOSAL_MS = 7000;
@@ -128,7 +128,7 @@ export class Wiring {
     this.state = new StateManager(recovered.machine, {
       membership,
       alarms,
-      snapshots: { take: nothing },
+      snapshots: { take: nothing, renew: nothing },
       check: { onApplied: nothing, onInstalled: nothing, onSnapshotDue: nothing, onSnapshot: nothing },
       onConfiguration: (configuration, fromSlot) => this.links.onConfiguration(configuration, fromSlot),
     });
