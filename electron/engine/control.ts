@@ -28,6 +28,7 @@ import { ProgramUploader } from './changes/install/host/program-uploader.ts';
 import { HostRuntimes } from './changes/install/host/runtimes.ts';
 import { SeedSnapshots } from './changes/install/host/seeds.ts';
 import { forgetNodesOn } from './changes/members/gone-host.ts';
+import { monitorFormerSources } from './changes/standby/former-source-monitor.ts';
 import { backupHandlers, clusterFileHandlers } from './changes/routes.ts';
 import { findConflictingOperation } from './changes/runner/conflicts.ts';
 import { awaitHostReports } from './changes/runner/follow.ts';
@@ -188,6 +189,7 @@ export function composeControlPlane(outside: EngineEnvironment) {
   const start = ({ isOnDemand = false } = {}): void => {
     formerMembers.start();
     fleet.start({ isOnDemand });
+    monitorFormerSources(shared);
     follower.start();
     if (!isOnDemand) follower.followUnmonitored();
     suspendLeaderPlacement(shared);

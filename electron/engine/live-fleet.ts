@@ -13,22 +13,22 @@ import type { PortProbes } from './monitoring/health/port-probes.ts';
 import type { LiveFleetContext } from './monitoring/live/context.ts';
 import { clusterStatusOf } from './monitoring/status/cluster-status.ts';
 import {
+  type IncidentTrends,
   isBlockingFailure,
   type ObservedCluster,
   type OtherConsoleActivity,
-  type IncidentTrends,
 } from './monitoring/status/observed-cluster.ts';
-import { successorEvidenceOf } from './monitoring/status/successor.ts';
+import { replacedEvidenceOf, successorEvidenceOf } from './monitoring/status/successor.ts';
 import { clusterView, type HostObservation, hostView } from './monitoring/status/views.ts';
+import { lastRecoveryPoint, saveLastSeen } from './monitoring/telemetry/last-seen.ts';
 import { saveMemberships } from './monitoring/telemetry/memberships.ts';
 import { followPairStages } from './monitoring/telemetry/pair-stages.ts';
-import { otherClusterIdsOf } from './state/store/pure/pairs.ts';
-import { failureOf } from './state/failures/failure.ts';
 import { streamLatestValues } from './state/basics/latest.ts';
+import { failureOf } from './state/failures/failure.ts';
+import { otherClusterIdsOf } from './state/store/pure/pairs.ts';
 import { generationOf, type StoredCluster } from './state/store/records.ts';
 import { unfinishedChangesOf } from './state/store/unfinished-change.ts';
 import { upgradeNeedOf } from './state/store/upgrade-need.ts';
-import { lastRecoveryPoint, saveLastSeen } from './monitoring/telemetry/last-seen.ts';
 
 const SECOND_MS = 1000;
 /** Milliseconds between two snapshots, so that a sample is on the screen within 400 ms. */
@@ -267,12 +267,28 @@ export class LiveFleet {
   }
 
   #observedOf(cluster: StoredCluster): ObservedCluster {
+    const observed = this.#observedAlone(cluster);
+    const statusOf = (clusterId: string) => {
+      if (clusterId === cluster.clusterId) return clusterStatusOf(observed);
+      const other = this.#options.store.getCluster(clusterId);
+      return other && clusterStatusOf(this.#observedAlone(other));
+    };
+    return {
+      ...observed,
+      successor: successorEvidenceOf(cluster, statusOf),
+      replaced: replacedEvidenceOf(cluster, statusOf),
+      leaderSinceUnixMs: this.#leaderSince(observed),
+    };
+  }
+
+  /** Without what the other sides of its pairs show. */
+  #observedAlone(cluster: StoredCluster): ObservedCluster {
     const { store, audit, agents, observations, ledger, dates, clock } = this.#options;
     const members = store.listMembers(cluster.clusterId);
     const leaving = store.listLeaving(cluster.clusterId);
     const others = this.#options.otherConsoles(cluster.clusterId);
     const running = [...this.#runningChanges.values()].find(({ clusterId }) => clusterId === cluster.clusterId);
-    const observed: ObservedCluster = {
+    return {
       ...others,
       nowUnixMs: clock(),
       cluster,
@@ -306,11 +322,6 @@ export class LiveFleet {
       keys: dates.keysState(cluster.clusterId),
       leaving,
     };
-    const successor = successorEvidenceOf(observed, (clusterId) => {
-      const other = store.getCluster(clusterId);
-      return other && clusterStatusOf(this.#observedOf(other));
-    });
-    return { ...observed, successor, leaderSinceUnixMs: this.#leaderSince(observed) };
   }
 
   #leaderSince(observed: ObservedCluster): number | null {

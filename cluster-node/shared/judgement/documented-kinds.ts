@@ -60,6 +60,7 @@ const table: Readonly<Partial<Record<HealthConditionName, DocumentedKinds>>> = {
   hostBad: { incident: ['host', 'bad'] },
   quotaNearlyFull: { incident: ['alarm', 'warn'] },
   diskFilling: { incident: ['growth', 'warn'] },
+  bothSidesWritable: { incident: ['standby', 'bad'] },
   sourceHasWrites: { incident: ['standby', 'bad'] },
   sourceWiped: { incident: ['standby', 'warn'] },
   standbyStopped: { incident: ['standby', 'bad'] },

@@ -112,6 +112,16 @@ export interface SuccessorEvidence {
   readonly state: 'serves' | 'destroyed' | 'unknown';
   /** What it has found out about the frozen cluster. */
   readonly found?: FormerSource | undefined;
+  /** It reaches the cluster and has frozen it, although the cluster's own reports may not show that yet. */
+  readonly keepsFrozen?: boolean;
+}
+
+/** What a console sees of the clusters that this one has replaced, and that this one cannot see itself. */
+export interface ReplacedEvidence {
+  /** The names of those that accept writes. */
+  readonly writable: readonly string[];
+  /** The data of its former source. Missing: that is not seen to be frozen. */
+  readonly frozen?: FormerSource | undefined;
 }
 
 /** Optional fields are known to some observers only. */
@@ -137,6 +147,7 @@ export interface HealthEvidence {
   /** Names of former members that may still run. */
   readonly formerMembers?: readonly string[];
   readonly successor?: SuccessorEvidence | undefined;
+  readonly replaced?: ReplacedEvidence | undefined;
   readonly change?: OngoingClusterChange | null;
   /** The cluster is not meant to serve yet, or any more. */
   readonly phase?: 'installing' | 'halfInstalled' | 'starting' | 'removing' | undefined;

@@ -75,6 +75,11 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
     [serving({ freeze: 'replaced', successorSilentMs: 30_000 }), 'stopped', serving({ successorSilentMs: 40_000 })],
     'bad Frozen, and no successor serves its clients.',
   ],
+  bothSidesWritable: [
+    [{}, {}, {}],
+    'warn Fine, but the cluster is one of two sides that accept writes.',
+    { replaced: { writable: ['east'] } },
+  ],
   replacedByStandby: [[serving({ freeze: 'replaced' }), {}, {}], 'warn Serves no clients.'],
   sourceHasWrites: [
     following({ stage: 'promoted', formerSource: { ...unchangedSource, foundAt: 25, lackedWrites: 20 } }),

@@ -22,7 +22,9 @@ it('warns that a replaced cluster still accepts writes, unless it is closed or i
     expect(say([{}, {}, {}], replacedBy(state))).toBe('warn Replaced by second, but still accepts writes.');
   expect(say([{}, {}, {}], replacedBy('destroyed'))).toBe('ok Fine.');
   expect(say([serving({ standby: closeStandby })], replacedBy('serves'))).not.toContain('accepts writes');
-  expect(conditionsOf(['stopped'], replacedBy('serves'))).not.toContain('replacedByStandby');
+  expect(conditionsOf(['stopped'], replacedBy('serves'))).not.toContain('bothSidesWritable');
+  expect(healthProblemsOf(verdictOn([{}], replacedBy('serves')))).toMatchObject([{ kind: 'standby', level: 'bad' }]);
+  expect(say([{}, {}, {}], { successor: { name: 'second', state: 'serves', keepsFrozen: true } })).toBe('ok Fine.');
 });
 
 it('calls a successor without clients an outage only after 30 s, and only if no node knows of a client', () => {

@@ -11,7 +11,7 @@ import {
   standbyReportIn,
   type StandbyStop,
 } from '../contract/clients/standby.ts';
-import { formatDuration, pluralize, roundDuration } from '../contract/common/wording.ts';
+import { formatDuration, formatList, pluralize, roundDuration } from '../contract/common/wording.ts';
 import {
   clusterHealthRule,
   type ClusterSituation,
@@ -80,7 +80,8 @@ function following(find: (report: StandbyReport) => string | false | null): Heal
 function promoted(find: (report: StandbyReport) => string | false | null | undefined): HealthCondition['rule'] {
   return clusterHealthRule((now) => {
     const report = reportOf(now);
-    const text = report?.stage === 'promoted' && find(report);
+    const seen = now.replaced?.frozen && { isSourceFrozen: true, formerSource: now.replaced.frozen };
+    const text = report?.stage === 'promoted' && find({ ...report, ...seen });
     return text ? tenselessOccurrence(text) : null;
   });
 }
@@ -109,11 +110,19 @@ function missingSuccessorOf({ successor, nodes }: ClusterSituation): string | nu
 
 /** Only a console knows of a successor that has not reached this cluster. */
 function unfrozenSourceOf({ successor, quorum, nodes }: ClusterSituation): ConditionOccurrence | null {
-  if (successor === undefined || successor.state === 'destroyed' || !quorum.hasQuorum) return null;
-  if (isClosedIn(nodes.map(({ report }) => report?.serving))) return null;
+  if (successor === undefined || successor.state === 'destroyed' || successor.keepsFrozen) return null;
+  if (!quorum.hasQuorum || isClosedIn(nodes.map(({ report }) => report?.serving))) return null;
   const { name } = successor;
-  const text = `${name} has replaced this cluster without freezing it, and lacks the writes that it accepts. Move its clients to ${name}, and export those writes. Then make this cluster a standby of ${name}, or destroy it.`;
+  const text = `${name} has replaced this cluster without freezing it, and lacks the writes that it accepts. Restart one of this cluster's nodes from a console, which freezes it.`;
   return { ...tenselessOccurrence(text), headline: `Replaced by ${name}, but still accepts writes` };
+}
+
+function unfrozenPredecessorsOf({ replaced }: ClusterSituation): ConditionOccurrence | null {
+  if (!replaced?.writable.length) return null;
+  const names = formatList(replaced.writable);
+  return tenselessOccurrence(
+    `This cluster has replaced ${names}, but lacks the writes that are still accepted there. Restart a node of ${names} from a console, which freezes that side.`,
+  );
 }
 
 const failureOf = ({ failure }: StandbyReport) => (failure === null ? '' : ` The last attempt failed: ${failure}.`);
@@ -176,10 +185,17 @@ export const frozenConditions = {
       'Bring the successor back, or restore its backup. If it is gone for good, disarm the alarms of this cluster, which then serves without the writes that the successor took. If another cluster serves the clients, destroy this one or make it a standby. If the successor was detached while this cluster was down, detach it again.',
     runbook: 'clients-not-served',
   },
+  bothSidesWritable: {
+    rule: clusterHealthRule((now) => unfrozenSourceOf(now) ?? unfrozenPredecessorsOf(now)),
+    health: 'warn',
+    says: ['is one of two sides that accept writes', 'was one of two sides that accepted writes'],
+    advice: () =>
+      'Restart a node of the former source from a console, which freezes it. Move its clients to the successor, and export the writes that only the former source has.',
+    runbook: 'clients-not-served',
+  },
   replacedByStandby: {
     rule: clusterHealthRule((now) => {
-      if (!isFrozen(now, 'replaced')) return unfrozenSourceOf(now);
-      if (missingSuccessorOf(now) !== null) return null;
+      if (!isFrozen(now, 'replaced') || missingSuccessorOf(now) !== null) return null;
       const { cluster, successor } = now;
       const lacked = successor?.found && describeLackedWrites(successor.found, cluster.name, successor.name);
       const first = lacked ? ` ${lacked} Export them first.` : '';

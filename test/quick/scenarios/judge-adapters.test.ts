@@ -3,23 +3,23 @@
  * send alerts. All three get the same trouble, as the nodes' samples. Each gap has its reason.
  */
 import { expect, it } from 'vitest';
-import {
-  hourlyBackups,
-  closeStandby,
-  unchangedSource,
-} from '../../../cluster-node/shared/contract/calls/sample-under-test.ts';
 import { healthEvidenceFromVitals } from '../../../cluster-node/services/alerts/findings.ts';
 import { nodeVitalsOf } from '../../../cluster-node/services/alerts/report.ts';
-import type { StandbyReport } from '../../../cluster-node/shared/contract/clients/standby.ts';
-import type { LinkProblem } from '../../../cluster-node/shared/contract/cluster/link-problems.ts';
-import { type AlarmKind, isStoppedByAlarm } from '../../../cluster-node/shared/contract/common/alarms.ts';
 import { recordedSampleSchema } from '../../../cluster-node/shared/contract/calls/recording.ts';
 import { detectorVerdictsSchema, type NodeSample } from '../../../cluster-node/shared/contract/calls/sample.ts';
 import {
-  probeMetricValue,
+  closeStandby,
+  hourlyBackups,
+  unchangedSource,
+} from '../../../cluster-node/shared/contract/calls/sample-under-test.ts';
+import {
   type ClientServiceReport,
   clientServiceMetrics,
+  probeMetricValue,
 } from '../../../cluster-node/shared/contract/clients/serving.ts';
+import type { StandbyReport } from '../../../cluster-node/shared/contract/clients/standby.ts';
+import type { LinkProblem } from '../../../cluster-node/shared/contract/cluster/link-problems.ts';
+import { type AlarmKind, isStoppedByAlarm } from '../../../cluster-node/shared/contract/common/alarms.ts';
 import { documentedKindsOf } from '../../../cluster-node/shared/judgement/documented-kinds.ts';
 import {
   type HealthConditionName,
@@ -33,8 +33,8 @@ import { recordedHealthEvidence } from '../../../electron/engine/incidents/track
 import { clusterStatusOf } from '../../../electron/engine/monitoring/status/cluster-status.ts';
 import type { NodeObservation, ObservedCluster } from '../../../electron/engine/monitoring/status/observed-cluster.ts';
 import {
-  certificatesUntil,
   type Change,
+  certificatesUntil,
   faultExample,
   NOW,
   observedExample,
@@ -144,6 +144,7 @@ const examples: Record<HealthConditionName, Example> = {
   },
   frozenByStandby: { nodes: all(serving({ freeze: 'frozen' })), gaps: { record: LASTS } },
   successorMissing: { nodes: all(serving({ freeze: 'replaced', successorSilentMs: 30_000 })), gaps: { record: LASTS } },
+  bothSidesWritable: { known: () => ({ replaced: { writable: ['east'] } }), gaps: ofConsole },
   replacedByStandby: { nodes: all(serving({ freeze: 'replaced' })), gaps: { record: LASTS } },
   sourceHasWrites: following({
     stage: 'promoted',

@@ -8,17 +8,12 @@
  * invalidates a seed, find a replacement with `--controls --control NAME`.
  */
 
-import { isMajority } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { quorumStatusOf } from '../../../cluster-node/shared/judgement/quorum.ts';
 import { NodeClientApiBackend } from '../../../cluster-node/server/clients/client-port.ts';
 import { FormerQuorumDetector } from '../../../cluster-node/server/members/former-quorum.ts';
+import { SourceGuard } from '../../../cluster-node/services/standby/source-guard.ts';
+import { isMajority } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { quorumStatusOf } from '../../../cluster-node/shared/judgement/quorum.ts';
 import { checkSupersededMarker } from '../../../cluster-node/storage/superseded.ts';
-import { syncClusterRecord } from '../../../electron/engine/changes/sharing/adoption/follow-record.ts';
-import { fenceNodeData } from '../../../electron/engine/changes/generations/steps/fence.ts';
-import { settingRefusals } from '../../../electron/engine/changes/install/cluster/new-settings.ts';
-import { destroyClusterChange } from '../../../electron/engine/changes/install/cluster/removal.ts';
-import type { ProvisioningDeps } from '../../../electron/engine/changes/install/cluster/rollout.ts';
-import { wipedMembers } from '../../../electron/engine/changes/install/plan/wiped-hosts.ts';
 import type { SurveyedDisk } from '../../../electron/engine/changes/generations/data-folders/salvage.ts';
 import { dataLossReportOf } from '../../../electron/engine/changes/generations/recover/account.ts';
 import { findNodeDisks } from '../../../electron/engine/changes/generations/recover/find-disks.ts';
@@ -30,8 +25,16 @@ import {
   judgeRestoreCommand,
   pendingUndoGeneration,
 } from '../../../electron/engine/changes/generations/restore/consent.ts';
+import { fenceNodeData } from '../../../electron/engine/changes/generations/steps/fence.ts';
+import { settingRefusals } from '../../../electron/engine/changes/install/cluster/new-settings.ts';
+import { destroyClusterChange } from '../../../electron/engine/changes/install/cluster/removal.ts';
+import type { ProvisioningDeps } from '../../../electron/engine/changes/install/cluster/rollout.ts';
+import { findSettingLockouts } from '../../../electron/engine/changes/install/cluster/setting-lockouts.ts';
+import { wipedMembers } from '../../../electron/engine/changes/install/plan/wiped-hosts.ts';
+import { pairObjections } from '../../../electron/engine/changes/pairs/situation.ts';
 import { conflictsWithOperation } from '../../../electron/engine/changes/runner/conflicts.ts';
 import { refuseOutdatedConsent } from '../../../electron/engine/changes/runner/consent.ts';
+import { NodeProgressMonitor } from '../../../electron/engine/changes/runner/progress-monitor.ts';
 import { beginChange } from '../../../electron/engine/changes/runner/runner.ts';
 import { obstacleToStop } from '../../../electron/engine/changes/runner/stop-obstacles.ts';
 import {
@@ -39,20 +42,18 @@ import {
   type NodeStopRequest,
   stopVoter,
 } from '../../../electron/engine/changes/runner/stop-voter.ts';
-import { NodeProgressMonitor } from '../../../electron/engine/changes/runner/progress-monitor.ts';
-import { newestServedGeneration } from '../../../electron/engine/monitoring/status/generations.ts';
-import { blockingChangeAdvice } from '../../../electron/engine/monitoring/status/unfinished.ts';
-import { unfinishedReseed } from '../../../electron/engine/state/store/pure/reseed-states.ts';
-import { SourceGuard } from '../../../cluster-node/services/standby/source-guard.ts';
-import { pairObjections } from '../../../electron/engine/changes/pairs/situation.ts';
+import { syncClusterRecord } from '../../../electron/engine/changes/sharing/adoption/follow-record.ts';
+import { monitorFormerSources } from '../../../electron/engine/changes/standby/former-source-monitor.ts';
 import { lackedWritesWarnings } from '../../../electron/engine/changes/standby/lacked-writes.ts';
 import { findServiceGap } from '../../../electron/engine/changes/standby/service-gap.ts';
+import { newestServedGeneration } from '../../../electron/engine/monitoring/status/generations.ts';
+import { blockingChangeAdvice } from '../../../electron/engine/monitoring/status/unfinished.ts';
 import { seedRoleOf } from '../../../electron/engine/state/store/pure/pairs.ts';
+import { unfinishedReseed } from '../../../electron/engine/state/store/pure/reseed-states.ts';
 import { yes } from './accepting.ts';
 import { exclusive } from './host/script-run.ts';
 import { simulatedScripts } from './host/scripts.ts';
 import { swap, swapProperty } from './virtual/swap.ts';
-import { findSettingLockouts } from '../../../electron/engine/changes/install/cluster/setting-lockouts.ts';
 
 type Port = Parameters<typeof stopVoter>[0];
 
@@ -136,6 +137,9 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
     swap(pairObjections, () => () => ({ refusal: undefined, warnings: [] })),
     swap(seedRoleOf, () => () => ({})),
   ],
-  formerSourceUnguarded: () => [swapProperty(SourceGuard.prototype, 'keepFrozen', async () => undefined)],
+  formerSourceUnguarded: () => [
+    swapProperty(SourceGuard.prototype, 'keepFrozen', async () => undefined),
+    swap(monitorFormerSources, () => () => undefined),
+  ],
   wayBackIgnoresWrites: () => [swap(lackedWritesWarnings, () => () => [])],
 };

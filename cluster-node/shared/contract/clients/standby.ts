@@ -91,6 +91,8 @@ export interface FreezeAlarm {
 export const AFTER_PROMOTION = 0;
 /** The freeze that a console adds when it detaches the successor, which then no longer calls the source. */
 export const DETACHED_FREEZE: FreezeAlarm = { standby: 0, attempt: AFTER_PROMOTION };
+/** The freeze that a console adds if the successor cannot reach the source. */
+export const CONSOLE_FREEZE: FreezeAlarm = { standby: 1, attempt: AFTER_PROMOTION };
 const FREEZE_MARK = 0x53594en;
 
 export function freezeMemberId({ standby, attempt }: FreezeAlarm): bigint {

@@ -1,15 +1,11 @@
 /** Ends a successor's watch over its former source. The nodes watch only while their duties name the source. */
 import {
   DETACHED_FREEZE,
-  freezeMemberId,
   isStandbyStage,
-  STANDBY_HEADER,
   type StandbyReport,
 } from '../../../../cluster-node/shared/contract/clients/standby.ts';
-import { AlarmRequest_AlarmAction, AlarmType } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { StandbySource } from '../../../../cluster-node/shared/contract/services/standby.ts';
 import { describeLackedWrites } from '../../../../cluster-node/shared/judgement/standby-conditions.ts';
-import { EtcdClient } from '../../hosts/etcd/client.ts';
 import { type ClusterStatus, isServing, standbyReportOf } from '../../monitoring/status/cluster-status.ts';
 import { lackedWritesRemedies } from '../../monitoring/status/freeze-remedies.ts';
 import { type Advice, advice, adviceText, remediesOf } from '../../state/failures/pure/advice.ts';
@@ -20,6 +16,7 @@ import { type DutiesFacts, observeDuties, planDuties, withoutSource } from '../i
 import type { ClusterStepContext, ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { Change } from '../runner/change.ts';
 import { awaitHostReports } from '../runner/follow.ts';
+import { logFreeze } from './log-freeze.ts';
 import { planLoginRevocation } from './revoke-login.ts';
 
 interface Facts extends DutiesFacts {
@@ -126,26 +123,8 @@ function warningsOf(name: string, source: StandbySource, report: StandbyReport |
 }
 
 /** Otherwise a frozen cluster takes its successor's silence for an outage. That false alert is all that a failure costs. */
-async function markAsDetached({ deps: { store, nodes, routes, log } }: ClusterStepContext, source: StoredCluster) {
-  const { clusterId } = source;
-  const status = await awaitHostReports(nodes, source, (now) => isServing(now) !== null);
-  const frozen = status.members.filter(({ sample }) => sample?.serving.freeze === 'replaced');
-  const members = store.listMembers(clusterId).filter(({ nodeId }) => frozen.some((one) => one.nodeId === nodeId));
-  const alarm = {
-    action: AlarmRequest_AlarmAction.ACTIVATE,
-    memberID: freezeMemberId(DETACHED_FREEZE),
-    alarm: AlarmType.CORRUPT,
-  };
-  for (const route of await routes.asConsole(source, members)) {
-    const client = new EtcdClient({ ...route, headers: { [STANDBY_HEADER]: '1' } });
-    try {
-      await client.alarm(alarm);
-      return true;
-    } catch (err) {
-      log.warn({ err }, 'the former source was not told that it is detached');
-    } finally {
-      client.close();
-    }
-  }
-  return false;
+async function markAsDetached({ deps }: ClusterStepContext, source: StoredCluster) {
+  const status = await awaitHostReports(deps.nodes, source, (now) => isServing(now) !== null);
+  const nodes = status.members.filter(({ sample }) => sample?.serving.freeze === 'replaced');
+  return logFreeze(deps, { clusterId: source.clusterId, nodes }, DETACHED_FREEZE);
 }

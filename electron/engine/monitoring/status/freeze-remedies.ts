@@ -3,7 +3,7 @@ import type { FormerSource } from '../../../../cluster-node/shared/contract/clie
 import type { StandbySource } from '../../../../cluster-node/shared/contract/services/standby.ts';
 import type { HealthConditionName } from '../../../../cluster-node/shared/judgement/judge.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';
-import { type ClusterStatus, standbyReportOf } from './cluster-status.ts';
+import { type ClusterStatus, leaderMember, standbyReportOf } from './cluster-status.ts';
 
 type Source = Pick<StandbySource, 'name' | 'clusterId'> & Partial<Pick<StandbySource, 'endpoints'>>;
 
@@ -26,12 +26,16 @@ export function lackedWritesRemedies(found: FormerSource | undefined, source: So
 export function freezeRemediesOf(condition: HealthConditionName, status: ClusterStatus): Remedy[] {
   const { cluster, successor } = status;
   const { name, duties } = cluster;
-  const { formerSource: found, failure = null } = standbyReportOf(status) ?? {};
+  const { formerSource, failure = null } = standbyReportOf(status) ?? {};
+  const found = status.replaced?.frozen ?? formerSource;
   const lacked = found && duties?.standby ? lackedWritesRemedies(found, duties.standby, name) : [];
   const detach = { kind: 'detachSource', cluster: name } as const;
   const byCondition: Partial<Record<HealthConditionName, Remedy[]>> = {
     clientsNotArrived: [{ kind: 'showAccess', cluster: name }],
     successorMissing: [{ kind: 'thawCluster', cluster: name }],
+    bothSidesWritable: status.replaced?.writable.map((side) => ({ kind: 'showStatus', cluster: side })) ?? [
+      { kind: 'restartNode', cluster: name, node: leaderMember(status)?.name },
+    ],
     replacedByStandby: successor?.found ? lackedWritesRemedies(successor.found, cluster, successor.name) : [],
     sourceHasWrites: [...lacked, detach],
     sourceWiped: [detach],

@@ -3,21 +3,25 @@
  * folder: health, views and consequences are pure functions of it. Observations older than `MAX_OBSERVATION_AGE_MS` do
  * not count as current, so that state is unknown.
  */
-import type { SuccessorEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
+
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { ConsoleProbePath } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 import type { NodeAddresses } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import type { HealthEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
+import type {
+  HealthEvidence,
+  ReplacedEvidence,
+  SuccessorEvidence,
+} from '../../../../cluster-node/shared/judgement/evidence.ts';
 import type { NodeStop } from '../../../contract/model/authors.ts';
 import type { HostFacts } from '../../../contract/model/host-facts.ts';
 import type { HostNetwork } from '../../../contract/model/host-network.ts';
 import type { Labelled } from '../../../contract/model/labels.ts';
 import { type Failure, type FaultView, mayBeActiveFault } from '../../../contract/model/model.ts';
+import type { UpgradeNeed } from '../../migrations/minimum-release.ts';
 import type { LoggedOperation } from '../../state/audit/pure/cluster-log.ts';
 import type { ClusterTlsKeysState } from '../../state/certificates/pure/keys-state.ts';
-import type { StoredCluster, StoredHost, StoredMember, UnfinishedChange } from '../../state/store/records.ts';
 import type { ReseededCluster } from '../../state/store/pure/reseed-states.ts';
-import type { UpgradeNeed } from '../../migrations/minimum-release.ts';
+import type { StoredCluster, StoredHost, StoredMember, UnfinishedChange } from '../../state/store/records.ts';
 
 /** Maximum age of a current observation, in milliseconds. Samples arrive once a second. */
 export const MAX_OBSERVATION_AGE_MS = 3000;
@@ -124,6 +128,8 @@ export interface ObservedCluster extends OtherConsoleActivity {
   readonly recoveryPointUnixMs?: number | undefined;
   /** Missing: no cluster that this console knows has replaced this one. */
   readonly successor?: SuccessorEvidence | undefined;
+  /** Missing: this cluster has replaced none that this console knows. */
+  readonly replaced?: ReplacedEvidence | undefined;
   /** This console's own process has recently stalled. */
   readonly isConsoleSlow?: boolean;
   readonly trends?: IncidentTrends | undefined;

@@ -45,6 +45,7 @@ function evidenceOf(status: ClusterStatus): HealthEvidence {
       .filter(({ former, nodeId }) => former?.hasStoodDown === false && !fenced.has(nodeId))
       .map(({ name }) => name),
     successor: status.successor,
+    replaced: status.replaced,
     change: managedChangeOf(status),
     phase: phaseOf(status),
   };

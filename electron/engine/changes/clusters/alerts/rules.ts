@@ -12,6 +12,7 @@ import type { AlertRule } from '../../../../contract/changes/alerts.ts';
 const OF_CONSOLE: ReadonlySet<HealthConditionName> = new Set([
   'silence',
   'slowCommits',
+  'bothSidesWritable',
   'nodeStopped',
   'nodeMissing',
   'nodeStarting',

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
 import { yes } from '../../../../simulation/fleet/accepting.ts';
 import { createStandby, promote } from '../../../../simulation/fleet/stories/pair.ts';
@@ -17,6 +18,42 @@ describe('a pair', () => {
   story('restarts the nodes of its frozen side, which stays frozen', async (ann, stage) => {
     await promote(ann, await createStandby(ann, [4]));
     await ann.done(ann.restart());
+    expect(await stage.admitted(await stage.clientFiles(ann))).toEqual([false, false, false]);
+  });
+
+  story('has its returned source frozen by a console, if the successor cannot reach it', async (ann, stage) => {
+    const [sourceId, successorId] = [ann.clusterId, await createStandby(ann, [4])];
+    stage.powerOff(1, 2, 3);
+    stage.cutSites();
+    await promote(ann, successorId, { kind: 'loss' });
+    ann.clusterId = successorId;
+    await ann.whole();
+    ann.close();
+    stage.powerOn(1, 2, 3);
+    await stage.put(1, 'only here');
+    await ann.reopen();
+    const { health } = await ann.view((successor) => successor.health.detail.includes('It is frozen now'));
+    expect(health).toMatchObject({ level: 'warn', detail: saying(`${CLUSTER} has 1 write that`) });
+    expect(health.remedies).toContainEqual({ kind: 'exportWrites', cluster: CLUSTER, revision: expect.any(Number) });
+    ann.clusterId = sourceId;
+    expect(await stage.admitted(await stage.clientFiles(ann))).toEqual([false, false, false]);
+  });
+
+  story('reports on both sides that a detached source accepts writes, until a restart', async (ann, stage) => {
+    const [sourceId, successorId] = [ann.clusterId, await createStandby(ann, [4])];
+    stage.powerOff(1, 2, 3);
+    await promote(ann, successorId, { kind: 'loss' });
+    await ann.done(ann.run({ kind: 'standbyDetach', clusterId: successorId }, { kind: 'loss' }));
+    stage.powerOn(1, 2, 3);
+    await ann.view(({ health }) => health.headline.includes('still accepts writes'));
+    await sleep(10_000);
+    await stage.put(1, 'only here');
+    const { nodeId } = await ann.nodeOn(1);
+    ann.clusterId = successorId;
+    await ann.view(({ health }) => health.level === 'warn' && health.headline.includes('two sides'));
+    await ann.done(ann.run({ kind: 'nodeRestart', clusterId: sourceId, nodeId }));
+    await ann.whole();
+    ann.clusterId = sourceId;
     expect(await stage.admitted(await stage.clientFiles(ann))).toEqual([false, false, false]);
   });
 
