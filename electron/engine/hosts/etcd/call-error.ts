@@ -12,7 +12,13 @@ type Refusal =
   | 'tooLarge'
   | 'standby'
   | 'frozen';
-type Details = { code?: number; refusal?: Refusal | undefined; cause?: unknown; isSilence?: boolean };
+type Details = {
+  code?: number;
+  refusal?: Refusal | undefined;
+  cause?: unknown;
+  isSilence?: boolean;
+  issuer?: string | undefined;
+};
 
 export class EtcdCallError extends Error {
   override readonly name = 'EtcdCallError';
@@ -29,6 +35,8 @@ export class EtcdCallError extends Error {
   readonly refusal: Refusal | undefined;
   /** The connection was accepted, but no data arrived in time. This reveals nothing about the cluster's state. */
   readonly isSilence: boolean;
+  /** The common name of the CA that the server's certificate claims, if a handshake got that far. It is not verified. */
+  readonly issuer: string | undefined;
 
   constructor(kind: EtcdCallError['kind'], message: string, details: Details = {}) {
     super(message, details.cause === undefined ? {} : { cause: details.cause });
@@ -36,6 +44,7 @@ export class EtcdCallError extends Error {
     this.code = details.code ?? null;
     this.refusal = details.refusal;
     this.isSilence = details.isSilence ?? false;
+    this.issuer = details.issuer;
   }
 
   get outcomeIsUnknown(): boolean {

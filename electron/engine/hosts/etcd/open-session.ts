@@ -153,9 +153,13 @@ function handshake(socket: Duplex, route: Route, { connectMs, signal }: Limits):
       signal.removeEventListener('abort', onAbort);
       session.off('close', fail).off('error', fail);
     };
+    let issuer: string | undefined;
+    // Node discards a certificate that it cannot verify in its own listener.
+    if (socket instanceof TLSSocket)
+      socket.prependOnceListener('secure', () => (issuer = socket.getPeerCertificate()?.issuer?.CN?.toString()));
     const fail = (cause?: Error, isSilence = false) => {
       stopWaiting();
-      reject(notConnected(route, cause, isSilence));
+      reject(notConnected(route, cause, { isSilence, issuer }));
       // Destroy the socket too. The session would wait for a socket that is still connecting, which takes minutes to time
       // out.
       socket.destroy();
@@ -181,18 +185,16 @@ function handshake(socket: Duplex, route: Route, { connectMs, signal }: Limits):
   });
 }
 
-function notConnected(route: Route, cause: Error | undefined, isSilence = false): EtcdCallError {
-  return endpointError(route, { kind: 'notSent', text: 'cannot connect', cause, isSilence });
+type Signs = Partial<Pick<EtcdCallError, 'isSilence' | 'issuer'>>;
+
+function notConnected(route: Route, cause: Error | undefined, signs: Signs = {}): EtcdCallError {
+  return endpointError(route, { kind: 'notSent', text: 'cannot connect', cause, ...signs });
 }
 
 /** An error that names the endpoint and the route. */
 export function endpointError(
   { to: { endpoint, tunnel }, route }: Route,
-  {
-    kind,
-    text,
-    ...details
-  }: { kind: EtcdCallError['kind']; text: string; cause?: Error | undefined; isSilence?: boolean },
+  { kind, text, ...details }: { kind: EtcdCallError['kind']; text: string; cause?: Error | undefined } & Signs,
 ): EtcdCallError {
   const { cause } = details;
   const through = route === 'tunnel' ? ` through ${tunnel?.name}` : '';

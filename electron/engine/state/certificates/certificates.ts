@@ -35,13 +35,15 @@ export async function loadX509() {
   return (await import('./x509.ts')).x509;
 }
 
-/** Creates an authority with the name `CN=synod <clusterId>`. */
+/** The common name of each CA that is created for this cluster. */
+export const authorityNameOf = (clusterId: string) => `synod ${clusterId}`;
+
 export async function createCertificateAuthority(clusterId: string, nowUnixMs: number): Promise<KeyPair> {
   const x509 = await loadX509();
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     serialNumber: serialNumber(),
-    name: [{ CN: [`synod ${clusterId}`] }],
+    name: [{ CN: [authorityNameOf(clusterId)] }],
     ...validity(nowUnixMs, AUTHORITY_DAYS),
     signingAlgorithm: ALGORITHM,
     keys,

@@ -6,6 +6,7 @@ import type { Risk } from '../../../../contract/changes/risks.ts';
 import { EtcdCallError } from '../../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../../hosts/etcd/client.ts';
 import { etcdClusterIdOf } from '../../../hosts/etcd/cluster-id.ts';
+import { authorityNameOf } from '../../../state/certificates/certificates.ts';
 import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
 import { wasDestroyedHere } from '../../../state/store/destroyed-clusters.ts';
 import {
@@ -53,7 +54,9 @@ export async function inspectOriginal(
   }
   if (wasDestroyedHere(deps.store, clusterId)) return { refusals: [], risks: [] };
   const endpoints = manifest.definition?.endpoints ?? [];
-  const answers = await Promise.all(endpoints.map((endpoint) => whoAnswers(deps, endpoint, inheritance)));
+  // A CA that has replaced the backup's is named after the side that served at the time.
+  const issuers = [original, ...otherSidesOf(original)].flatMap((side) => side.clusterId ?? []).map(authorityNameOf);
+  const answers = await Promise.all(endpoints.map((endpoint) => whoAnswers(deps, { endpoint, issuers }, inheritance)));
   const [alive, strangers] = ['node', 'stranger'].map((who) => endpoints.filter((_, at) => answers[at] === who));
   if (alive?.length) {
     const text = `${name} is not lost: ${formatList(alive)} ${alive.length === 1 ? 'responds' : 'respond'}. Choose another name for a copy. Or adopt the cluster from one of its hosts, and then restore the backup in place or recover the cluster.`;
@@ -62,17 +65,24 @@ export async function inspectOriginal(
   const sentences = [
     `This replaces the cluster ${name} (${clusterId}), and gives up all its writes after the backup.`,
     endpoints.length === 0 && 'The backup does not say where that cluster runs, so make sure that it is off.',
-    strangers?.length &&
-      `A server with another CA responds at ${formatList(strangers)}. Make sure that it is not ${name}.`,
     ...standbysOf(original).map(
       (one) => `Its standby ${one.name} may have those writes, so consider promoting it instead.`,
     ),
   ];
-  return { refusals: [], risks: [{ kind: 'deletion', subject: name, text: sentences.filter(Boolean).join(' ') }] };
+  const risks: Risk[] = [{ kind: 'deletion', subject: name, text: sentences.filter(Boolean).join(' ') }];
+  if (strangers?.length) {
+    const text = `A server with another CA responds at ${formatList(strangers)}. If that is ${name} with a newer CA, both clusters accept writes, and nothing freezes it.`;
+    risks.push({ kind: 'loss', text });
+  }
+  return { refusals: [], risks };
 }
 
 /** Asks from this computer and from each new host. It needs no CA key, because a TLS handshake is a sign of life. */
-async function whoAnswers({ routes }: ClusterContext, endpoint: string, inheritance: Inheritance) {
+async function whoAnswers(
+  { routes }: ClusterContext,
+  { endpoint, issuers }: { endpoint: string; issuers: readonly string[] },
+  inheritance: Inheritance,
+) {
   const tls = { ca: authoritiesOf(inheritance), cert: undefined, key: undefined };
   const paths = [{ endpoint }, ...inheritance.request.hostIds.map((id) => routes.throughHost(id, endpoint, 'tunnel'))];
   const ends = await Promise.allSettled(
@@ -84,7 +94,9 @@ async function whoAnswers({ routes }: ClusterContext, endpoint: string, inherita
   const errors = ends.flatMap((end) => (end.status === 'rejected' ? [end.reason as unknown] : []));
   const isOfNode = (error: unknown) =>
     error instanceof EtcdCallError &&
-    (error.kind !== 'notSent' || OF_OWN_NODE.test((error.cause as NodeJS.ErrnoException | undefined)?.code ?? ''));
+    (error.kind !== 'notSent' ||
+      issuers.includes(error.issuer ?? '') ||
+      OF_OWN_NODE.test((error.cause as NodeJS.ErrnoException | undefined)?.code ?? ''));
   if (errors.length < ends.length || errors.some(isOfNode)) return 'node';
   return errors.some(isTlsFailure) ? 'stranger' : 'nobody';
 }
