@@ -4,6 +4,7 @@
  */
 import { createRouterClient, lazy, os, type Router } from '@orpc/server';
 import pLimit from 'p-limit';
+import { previewChange } from '../contract/change-kinds.ts';
 import { FetchedBackups } from './backups/fetched.ts';
 import { type ChangeDeps, changeHandlers } from './change-kinds.ts';
 import { suspendLeaderPlacement } from './changes/actions/leader-holds.ts';
@@ -28,13 +29,13 @@ import { ProgramUploader } from './changes/install/host/program-uploader.ts';
 import { HostRuntimes } from './changes/install/host/runtimes.ts';
 import { SeedSnapshots } from './changes/install/host/seeds.ts';
 import { forgetNodesOn } from './changes/members/gone-host.ts';
-import { monitorFormerSources } from './changes/standby/former-source-monitor.ts';
 import { backupHandlers, clusterFileHandlers } from './changes/routes.ts';
 import { findConflictingOperation } from './changes/runner/conflicts.ts';
 import { awaitHostReports } from './changes/runner/follow.ts';
 import { markChangesInterrupted } from './changes/runner/progress.ts';
 import { ClusterRecordSyncer } from './changes/sharing/adoption/follower.ts';
 import { AuditLogReplicator } from './changes/sharing/record/audit-copies.ts';
+import { monitorFormerSources } from './changes/standby/former-source-monitor.ts';
 import { recordThaw } from './changes/standby/record-thaw.ts';
 import { updateStandbysAfter } from './changes/standby/update-standby.ts';
 import { withClusterRecordSync } from './following-calls.ts';
@@ -165,7 +166,7 @@ export function composeControlPlane(outside: EngineEnvironment) {
   const forgetting = { ...shared, forgetCluster: (clusterId: string) => forgetCluster(shared, clusterId) };
   const following = withUpgradeGate(store, follower)
     .concat(withClusterRecordSync(store, follower))
-    .concat(withPairGate(shared, follower));
+    .concat(withPairGate(shared, follower, (request): Promise<object> => previewChange(changing.calls, request)));
   const ofLogins = hostHandlers({
     ...shared,
     conflictOn: (cluster) => findConflictingOperation(operations, { cluster }),

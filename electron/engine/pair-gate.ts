@@ -4,12 +4,12 @@
  */
 import { os } from '@orpc/server';
 import * as z from 'zod';
-import { changeRequestSchema } from '../contract/change-kinds.ts';
+import { type ChangeRequest, changeRequestSchema } from '../contract/change-kinds.ts';
 import { wantedSettingsSchema } from '../contract/changes/clusters.ts';
 import type { ChangePreview } from '../contract/changes/preview.ts';
 import { acceptedSchema } from '../contract/changes/risks.ts';
 import { type Objections, pairObjections, type Row } from './changes/pairs/situation.ts';
-import { callRows, changeRows, isUnaffected, type PreviewFacts } from './changes/pairs/table.ts';
+import { callRows, changeRows, isUnaffected, kindsJudgedByPreview, type PreviewFacts } from './changes/pairs/table.ts';
 import { waitForStatus } from './changes/runner/follow.ts';
 import { refuseUnacceptedRisks } from './changes/runner/risks.ts';
 import type { ClusterRecordSyncer } from './changes/sharing/adoption/follower.ts';
@@ -39,7 +39,7 @@ const kindSchema = z.object({ kind: z.string() });
 const notedSchema = z.looseObject({ notes: z.array(z.string()) });
 const runSchema = z.object({ accepted: acceptedSchema.prefault({}) });
 
-export function withPairGate(deps: Deps, follower: Follower) {
+export function withPairGate(deps: Deps, follower: Follower, previewOf: (request: ChangeRequest) => Promise<object>) {
   const { store, nodes } = deps;
   const firstReports = new Map<string, Promise<unknown>>();
   const awaitFirstReport = (clusterId: string) =>
@@ -65,19 +65,22 @@ export function withPairGate(deps: Deps, follower: Follower) {
       return { refusal: all.find(({ refusal }) => refusal)?.refusal, warnings: all.flatMap((one) => one.warnings) };
     };
     // The nodes may have finished a promotion while no console ran. A promotion does not wait for a lost source.
-    const isPromotion = kindSchema.safeParse(subject).data?.kind === 'standbyPromote';
+    const kind = kindSchema.safeParse(subject).data?.kind ?? '';
+    const isPromotion = kind === 'standbyPromote';
     const others = (path[0] === 'changes' ? clusterIds : []).flatMap((clusterId) => {
       const cluster = store.cluster(clusterId);
       return otherClusterIdsOf(cluster).filter((id) => !(isPromotion && id === sourceOf(cluster)?.clusterId));
     });
     if (path[0] === 'changes' || judge().refusal) await Promise.all([...clusterIds, ...others].map(awaitFirstReport));
-    const { refusal, warnings } = judge();
+    const { refusal, warnings: presumed } = judge();
     if (PREVIEWS.has(call)) {
       const { output } = await (async () => next())().catch((error: unknown) => Promise.reject(refusal ?? error));
       const preview = output as Partial<ChangePreview> & PreviewFacts;
       return answer(withObjections(preview, judge(preview)));
     }
     if (refusal) throw refusal;
+    const needsFacts = kindsJudgedByPreview.has(kind) && presumed.some(isRisk);
+    const warnings = needsFacts ? judge(await previewOf(subject as ChangeRequest)).warnings : presumed;
     refuseUnacceptedRisks(warnings.filter(isRisk), runSchema.safeParse(input).data?.accepted.risks ?? []);
     const result = await next();
     // A command that is confirmed in advance shows no preview, but the notes of its result.

@@ -1,51 +1,51 @@
 /** Replaces a cluster's data: from a backup, from what was set aside, or from the disks that are left. */
 import { formatBytes, formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { previewChange } from '../../contract/change-kinds.ts';
-import { revisionBumpSchema, DEFAULT_REVISION_BUMP } from '../../contract/changes/backup.ts';
+import { DEFAULT_REVISION_BUMP, revisionBumpSchema } from '../../contract/changes/backup.ts';
 import type { RecoveryPreview } from '../../contract/changes/recovery.ts';
-import { describeRestorePoint, type RestoreSource, type OldGenerationData } from '../../contract/changes/restore.ts';
-import { recoveredNodeColumns } from '../../shared/tables.ts';
+import { describeRestorePoint, type OldGenerationData, type RestoreSource } from '../../contract/changes/restore.ts';
 import { readBackupManifest } from '../../engine/backups/backup-file.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../printing/rerun-command.ts';
+import { recoveredNodeColumns } from '../../shared/tables.ts';
+import { checkOptionsMatchCluster, loadClusterRequest, newClusterOptions } from '../parsing/cluster-options.ts';
+import { type CommandArgs, defineCommand, type OptionValues } from '../parsing/command.ts';
+import { fetchStoredCluster, findNodeOrFormerMember, parseNewName } from '../parsing/find.ts';
 import {
-  resolveBackupLocation,
-  openBackup,
-  closingBackup,
-  backupSourceOptions,
-  s3LoginOf,
-} from '../running/backup-source.ts';
-import { loadClusterRequest, newClusterOptions, checkOptionsMatchCluster } from '../parsing/cluster-options.ts';
-import { defineCommand, type CommandArgs, type OptionValues } from '../parsing/command.ts';
-import { makeAndPrintChange, makeChange, startChange } from '../running/change.ts';
-import { hasConsent, checkConfirmedName } from '../running/consent.ts';
-import { UsageError } from '../printing/errors.ts';
-import { printNote, printResult } from '../printing/result.ts';
-import { findNodeOrFormerMember, parseNewName, fetchStoredCluster } from '../parsing/find.ts';
-import { followOperation, printOperationOutcome } from '../running/follow.ts';
-import { withWaitIndicator } from '../running/progress.ts';
-import { indented, type OutputLines } from '../printing/lines.ts';
-import {
-  restorePointOptions,
-  absoluteRestorePointOptions,
-  replayToRestorePoint,
-  restoreTargetOf,
-} from '../running/restore-point.ts';
-import { awaitObservedCluster } from '../running/observed.ts';
-import {
+  auditReasonOption,
   commaListOption,
   consentOptions,
   downgradeOption,
-  outageOption,
-  auditReasonOption,
   lockoutOption,
+  outageOption,
 } from '../parsing/options.ts';
+import { UsageError } from '../printing/errors.ts';
+import { remedyHintsFor } from '../printing/hints.ts';
+import { indented, type OutputLines } from '../printing/lines.ts';
 import { isShortForm } from '../printing/output.ts';
 import { addNotes, printProse } from '../printing/report.ts';
+import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../printing/rerun-command.ts';
+import { printNote, printResult } from '../printing/result.ts';
 import { formatTable } from '../printing/table.ts';
 import { formatInstant, formatSecond } from '../printing/times.ts';
+import {
+  backupSourceOptions,
+  closingBackup,
+  openBackup,
+  resolveBackupLocation,
+  s3LoginOf,
+} from '../running/backup-source.ts';
+import { makeAndPrintChange, makeChange, startChange } from '../running/change.ts';
+import { checkConfirmedName, hasConsent } from '../running/consent.ts';
+import { followOperation, printOperationOutcome } from '../running/follow.ts';
+import { awaitObservedCluster } from '../running/observed.ts';
+import { withWaitIndicator } from '../running/progress.ts';
+import {
+  absoluteRestorePointOptions,
+  replayToRestorePoint,
+  restorePointOptions,
+  restoreTargetOf,
+} from '../running/restore-point.ts';
 import { describeBackupContent, generationOption } from './backup.ts';
-import { remedyHintsFor } from '../printing/hints.ts';
 
 const deletingOptions = { ...consentOptions('name'), ...auditReasonOption };
 const replacingOptions = {
@@ -239,8 +239,8 @@ conflicting logs is right, pass one of them to --without; its data is then not u
 
 A recovery keeps every write that it can read from a disk or from a running node's memory. If it
 cannot keep one, for example behind a damaged record, it names the node and the slots, and needs
---accept-loss. That option is also needed if no remaining node has the current data; restore a
-backup afterwards.
+--accept-loss. That option is also needed if a standby may have later writes, or if no remaining
+node has the current data; restore a backup afterwards.
 
 If a lost host comes back before the recovery's test write, Synod cancels the recovery, and the
 nodes return to their previous data. If the command is interrupted, the nodes refuse writes until

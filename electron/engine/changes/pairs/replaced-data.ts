@@ -7,7 +7,7 @@ import {
   isServing,
   standbyReportOf,
 } from '../../monitoring/status/cluster-status.ts';
-import { advice } from '../../state/failures/pure/advice.ts';
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import { type Cell, standbysIn } from './situation.ts';
 
 interface Held {
@@ -26,19 +26,21 @@ export const onRestore = (backupRevision: number | undefined) =>
     return backupRevision === undefined ? null : revision > backupRevision;
   });
 
+/** `account` undefined: the disks were not read. null: they hold nothing to recover. */
 export const onRecovery = (
   account: Pick<DataLossReport, 'isComplete' | 'acceptedSlots' | 'knownUntilUnixMs'> | null | undefined,
 ) =>
   describeStandbys('recovery', ({ revision, untilUnixMs }, source) => {
     const kept = highestRevisionOf(source);
-    if (!account || account.isComplete || revision <= kept) return false;
+    if (account === null || account?.isComplete || revision <= kept) return false;
+    if (account === undefined) return null;
     if (kept > 0 && account.acceptedSlots === 0 && source.members.every(({ alive }) => alive !== false)) return true;
     return (untilUnixMs ?? Infinity) > (account.knownUntilUnixMs ?? 0) ? null : false;
   });
 
 function describeStandbys(change: 'restore' | 'recovery', hasMore: HasMore): Cell {
   return (situation) => ({
-    warnings: standbysIn(situation).map(({ name, status }) => {
+    warnings: standbysIn(situation).flatMap(({ name, status }) => {
       const fate = `After the ${change}, it stops following and keeps its data until you create it again.`;
       const again = { kind: 'createStandby', cluster: name } as const;
       if (status === undefined) {
@@ -52,8 +54,10 @@ function describeStandbys(change: 'restore' | 'recovery', hasMore: HasMore): Cel
         situation.status,
       );
       if (more === false) return advice(`${holds} ${fate}`, again);
-      const text = `${holds} It ${more ? 'has' : 'may have'} writes that the ${change} would lose, so promote it instead. ${fate}`;
-      return advice(text, { kind: 'promoteStandby', cluster: name });
+      const text = `${holds} It ${more ? 'has' : 'may have'} writes that the ${change} would lose, so promote it instead.`;
+      // Giving up later writes is the purpose of a restore.
+      const fact: Advice = change === 'recovery' ? { kind: 'loss', text } : text;
+      return [fact, advice(fate, { kind: 'promoteStandby', cluster: name })];
     }),
   });
 }

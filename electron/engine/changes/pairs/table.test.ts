@@ -150,6 +150,7 @@ describe('the table of pairs', () => {
       );
     expect(recover(followsAt(920))).toMatchObject({
       remedies: ['promoteStandby'],
+      risks: ['loss'],
       text: expect.stringContaining('revision 920'),
     });
     expect(recover(followsAt(900)).remedies).toEqual(['createStandby']);

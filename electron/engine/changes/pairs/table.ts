@@ -2,9 +2,10 @@
  * What each change and each other write does in a cluster that is one side of a pair. A kind or a call without a row
  * does not compile. `pair-gate.ts` applies the table, and `rules.ts` has the cells that are more than a sentence.
  */
-import { faultKinds, type FaultKindName } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { settingOwners } from '../../../../cluster-node/shared/contract/services/service.ts';
+
 import { isDeepStrictEqual } from 'node:util';
+import { type FaultKindName, faultKinds } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { settingOwners } from '../../../../cluster-node/shared/contract/services/service.ts';
 import type { ChangeKind, ParsedChangeRequest } from '../../../contract/change-kinds.ts';
 import type { WantedSettings } from '../../../contract/changes/clusters.ts';
 import type { Contract } from '../../../contract/contract.ts';
@@ -57,11 +58,14 @@ export function changesServiceSettings(before: DesiredCluster['settings'], after
   );
 }
 
-/** The facts of a preview that the warnings use. A run has none. */
+/** The facts of a preview that the warnings use. */
 export interface PreviewFacts {
   readonly backup?: { readonly revision: number } | null | undefined;
   readonly account?: Parameters<typeof onRecovery>[0];
 }
+
+/** Without their preview's facts, the rows of these kinds name a risk that may not exist. */
+export const kindsJudgedByPreview: ReadonlySet<string> = new Set<ChangeKind>(['clusterRecover']);
 
 type RowOf<Request> = Row | ((request: Request, cluster: DesiredCluster, preview: PreviewFacts) => Row);
 

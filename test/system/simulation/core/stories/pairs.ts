@@ -57,6 +57,29 @@ describe('a pair', () => {
     expect(await stage.admitted(await stage.clientFiles(ann))).toEqual([false, false, false]);
   });
 
+  story('refuses a confirmed recovery that loses writes which the standby has', async (ann, stage) => {
+    await createStandby(ann, [4]);
+    stage.powerOff(1);
+    await stage.put(2, 'without the survivor');
+    await sleep(2000);
+    stage.powerOff(2, 3);
+    stage.powerOn(1);
+    await ann.reopen();
+    await expect(ann.recover()).rejects.toMatchObject({
+      data: { kind: 'lossNotAccepted', message: saying('so promote it instead') },
+    });
+    await ann.done(ann.recover({ acceptLoss: true }));
+  });
+
+  story('recovers a source whose survivor has all that the standby has, without a loss', async (ann, stage) => {
+    await createStandby(ann, [4]);
+    await stage.put(1, 'everywhere');
+    await sleep(2000);
+    stage.powerOff(2, 3);
+    await ann.reopen();
+    await ann.done(ann.recover());
+  });
+
   story('needs an accepted loss to replace a successor that has not frozen its former source', async (ann, stage) => {
     const successorId = await createStandby(ann, [4]);
     stage.powerOff(1, 2, 3);
