@@ -7,17 +7,17 @@ import { describeGrowthForecast, describeGrowthRate } from '../contract/common/g
 import { formatList, formatUtcText } from '../contract/common/wording.ts';
 import type { BackupProblem } from '../contract/services/backups.ts';
 import { adviceTextOf } from './causes/diagnosis.ts';
-import { clientDemandConditions, causeSignOfRefusal } from './client-conditions.ts';
+import { causeSignOfRefusal, clientDemandConditions } from './client-conditions.ts';
 import { REQUESTS_STALLED_AFTER_MS } from './client-service.ts';
 import { clientServiceHeadline, describeClientFinding } from './client-words.ts';
 import {
-  type HealthCondition,
-  nodeNameLookup,
+  type ClusterSituation,
   type ConditionOccurrence,
   clusterHealthRule,
-  tenselessOccurrence,
   conditionOccurrence,
-  type ClusterSituation,
+  type HealthCondition,
+  nodeNameLookup,
+  tenselessOccurrence,
 } from './condition.ts';
 import { isDueToDisks, slowSyncCauseOf } from './stalls.ts';
 
@@ -41,9 +41,14 @@ const aboutClients = {
 export const outageConditions = {
   noQuorum: {
     ...outage,
-    rule: clusterHealthRule(({ quorum: { hasQuorum, working, size }, voters, phase }) => {
+    rule: clusterHealthRule(({ quorum: { hasQuorum, working, size }, voters, phase, closedAs }) => {
       if (hasQuorum !== false || working.length >= size || phase) return null;
       const fewer = `Fewer than ${size} of ${voters.length} nodes`;
+      if (closedAs)
+        return {
+          ...conditionOccurrence(`${fewer} are working together.`, `${fewer} were working together.`),
+          headline: `The ${closedAs === 'standby' ? 'standby' : 'frozen cluster'} has no quorum`,
+        };
       return conditionOccurrence(
         `${fewer} are working together. The cluster accepts no writes.`,
         `${fewer} were working together. The cluster accepted no writes.`,

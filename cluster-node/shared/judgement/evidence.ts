@@ -147,6 +147,8 @@ export interface HealthEvidence {
   /** Names of former members that may still run. */
   readonly formerMembers?: readonly string[];
   readonly successor?: SuccessorEvidence | undefined;
+  /** The cluster is meant to serve no clients. Unlike its nodes' reports, this holds while they are down. */
+  readonly closedAs?: 'standby' | 'frozen' | undefined;
   readonly replaced?: ReplacedEvidence | undefined;
   readonly change?: OngoingClusterChange | null;
   /** The cluster is not meant to serve yet, or any more. */

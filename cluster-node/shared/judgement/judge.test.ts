@@ -92,7 +92,7 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
   standbyStopped: [following({ stop: 'compacted' }), 'warn Fine, but the cluster has stopped following its source.'],
   standbyOutdated: [
     following({ service: { isCompared: true, outdated: ['backups'], outdatedMs: 60_000 } }),
-    'warn Fine, but the cluster is an out-of-date standby.',
+    'warn Fine, but the cluster is out of date.',
   ],
   standbyLacksReceivers: [
     [serving({ standbysWithoutReceivers: ['west'] }), {}, {}],

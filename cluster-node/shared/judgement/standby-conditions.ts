@@ -251,7 +251,7 @@ export const standbyConditions = {
       );
     }),
     health: 'warn',
-    says: ['is an out-of-date standby', 'was an out-of-date standby'],
+    says: ['is out of date', 'was out of date'],
     advice: () => "Apply the standby's plan, on a console that has both clusters and their CA key.",
     runbook: 'site-lost',
   },

@@ -14,7 +14,8 @@ import { CutLinks } from '../../monitoring/status/links.ts';
 import { maintenanceCautions, maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import { describeHangingDisks } from '../../monitoring/status/node-words.ts';
 import type { ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
-import { domainLossWarnings, currentDomainTolerance } from '../../monitoring/status/survival.ts';
+import { closedRoleOf } from '../../monitoring/status/pair-status.ts';
+import { currentDomainTolerance, domainLossWarnings } from '../../monitoring/status/survival.ts';
 import { type Advice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import { consentOf } from '../runner/consent.ts';
 import type { ConsequenceDraft } from './draft.ts';
@@ -82,7 +83,7 @@ function completed(status: ClusterStatus, draft: ConsequenceDraft, isOnPurpose: 
     warnings.unshift({ kind: isOnPurpose || isNoWorse ? 'interruption' : 'outage', text } satisfies Risk);
   const serving = status.working.filter((slot) => draft.after.alive.includes(slot));
   const mayStopWrites = () => !draft.onlyStarts && before.writable !== false && after.writable !== true;
-  if (mayStopWrites()) warnOfOutage(quorumLoss(after));
+  if (mayStopWrites()) warnOfOutage(quorumLoss(status, after));
   else if (after.writable && servesNoClient(status, draft)) {
     after.writable = null;
     warnOfOutage(`Writes may stop: ${NO_CLIENT_SERVED_MESSAGE}.`);
@@ -129,7 +130,9 @@ function newRisks(status: ClusterStatus, { after, quorumBackMs = null }: Consequ
   return domainLossWarnings(survival.filter(isNew), quorumBackMs === null ? 'Afterwards' : 'Until then');
 }
 
-function quorumLoss(after: ActionConsequence['after']): string {
+function quorumLoss(status: ClusterStatus, after: ActionConsequence['after']): string {
   const working = `${after.working} of ${after.voters} voters would work together, ${after.size} ${after.size === 1 ? 'is' : 'are'} needed.`;
+  if (closedRoleOf(status))
+    return `${status.cluster.name} serves no clients, but ${after.writable === null ? 'may lose' : 'loses'} its quorum: ${working}`;
   return after.writable === null ? `Writes may stop: ${working}` : `Writes stop: ${working}`;
 }

@@ -1,21 +1,19 @@
 /** Finds out which node takes over after the leader has gone down. */
 import type { NodeAccess } from '../../monitoring/live/node-port.ts';
 import { leaderMember } from '../../monitoring/status/cluster-status.ts';
+import { closedRoleOf } from '../../monitoring/status/pair-status.ts';
 import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
-import { waitForStatus, leaderChangeAfter, describeLeaderChange } from '../runner/follow.ts';
-import { type NodeActionContext, clusterStepName } from './node-service.ts';
+import { describeLeaderChange, leaderChangeAfter, waitForStatus } from '../runner/follow.ts';
+import { clusterStepName, type NodeActionContext } from './node-service.ts';
 
 export async function awaitLeaderChange(
   port: NodeAccess,
   run: OperationRun,
   began: NodeActionContext,
-  {
-    withinMs = progressTimeoutsMs.election,
-    otherwise = ' No other node has become the leader: writes have stopped.',
-  } = {},
+  { withinMs = progressTimeoutsMs.election, effect = 'writes have stopped' } = {},
 ): Promise<string> {
-  let sentence = otherwise;
+  let sentence = ` No other node has become the leader${closedRoleOf(port.status(began.clusterId)) ? '' : `: ${effect}`}.`;
   await run.step(clusterStepName('Wait for a new leader'), async () => {
     const now = port.status(began.clusterId);
     const left = now.possiblyAlive.filter((slot) => slot !== began.member.memberSlot).length;

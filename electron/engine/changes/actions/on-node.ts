@@ -2,9 +2,10 @@
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ActionConsequence } from '../../../contract/changes/actions.ts';
 import type { NodeView } from '../../../contract/model/model.ts';
-import { type ClusterStatus, nodeConditionOf, hostNameOf, memberById } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, hostNameOf, memberById, nodeConditionOf } from '../../monitoring/status/cluster-status.ts';
 import { availabilityAt, type Connectivity, connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { closedRoleOf } from '../../monitoring/status/pair-status.ts';
 import { type Advice, failureAsAdvice, joinAdvice } from '../../state/failures/pure/advice.ts';
 import type { ConsequenceDraft } from './draft.ts';
 
@@ -67,7 +68,7 @@ export function estimatedElectionMs(status: ClusterStatus): number {
 }
 
 export function leaderStopWarnings(status: ClusterStatus, member: MemberStatus, after: Connectivity): string[] {
-  if (status.leader?.memberSlot !== member.memberSlot) return [];
+  if (status.leader?.memberSlot !== member.memberSlot || closedRoleOf(status)) return [];
   const candidates = availabilityAt(after, status.quorumSize).candidates;
   const names = status.members.filter((one) => candidates.includes(one.memberSlot)).map((one) => one.name);
   if (names.length === 0) return [];

@@ -1,6 +1,7 @@
 /** Pauses a node's process for a while, as on a host that hangs. Then the process resumes. */
-import { MAX_NODE_PAUSE_MS, DEFAULT_NODE_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { DEFAULT_NODE_PAUSE_MS, MAX_NODE_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { FaultTraits } from '../../monitoring/faults/pure/fault-state.ts';
 import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
@@ -11,7 +12,7 @@ import type { ActionKind, ActionOf, FaultKind } from './action-kind.ts';
 import { whyCannotInject } from './holders.ts';
 import { injectFault } from './inject.ts';
 import { awaitLeaderChange } from './next-leader.ts';
-import { nodeActionContext, markLeaderStopped, clusterStepName } from './node-service.ts';
+import { clusterStepName, markLeaderStopped, nodeActionContext } from './node-service.ts';
 import * as connectivity from './on-node.ts';
 
 export const pauseAction: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
@@ -72,8 +73,8 @@ export const pauseAction: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
         // Mark the stop again: the pause begins only now, because starting the helper process that resumes the node took
         // some time.
         markLeaderStopped(nodes, began);
-        const otherwise = ' No other node has become the leader: writes wait until the node resumes.';
-        const leader = led ? await awaitLeaderChange(nodes, run, began, { withinMs: ttlMs, otherwise }) : '';
+        const effect = 'writes wait until the node resumes';
+        const leader = led ? await awaitLeaderChange(nodes, run, began, { withinMs: ttlMs, effect }) : '';
         return `${member.name} is paused and resumes after ${formatDuration(ttlMs)}.${leader}`;
       },
     });

@@ -4,6 +4,7 @@ import { formatList } from '../../../../cluster-node/shared/contract/common/word
 import { STANDBY_BEHIND_AFTER_MS } from '../../../../cluster-node/shared/judgement/standby-conditions.ts';
 import type { PairRole, PairView } from '../../../contract/model/pair-view.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';
+import { pairStages } from '../../state/store/pure/pair-stages.ts';
 import {
   formerSourceOf,
   type PairedCluster,
@@ -13,7 +14,6 @@ import {
   sourceOf,
   standbysOf,
 } from '../../state/store/pure/pairs.ts';
-import { pairStages } from '../../state/store/pure/pair-stages.ts';
 import type { PairSide } from '../../state/store/records.ts';
 import { type ClusterStatus, isFrozenByStandby, standbyReportOf } from './cluster-status.ts';
 
@@ -26,6 +26,12 @@ export function currentRoleOf(status: ClusterStatus): PairRole | undefined {
   if (isStandbyStage(report?.stage) && (report?.isFirstHand || stored === undefined)) return 'standby';
   if (isFrozenByStandby(status)) return 'frozen';
   return stored ?? (report === undefined && isUnrecordedStandby(status) ? 'standby' : undefined);
+}
+
+/** undefined: the cluster is meant to serve clients, so writes stop with its quorum. */
+export function closedRoleOf(status: ClusterStatus): 'standby' | 'frozen' | undefined {
+  const role = currentRoleOf(status);
+  return role === 'standby' || role === 'frozen' ? role : undefined;
 }
 
 /** Its pair is stored once a node has reported to this console. Until then, the audit log tells of a promotion. */

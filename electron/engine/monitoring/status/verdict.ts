@@ -3,10 +3,11 @@
 import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { backupAlertIn } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import type { HealthEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
-import { judgeHealth, type HealthVerdict } from '../../../../cluster-node/shared/judgement/judge.ts';
+import { type HealthVerdict, judgeHealth } from '../../../../cluster-node/shared/judgement/judge.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import { possiblyActiveFaults } from './observed-cluster.ts';
 import { managedChangeOf } from './own-change.ts';
+import { closedRoleOf } from './pair-status.ts';
 import { describeDifferingSettings } from './running-settings.ts';
 
 const verdicts = new WeakMap<ClusterStatus, HealthVerdict>();
@@ -45,6 +46,7 @@ function evidenceOf(status: ClusterStatus): HealthEvidence {
       .filter(({ former, nodeId }) => former?.hasStoodDown === false && !fenced.has(nodeId))
       .map(({ name }) => name),
     successor: status.successor,
+    closedAs: closedRoleOf(status),
     replaced: status.replaced,
     change: managedChangeOf(status),
     phase: phaseOf(status),

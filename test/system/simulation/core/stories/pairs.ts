@@ -15,6 +15,16 @@ describe('a pair', () => {
     expect(health.remedies).toContainEqual({ kind: 'promoteStandby', cluster: STANDBY });
   });
 
+  story('does not say that writes stop with the node of a standby', async (ann) => {
+    ann.clusterId = await createStandby(ann, [4]);
+    const request = { kind: 'nodeStop', clusterId: ann.clusterId, nodeId: (await ann.nodeOn(4)).nodeId } as const;
+    const { warnings } = await ann.preview(request);
+    const { outcome } = await ann.done(ann.run(request));
+    const { health } = await ann.view((standby) => standby.health.level === 'bad');
+    expect(health.headline).toBe('The standby has no quorum: node-1 is stopped.');
+    expect([...warnings, outcome].join(' ')).not.toMatch(/writes/i);
+  });
+
   story('restarts the nodes of its frozen side, which stays frozen', async (ann, stage) => {
     await promote(ann, await createStandby(ann, [4]));
     await ann.done(ann.restart());
