@@ -12,8 +12,8 @@ import {
   alone,
   conditionsOf,
   electing,
-  type Node,
   NOW,
+  type Node,
   probing,
   refusing,
   say,
@@ -83,7 +83,7 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
   replacedByStandby: [[serving({ freeze: 'replaced' }), {}, {}], 'warn Serves no clients.'],
   sourceHasWrites: [
     following({ stage: 'promoted', formerSource: { ...unchangedSource, foundAt: 25, lackedWrites: 20 } }),
-    'warn Fine, but the cluster lacks writes of its former source.',
+    'warn Fine, but the cluster has a former source with unreplicated writes.',
   ],
   sourceWiped: [
     following({ stage: 'promoted', formerSource: { ...unchangedSource, isWiped: true } }),

@@ -8,14 +8,14 @@ import {
   isStandbyStage,
   outdatedServiceIn,
   type StandbyReport,
-  standbyReportIn,
   type StandbyStop,
+  standbyReportIn,
 } from '../contract/clients/standby.ts';
 import { formatDuration, formatList, pluralize, roundDuration } from '../contract/common/wording.ts';
 import {
-  clusterHealthRule,
   type ClusterSituation,
   type ConditionOccurrence,
+  clusterHealthRule,
   conditionOccurrence,
   type HealthCondition,
   tenselessOccurrence,
@@ -86,13 +86,13 @@ function promoted(find: (report: StandbyReport) => string | false | null | undef
   });
 }
 
-/** A sentence about the writes that only a former source has. null: it has none. */
+/** A sentence about a former source's own writes, which stays true after an import. null: it has none. */
 export function describeLackedWrites(found: FormerSource, source: string, successor: string): string | null {
   const { lackedWrites, mayLackMore, copiedUpTo, foundAt } = found;
-  if (lackedWrites === 0) return mayLackMore ? `${source} may have writes that ${successor} lacks.` : null;
+  if (lackedWrites === 0) return mayLackMore ? `${source} may have writes that ${successor} did not replicate.` : null;
   const count = `${mayLackMore ? 'at least ' : ''}${pluralize(lackedWrites, 'write')}`;
   const revisions = copiedUpTo + 1 === foundAt ? `revision ${foundAt}` : `revisions ${copiedUpTo + 1} to ${foundAt}`;
-  return `${source} has ${count} that ${successor} lacks, in ${revisions}.`;
+  return `${source} has ${count} that ${successor} did not replicate, in ${revisions}.`;
 }
 
 /** Why a replaced cluster has no successor. null: it has one, or nothing is known against that. */
@@ -198,7 +198,7 @@ export const frozenConditions = {
       if (!isFrozen(now, 'replaced') || missingSuccessorOf(now) !== null) return null;
       const { cluster, successor } = now;
       const lacked = successor?.found && describeLackedWrites(successor.found, cluster.name, successor.name);
-      const first = lacked ? ` ${lacked} Export them first.` : '';
+      const first = lacked ? ` ${lacked} Copy those that you need first.` : '';
       return tenselessOccurrence(
         `Its standby was promoted. Make this cluster a standby of its successor, or destroy it.${first}`,
       );
@@ -214,10 +214,12 @@ export const standbyConditions = {
     rule: promoted(({ source, formerSource: found, isSourceFrozen }) => {
       if (!found?.lackedWrites || found.isWiped) return null;
       const lacked = describeLackedWrites(found, `The former source ${source}`, 'this cluster');
-      return `${lacked} ${isSourceFrozen ? 'It is frozen now.' : 'It is not frozen, and may accept more.'}`;
+      return isSourceFrozen
+        ? `${lacked} It is frozen now. Once you have imported the writes that you need, detach it or make it a standby.`
+        : `${lacked} It is not frozen, and may accept more.`;
     }),
     health: 'warn',
-    says: ['lacks writes of its former source', 'lacked writes of its former source'],
+    says: ['has a former source with unreplicated writes', 'had a former source with unreplicated writes'],
     advice: () =>
       'Export those writes, and import the ones that you need. Move the clients that still use the former source. Then stop it and detach it, or make it a standby.',
     runbook: 'clients-not-served',

@@ -12,8 +12,8 @@ import {
   acceptsWrites,
   advisedCommandsOf,
   awaitStatus,
-  endpointsOf,
   type Etcdctl,
+  endpointsOf,
   etcdctlAt,
   etcdctlOf,
   WAIT_MS,
@@ -69,9 +69,9 @@ describe.runIf(hasEtcdctl)('a frozen cluster', { timeout: 300_000 }, () => {
     await until('the freeze', async () => (await source('alarm list')).includes('CORRUPT'), WAIT_MS);
     await expect(synod('cluster destroy orders --confirm orders')).rejects.toThrow(/unknown[^]*--accept-loss/);
     await synod('node start node-1 --cluster second');
-    const status = await awaitStatus(site, 'second', /orders has 2 writes that this cluster lacks/);
+    const status = await awaitStatus(site, 'second', /orders has 2 writes that this cluster did not replicate/);
     expect(status).toContain(`in revisions ${first} to ${first + 1}.`);
-    await awaitStatus(site, 'orders', /orders has 2 writes that second lacks/);
+    await awaitStatus(site, 'orders', /orders has 2 writes that second did not replicate/);
     for (const line of ['standby create orders --of second --yes', 'cluster destroy orders --yes'])
       await expect(synod(line)).rejects.toThrow(/2\s+writes[^]*--accept-loss/);
 

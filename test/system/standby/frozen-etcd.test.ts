@@ -84,14 +84,22 @@ describe.runIf(hasEtcd && hasEtcdctl)('the successor of an etcd', { timeout: 300
     for (const words of ['del large/ --prefix', 'compact --physical 6', 'defrag']) await old(words);
     for (const key of ['late/1', 'late/2']) await old(`put ${key} x`);
     await synod('node start node-1');
-    await awaitStatus(site, 'orders', /has 3 writes that this cluster lacks, in revisions 6 to 8\. It is frozen now/);
+    await awaitStatus(
+      site,
+      'orders',
+      /has 3 writes that this cluster did not replicate, in revisions 6 to 8\. It is frozen now/,
+    );
     expect(await acceptsWrites(old)).toBe(false);
     await until(
       'the alert',
       () => alerts.some((body) => body.includes('SynodStandby') && /revisions 6 to 8/.test(body)),
       WAIT_MS,
     );
-    await until('the incident', async () => (await synod('incident list')).includes('lacks writes of its'), WAIT_MS);
+    await until(
+      'the incident',
+      async () => (await synod('incident list')).includes('with unreplicated writes'),
+      WAIT_MS,
+    );
 
     const [exporting, importing] = await advisedCommandsOf(site, 'orders');
     await site.succeeds(`env -i PATH="$PATH" ${exporting}`);
@@ -104,7 +112,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('the successor of an etcd', { timeout: 300
     await etcd.kill();
     await synod('node restart node-1 --yes');
     expect(await awaitStatus(site, 'orders', /orders \S+ Ready for writes/)).toContain(
-      'has 3 writes that this cluster lacks',
+      'has 3 writes that this cluster did not replicate',
     );
   });
 
