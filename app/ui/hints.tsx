@@ -1,8 +1,8 @@
 /** Hints for the engine's remedies: a link to the remedy's page, or its command if the console has no form for it. */
 import type { ReactNode } from 'react';
 import type { Remedy } from '../../electron/contract/model/remedies.ts';
-import { type NavDestination, navDestinationOf, linkToNavDestination } from '../route/destinations.ts';
-import { type HostTab, formatRoute, parseRoute, clusterTabNames } from '../route/route.ts';
+import { linkToNavDestination, type NavDestination, navDestinationOf } from '../route/destinations.ts';
+import { clusterTabNames, formatRoute, type HostTab, parseRoute } from '../route/route.ts';
 import { Link } from './link.tsx';
 import { TextWithInlineCode } from './prose.tsx';
 
@@ -63,7 +63,7 @@ function hintFor({ kind, cluster, host }: Remedy): Hint | undefined {
       text: "To back up one node's copy of an earlier generation, run `synod cluster backup CLUSTER --to FILE --as-known-by NODE --generation N`. To back up its current data, choose the node as the backup's “Content”.",
     },
     chooseCompaction: {
-      text: 'To keep less, go back and enter a period such as 1h in “Automatic compaction”, under “Compaction, quota, metrics and additional names”.',
+      text: 'To keep less history, go back and enter a period such as 1h in “Automatic compaction”, under “Compaction, quota, metrics and additional names”.',
     },
     setPrometheus: { text: 'Set the Prometheus address on the command line: `synod history prometheus URL`' },
     ...(!cluster && {

@@ -7,8 +7,8 @@ import type { ReseedCommand } from '../../contract/model/reseed-command.ts';
 import { settingTexts } from '../../contract/model/settings.ts';
 import { shellQuote } from '../../engine/hosts/ssh/basics/shell-command.ts';
 import {
-  formatRerunCommand,
   argvWithLastArgument,
+  formatRerunCommand,
   formatSynodCommand,
   type OptionOverrides,
   optionToArgv,
@@ -156,7 +156,13 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
     ['standby', 'promote', cluster, '--refuse-clients'],
   ],
   promoteStandby: ({ cluster }) => ['To promote it', ['standby', 'promote', cluster]],
-  chooseCompaction: () => ['To keep only an hour of history', { '--auto-compaction': '1h' }],
+  // After a confirmed command, the standby exists.
+  chooseCompaction: ({ cluster }) => [
+    'To keep only an hour of history',
+    process.argv.some((word) => /^(-y$|--yes$|--confirm)/.test(word))
+      ? ['cluster', 'configure', cluster, '--auto-compaction', '1h']
+      : { '--auto-compaction': '1h' },
+  ],
   keepHistory: ({ cluster }) => ['To keep all history', ['cluster', 'configure', cluster, '--auto-compaction', 'off']],
   detachSource: ({ cluster }) => ['To end the watch over the former source', ['standby', 'detach', cluster]],
   exportWrites: ({ cluster, endpoints, revision }) =>

@@ -111,7 +111,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('a standby', { timeout: 400_000 }, () => {
       const ports = `--listen-metrics ${port} --peer-port ${peerPort} --client-port ${clientPort}`;
       const options = `--hosts db1 --from ${balancer.endpoint} --user root ${ports} --yes`;
       const plan = await said(`echo top | synod standby create ${name} ${options}`, 0);
-      expect(plan).toMatch(/never compacted.* sets max-txn-ops to 1024\..* --auto-compaction 1h/);
+      expect(plan).toMatch(/no automatic compaction.* sets max-txn-ops to 1024\..* configure \S+ --auto-compaction 1h/);
       await awaitStatus(site, name, FOLLOWS);
       await until('the end of all connections through the load balancer', () => balancer.open.size === 0);
       balancer.close();

@@ -51,8 +51,8 @@ export function fitToSource(request: StandbyRequest, facts: SourceFacts, issuer:
       !hasKubernetes &&
       own.autoCompaction === undefined &&
       advice(
-        `The source has never compacted, so its clients may read old revisions. Choose how much history ${name} keeps after the promotion. The proposal keeps all of it, until the quota is full.`,
-        { kind: 'chooseCompaction' },
+        `The source has never compacted, so its clients may read old revisions. Unless you choose a period, ${name} gets no automatic compaction either: it keeps all history, and grows until its quota is full.`,
+        { kind: 'chooseCompaction', cluster: name },
       ),
     Object.keys(proposedLimits).length > 0 &&
       `The source admits larger requests than the default, so the proposal sets ${describeLimits(proposedLimits)}.`,
