@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { encodeCommand, type KvOperation } from '../../kv/command.ts';
 import { NEW_STANDBY } from '../../kv/admin/standby-state.ts';
+import { encodeCommand, type KvOperation } from '../../kv/command.ts';
 import { exportEtcdDatabase } from '../../kv/etcd-database/export.ts';
 import { importEtcdDatabase } from '../../kv/etcd-database/import.ts';
 import { changesByKey } from '../../kv/key-change.ts';
-import { span } from '../../kv/machine-under-test.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
+import { span } from '../../kv/machine-under-test.ts';
 import { KeyValue } from '../../shared/contract/etcd/kv.ts';
 import { PutRequest } from '../../shared/contract/etcd/rpc.ts';
 import { RevisionCollector, type SourceChange } from './followed-revision.ts';
@@ -79,9 +79,9 @@ it('logs the end of a lease whose scattered keys do not fit into one command', (
   expect([follow(machine, ending).outcome, machine.keyCount]).toEqual(['applied', 2000]);
 });
 
-it('logs the deletion of a few very long keys as a range', () => {
+it('logs the deletion of very long keys as one range', () => {
   const machine = newStandby();
-  const keys = keysUpTo(30, 'x'.repeat(500_000));
+  const keys = keysUpTo(70, 'x'.repeat(1e6));
   for (const key of keys) follow(machine, [put(key)]);
   expect([follow(machine, keys.map(deletion)).outcome, machine.keyCount]).toEqual(['applied', 0]);
 });

@@ -13,8 +13,8 @@ import { type Event, Event_EventType as EventType, KeyValue } from '../../shared
 import {
   type Compare,
   Compare_CompareResult as Comparison,
-  Compare_CompareTarget as Target,
   type RequestOp,
+  Compare_CompareTarget as Target,
 } from '../../shared/contract/etcd/rpc.ts';
 import { StandbyStopError } from './source.ts';
 
@@ -85,9 +85,11 @@ export class RevisionCollector {
       const end = first.isDeletion ? this.#endOfRange(listed, at, machine) : at + 1;
       const change = end > at + 1 ? rangeOf(first, listed[end - 1] as SourceChange) : withoutKeptValue(first, machine);
       if (!change.isDeletion) this.#putKeys.push(keyText(change.pair.key));
+      const continued = at === 0 ? this.#takeRangeBefore(first, machine) : null;
+      const whole = continued ? rangeOf(continued, listed[end - 1] as SourceChange) : change;
       // The key is a view of the received bytes, and would keep them all in memory.
-      this.#condensed.push({ ...change, pair: { ...change.pair, key: Buffer.from(change.pair.key) } });
-      this.#condensedBytes += operationBytesOf(change);
+      this.#condensed.push({ ...whole, pair: { ...whole.pair, key: Buffer.from(whole.pair.key) } });
+      this.#condensedBytes += operationBytesOf(whole);
       at = end;
     }
   }
@@ -108,6 +110,17 @@ export class RevisionCollector {
     const compare = checkedBytes <= MAX_COMMAND_BYTES ? expectationsOf(changes) : [];
     const txn = { compare, success: changes.map(operationOf), failure: [] };
     return { request: { revision, txn, endedLease: 0n }, bytes: checkedBytes };
+  }
+
+  /** Removes and returns the last condensed change, if it is a range that `next` continues. */
+  #takeRangeBefore(next: SourceChange, machine: Machine): SourceChange | null {
+    const range = this.#condensed.at(-1);
+    if (range?.rangeEnd === undefined) return null;
+    const last = { ...range, pair: { ...range.pair, key: range.rangeEnd.subarray(0, -1) } };
+    if (this.#endOfRange([last, next], 0, machine) < 2) return null;
+    this.#condensed.pop();
+    this.#condensedBytes -= operationBytesOf(range);
+    return range;
   }
 
   /** The index after the deletions from `at` on that leave no key between them. */
