@@ -27,6 +27,10 @@ it('warns that a replaced cluster still accepts writes, unless it is closed or i
   expect(say([{}, {}, {}], { successor: { name: 'second', state: 'serves', keepsFrozen: true } })).toBe('ok Fine.');
 });
 
+it('does not call a successor without a quorum one of two sides that accept writes', () => {
+  expect(conditionsOf(['stopped'], { replaced: { writable: ['first'] } })).not.toContain('bothSidesWritable');
+});
+
 it('calls a successor without clients an outage only after 30 s, and only if no node knows of a client', () => {
   const waiting = (clientsAwaitedMs?: number) =>
     serving({ standby: { ...closeStandby, stage: 'released', clientsAwaitedMs } });

@@ -113,15 +113,20 @@ function unfrozenSourceOf({ successor, quorum, nodes }: ClusterSituation): Condi
   if (successor === undefined || successor.state === 'destroyed' || successor.keepsFrozen) return null;
   if (!quorum.hasQuorum || isClosedIn(nodes.map(({ report }) => report?.serving))) return null;
   const { name } = successor;
-  const text = `${name} has replaced this cluster without freezing it, and lacks the writes that it accepts. Restart one of this cluster's nodes from a console, which freezes it.`;
+  // This cluster may be the only side that serves.
+  const nextStep =
+    successor.state === 'serves'
+      ? 'To freeze this cluster, restart one of its nodes from a console.'
+      : `It is unknown whether ${name} serves clients. If it does, freeze this cluster by restarting one of its nodes from a console. If ${name} is gone for good, disarm the alarms of this cluster.`;
+  const text = `${name} has replaced this cluster without freezing it, and lacks the writes that it accepts. ${nextStep}`;
   return { ...tenselessOccurrence(text), headline: `Replaced by ${name}, but still accepts writes` };
 }
 
-function unfrozenPredecessorsOf({ replaced }: ClusterSituation): ConditionOccurrence | null {
-  if (!replaced?.writable.length) return null;
+function unfrozenPredecessorsOf({ replaced, quorum }: ClusterSituation): ConditionOccurrence | null {
+  if (!replaced?.writable.length || !quorum.hasQuorum) return null;
   const names = formatList(replaced.writable);
   return tenselessOccurrence(
-    `This cluster has replaced ${names}, but lacks the writes that are still accepted there. Restart a node of ${names} from a console, which freezes that side.`,
+    `This cluster has replaced ${names}, but lacks the writes that are still accepted there. To freeze ${names}, restart a node there from a console.`,
   );
 }
 
@@ -190,7 +195,7 @@ export const frozenConditions = {
     health: 'warn',
     says: ['is one of two sides that accept writes', 'was one of two sides that accepted writes'],
     advice: () =>
-      'Restart a node of the former source from a console, which freezes it. Move its clients to the successor, and export the writes that only the former source has.',
+      'If the successor serves clients, freeze the former source by restarting one of its nodes from a console. Move its clients to the successor, and export the writes that only the former source has.',
     runbook: 'clients-not-served',
   },
   replacedByStandby: {

@@ -33,9 +33,10 @@ export function freezeRemediesOf(condition: HealthConditionName, status: Cluster
   const byCondition: Partial<Record<HealthConditionName, Remedy[]>> = {
     clientsNotArrived: [{ kind: 'showAccess', cluster: name }],
     successorMissing: [{ kind: 'thawCluster', cluster: name }],
-    bothSidesWritable: status.replaced?.writable.map((side) => ({ kind: 'showStatus', cluster: side })) ?? [
-      { kind: 'restartNode', cluster: name, node: leaderMember(status)?.name },
-    ],
+    bothSidesWritable:
+      successor?.state === 'serves'
+        ? [{ kind: 'restartNode', cluster: name, node: leaderMember(status)?.name }]
+        : (status.replaced?.writable ?? []).map((side) => ({ kind: 'showStatus', cluster: side })),
     replacedByStandby: successor?.found ? lackedWritesRemedies(successor.found, cluster, successor.name) : [],
     sourceHasWrites: [...lacked, detach],
     sourceWiped: [detach],
