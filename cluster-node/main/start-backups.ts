@@ -85,7 +85,7 @@ export function startBackups(parts: NodeComponents, running: Running): NodeBacku
 function freezeOf({ machine: { admin }, isFreezing }: Running['port']): ReturnType<NodeBackupsDeps['freeze']> {
   if (isFreezing) return 'replaced';
   if (admin.freeze === null) return null;
-  // The alarm of an attempt stays after the promotion. A source that was lost gets none.
+  // Only a standby that reaches its source leaves the alarm of an attempt, which stays after the promotion.
   const hasAttempt = admin.alarms.some(
     (alarm) => (freezeAlarmOf(alarm)?.attempt ?? AFTER_PROMOTION) !== AFTER_PROMOTION,
   );
