@@ -31,4 +31,5 @@ it('is red and says so when an action stops all writes', () => {
 it('does not mention writes that have stopped already', () => {
   const before = { writable: false } as ActionConsequence['before'];
   expect(of(stop, false, { before })).toBe('Stop node-2 (primary)');
+  expect(of(stop, false, { isClosed: true })).toBe('Stop node-2 (primary)');
 });

@@ -28,7 +28,8 @@ interface WriteLoss {
 }
 
 /** Which writes an action would stop. null: none, or they have stopped already. */
-export function writeLossOf({ before, after, expectedUnavailabilityMs: ms }: ActionConsequence): WriteLoss | null {
-  if (before.writable === false || after.writable === true) return null;
+export function writeLossOf(consequence: ActionConsequence): WriteLoss | null {
+  const { before, after, isClosed, expectedUnavailabilityMs: ms } = consequence;
+  if (isClosed || before.writable === false || after.writable === true) return null;
   return { what: ms === null ? 'all writes' : `writes for ${formatDuration(ms)}`, isCertain: after.writable === false };
 }

@@ -19,6 +19,7 @@ export function ActionConsequenceView(props: {
   const { consequence } = props;
   const loss = writeLossOf(consequence);
   const bringsBack = consequence.before.writable === false && consequence.after.writable === true;
+  const stopping = consequence.isClosed ? 'Commits' : 'Writes';
   const [before, after] = [consequence.before, consequence.after].map(describeQuorum);
   // If the action changes neither quorum, availability nor leader, these three facts are not worth showing.
   const hasEffect =
@@ -72,7 +73,7 @@ export function ActionConsequenceView(props: {
               </span>
             )}
           </Fact>
-          <Fact term={bringsBack ? 'Writes' : 'Writes stop'}>
+          <Fact term={bringsBack ? stopping : `${stopping} stop`}>
             {bringsBack ? (
               <span className="font-medium text-ok">resume</span>
             ) : consequence.expectedUnavailabilityMs === null ? (

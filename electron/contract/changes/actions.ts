@@ -1,22 +1,22 @@
 /** Actions on a cluster: their input, their names on the screen and the consequences computed before they run. */
 import * as z from 'zod';
 import {
-  faultSchemas,
-  linkSchema,
-  linksSchema,
-  faultSettingSchema,
-} from '../../../cluster-node/shared/contract/faults/fault.ts';
-import { faultKinds, faultTtlSetting } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { faultClientsSchema, faultLayerSchema } from '../../../cluster-node/shared/contract/faults/fault-traffic.ts';
-import { consentSchema } from './consent.ts';
-import { clusterIdSchema, faultIdSchema, nodeIdSchema } from '../model/model.ts';
-import { changePreviewSchema } from './preview.ts';
-import {
-  clientSelectorSchema,
   clientLimitRateSchema,
+  clientSelectorSchema,
   MAX_CLIENT_LIMIT_TTL_MS,
   MIN_CLIENT_LIMIT_TTL_MS,
 } from '../../../cluster-node/shared/contract/clients/client-limits.ts';
+import {
+  faultSchemas,
+  faultSettingSchema,
+  linkSchema,
+  linksSchema,
+} from '../../../cluster-node/shared/contract/faults/fault.ts';
+import { faultKinds, faultTtlSetting } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { faultClientsSchema, faultLayerSchema } from '../../../cluster-node/shared/contract/faults/fault-traffic.ts';
+import { clusterIdSchema, faultIdSchema, nodeIdSchema } from '../model/model.ts';
+import { consentSchema } from './consent.ts';
+import { changePreviewSchema } from './preview.ts';
 
 const lease = { clusterId: clusterIdSchema, ttlMs: faultSettingSchema(faultTtlSetting) };
 const nodeIds = z.array(nodeIdSchema).min(1).max(31);
@@ -82,6 +82,8 @@ export const actionPreviewSchema = changePreviewSchema.extend({
   result: z.string().optional(),
   /** The action's goal is already reached. */
   isNoOp: z.boolean().optional(),
+  /** The cluster is a standby or is frozen, so it takes no writes with a quorum either. */
+  isClosed: z.boolean().optional(),
   /** What will run on which host. */
   runsOnHosts: z.array(z.object({ host: z.string(), what: z.string() })),
   before: quorumFiguresSchema,

@@ -37,6 +37,7 @@ export function actionConsequenceOf(observed: ObservedCluster, action: Action): 
     runsOnHosts: runs,
     words,
     ...(already !== null && { isNoOp: true }),
+    ...(closedRoleOf(status) && { isClosed: true }),
   };
 }
 
