@@ -16,7 +16,7 @@ import { quorumStatusOf } from '../../../cluster-node/shared/judgement/quorum.ts
 import { checkSupersededMarker } from '../../../cluster-node/storage/superseded.ts';
 import type { SurveyedDisk } from '../../../electron/engine/changes/generations/data-folders/salvage.ts';
 import { dataLossReportOf } from '../../../electron/engine/changes/generations/recover/account.ts';
-import { findNodeDisks } from '../../../electron/engine/changes/generations/recover/find-disks.ts';
+import { findNodeDisks } from '../../../electron/engine/changes/generations/data-folders/find-disks.ts';
 import { refuseIfMajorityReturned } from '../../../electron/engine/changes/generations/recover/majority-lost.ts';
 import { decideRecovery } from '../../../electron/engine/changes/generations/recover/pure/decision.ts';
 import { findSurvivingData } from '../../../electron/engine/changes/generations/recover/remains.ts';

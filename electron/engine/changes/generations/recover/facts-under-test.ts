@@ -6,7 +6,7 @@ import { type Change, NOW, nodeIdOf, observedExample } from '../../../monitoring
 import { storedClusterSchema, storedMemberSchema } from '../../../state/store/records.ts';
 import type { RemoteDataFolder } from '../data-folders/read-folder.ts';
 import type { RecoveryFacts } from './facts.ts';
-import type { SurveyedNode } from './find-disks.ts';
+import type { SurveyedNode } from '../data-folders/find-disks.ts';
 import { decideRecovery } from './pure/decision.ts';
 import { knownGenerationsOf } from './pure/lineage.ts';
 import { recoveryPreviewOf } from './recovery.ts';

@@ -46,7 +46,7 @@ import { dataChangeSinceConsent, outdatedPreviewError } from '../../runner/data-
 import { dataLossReportOf, summarizeDataLoss } from './account.ts';
 import { recoveryConsentOf } from './consent.ts';
 import type { RecoveryFacts } from './facts.ts';
-import type { SurveyedNode } from './find-disks.ts';
+import type { SurveyedNode } from '../data-folders/find-disks.ts';
 import { findSurvivingData, type SurvivingData, rescuedStatePath } from './remains.ts';
 import { isRiskAccepted, type PlannedRisk } from '../../runner/risks.ts';
 

@@ -12,7 +12,7 @@ import { callFailure } from '../../runner/fleet-under-test.ts';
 import type { AcceptedRisks } from '../../runner/risks.ts';
 import type { RecoveryFacts } from './facts.ts';
 import { decided, factsOf, said } from './facts-under-test.ts';
-import type { SurveyedNode } from './find-disks.ts';
+import type { SurveyedNode } from '../data-folders/find-disks.ts';
 import { recoveryPreviewOf, recoveryChange } from './recovery.ts';
 import { recoverySeedOf } from './recovery-steps.ts';
 

@@ -18,7 +18,7 @@ import { awaitHostReports } from '../../runner/follow.ts';
 import { keptInputsIn } from '../data-folders/kept-inputs.ts';
 import type { RemoteReadOptions } from '../data-folders/read-folder.ts';
 import { firstConfigurationOf, type SurveyedDisk } from '../data-folders/salvage.ts';
-import { type SurveyedNode, findNodeDisks, unreadableNode } from './find-disks.ts';
+import { type SurveyedNode, findNodeDisks, unreadableNode } from '../data-folders/find-disks.ts';
 import { decideRecovery, type RecoveryDecision } from './pure/decision.ts';
 import { knownGenerationsOf } from './pure/lineage.ts';
 

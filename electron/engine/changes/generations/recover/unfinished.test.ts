@@ -4,7 +4,7 @@ import { observedExample } from '../../../monitoring/status/observed-under-test.
 import { remediesOf } from '../../../state/failures/pure/advice.ts';
 import type { ServedState } from '../../../state/store/pure/reseed-states.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
-import type { SurveyedNode } from './find-disks.ts';
+import type { SurveyedNode } from '../data-folders/find-disks.ts';
 import { replacedRecoveryWarnings, unfinishedReseedRefusals } from './unfinished.ts';
 
 const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 6 };

@@ -9,7 +9,7 @@ import {
 import { unfinishedReseed, nodesAwaitingDataRollback } from '../../../state/store/pure/reseed-states.ts';
 import { type Advice, advice, joinAdvice } from '../../../state/failures/pure/advice.ts';
 import type { PortProbeResults } from './ask-ports.ts';
-import type { SurveyedNode } from './find-disks.ts';
+import type { SurveyedNode } from '../data-folders/find-disks.ts';
 import { abandonRecoveryAdvice } from './majority-lost.ts';
 import type { SurvivingData } from './remains.ts';
 

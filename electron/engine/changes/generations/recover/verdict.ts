@@ -14,7 +14,7 @@ import { logsDiffer, describeUnusedDisk } from '../data-folders/pure/compatible-
 import { releaseChangeWarnings } from '../../runner/downgrade.ts';
 import { adviceOnDropped, type Dropped } from './dropped.ts';
 import type { RecoveryFacts } from './facts.ts';
-import type { SurveyedNode } from './find-disks.ts';
+import type { SurveyedNode } from '../data-folders/find-disks.ts';
 import { rivalGenerationSince } from './remains.ts';
 import { replacedRecoveryWarnings, unfinishedReseedRefusals } from './unfinished.ts';
 

@@ -13,9 +13,9 @@ import {
   type RemoteReadOptions,
   connectToNodeHost,
   surveyDataFolder,
-} from '../data-folders/read-folder.ts';
-import type { SurveyedDisk } from '../data-folders/salvage.ts';
-import { listDataFolders } from '../data-folders/salvage-scripts.ts';
+} from './read-folder.ts';
+import type { SurveyedDisk } from './salvage.ts';
+import { listDataFolders } from './salvage-scripts.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 import { dataBelongsTo } from '../../install/plan/data-owner.ts';
 import { chownAdvice } from '../../install/plan/obstacles.ts';
