@@ -60,7 +60,7 @@ export const etcdErrors = {
   /** Specific to Synod. Only a console gets this far. */
   standby: failure(grpcCode.failedPrecondition, 'a standby accepts no changes until it is promoted'),
   frozen: failure(grpcCode.failedPrecondition, 'a standby has frozen this cluster, and serves its clients'),
-  uncommitted: failure(grpcCode.failedPrecondition, 'writes are refused until the recovery finishes'),
+  uncommitted: failure(grpcCode.failedPrecondition, 'writes are refused until the restore or recovery finishes'),
   notThawed: failure(
     grpcCode.failedPrecondition,
     'this alarm is the freeze of a standby, which only that standby or a console of Synod can change',

@@ -3,6 +3,7 @@ import { expect, test, vi } from 'vitest';
 import { decodeCommand, type KvOperation } from '../../kv/command.ts';
 import { batch, op } from '../../kv/machine-under-test.ts';
 import { callOf, LoneNode, put, settle, TIMEOUT_MS } from './port-under-test.ts';
+import { RecoveryGate } from './recovery-gate.ts';
 
 const grant: KvOperation = { kind: 'leaseGrant', request: { ID: 1n, TTL: 10n } };
 const renewal: KvOperation = { kind: 'leaseRenew', request: [1n] };
@@ -142,6 +143,8 @@ test('the time of leases stands still while the node has no leader', async () =>
 
 test('the time of leases stands still while an earlier generation may renew them', async () => {
   const node = await LoneNode.start({ config: { generation: { number: 2, takenBackTo: 5 }, seed: { slot: 9 } } });
+  // The lease stands for one in the seed.
+  vi.spyOn(RecoveryGate.prototype, 'refuses').mockReturnValueOnce(false);
   await node.write(grant);
   await pass(node, 20_000);
   expect(node.port).toMatchObject({ generation: 2, takenBackTo: 5 });

@@ -315,7 +315,7 @@ export class NodeClientApiBackend implements ClientApiBackend {
     const { pending, loop, meters } = this.#deps;
     const upgradeRefusal = upgradeRefusalOf(this, peerReleaseNeededFor[operation.kind]);
     if (upgradeRefusal) return Promise.reject(upgradeRefusal);
-    const refusal = this.#refusal(operation.kind === 'leaseRenew') ?? this.#refusalOfChange(operation);
+    const refusal = this.#refusal(operation.kind === 'leaseRenew') ?? this.#refusalOfChange(operation, by);
     if (refusal) {
       this.onWriteFailed(refusal.reason);
       return Promise.reject(refusal);
@@ -437,8 +437,8 @@ export class NodeClientApiBackend implements ClientApiBackend {
     return membership.slots.includes(self.memberSlot);
   }
 
-  #refusalOfChange(operation: KvOperation): NodeUnavailableError | null {
-    if (this.#recovery.refuses(operation)) return new NodeUnavailableError('stopping', false);
+  #refusalOfChange(operation: KvOperation, by: Requester | undefined): NodeUnavailableError | null {
+    if (this.#recovery.refuses(operation, by)) return new NodeUnavailableError('stopping', false);
     const { kind, request } = operation;
     const { logDisk, memory, state, loop } = this.#deps;
     const isPut =

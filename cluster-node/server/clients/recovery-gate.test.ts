@@ -10,6 +10,8 @@ import { RecoveryGate } from './recovery-gate.ts';
 const TEST_KEY = 'synod/verify/1';
 const restored = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 };
 const recovered = { ...restored, formerQuorum: 2 };
+const asConsole = (node: LoneNode, operation: KvOperation) =>
+  node.port.propose(operation, TIMEOUT_MS, { isPatient: false, isConsole: true });
 const start = (generation: object) =>
   LoneNode.start({ config: { clusterId: 'c-aaaaaaaa', electionTimeoutMs: 500, generation } });
 
@@ -20,6 +22,7 @@ test.for<[string, KvOperation]>([
   const node = await start(recovered);
   const changes: KvOperation[] = [
     put('a'),
+    testWrite,
     batch([op.put(TEST_KEY)]),
     { kind: 'leaseGrant', request: { ID: 1n, TTL: 10n } },
     { kind: 'leaseRenew', request: [1n] },
@@ -30,7 +33,8 @@ test.for<[string, KvOperation]>([
   await node.port.readBarrier(TIMEOUT_MS);
   expect(node.machine.appliedUpTo).toBe(0);
 
-  await node.write(testWrite);
+  await expect(asConsole(node, put('a'))).rejects.toMatchObject({ reason: 'stopping' });
+  await asConsole(node, testWrite);
   await node.write(put('a', 'served'));
   expect(node.valueOf('a')).toBe('served');
 });
@@ -45,12 +49,14 @@ test('a recovered node is alive, but neither ready nor healthy, until the test w
     await checks.unhealthyReason(query),
   ];
   expect(await probe()).toEqual([true, false, 'UNFINISHED RECOVERY']);
-  await node.write(put(TEST_KEY));
+  await asConsole(node, put(TEST_KEY));
   expect(await probe()).toEqual([true, true, '']);
 });
 
-test('a restored node does not wait for the console', async () => {
+test('a restored node waits for the console too', async () => {
   const node = await start(restored);
+  await expect(node.write(put('a'))).rejects.toMatchObject({ reason: 'stopping' });
+  await asConsole(node, put(TEST_KEY));
   await node.write(put('a', 'served'));
   expect(node.valueOf('a')).toBe('served');
 });

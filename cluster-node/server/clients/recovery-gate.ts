@@ -1,12 +1,14 @@
 /**
- * Reserves a recovered generation's first slot for the console's test write. That slot supersedes the lost majority,
- * which may have returned where no recovered node can hear it. The console looks for it right before it writes.
+ * Reserves a new generation's first slot for the console's test write, which commits the restore or recovery. That slot
+ * supersedes the old data, and a lost majority may have returned where no recovered node can hear it. The console
+ * looks for it right before it writes.
  */
 import type { KvOperation } from '../../kv/command.ts';
 import type { PaxosCoreStatus } from '../../paxos/interface.ts';
 import { VERIFY_KEY_PREFIX } from '../../shared/contract/clients/key-selection.ts';
 import { generationHasServed } from '../../shared/contract/cluster/generation.ts';
 import type { NodeConfig } from '../../shared/contract/cluster/node-config.ts';
+import type { Requester } from '../api/backend/backend.ts';
 import type { AlarmRegistry } from '../events/alarms.ts';
 
 /** Counted from the first election. A running recovery usually needs less to look for the lost majority. */
@@ -19,7 +21,7 @@ const formerQuorumAlarm = {
 
 const unfinishedAlarm = {
   kind: 'recoveryUnfinished',
-  text: 'writes and logins are refused until the recovery finishes; if it was interrupted, continue or abandon it',
+  text: 'writes and logins are refused until the restore or recovery finishes; if it was interrupted, continue or abandon it',
 } as const;
 
 interface RecoveryGateDeps {
@@ -36,7 +38,7 @@ export class RecoveryGate {
 
   constructor(deps: RecoveryGateDeps) {
     this.#deps = deps;
-    this.#isShut = deps.config.generation?.formerQuorum !== undefined;
+    this.#isShut = deps.config.generation !== undefined;
   }
 
   get isShut(): boolean {
@@ -45,8 +47,8 @@ export class RecoveryGate {
     return this.#isShut;
   }
 
-  refuses(operation: KvOperation): boolean {
-    return this.isShut && !isTestWrite(operation);
+  refuses(operation: KvOperation, by: Pick<Requester, 'isConsole'> | undefined): boolean {
+    return this.isShut && !(by?.isConsole && isTestWrite(operation));
   }
 
   /** Call this often; `nowMs` is monotonic. */
@@ -58,7 +60,10 @@ export class RecoveryGate {
     if (waits) this.#waitsSinceMs ??= nowMs;
     if (waits && nowMs - (this.#waitsSinceMs ?? nowMs) >= ALARM_AFTER_MS) alarms.raise(unfinishedAlarm);
     else
-      alarms.clear({ kind: 'recoveryUnfinished', text: 'this node no longer waits for the test write of a recovery' });
+      alarms.clear({
+        kind: 'recoveryUnfinished',
+        text: 'this node no longer waits for the test write of a restore or recovery',
+      });
   }
 
   /** False for a node that has no leader, or that merely lags behind the first write. */

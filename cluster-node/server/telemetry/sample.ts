@@ -138,6 +138,7 @@ export function briefNodeSample(sources: NodeSampleSources): BriefNodeSample {
       learners: slotsWith('learner'),
     },
     generation: sources.loaded.config.generation?.number,
+    generationStartedAtUnixMs: sources.loaded.config.generation?.startedAtUnixMs,
     hasServed: sources.loaded.config.generation && generationHasServed(core.decidedUpTo, sources.loaded.config.seed),
     behind: core.behind,
     work: meters.work.current,

@@ -68,7 +68,7 @@ const words: Readonly<Record<ClientFinding['kind'], Words>> = {
   internal: { headlines: refused, reason: (at) => `Requests to ${at} fail with internal errors` },
   putsRefused: {
     headlines: ['Puts are refused.', 'Some puts are refused.'],
-    reason: (at) => `Puts are refused at ${at} because of an alarm, the quota or an unfinished recovery`,
+    reason: (at) => `Puts are refused at ${at} because of an alarm, the quota or an unfinished restore or recovery`,
     runbook: 'quota-reached',
   },
   stalled: {

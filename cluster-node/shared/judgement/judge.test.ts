@@ -110,7 +110,7 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
   ],
   recoveryHeldBack: [
     [{ ...full, ...under('formerQuorum') }],
-    'bad Puts are refused: node-1 is waiting for the recovery to end.',
+    'bad Puts are refused: node-1 is waiting for the restore or recovery to end.',
   ],
   nodeDown: [['exited', 'exited', 'unreachable'], 'bad Writes have stopped: node-1 and node-2 are down.'],
   nodeFrozen: [third('frozen'), 'warn Fine, but node-3 is frozen.'],

@@ -73,7 +73,7 @@ export const nodeConditions = {
     health: 'warn',
     rule: underAlarm((kind) => kind === 'formerQuorum' || kind === 'recoveryUnfinished'),
     cause: 'recoveryUnfinished',
-    says: ['is waiting for the recovery to end', 'was waiting for the recovery to end'],
+    says: ['is waiting for the restore or recovery to end', 'was waiting for the restore or recovery to end'],
     explains: ['putsRefused'],
   },
   nodeDown: {

@@ -32,7 +32,7 @@ interface KindsByArea {
   members: 'reconfigureRefused' | 'changedMeanwhile' | 'stoppedMidway' | 'wasRemoved';
   leaving: 'nodeRuns' | 'hostAnswers' | 'notCleaned';
   lock: 'lockedByOther' | 'lockLost' | 'noFlock' | 'noMajority';
-  record: 'noRecord' | 'behind' | 'notRecorded' | 'recordChanged' | 'recordFailed' | 'recordNotOurs';
+  record: 'noRecord' | 'behind' | 'notRecorded' | 'recordChanged' | 'recordFailed' | 'recordNotOurs' | 'twoClusters';
   adoption: 'whichCluster' | 'nameTaken' | 'rotationUnderWay' | 'badKeyFile' | 'wrongPassphrase';
   authority: 'noAuthority' | 'noAuthorityKey' | 'wrongAuthority' | 'otherAuthority' | 'authoritiesDiffer';
   certificates: 'wrongClock' | 'badCa' | 'caCannotSign';

@@ -49,6 +49,7 @@ export const remedySchema = z.object({
     'undoDeletion',
     'showSetAside',
     'recoverCluster',
+    'keepCluster',
     'createStandby',
     'promoteStandby',
     'promoteOutdatedStandby',

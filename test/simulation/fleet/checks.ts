@@ -83,7 +83,7 @@ export class Checks {
   /** Two consoles have recovered the cluster on different hosts, and both results have served. */
   get hasTwoClusters(): boolean {
     this.#served.poll();
-    return this.#served.haveRivals;
+    return this.#served.haveRivals || this.recoveries.haveRivals;
   }
 
   /** Whoever sees former members may fence them, but only for a generation that has served. */

@@ -92,6 +92,7 @@ export class SimulatedConsole {
     return {
       generationId: generationIdOf(cluster),
       seedSha256: cluster.beginnings?.at(-1)?.seed.sha256,
+      earlierIds: (cluster.beginnings ?? []).map((one) => `${clusterId}/${one.generation}/${one.startedAtUnixMs}`),
       isRecovered: cluster.beginnings?.at(-1)?.kind === 'recover',
       nodeIds: store.listNodes(clusterId).flatMap((one) => (one.isLeaving && !one.former ? [] : one.nodeId)),
       readSeed: () => readFileSync(seeds.pathOf(clusterId, cluster.generation?.number)),

@@ -62,10 +62,6 @@ const stopWithoutTurn = <T>(port: Port, stop: NodeStopRequest, work: () => Promi
   checkNodeCanStop(port, stop).then(work);
 const onlyStop = exclusive(fenceNodeData, ({ stopNode }, { node }) => stopNode(node.member.nodeId).then(() => true));
 const decideWith = (replace: (real: typeof decideRecovery) => typeof decideRecovery) => swap(decideRecovery, replace);
-const finishRegardless = () => [
-  decideWith((real) => (question) => ({ ...real(question), droppedByFinishing: [] })),
-  swap(unfinishedReseedRefusals, () => () => []),
-];
 const isOnHost = (disk: object) => 'on' in (disk as SurveyedDisk).source;
 
 /** Each returns the functions that switch the guards on again. */
@@ -85,7 +81,7 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
   conflictsIgnored: () => [swap(conflictsWithOperation, () => () => false)],
   returnedMajorityIgnored: () => [
     swap(refuseIfMajorityReturned, () => async () => undefined),
-    ...finishRegardless(),
+    swap(unfinishedReseedRefusals, () => () => []),
     swapProperty(FormerQuorumDetector.prototype, 'hear', () => undefined),
   ],
   supersededDataStarts: () => [
@@ -123,7 +119,6 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
     swap(findSurvivingData, (real) => (deps, cluster, look) => real(deps, cluster, { ...look, isStopped: true })),
   ],
   droppedWritesIgnored: () => [decideWith((real) => (question) => ({ ...real(question), dropped: [] }))],
-  finishingIgnoresReturnedWrites: finishRegardless,
   interruptedRecoveryForgotten: () => [
     decideWith((real) => (question) => real({ ...question, sources: question.sources.filter(isOnHost) })),
   ],

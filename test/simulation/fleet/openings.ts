@@ -41,22 +41,17 @@ const killAmong = ({ random }: World, from: string, count: number): Mishaps => (
   killAt: { from, step: random.integer(1, count) },
 });
 
-/** The restored data takes its first write while the restore is being abandoned. */
-const writeDuringAbandon: Opening = {
+/** A restore is killed around its commit, and then abandoned. */
+const abandonNearCommit: Opening = {
   async play({ world, operator, backup, play }) {
-    world.clients.areIdle = true;
-    await operator.give(restore(backup), killAmong(world, 'restore: Check the hosts again', 1));
-    const happen = () => {
-      world.slowDown(world.random.between(500, 3000));
-      world.clients.wake();
-    };
+    await operator.give(restore(backup), killAmong(world, 'restore: Check the hosts again', 4));
+    const happen = () => world.slowDown(world.random.between(500, 3000));
     const from = 'abandonReseed: Check for new writes';
-    await play(order.abandon, { events: [{ at: { from, step: 2 }, happen }], ...killAmong(world, from, 18) });
-    world.clients.wake();
+    await play(order.abandon, { events: [{ at: { from, step: 2 }, happen }], ...killAmong(world, from, 8) });
   },
 };
 
-/** A restore or recovery is killed once its nodes run. They take writes, and most of them lose their disks. The others may be away. */
+/** A restore or recovery is killed once its nodes run. They may take writes, and most of them lose their disks. The others may be away. */
 const disksLostMidway: Opening = {
   async play({ world, operator, backup, play }) {
     const [change, given] = world.random.pick([
@@ -72,6 +67,25 @@ const disksLostMidway: Opening = {
       for (const { machine } of world.nodes.running()) world.takeAway(machine.name, AWAY_MS);
     await sleep(NOTICED_MS);
     await play(world.random.pick([given, given, order.apply]), KILLS);
+  },
+};
+
+/** The lost majority returns during a recovery, which is slow enough for that majority to acknowledge writes. */
+const majorityReturnsMidway: Opening = {
+  async play({ world, nodes, play }) {
+    for (const { host } of nodes.slice(nodes.length >> 1)) world.takeAway(host, AWAY_MS);
+    await sleep(NOTICED_MS);
+    const happen = () => {
+      const { hosts } = world;
+      const usual = hosts.onCall;
+      hosts.onCall = () => {
+        hosts.onCall = usual;
+        return { arrivesAfterMs: 2 * NOTICED_MS };
+      };
+      world.returnAll();
+    };
+    const at = { from: 'recover: Read the disks again', step: world.random.integer(1, 6) };
+    await play(recover(), { events: [{ at, happen }] });
   },
 };
 
@@ -200,7 +214,9 @@ const newCaWithoutMajority: Opening = {
 export const OPENINGS: readonly Opening[] = [
   disksLostMidway,
   // It has the most steps of its own.
-  ...Array.from({ length: 3 }, () => writeDuringAbandon),
+  abandonNearCommit,
+  abandonNearCommit,
+  majorityReturnsMidway,
   restartBesideLostHost,
   applyWithoutQuorum,
   moveBesideLostHost,

@@ -39,6 +39,8 @@ export interface RecoveryAttempt extends RecoveryTerms {
 interface Recovered {
   readonly id: string;
   readonly seedSlot: number;
+  /** The generations after the first that its console knew. */
+  readonly earlierIds: readonly string[];
   /** In its seed. */
   readonly keys: ReadonlySet<string>;
   readonly begunBy: RecoveryAttempt;
@@ -106,6 +108,14 @@ export class RecoveryChecks {
     const holdings = await this.#readableBy({ ...attempt, fromMs: attempt.previewedAtMs });
     if (world.clients.acknowledged.some(({ key }) => holdings.some(({ keys }) => keys.has(key))))
       world.story.fail('only a loss needs consent', 'a first recovery from undamaged disks is refused without it');
+  }
+
+  /** A recovery has served whose console never knew of another generation that has served. */
+  get haveRivals(): boolean {
+    const { ids } = this.#deps.served;
+    const isUnknownTo = ({ id, earlierIds }: Recovered, other: string) =>
+      parseGenerationId(other).number > 1 && isLaterGeneration(id, other) && !earlierIds.includes(other);
+    return ids.flatMap((id) => this.#started(id) ?? []).some((one) => ids.some((other) => isUnknownTo(one, other)));
   }
 
   /** Whether a recovery has rightly left this write out of the generation, or out of one that preceded it. */
@@ -185,7 +195,14 @@ export class RecoveryChecks {
       const detail = `the report keeps all writes until ${inSeconds(keepsUntilMs)}, and the seed lacks one of ${inSeconds(early.atMs)}`;
       world.story.fail('acknowledged writes are kept', detail);
     }
-    this.#recovered.set(keyOf(stored), { id, seedSlot: seed.slot, keys, begunBy: attempt, last: attempt });
+    this.#recovered.set(keyOf(stored), {
+      id,
+      seedSlot: seed.slot,
+      earlierIds: stored.earlierIds,
+      keys,
+      begunBy: attempt,
+      last: attempt,
+    });
   }
 
   /** Another console has begun the write's generation, and reached none of the hosts that this attempt reaches. A report that nothing is lost names this exception. */

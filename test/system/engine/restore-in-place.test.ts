@@ -12,7 +12,7 @@ import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { slowTimeouts } from '../../fixtures/light.ts';
 import { until } from '../../fixtures/until.ts';
-import { accepting, deletionOf, INTERRUPTION } from '../../fixtures/engine/changes.ts';
+import { accepting, deletionOf } from '../../fixtures/engine/changes.ts';
 import {
   buildResources,
   cleanUp,
@@ -120,16 +120,12 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
   it('ends like one run when it is killed and run again', async () => {
     const seen = await put('k/same', 'old');
     await killedAt('Verify');
-    await put('k/meanwhile', 'new');
-    const refused = runChange(under.client, { kind: 'abandon', clusterId }, accepting(INTERRUPTION));
-    const failure = await refused.then(
-      async ({ operationId }) => (await ended(under.client, operationId)).failure,
-      (error: { data: unknown }) => error.data,
-    );
-    expect(failure).toMatchObject({ kind: 'refused', remedies: [{ kind: 'continueChange' }] });
+    await until('a read', () => clients[0].get('k/same'));
+    await expect(clients[0].put('k/early', 'new')).rejects.toMatchObject({ kind: 'unavailable' });
     renameSync(path, `${path}.away`);
     await restore(backup);
     renameSync(`${path}.away`, path);
+    await put('k/meanwhile', 'new');
     await expectServed({ ...BACKED_UP, 'k/meanwhile': 'new' }, { above: seen });
     await expect(clients[0].range({ key: Buffer.from('k/same'), revision: BigInt(seen) })).rejects.toThrow('compacted');
     expect(await previewChange(under.client, { kind: 'clusterApply', cluster: clusterId })).toMatchObject({

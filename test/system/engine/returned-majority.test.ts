@@ -142,7 +142,7 @@ describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeo
     await snapshotWhere(under.client, ({ hosts }) => hosts.every(({ sampledAtUnixMs }) => sampledAtUnixMs !== null));
     const { refusals, remedies } = await previewChange(under.client, { kind: 'clusterRecover', clusterId });
     expect([refusals, remedies]).toMatchObject([
-      [expect.stringContaining('node-2 and node-3 are back')],
+      [expect.stringContaining('The lost majority has returned')],
       [{ kind: 'abandonChange' }],
     ]);
     await second.put('after the look', 'acknowledged');

@@ -82,6 +82,8 @@ export interface ClientCall {
 /** On whose behalf the node writes or reads. It is left out for the node's own requests. */
 export interface Requester {
   readonly user?: string | undefined;
+  /** Only a console can commit a restore or recovery. */
+  readonly isConsole?: boolean;
   /** Needed for operations that change keys. */
   readonly author?: EncodedAuthor;
   /** When a standby's source made the change. */

@@ -114,6 +114,8 @@ export const nodeSampleSchema = z.object({
   }),
   /** Number of the cluster's generation that the node is in. Missing: the first. */
   generation: z.number().int().min(1).optional(),
+  /** With the number, it identifies the generation. Missing: the first, or unknown. */
+  generationStartedAtUnixMs: z.number().int().optional(),
   /** See `hasServed` in generation.ts. Missing in the first generation. */
   hasServed: z.boolean().optional(),
   isAuthEnabled: z.boolean(),

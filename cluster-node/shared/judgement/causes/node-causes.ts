@@ -246,14 +246,14 @@ export const nodeCauses = {
     },
   },
   recoveryUnfinished: {
-    title: 'Recovery not finished',
-    brief: () => 'recovery not finished',
+    title: 'Restore or recovery not finished',
+    brief: () => 'restore or recovery not finished',
     alarms: {
-      recoveryUnfinished: 'refused writes until the recovery finished',
+      recoveryUnfinished: 'refused writes until the restore or recovery finished',
       formerQuorum: 'refused requests because former members had returned',
     },
     advice: () => [
-      'See the status, which says how to finish or abandon the recovery if it was interrupted.',
+      'See the status, which says how to finish or abandon the change if it was interrupted.',
       ['showStatus'],
       'majority-lost',
     ],

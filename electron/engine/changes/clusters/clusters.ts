@@ -52,10 +52,7 @@ export async function abandonChanges(
   const has = (wanted: UnfinishedWork['kind']) => given.some(({ kind, ifAbandoned }) => kind === wanted && ifAbandoned);
   const { order } = store.cluster(clusterId);
   if (order && has('reseed'))
-    return runChangeInOperation(deps, abandonGenerationChange, {
-      order: { clusterId, order, signal: run.signal },
-      run,
-    });
+    return runChangeInOperation(deps, abandonGenerationChange, { order: { clusterId, order }, run });
   const members = store.listMembers(clusterId);
   if (has('certificates')) await keysOf(clusterId).giveUpRotation(members.map(({ nodeId }) => nodeId));
   store.transaction(() => {

@@ -204,7 +204,7 @@ function warningsOf(input: MembershipChangeContext, quorums: readonly QuorumAtSt
     );
   if (after && after.voters % 2 === 0 && change.kind !== 'move')
     warnings.push(`${after.voters} voters tolerate no more failures than ${after.voters - 1}; use an odd number.`);
-  if (member?.former?.isRival)
+  if (member?.former?.isRival && !member.former.hasStoodDown)
     warnings.push({
       kind: 'loss',
       text: `${member.name} belongs to a second cluster, which another console has recovered. Its writes would be deleted.`,

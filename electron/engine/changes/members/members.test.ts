@@ -268,7 +268,7 @@ describe('the preview', () => {
     [false, 'may be the last copy'],
     [true, 'belongs to a second cluster'],
   ])('warns before the data of a former member are deleted; rival: %s', (isRival, warning) => {
-    const stored = { isLeaving: true, memberSlot: 9, former: { hasStoodDown: true, isRival } };
+    const stored = { isLeaving: true, memberSlot: 9, former: { hasStoodDown: !isRival, isRival } };
     expect(previewOf(remove(3), undefined, { stored }).warnings).toEqual([expect.stringContaining(warning)]);
   });
 

@@ -7,9 +7,10 @@ import type { NodeObservation, ObservedCluster } from './observed-cluster.ts';
 
 const ownOf = ({ cluster }: ObservedCluster) => cluster.generation?.number ?? 1;
 
+/** Another console's attempt counts only once it has committed. */
 function newestOf(observed: ObservedCluster): number {
-  const { members, observations } = observed;
-  return Math.max(ownOf(observed), ...members.map(({ nodeId }) => observations.get(nodeId)?.sample?.generation ?? 1));
+  const samples = observed.members.flatMap(({ nodeId }) => observed.observations.get(nodeId)?.sample ?? []);
+  return Math.max(ownOf(observed), newestServedGeneration({}, samples));
 }
 
 /** The number of the newest generation that is known to have served. `samples`: those of the members. */
@@ -24,16 +25,18 @@ export function newestServedGeneration(
   return Math.max(1, ...served.map(({ generation = 1 }) => generation));
 }
 
-/** A node of an earlier generation counts as one that does not answer. */
+/** A node of another generation counts as one that does not answer. */
 export function inNewestGeneration(observed: ObservedCluster): ObservedCluster {
   const newest = newestOf(observed);
-  if (newest === 1) return observed;
+  const isOther = ({ sample }: Pick<NodeObservation, 'sample'>) =>
+    sample !== null && (sample.generation ?? 1) !== newest;
+  const seenOf = ({ nodeId }: { nodeId: string }) => observed.observations.get(nodeId) ?? { sample: null };
+  if (newest === 1 && !observed.members.map(seenOf).some(isOther)) return observed;
   const observations = new Map<string, NodeObservation>();
   for (const { nodeId } of observed.members) {
     const seen = observed.observations.get(nodeId);
     if (seen === undefined) continue;
-    const isCurrent = seen.sample === null || (seen.sample.generation ?? 1) === newest;
-    observations.set(nodeId, isCurrent ? seen : { ...seen, sample: null, answeredPid: null });
+    observations.set(nodeId, isOther(seen) ? { ...seen, sample: null, answeredPid: null } : seen);
   }
   return { ...observed, observations };
 }
@@ -53,4 +56,13 @@ export function describeLaterGeneration(observed: ObservedCluster): Advice[] {
 /** Text to follow the name of a former member on which another console has begun a separate generation. */
 export function describeRivalGeneration(cluster: string): string {
   return `was not stopped: another console has recovered ${cluster} there too, so two clusters may acknowledge writes`;
+}
+
+/** `host` has a node of the other cluster. */
+export function keepOneAdvice(cluster: string, host: string): Advice {
+  return advice(
+    "Keep one of them, which stops the other's nodes and saves its data as a backup.",
+    { kind: 'keepCluster', cluster },
+    { kind: 'keepCluster', cluster, host },
+  );
 }

@@ -53,7 +53,10 @@ it('ignores the claims of an earlier generation, and tells a console that is beh
     sample: { believedLeader: 2, leaderBallot: 9218, configuration: { configId: 7, voters: [1, 2, 3], learners: [] } },
   };
   const status = clusterStatusOf(
-    observedExample({ voters: 3, change: { 1: { sample: { generation: 2, configuration } }, 2: former, 3: former } }),
+    observedExample({
+      voters: 3,
+      change: { 1: { sample: { generation: 2, hasServed: true, configuration } }, 2: former, 3: former },
+    }),
   );
   expect([status.voters, status.leader?.memberSlot]).toEqual([[1], 1]);
   expect(unfinishedWorkOf(status).flatMap(({ advice, isHidden }) => (isHidden ? [] : adviceText(advice)))).toEqual([

@@ -56,7 +56,7 @@ it('finishes an interrupted restore instead of starting a node on the data that 
     const order = { command: { kind: 'undoRestore', generation: 1, revisionBump: 1 }, generation, fenced: [] } as const;
     return stepsWith(stopped, { cluster: { ...cluster, lifecycle: 'incomplete', generation, beginnings, order } });
   };
-  expect([after(false), after(true)]).toEqual([['continueChange'], ['startNode node-2']]);
+  expect([after(false), after(true)]).toEqual([['continueChange', 'abandonChange'], ['startNode node-2']]);
 });
 
 it('repairs nothing of a cluster that is half destroyed', () => {

@@ -14,6 +14,9 @@ const words: Readonly<Record<ReseedCommand['kind'], readonly [what: string, effe
   recover: ['A recovery', 'lets the remaining nodes serve the recovered data'],
 };
 
+const CANNOT_ABANDON_FINAL =
+  'This change has replaced an earlier attempt that may have received writes, so it cannot be abandoned. Continue the change.';
+
 /** The state of an unfinished restore or recovery, with its remedies. null: there is none, or it still runs. */
 export function describeUnfinishedReseed(cluster: Cluster): Advice | null {
   const found = unfinishedReseed(cluster);
@@ -41,6 +44,7 @@ export function describeUnfinishedReseed(cluster: Cluster): Advice | null {
         abandon,
       );
     default:
+      if (cluster.order?.isFinal) return advice(`${left}. Continue it, which ${effect}.`, goOn);
       return advice(
         `${left}. Continue it, which ${effect}. Or abandon it, so that the nodes start with their previous data.`,
         goOn,
@@ -54,9 +58,9 @@ export function describeUnfinishedReseed(cluster: Cluster): Advice | null {
  * uses the samples, which show a write shortly before the store records it.
  */
 export function assessUnfinishedReseed(
-  status: Pick<ClusterStatus, 'cluster' | 'members' | 'quorumSize'>,
+  status: Pick<ClusterStatus, 'cluster' | 'members'>,
 ): { said: Advice; refusal: Advice | null } | null {
-  const { cluster, members, quorumSize } = status;
+  const { cluster, members } = status;
   const [found, said] = [unfinishedReseed(cluster), describeUnfinishedReseed(cluster)];
   if (found === null || said === null) return null;
   const { stage, command } = found;
@@ -65,7 +69,9 @@ export function assessUnfinishedReseed(
     'The new data has already been served to clients, so the change cannot be abandoned. Continue the change, and then undo it.',
     goOn,
   );
-  if (stage !== 'begun') return { said, refusal: stage === 'served' ? refusal : null };
+  if (stage === 'served') return { said, refusal };
+  const final = cluster.order?.isFinal ? advice(CANNOT_ABANDON_FINAL, goOn) : null;
+  if (stage !== 'begun') return { said, refusal: final };
   const samples = members
     .flatMap(({ sample }) => sample ?? [])
     .filter(({ generation = Infinity }) => generation >= (cluster.generation?.number ?? 1));
@@ -77,15 +83,11 @@ export function assessUnfinishedReseed(
       ),
       refusal,
     };
-  if (isHeldBack(status)) {
+  if (final === null && isHeldBack(status)) {
     const text = `${words[found.kind][0]} did not finish, and former members have returned with data that may be newer. Abandon it, so that the nodes start with their previous data.`;
     return { said: advice(text, { kind: 'abandonChange', cluster: cluster.name }), refusal: null };
   }
-  // Recovered nodes refuse writes until the recovery is continued.
-  if (found.kind === 'recover') return { said, refusal: null };
-  // A client may write at any moment, or may have written since the last sample, so advice to abandon would not hold.
-  const text = `${words[found.kind][0]} did not finish, but its nodes run with the new data. Continue it, which keeps their writes. It can be abandoned only until a client writes.`;
-  return { said: samples.length >= quorumSize ? advice(text, goOn) : said, refusal: null };
+  return { said, refusal: final };
 }
 
 /** The recovered nodes refuse writes, because the majority that was taken for lost has returned. */

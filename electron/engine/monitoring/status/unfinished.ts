@@ -20,7 +20,7 @@ import {
 import { describeSettingsConflict } from '../../state/store/pure/pending-settings.ts';
 import type { UnfinishedChange } from '../../state/store/records.ts';
 import { type ClusterStatus, hostNameOf, isServing } from './cluster-status.ts';
-import { describeLaterGeneration, describeRivalGeneration } from './generations.ts';
+import { describeLaterGeneration, describeRivalGeneration, keepOneAdvice } from './generations.ts';
 import { isMissingVoter } from './lost-quorum.ts';
 import type { MemberStatus } from './member-status.ts';
 import { adviceWhileMissing, nextStepsOf } from './next-steps.ts';
@@ -72,7 +72,8 @@ const abandon = ({ cluster }: ClusterStatus): Remedy => ({ kind: 'abandonChange'
 
 /** Most urgent first. The status, its remedies, the runner's conflict checks and `abandon` all use this list. */
 export function unfinishedWorkOf(status: ClusterStatus): UnfinishedWork[] {
-  const behind = all('behind', 'this console is behind', describeBehind(status));
+  const why = status.behind?.kind === 'twoClusters' ? 'a second cluster has served too' : 'this console is behind';
+  const behind = all('behind', why, describeBehind(status));
   const open: UnfinishedWork[] = [
     ...(status.cluster.lifecycle === 'destroying' ? [destruction(status)] : reseed(status)),
     ...apply(status),
@@ -352,14 +353,8 @@ function describeFormer(
   { name: node, former }: DesiredMember,
   { cluster, host }: { cluster: string; host: string },
 ): Advice {
-  if (former?.isRival)
-    return advice(
-      `${node} on ${host} ${describeRivalGeneration(cluster)}. Keep clients away from one of the clusters, and choose which cluster to keep.`,
-      {
-        kind: 'readRunbook',
-        runbook: 'majority-lost',
-      },
-    );
+  if (former?.isRival && !former.hasStoodDown)
+    return joinAdvice([`${node} on ${host} ${describeRivalGeneration(cluster)}.`, keepOneAdvice(cluster, host)]);
   return former?.hasStoodDown
     ? advice(
         `${node} on ${host} is a former member, and is permanently stopped. Its data may contain writes that the recovery lacks, and can be saved as a backup. Replacing or removing the node deletes this data.`,

@@ -26,6 +26,7 @@ import {
 } from '../../../contract/model/model.ts';
 import { remedySchema } from '../../../contract/model/remedies.ts';
 import { reseedCommandSchema } from '../../../contract/model/reseed-command.ts';
+import { migrateReseedOrder } from '../../migrations/reseed-order.ts';
 import { pairStages } from './pure/pair-stages.ts';
 import { stringOf } from '../../../../cluster-node/shared/contract/common/string-kinds.ts';
 
@@ -72,14 +73,14 @@ const seedOriginSchema = z.object({
   generationId: stringOf('safe'),
   /** The slots that have a value, and the ballots of these values. A chosen value has the highest possible ballot. */
   values: z.array(z.object({ from: z.number(), upTo: z.number(), ballot: z.number() })),
-  /** Ids of the nodes whose hosts did not answer. */
-  away: z.array(stringOf('safe')),
 });
 export type SeedOrigin = z.infer<typeof seedOriginSchema>;
 
 /** How a generation after the first began. */
 const generationStartSchema = z.object({
   generation: z.number().int(),
+  /** With the number, it identifies the generation. If it is missing, `lineageOf` looks elsewhere. */
+  startedAtUnixMs: z.number().int().optional(),
   kind: z.enum(['restore', 'undoRestore', 'recover']),
   beganAtUnixMs: z.number(),
   seed: seedSnapshotSchema,
@@ -120,7 +121,7 @@ export const storedMemberSchema = memberAddressSchema.extend({
   isLeaving: z.boolean().default(false),
   /**
    * Only for a leaving member that a recovery has left behind. `hasStoodDown`: it can never start again. `isRival`:
-   * another console has made it a member of a second cluster.
+   * another console has given it a generation that is not this cluster's. It is stopped unless that has committed.
    */
   former: z.object({ hasStoodDown: z.boolean(), isRival: z.boolean().optional() }).optional(),
   /** With `isLeaving`: the node was abandoned while joining, and the next apply removes it. */
@@ -138,16 +139,18 @@ export type StoredMember = z.infer<typeof storedMemberSchema>;
 
 const lifecycleSchema = z.enum(['provisioning', 'provisioned', 'incomplete', 'destroying']);
 
-/** A restore or recovery, from before it stops the first node until it has finished or is abandoned. */
-const oneOrderSchema = z.object({
+/** An attempt at a restore or recovery, from before it stops the first node until it has finished or is abandoned. */
+const reseedOrderSchema = z.object({
   command: reseedCommandSchema,
-  /** The generation that the restore or recovery begins. */
+  /** The generation that the attempt begins. */
   generation: generationSchema,
-  /** The generation ids of earlier attempts at this request. A node that was away since still has such a fence. */
+  /** The generation ids of the interrupted attempts that this one has replaced, oldest first. */
   earlierIds: z.array(stringOf('safe')).optional(),
-  /** The nodes that the restore or recovery has stopped and fenced, or was about to. */
+  /** One of those attempts may have committed, so this one cannot be abandoned. */
+  isFinal: z.literal(true).optional(),
+  /** The nodes that the attempts have stopped and fenced, or were about to. */
   fenced: z.array(z.object({ nodeId: stringOf('safe'), didRun: z.boolean() })),
-  /** The previous values of the fields that beginning the generation changes. */
+  /** The fields that beginning a generation changes, as they were before the first of the attempts. */
   before: z.object({
     lifecycle: lifecycleSchema,
     runtimeVersion: stringOf('safe'),
@@ -160,8 +163,6 @@ const oneOrderSchema = z.object({
   /** See `ReseedStage`. */
   abandon: z.enum(['abandoning', 'abandoned']).optional(),
 });
-/** `replaced`: the unfinished requests that this request replaced, newest first. Abandoning it reinstates them. */
-const reseedOrderSchema = oneOrderSchema.extend({ replaced: z.array(oneOrderSchema).optional() });
 export type StoredReseedRequest = z.infer<typeof reseedOrderSchema>;
 
 /** One side of a pair. etcd has only its `etcdClusterId`. */
@@ -223,7 +224,9 @@ export const storedClusterSchema = z.object({
   trust: z.object({ clientCas: z.array(z.string()), revoked: z.array(certificateRevocationSchema) }).optional(),
   /** One for each generation after the first, in order. */
   beginnings: z.array(generationStartSchema).optional(),
-  order: reseedOrderSchema.optional(),
+  /** The generations of a second cluster that an operator has given up for this one. */
+  givenUp: z.array(generationSchema.pick({ number: true, startedAtUnixMs: true })).optional(),
+  order: z.preprocess(migrateReseedOrder, reseedOrderSchema).optional(),
   /** All pairs of the cluster's service, also those between other clusters. Read them with `pure/pairs.ts`. */
   pairs: z.array(pairSchema).optional(),
   /** The lifecycle to return to if the destruction is abandoned. Set only while the destruction has deleted nothing. */

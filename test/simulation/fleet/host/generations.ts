@@ -10,7 +10,9 @@ import {
   oldGenerationFolder,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
+  type FenceInput,
   fenceNodeData,
+  generationsToRollBack,
   lostDiskStartRecord,
   revertConfigAndStopNode,
   rollBackNodeGeneration,
@@ -54,9 +56,11 @@ export const stop = exclusive(revertConfigAndStopNode, async (run, { node, steps
   checkFence(files, lock);
   if (votedIn !== undefined) {
     const birth = firstStartPathOf(place.node(member.nodeId), votedIn.number);
-    const asides = files.list(dataDir).filter((name) => name.startsWith(OLD_GENERATION_PREFIX));
-    const kept = [birth, `${dataDir}/${FORMER_SUPERBLOCK_FILE}`, ...asides.map((name) => `${dataDir}/${name}/log`)];
-    if (!kept.some((path) => files.exists(path)))
+    const aside = `${OLD_GENERATION_PREFIX}${votedIn.number}`;
+    const asides = files.list(dataDir).filter((name) => name.split('.')[0] === aside);
+    const kept = [birth, ...asides.map((name) => `${dataDir}/${name}/log`)];
+    const isFenced = files.text(`${dataDir}/${FORMER_SUPERBLOCK_FILE}`)?.includes(`"${votedIn.id}"`);
+    if (!isFenced && !kept.some((path) => files.exists(path)))
       files.write(birth, lostDiskStartRecord(member.nodeId, votedIn.startedAtUnixMs), { mode: 0o644 });
   }
   const { config, runDir } = place.node(member.nodeId);
@@ -65,38 +69,42 @@ export const stop = exclusive(revertConfigAndStopNode, async (run, { node, steps
   await run.stopNode(member.nodeId);
 });
 
-export const takeBack = exclusive(
-  rollBackNodeGeneration,
-  async (run, { node, generationId, earlierIds = [], fence: lock, staysFenced }) => {
-    const { files, pause } = run;
-    const { place, member, dataDir } = node;
-    checkFence(files, lock);
-    if (!files.isFolder(dataDir)) return;
-    const { number } = parseGenerationId(generationId);
-    const folders = files.list(dataDir).filter((name) => name.startsWith(OLD_GENERATION_PREFIX));
-    const noted = folders.map((name) => `${dataDir}/${name}`).findLast((one) => noteIn(files, one) === generationId);
-    const aside = (noted ?? oldGenerationFolder(dataDir, number - 1)).replace(/\.part$/, '');
-    const isOnlyAside = () =>
-      files.isFolder(aside) &&
-      !['superblock', FORMER_SUPERBLOCK_FILE, SUPERSEDED_MARKER_FILE].some((name) =>
-        files.exists(`${dataDir}/${name}`),
-      );
-    if (files.text(`${dataDir}/superblock`)?.includes(`"${generationId}"`) || isOnlyAside()) {
-      for (const name of files.list(dataDir))
-        if (name !== 'superblock' && !outlastsGenerations(name)) files.remove(`${dataDir}/${name}`);
-      await pause();
-      files.remove(`${dataDir}/superblock`);
+export const takeBack = exclusive(rollBackNodeGeneration, async (run, input) => {
+  const { files } = run;
+  const { place, member, dataDir } = input.node;
+  checkFence(files, input.fence);
+  if (!files.isFolder(dataDir)) return;
+  files.remove(seedPath(place, member.nodeId));
+  const [ids, fences] = [generationsToRollBack(input), [input.generationId, ...(input.earlierIds ?? [])]];
+  for (const id of ids) {
+    await rollBack(run, id, input.node);
+    if (input.staysFenced && id === ids.at(-1)) hideSuperblock(files, dataDir);
+    else if (fences.includes(noteIn(files, dataDir) || id)) {
+      renameIfThere(files, `${dataDir}/${FORMER_SUPERBLOCK_FILE}`, `${dataDir}/superblock`);
+      files.remove(`${dataDir}/${SUPERSEDED_MARKER_FILE}`);
     }
-    files.remove(firstStartPathOf(place.node(member.nodeId), number));
-    files.remove(seedPath(place, member.nodeId));
-    if (isOnlyAside()) files.rename(aside, `${aside}.part`);
-    await putBack(run, `${aside}.part`, dataDir);
-    if (staysFenced) return hideSuperblock(files, dataDir);
-    if (![generationId, ...earlierIds].includes(noteIn(files, dataDir) || generationId)) return;
-    renameIfThere(files, `${dataDir}/${FORMER_SUPERBLOCK_FILE}`, `${dataDir}/superblock`);
-    files.remove(`${dataDir}/${SUPERSEDED_MARKER_FILE}`);
-  },
-);
+  }
+});
+
+async function rollBack(run: ScriptRun, generationId: string, { place, member, dataDir }: FenceInput['node']) {
+  const { files, pause } = run;
+  const { number } = parseGenerationId(generationId);
+  const folders = files.list(dataDir).filter((name) => name.startsWith(OLD_GENERATION_PREFIX));
+  const noted = folders.map((name) => `${dataDir}/${name}`).findLast((one) => noteIn(files, one) === generationId);
+  const aside = (noted ?? oldGenerationFolder(dataDir, number - 1)).replace(/\.part$/, '');
+  const isOnlyAside = () =>
+    files.isFolder(aside) &&
+    !['superblock', FORMER_SUPERBLOCK_FILE, SUPERSEDED_MARKER_FILE].some((name) => files.exists(`${dataDir}/${name}`));
+  if (files.text(`${dataDir}/superblock`)?.includes(`"${generationId}"`) || isOnlyAside()) {
+    for (const name of files.list(dataDir))
+      if (name !== 'superblock' && !outlastsGenerations(name)) files.remove(`${dataDir}/${name}`);
+    await pause();
+    files.remove(`${dataDir}/superblock`);
+  }
+  files.remove(firstStartPathOf(place.node(member.nodeId), number));
+  if (isOnlyAside()) files.rename(aside, `${aside}.part`);
+  await putBack(run, `${aside}.part`, dataDir);
+}
 
 async function putBack({ files, pause }: ScriptRun, part: string, dataDir: string): Promise<void> {
   if (!files.isFolder(part)) return;

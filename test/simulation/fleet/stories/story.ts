@@ -19,3 +19,6 @@ export async function expectNothingToApply(desk: Desk): Promise<void> {
 }
 
 export const saying = (words: string): unknown => expect.stringContaining(words);
+
+/** The first step of a restore or recovery after its commit. */
+export const COMMITTED = 'Note that the generation serves';

@@ -33,7 +33,11 @@ function stepsOn({ top, place, paths, dataDir, fence, session, shell }: SystemHo
     fence: () => session.run(fenceNodeData, at, {}),
     takeBack: () => session.run(rollBackNodeGeneration, { ...at, staysFenced: false }, {}),
     noteLoss: () =>
-      session.run(revertConfigAndStopNode, { ...at, steps: [], votedIn: { number: 1, startedAtUnixMs: 5 } }, {}),
+      session.run(
+        revertConfigAndStopNode,
+        { ...at, steps: [], votedIn: { id: 'c-00000001', number: 1, startedAtUnixMs: 5 } },
+        {},
+      ),
     setAside: () => apply({ phase, kind: 'setAside', path: dataDir, node: paths, generation: 2 }),
     deleteSetAside: () => session.run(removeOldGenerations, { place: place.name, dataDir, fence }, {}),
     makeFolder: () => apply({ phase, kind: 'folder', path: dataDir, access: ofNode }),

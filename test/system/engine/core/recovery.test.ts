@@ -166,7 +166,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
       await killAtStep({ stateDir, resources, work: ['recover', name] }, step);
     under = await startEngine(stateDir, resources);
     const { preview, operationId } = await beginRecovery(under.client, { clusterId, name });
-    expect(preview.title).toBe('Finish the recovery of orders');
+    expect(preview.title).toBe('Recover orders');
     await succeeded(under.client, operationId);
     const { header } = await until('a write', () => survivor.client.put('after', 'recovery'));
     await expectAllWrites();
@@ -269,7 +269,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
 
     const place = placeOf(2, lost?.nodeId ?? '');
     expect(await exitCodeOf(runByHand(resources.nodeBundlePath, place.config))).toBe(nodeExitCodes.superseded);
-    expect(readFileSync(join(place.dataDir, 'superseded'), 'utf8')).toContain(`${clusterId}/3/`);
+    expect(readFileSync(join(place.dataDir, 'superseded'), 'utf8')).toContain(`${clusterId}/4/`);
     expect(await exitCodeOf(runByHand(resources.nodeBundlePath, place.config))).toBe(nodeExitCodes.superseded);
   });
 });

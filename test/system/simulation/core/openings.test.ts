@@ -12,7 +12,7 @@ afterAll(() => seeds.close());
 const SAME_OPENING_EVERY = 85;
 
 test.for([
-  [5, 'abandonReseed: Check the hosts'],
+  [5, 'abandonReseed: Check for writes that arrived before the stop'],
   [20, 'restart: Report the hosts that did not respond'],
   [25, 'apply: Report the hosts that did not respond'],
   [30, 'followHost: Report the hosts that did not respond'],
@@ -91,3 +91,14 @@ test.for([
 ] as const)('%s', options, async ([, seed]) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
+
+test.for([
+  1_000_100_124, 1_081_490_193, 1_081_490_379, 1_081_490_409, 1_081_490_667, 1_500_000_201, 1_500_000_402,
+  1_500_000_585, 1_500_000_819, 1_500_000_867,
+])(
+  "the advice ends in seed %i, where one console's recovery serves beside another's attempts",
+  options,
+  async (seed) => {
+    expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
+  },
+);

@@ -292,7 +292,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
         await write(stage, { [`${oldGenerationFolder(dataDir, 1)}/${name}`]: content });
       await take();
       const node = { place, member: { nodeId }, dataDir };
-      const votedIn = { number: 1, startedAtUnixMs: 5 };
+      const votedIn = { id: clusterId, number: 1, startedAtUnixMs: 5 };
       await run(revertConfigAndStopNode, { node, fence, votedIn, steps: [step(file(config, '{}'))] });
       const printed = new PassThrough();
       await run(readHostFile, firstStartPathOf(paths, 1), { stdoutTo: printed });

@@ -11,7 +11,7 @@ import { runStepsDeferred } from '../../limits/step-scheduler.ts';
 import type { ClientCall, ClientApiBackend } from '../../backend/backend.ts';
 
 interface ProposingCall {
-  readonly caller: Pick<ApiCaller, 'user' | 'author' | 'isPatient'>;
+  readonly caller: Pick<ApiCaller, 'user' | 'author' | 'isPatient' | 'isConsole'>;
   readonly timeoutMs: number;
   /** See `Requester.call`. */
   readonly counted: ClientCall | undefined;
@@ -24,7 +24,8 @@ export function authorizeAndPropose(
   { caller, timeoutMs, counted }: ProposingCall,
 ): Promise<KvOperationResult> {
   const propose = (user: string | undefined): Promise<KvOperationResult> => {
-    const by = { user, author: caller.author(), isPatient: caller.isPatient, call: counted };
+    const { isPatient, isConsole } = caller;
+    const by = { user, author: caller.author(), isPatient, isConsole, call: counted };
     if (operation.kind !== 'txn' || isConditionalPut(operation.request))
       return backend.propose(operation, timeoutMs, by);
     const afterCheck = (refusal: EtcdError | null): Promise<KvOperationResult> =>

@@ -73,6 +73,7 @@ export function asNextGeneration(
   const generation = { ...nextGeneration(known, renumbered, cluster.createdAtUnixMs), takenBackTo: seed.slot };
   const start = {
     generation: generation.number,
+    startedAtUnixMs: generation.startedAtUnixMs,
     kind: 'restore',
     beganAtUnixMs: cluster.createdAtUnixMs,
     seed: { ...seed, ...seedRoleOf(known) },

@@ -23,19 +23,22 @@ export async function keepInputs(
   folder: string,
   to: string,
 ): Promise<void> {
-  const index = [...takes].map(([disk, taken], at) => {
-    const files = downloadedFiles(folder, at);
-    const slots = existsSync(files.entries) ? taken : [];
-    const { snapshot, chosen, accepted } = disk.survey;
-    const survey = {
-      ...disk.survey,
-      snapshot: disk === base && existsSync(files.snapshot) ? snapshot : null,
-      chosen: clipRanges(chosen, slots),
-      accepted: clipRanges(accepted, slots),
-      isWhole: false,
-    };
-    return { memberSlot: disk.memberSlot, node: nodeNameOf(disk), survey };
-  });
+  // Earlier copies stay where they are. They follow the disks, whose positions name the files.
+  const index = [...takes]
+    .filter(([{ source }]) => !('copy' in source))
+    .map(([disk, taken], at) => {
+      const files = downloadedFiles(folder, at);
+      const slots = existsSync(files.entries) ? taken : [];
+      const { snapshot, chosen, accepted } = disk.survey;
+      const survey = {
+        ...disk.survey,
+        snapshot: disk === base && existsSync(files.snapshot) ? snapshot : null,
+        chosen: clipRanges(chosen, slots),
+        accepted: clipRanges(accepted, slots),
+        isWhole: false,
+      };
+      return { memberSlot: disk.memberSlot, node: nodeNameOf(disk), survey };
+    });
   await writeDurably(join(folder, INDEX_FILE), JSON.stringify(index));
   await mkdir(dirname(to), { recursive: true, mode: 0o700 });
   await rename(folder, to);

@@ -10,9 +10,7 @@ export function recoveryConsentOf(remains: SurvivingData, continues: boolean): D
   const unused = remains.plan.unused
     .flatMap(({ disk }) => ('on' in disk.source ? disk.memberSlot : []))
     .toSorted((a, b) => a - b);
-  const droppedSlots = countSlots(
-    (continues ? remains.droppedByFinishing : remains.dropped).flatMap(({ slots }) => slots),
-  );
+  const droppedSlots = continues ? 0 : countSlots(remains.dropped.flatMap(({ slots }) => slots));
   const kept = {
     keptUpTo: remains.plan.upTo,
     lostSlots,

@@ -62,7 +62,7 @@ export function factsOf(
     const disks = own ? [{ memberSlot: at + 1, survey: { ...survey, ...own }, source }] : [];
     return { member, host: `db${at + 1}`, trouble: own ? null : { kind: 'away', text: '' }, isWritable: true, disks };
   });
-  const nothingSpecial = { toRescue: null, isBehind: false, isBegun: false, without: [], serving: [] };
+  const nothingSpecial = { toRescue: null, without: [], serving: [] };
   return decided({ cluster, status, nodes, releaseVersion: 'now', expired: [], unasked: [], ...nothingSpecial });
 }
 

@@ -1,11 +1,10 @@
 /** Reads what a recovery depends on: the disks that are left, and signs that the majority is not lost. */
 
-import { existsSync } from 'node:fs';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
-import { isUnprovenGeneration, unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
+import { isUnprovenGeneration } from '../../../state/store/pure/reseed-states.ts';
 import type { FailureError } from '../../../state/failures/failure.ts';
 import type { Advice } from '../../../state/failures/pure/advice.ts';
-import { generationOf, type StoredCluster } from '../../../state/store/records.ts';
+import type { StoredCluster } from '../../../state/store/records.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 import { catchRefusal, refusalError } from '../../runner/admission.ts';
 import { probeClientPorts, type PortProbeResults } from './ask-ports.ts';
@@ -18,8 +17,6 @@ export interface RecoveryFacts extends SurvivingData, PortProbeResults {
   readonly without: readonly string[];
   /** Ids of the nodes whose certificates have expired. */
   readonly expired: readonly string[];
-  /** An interrupted recovery has begun its generation, and this console has the snapshot. */
-  readonly isBegun: boolean;
   /** Why this console cannot issue certificates. */
   readonly missingKey?: FailureError | null;
   /** Why this console's record is out of date. Only a preview asks: a run finds that when it takes the lock. */
@@ -42,17 +39,11 @@ export async function findRecoveryFacts(
     expiredOf(deps, cluster),
     findPendingSettingLockouts(deps, cluster),
   ]);
-  const last = cluster.beginnings?.at(-1);
-  const hasSeed = last?.seed.isPlanted || existsSync(deps.seeds.pathOf(cluster.clusterId, generationOf(cluster)));
-  const stage = unfinishedReseed(cluster)?.stage;
-  const isUnfinished = stage === 'begun' || (stage === 'served' && isServing(remains.status) === true);
-  const isBegun = last?.kind === 'recover' && isUnfinished && hasSeed;
   return {
     ...remains,
     ...ports,
     without,
     expired,
-    isBegun,
     lockouts,
     missingKey: await catchRefusal(refuseWithoutCaKey({ deps, cluster })),
     releaseVersion: deps.resources.nodeBundleVersion,

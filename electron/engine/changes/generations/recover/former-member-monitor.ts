@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Operation } from '../../../../contract/model/model.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { newestServedGeneration, describeRivalGeneration } from '../../../monitoring/status/generations.ts';
+import { isAmong, lineageOf } from '../../../state/store/pure/generation-order.ts';
 import { isUnprovenGeneration, unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import { generationOf, type StoredCluster } from '../../../state/store/records.ts';
@@ -80,8 +81,7 @@ export class FormerMemberMonitor {
   /** Records that the generation has served. The console that began it may have been killed before it could do so. */
   async #noteServed({ clusterId, generation }: StoredCluster): Promise<void> {
     const { store, operations, seeds } = this.#deps;
-    // Sync the record first. Samples carry only the generation's number, and another console may have abandoned this
-    // generation and reused the number.
+    // Sync the record first, because another console may have replaced this generation.
     await this.#follower.follow(clusterId);
     const cluster = store.getCluster(clusterId);
     if (cluster === null || !isDeepStrictEqual(cluster.generation, generation)) return;
@@ -93,7 +93,12 @@ export class FormerMemberMonitor {
     const { store, nodes, background } = this.#deps;
     const samples = store
       .listMembers(cluster.clusterId)
-      .flatMap(({ nodeId }) => nodes.observations.node(nodeId)?.sample ?? []);
+      .flatMap(({ nodeId }) => nodes.observations.node(nodeId)?.sample ?? [])
+      .filter(
+        (one) =>
+          one.generation !== generationOf(cluster) ||
+          isAmong(lineageOf(cluster), { number: one.generation, startedAtUnixMs: one.generationStartedAtUnixMs }),
+      );
     const generation = newestServedGeneration(cluster, samples);
     if (isUnprovenGeneration(cluster) && generation === generationOf(cluster))
       background.start('record that the generation has served clients', () => this.#noteServed(cluster));

@@ -28,7 +28,8 @@ export async function refuseIfMajorityReturned(
   const hasServed = servedState(cluster.beginnings?.at(-1), { samples }) === 'yes';
   if (isBegun && hasServed) return;
   const signs = await signsOfLife(deps, cluster, { lost, signal: run.signal });
-  const isRunning = hasServed && cluster.lifecycle !== 'provisioning';
+  // An attempt that has stopped some nodes must be replaced, even if the others have a quorum.
+  const isRunning = hasServed && cluster.lifecycle !== 'provisioning' && stage !== 'stopping';
   if (isRunning && isServing(deps.nodes.status(clusterId)) === true) signs.push(`${cluster.name} has a quorum again`);
   if (isBegun && signs.length === 0 && isHeldBack(deps.nodes.status(clusterId)))
     signs.push('former members have returned');
@@ -36,7 +37,9 @@ export async function refuseIfMajorityReturned(
   throw new FailureError({
     kind: 'consentOutdated',
     message: `The recovery was accepted without ${formatList(lost.map(({ name }) => name)) || 'a quorum'}, but ${formatList(signs)}. ${isBegun ? 'The recovered data has received no writes.' : 'No data was changed.'}`,
-    ...asNextStep(isBegun ? abandonRecoveryAdvice(cluster.name) : previewAgainAdvice(cluster.name)),
+    ...asNextStep(
+      isBegun && !cluster.order?.isFinal ? abandonRecoveryAdvice(cluster.name) : previewAgainAdvice(cluster.name),
+    ),
   });
 }
 

@@ -1,7 +1,4 @@
-/**
- * The steps of a recovery. Until its generation begins, no data is touched, and running it again begins anew. After
- * that, running it again does what is left.
- */
+/** The steps of a recovery. Until its test write commits it, running it again begins anew (see `attempt.ts`). */
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { SalvagedSnapshot } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
@@ -18,14 +15,8 @@ import { takeBackup } from '../../../backups/take-backup.ts';
 import { keepInputs } from '../data-folders/kept-inputs.ts';
 import { writeSalvagedSnapshot } from '../data-folders/salvage.ts';
 import { describeSkippedRolloutHosts } from '../steps/left-out.ts';
-import {
-  continueGenerationSteps,
-  prepareGenerationSteps,
-  setClusterLifecycleStep,
-  type NextGeneration,
-  nextSeedPath,
-  startGenerationSteps,
-} from '../steps/phases.ts';
+import { classifyAttempt, generationsOn, hasBegunGeneration } from '../steps/attempt.ts';
+import * as phases from '../steps/phases.ts';
 import { bumpSeedRevision } from '../steps/revision.ts';
 import { fenceOutdatedNode } from '../steps/fence-outdated.ts';
 import { awaitFirstBackupStep } from '../../install/cluster/first-backup.ts';
@@ -41,7 +32,7 @@ import {
 } from '../../install/cluster/rollout.ts';
 import { stepNameOnHost } from '../../install/host/host-apply.ts';
 import { LEASES_END_WARNING } from '../steps/lease-words.ts';
-import { sharedStepValue, type ChangePlan } from '../../runner/change.ts';
+import type { ChangePlan } from '../../runner/change.ts';
 import { dataChangeSinceConsent, outdatedPreviewError } from '../../runner/data-consent.ts';
 import { dataLossReportOf, summarizeDataLoss } from './account.ts';
 import { recoveryConsentOf } from './consent.ts';
@@ -55,97 +46,123 @@ const BUILD = { ...CLUSTER_WIDE_STEP, step: 'Build the snapshot' };
 
 type Steps = Pick<ChangePlan<ProvisioningDeps>, 'steps' | 'outcome'>;
 
-/** A placeholder, so that hosts can be checked and get their programs before the seed exists. It is never stored. */
-const NO_SEED = { slot: 0, sha256: '0'.repeat(64), bytes: 0, revisionBump: 0, isPlanted: true };
+interface Recovery extends phases.Attempt {
+  /** As found while the nodes still ran, and then as found after their stop. */
+  remains: SurvivingData;
+  isAllSaved: boolean;
+  /** A sentence for the outcome. */
+  kept: string;
+}
 
 export function memoryLossRisk({ name }: StoredMember): PlannedRisk {
   const text = `If the data in the memory of ${name} cannot be saved, it is lost. Unless you accept that, the recovery stops instead.`;
   return { kind: 'loss', subject: 'memory', isPossible: true, text };
 }
 
-/** `facts`: as found while the nodes still ran. */
-export function newRecoverySteps(facts: RecoveryFacts, survivors: readonly SurveyedNode[]): Steps {
-  const { cluster, toRescue } = facts;
-  const names = namesOf(survivors);
-  const nodeIds = survivors.map(({ member }) => member.nodeId);
-  let next: NextGeneration = { nodeIds, seed: NO_SEED, revision: 0 };
-  let isAllSaved = true;
-  const [remains, setRemains] = sharedStepValue<SurvivingData>();
-  const [kept, setKept] = sharedStepValue<string>();
-  const { aim, check, upload, fence, begin } = prepareGenerationSteps({
-    command: { kind: 'recover', without: [...facts.without] },
-    hosts: survivors.map(({ member, host }) => ({ hostId: member.hostId, name: host })),
-    place: cluster.place,
-    needs: 'all',
-    next: () => next,
-    leftOut: facts.nodes.filter((node) => !survivors.includes(node) && mayRun(node)).map(({ member }) => member),
-  });
-  const rescue = (member: StoredMember): ClusterStep => ({
-    id: 'saveMemory',
-    title: 'Save the data that exists only in memory',
-    effect: 'none',
-    says: `Save the state of ${member.name}, which has data in memory that is not on any disk.`,
-    run: async (work) => (isAllSaved = await rescueMemory({ ...work, cluster }, member)),
-  });
+export function recoverySteps(facts: RecoveryFacts, survivors: readonly SurveyedNode[]): Steps {
+  const names = formatList(survivors.map(({ member }) => member.name));
+  const recovery = recoveryOf(facts, survivors);
   const { steps, rollout } = workOn(survivors, [
-    aim,
-    check,
-    upload,
-    ...(toRescue === null ? [] : [rescue(toRescue)]),
-    { ...fence, says: `Stop ${names}, read the disks again, and build one snapshot from them on this computer.` },
+    phases.aimStep(recovery),
+    phases.checkStep(recovery, 'all'),
+    phases.uploadStep(recovery),
+    ...(facts.toRescue === null ? [] : [saveMemoryStep(recovery, facts.toRescue)]),
     {
-      id: 'readDisksAgain',
-      title: 'Read the disks again',
-      rows: [READ_AGAIN],
-      effect: 'none',
-      run: async (work) => setRemains(await readAgain(work, facts, isAllSaved)),
+      ...phases.fenceStep(recovery),
+      says: `Stop ${names}, read the disks again, and build one snapshot from them on this computer.`,
     },
-    {
-      id: 'createInitialSnapshot',
-      title: 'Create the initial snapshot from the disks',
-      rows: [BUILD],
-      effect: 'none',
-      async run(work) {
-        const salvaged = await buildSeed(work, remains());
-        const { plan, origin, nodes } = remains();
-        const away = nodes.flatMap(({ member, trouble }) => (trouble?.kind === 'away' ? member.nodeId : []));
-        // Slots and ballots cannot tell the sides of divergent logs apart.
-        const from = plan.isOneSide ? {} : { origin: { ...origin, away } };
-        next = { nodeIds, isComplete: plan.isComplete, ...from, ...recoverySeedOf(salvaged, facts) };
-        setKept(
-          ` It has ${pluralize(salvaged.keys, 'key')} as of revision ${salvaged.revision}, and continues from revision ${next.revision}.`,
-        );
-      },
-    },
-    begin,
-    ...startGenerationSteps({
+    readAgainStep(recovery, facts),
+    buildSeedStep(recovery, facts),
+    phases.beginStep(recovery, facts.cluster),
+    ...phases.startGenerationSteps({
       setAside: 'Set the current data aside on the hosts. Nothing is deleted.',
       start: `Start ${names} as the whole cluster, with the same endpoints and certificates.`,
       serve: `The revision increases by ${DEFAULT_REVISION_BUMP.toLocaleString('en-US')}, so that watchers resynchronize. ${describeLeases(facts)}`,
     }),
-    ...lastSteps(generationOf(cluster)),
+    ...LAST_STEPS,
   ]);
-  return { steps, outcome: () => outcomeOf(rollout(), kept()) };
+  return { steps, outcome: () => outcomeOf(rollout(), recovery.kept) };
 }
 
-export function resumedRecoverySteps({ cluster, nodes }: RecoveryFacts, survivors: readonly SurveyedNode[]): Steps {
+/** For a recovery that has committed. */
+export function finishingSteps({ nodes }: RecoveryFacts): Steps {
   const members = nodes.filter(({ member }) => !member.isLeaving);
-  const says = `Set the old data aside and start ${namesOf(survivors)} with the recovered data, on the hosts where this has not been done yet.`;
-  const { steps, rollout } = workOn(members, [
-    ...continueGenerationSteps(says),
-    ...lastSteps(generationOf(cluster) - 1),
-  ]);
+  const says = 'Start the recovered nodes that do not run. All writes since the recovery are kept.';
+  const { steps, rollout } = workOn(members, [...phases.continueGenerationSteps(says), ...LAST_STEPS]);
   return { steps, outcome: () => outcomeOf(rollout(), '') };
 }
+
+const LAST_STEPS: readonly ClusterStep[] = [
+  { id: 'stopFormerMembers', title: 'Stop the former members whose hosts respond', run: stopFormer },
+  awaitFirstBackupStep,
+  phases.setClusterLifecycleStep('provisioned'),
+  {
+    id: 'deleteSavedMemory',
+    title: "Delete the copy of a node's memory",
+    effect: 'none',
+    async run({ deps, cluster }) {
+      for (let generation = generationOf(cluster); generation >= 1; generation--)
+        await rm(rescuedStatePath(deps, cluster, generation), { force: true });
+    },
+  },
+];
+
+function recoveryOf(facts: RecoveryFacts, survivors: readonly SurveyedNode[]): Recovery {
+  const { cluster, nodes, served } = facts;
+  const others = nodes.filter((node) => !survivors.includes(node));
+  const { kind } = classifyAttempt(cluster, nodes);
+  // An abandonment reads only the last attempt's founders.
+  const leavesFounderOut = hasBegunGeneration(cluster) && others.some(({ member }) => !member.isLeaving);
+  return {
+    command: { kind: 'recover', without: [...facts.without] },
+    replaces: served === 'yes' && hasBegunGeneration(cluster) ? 'committed' : leavesFounderOut ? 'unknown' : kind,
+    above: Math.max(1, ...generationsOn(nodes).map(({ number }) => number)),
+    hosts: survivors.map(({ member, host }) => ({ hostId: member.hostId, name: host })),
+    nodeIds: survivors.map(({ member }) => member.nodeId),
+    leftOut: others.filter(mayRun).map(({ member }) => member),
+    remains: facts,
+    isAllSaved: true,
+    kept: '',
+  };
+}
+
+const saveMemoryStep = (recovery: Recovery, member: StoredMember): ClusterStep => ({
+  id: 'saveMemory',
+  title: 'Save the data that exists only in memory',
+  effect: 'none',
+  says: `Save the state of ${member.name}, which has data in memory that is not on any disk.`,
+  run: async (work) =>
+    (recovery.isAllSaved = await rescueMemory({ ...work, cluster: recovery.remains.cluster }, member)),
+});
+
+const readAgainStep = (recovery: Recovery, before: RecoveryFacts): ClusterStep => ({
+  id: 'readDisksAgain',
+  title: 'Read the disks again',
+  rows: [READ_AGAIN],
+  effect: 'none',
+  run: async (work) => (recovery.remains = await readAgain(work, before, recovery.isAllSaved)),
+});
+
+const buildSeedStep = (recovery: Recovery, before: RecoveryFacts): ClusterStep => ({
+  id: 'createInitialSnapshot',
+  title: 'Create the initial snapshot from the disks',
+  rows: [BUILD],
+  effect: 'none',
+  async run(work) {
+    const { plan, origin } = recovery.remains;
+    const to = work.deps.seeds.pathOf(work.cluster.clusterId, phases.orderOf(recovery, work).generation.number);
+    const salvaged = await buildSeed(work, plan, to);
+    const { seed, revision } = recoverySeedOf(salvaged, before);
+    // Slots and ballots cannot tell the sides of divergent logs apart.
+    recovery.next = { seed, revision, isComplete: plan.isComplete, ...(!plan.isOneSide && { origin }) };
+    recovery.kept = ` It has ${pluralize(salvaged.keys, 'key')} as of revision ${salvaged.revision}, and continues from revision ${revision}.`;
+  },
+});
 
 function describeLeases({ plan, nodes }: RecoveryFacts): string {
   if (plan.isComplete) return 'Lease TTLs restart.';
   const doubt = nodes.some(({ unread }) => unread) ? 'If the disks form a quorum, lease TTLs restart. Otherwise: ' : '';
   return `${doubt}${LEASES_END_WARNING}`;
-}
-
-function namesOf(nodes: readonly SurveyedNode[]): string {
-  return formatList(nodes.map(({ member }) => member.name));
 }
 
 /** True if the node's host answers and the node may still run in this cluster. */
@@ -159,21 +176,6 @@ function workOn(survivors: readonly SurveyedNode[], steps: readonly RolloutStep[
     cluster: withThisBuildVersions(deps, cluster),
     members,
   }));
-}
-
-/** `replaced`: the number of the generation that was recovered from. */
-function lastSteps(replaced: number): ClusterStep[] {
-  return [
-    { id: 'stopFormerMembers', title: 'Stop the former members whose hosts respond', run: stopFormer },
-    awaitFirstBackupStep,
-    setClusterLifecycleStep('provisioned'),
-    {
-      id: 'deleteSavedMemory',
-      title: "Delete the copy of a node's memory",
-      effect: 'none',
-      run: ({ deps, cluster }) => rm(rescuedStatePath(deps, cluster, replaced), { force: true }),
-    },
-  ];
 }
 
 /** Returns false if saving the node's in-memory data failed and the loss is accepted. */
@@ -232,14 +234,14 @@ async function readAgain(
   return remains;
 }
 
-async function buildSeed(work: ClusterStepContext, { plan }: SurvivingData): Promise<SalvagedSnapshot> {
+async function buildSeed(work: ClusterStepContext, plan: SurvivingData['plan'], to: string): Promise<SalvagedSnapshot> {
   const { deps, cluster, run, log } = work;
   const inputs = join(deps.seeds.inputsDir(cluster.clusterId), String(deps.clock()));
   const usesCopy = [...plan.takes.keys()].some(({ source }) => 'copy' in source);
   const { salvaged } = await run.step(BUILD, async (report) => {
     const made = await writeSalvagedSnapshot(
       deps,
-      { plan, to: nextSeedPath(work), keepInputs: (folder) => keepInputs(plan, folder, inputs) },
+      { plan, to, keepInputs: (folder) => keepInputs(plan, folder, inputs) },
       { signal: run.signal, log, report },
     ).catch((cause: unknown) => {
       const failure = failureOf(cause);
@@ -256,7 +258,7 @@ async function buildSeed(work: ClusterStepContext, { plan }: SurvivingData): Pro
 export function recoverySeedOf(
   { slot, sha256, bytes, revision }: Pick<SalvagedSnapshot, 'slot' | 'sha256' | 'bytes' | 'revision'>,
   { cluster, status }: SurvivingData,
-): Pick<NextGeneration, 'seed' | 'revision'> {
+): Pick<phases.NextGeneration, 'seed' | 'revision'> {
   const seen = status.members.map(({ observation }) => observation?.sample?.revision ?? 0);
   const highest = Math.max(cluster.beginnings?.at(-1)?.revision ?? 0, ...seen);
   return bumpSeedRevision(

@@ -43,7 +43,7 @@ describe('the preview of a recovery', () => {
     const refusal = (more: Partial<RecoveryFacts>) => recoveryPreviewOf({ ...facts, ...more }).refusals.join();
     expect(refusal({})).toBe('');
     expect(refusal({ serving: ['node-2'] })).toMatch(/not lost.*node-2 serves clients/);
-    expect(refusal({ isBehind: true })).toMatch(/^Another console/);
+    expect(refusal({ behind: 'Another console changed it.' })).toMatch(/^Another console/);
     expect(refusal({ without: [nodeIdOf(1)] })).toMatch(/^No node of orders can be recovered/);
   });
 
@@ -132,7 +132,15 @@ describe('the verdict on a recovery', () => {
     [
       { kind: 'recover', generation: 2, hasServed, beganAtUnixMs: NOW, seed: { slot: 101 } },
     ] as StoredCluster['beginnings'];
-  const restoring = { command: { kind: 'restore' }, generation, fenced: [] } as unknown as StoredCluster['order'];
+  const orderOf = (command: object) =>
+    ({ command, generation, fenced: [], before: { nodes: [] } }) as unknown as StoredCluster['order'];
+  const restoring = orderOf({ kind: 'restore' });
+  const interrupted = (hasServed: boolean): Partial<StoredCluster> => ({
+    lifecycle: 'incomplete',
+    generation,
+    beginnings: began(hasServed),
+    order: orderOf({ kind: 'recover', without: [] }),
+  });
   const unreadable = withFirst(two, { trouble: { kind: 'unreadable', text: 'EIO' } });
   const silent = { never: true };
 
@@ -178,11 +186,11 @@ describe('the verdict on a recovery', () => {
   it.each<[string, RecoveryFacts]>([
     ['would start empty', factsOf([{ chosen: [] }, null, null])],
     ['would start with the data of generation 1', decided(withCluster({ generation, beginnings: began(true) }))],
-    ['If node-2 and node-3 accepted writes', decided(withCluster({ generation, beginnings: began(false) }))],
+    ['If node-2 and node-3 accepted writes', decided(withCluster(interrupted(false)))],
     ['node-1 cannot be read', unreadable],
     ['node-2 and node-3 will be former members', alone],
     ['whether db3 is dead', unreadable],
-    ['node-1 will be a former member', { ...withFirst(all, {}, { isLeaving: true }), isBegun: true }],
+    ['node-1 will be a former member', withFirst(all, {}, { isLeaving: true })],
     ['also upgraded', { ...alone, releaseVersion: 'later' }],
     ['tolerates no failure', two],
   ])('includes the warning "%s" where it applies', (warning, facts) => {
@@ -194,46 +202,24 @@ describe('the verdict on a recovery', () => {
     expect(recoveryPreviewOf(alone).warnings.join()).not.toContain('no recovery is needed');
   });
 
-  it('lets former members replace a generation that has a quorum, but only until it has served', () => {
-    const facts = withFirst(seenAs({}), {}, { isLeaving: true });
-    const refusals = (served: RecoveryFacts['served']) => recoveryPreviewOf({ ...facts, served }).refusals;
-    expect([refusals('no'), refusals('yes')]).toEqual([[], [expect.stringContaining('has a quorum')]]);
+  it('begins anew although the nodes of an interrupted recovery have a quorum and answer reads', () => {
+    const facts = { ...all, status: seenAs({}).status, serving: ['node-1'] };
+    const preview = recoveryPreviewOf(decided({ ...facts, cluster: { ...all.cluster, ...interrupted(false) } }));
+    expect(preview).toMatchObject({ title: 'Recover orders', refusals: [], account: { generation: 1 } });
   });
 
-  it('requires the loss to be accepted if finishing drops writes', () => {
-    const droppedByFinishing = [{ source: all.disks[0]!, slots: [{ from: 7, upTo: 7 }], why: 'behindGap' as const }];
-    const facts = { ...all, isBegun: true, droppedByFinishing };
-    const { warnings, consent } = recoveryPreviewOf(facts);
-    expect([lossesIn(facts)?.length, consent?.data?.kept?.droppedSlots]).toEqual([1, 1]);
-    expect(warnings.join()).toContain('1 slot (7) of node-1');
-  });
-
-  it.for([
-    [[], true],
-    [[{ kind: 'formerQuorum', text: '' }], false],
-  ] as const)('with two of three recovered nodes and the alarms %j, finishes: %s', ([alarms, continues]) => {
-    const running = { sample: { generation: 2, activeAlarms: alarms.map((one) => ({ ...one, sinceUnixMs: NOW })) } };
-    const seen = clusterStatusOf(
-      observedExample({ voters: 3, change: { 1: running, 2: running, 3: { never: true } } }),
+  it('only finishes a recovery that has committed and serves', () => {
+    const cluster = { ...all.cluster, ...interrupted(true) };
+    const [serving, down] = [seenAs({}), all].map(({ status }) =>
+      recoveryPreviewOf(decided({ ...all, cluster, status })),
     );
-    const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 8 };
-    const status = { ...seen, cluster: { ...seen.cluster, generation } };
-    const seed = { slot: 100, sha256: '0'.repeat(64), bytes: 1, revisionBump: 0, isPlanted: false };
-    const start = { generation: 2, beganAtUnixMs: NOW, seed, revision: 1, membersBefore: 3, hasServed: false };
-    const cluster = { ...two.cluster, beginnings: [{ ...start, kind: 'recover' as const }] };
-    const { refusals, consent } = recoveryPreviewOf({ ...two, cluster, status, isBegun: true, served: 'no' });
-    expect([refusals, consent?.data?.continues]).toEqual([[], continues]);
-  });
-
-  it('finishes an interrupted recovery only if all its nodes can go on', () => {
-    const previews = [{ ...all, isBegun: true }, { ...two, isBegun: true }, all].map(recoveryPreviewOf);
-    expect(previews.map(({ consent }) => consent?.data?.continues)).toEqual([true, false, false]);
-    expect(previews[0]).toMatchObject({
+    expect(serving).toMatchObject({
       title: 'Finish the recovery of orders',
       losesAll: false,
       account: null,
       warnings: [],
     });
+    expect(down?.title).toBe('Recover orders');
   });
 });
 
@@ -328,13 +314,12 @@ describe('the plan of a recovery', () => {
   });
 
   it('checks the consent before the stop, the decision, the move of the data and the first write', () => {
-    const afterDecision = ['Install the files', expect.stringMatching(/^Write a key/)];
     expect(riskyIn(alone)).toEqual([
       'Store the order, stop the nodes and fence their data',
       'Store and record the next generation',
-      ...afterDecision,
+      'Install the files',
+      expect.stringMatching(/^Write a key/),
     ]);
-    expect(riskyIn({ ...alone, isBegun: true, nodes: alone.nodes.slice(0, 1) })).toEqual(afterDecision);
   });
 
   it('fails its consent check once the cluster has a quorum again', async () => {

@@ -21,7 +21,7 @@ import { recoveryConsentOf } from './consent.ts';
 import { describeDropped } from './dropped.ts';
 import { findRecoveryFacts, type RecoveryFacts, refuseWithoutCaKey } from './facts.ts';
 import { refuseIfMajorityReturned } from './majority-lost.ts';
-import { memoryLossRisk, newRecoverySteps, resumedRecoverySteps } from './recovery-steps.ts';
+import { memoryLossRisk, recoverySteps, finishingSteps } from './recovery-steps.ts';
 import { recoveryCandidatesOf } from './remains.ts';
 import { type RecoveryVerdict, recoveryVerdictOf } from './verdict.ts';
 import type { ChangeCalls } from '../../runner/change-calls.ts';
@@ -69,10 +69,8 @@ export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningDeps> = {
     const verdict = recoveryVerdictOf(facts);
     const { continues, refusals, warnings } = verdict;
     const survivors = facts.nodes.filter((_, at) => verdict.nodes[at]?.survives);
-    const lost = facts.nodes
-      .filter(({ trouble, member }) => trouble?.kind === 'away' && (member.isLeaving || !continues))
-      .map(({ member }) => member);
-    const { steps, outcome } = continues ? resumedRecoverySteps(facts, survivors) : newRecoverySteps(facts, survivors);
+    const lost = facts.nodes.filter(({ trouble }) => trouble?.kind === 'away').map(({ member }) => member);
+    const { steps, outcome } = continues ? finishingSteps(facts) : recoverySteps(facts, survivors);
     const checkConsent = (work: ClusterStepContext) => refuseIfMajorityReturned(work, lost);
     const command = { kind: 'recover' as const, without: [...facts.without] };
     const obstacle = facts.missingKey ?? (agreed && refusals.length === 0 && whatIsNotAgreed(facts, verdict, agreed));
@@ -87,7 +85,7 @@ export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningDeps> = {
       resume: { order: { kind: 'continueChange', cluster: facts.cluster.name, command } },
       consent: recoveryConsentOf(facts, continues),
       risks: refusals.length > 0 ? [] : [...lossRisks(facts, verdict), ...ofMemory, ...head.risks],
-      steps: steps.map((step) => (needsLostMajority(step) ? { ...step, checkConsent } : step)),
+      steps: steps.map((step) => (!continues && needsLostMajority(step) ? { ...step, checkConsent } : step)),
       outcome,
       onFailure: async (work, error) => abandonIfReturned(work, await reseedPlanDefaults.onFailure(work, error)),
     };

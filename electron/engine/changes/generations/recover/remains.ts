@@ -29,8 +29,6 @@ export interface SurvivingData extends RecoveryDecision<SurveyedDisk> {
   readonly status: ClusterStatus;
   /** A running node that has more data in memory than the disks have. The plan relies on saving it to `rescuedStatePath`. */
   readonly toRescue: StoredMember | null;
-  /** A disk is of a generation that this console does not know. */
-  readonly isBehind: boolean;
 }
 
 export interface SurvivorSearchOptions extends RemoteReadOptions {
@@ -91,7 +89,7 @@ export function rivalGenerationSince({ cluster, nodes }: Pick<SurvivingData, 'cl
   // This console's own restore or recovery also fences the disks.
   if (cluster.order !== undefined) return null;
   const later = nodes
-    .flatMap((node) => node.supersededBy ?? [])
+    .flatMap(({ member, supersededBy = [] }) => (member.former?.isRival ? [] : supersededBy))
     .filter((id) => isLaterGeneration(id, generationIdOf(cluster)));
   return later.length === 0 ? null : Math.min(...later.map((id) => parseGenerationId(id).startedAtUnixMs));
 }
@@ -132,7 +130,6 @@ async function withDecision(
     ...found,
     ...decision,
     toRescue: nodes.find(({ member }) => member.memberSlot === rescued?.memberSlot)?.member ?? null,
-    isBehind: [...idsOf(disks), ...unreadIds].some((id) => isLaterGeneration(id, generationIdOf(cluster))),
   };
 }
 

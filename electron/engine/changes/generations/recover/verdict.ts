@@ -1,25 +1,24 @@
 /** Judges whether a recovery may run, which nodes go on, and what it cannot prevent. Pure. */
 
-import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { generationIdOf, parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { RecoveredNode } from '../../../../contract/changes/recovery.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
-import { isHeldBack } from '../../../monitoring/status/unfinished-order.ts';
 import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
 import { type Advice, advice, joinAdvice } from '../../../state/failures/pure/advice.ts';
 import { generationOf, sharesPort } from '../../../state/store/records.ts';
 import { settingRisks } from '../../install/cluster/new-settings.ts';
 import { logsDiffer, describeUnusedDisk } from '../data-folders/pure/compatible-disks.ts';
 import { releaseChangeWarnings } from '../../runner/downgrade.ts';
+import { wasMemberBefore } from '../steps/attempt.ts';
 import { adviceOnDropped, type Dropped } from './dropped.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { SurveyedNode } from '../data-folders/find-disks.ts';
 import { rivalGenerationSince } from './remains.ts';
-import { replacedRecoveryWarnings, unfinishedReseedRefusals } from './unfinished.ts';
+import { isOnlyFinishing, replacedRecoveryWarnings, replacesAttempt, unfinishedReseedRefusals } from './unfinished.ts';
 
 export interface RecoveryVerdict {
-  /** The run only finishes an interrupted recovery. */
+  /** The run only finishes a recovery that has committed. */
   readonly continues: boolean;
   readonly nodes: RecoveredNode[];
   readonly refusals: readonly Advice[];
@@ -30,29 +29,20 @@ export interface RecoveryVerdict {
 }
 
 export function recoveryVerdictOf(facts: RecoveryFacts): RecoveryVerdict {
-  const continues = isContinued(facts);
   const nodes = facts.nodes.map((node) => nodeOf(node, facts));
-  const survivors = nodes.filter(({ survives }) => survives);
-  const ofOrder = unfinishedReseedRefusals(facts, continues);
   const behind = facts.behind ? [facts.behind] : [];
-  const dropped = continues ? facts.droppedByFinishing : facts.dropped;
-  const losesAll = !continues && (facts.losesAll || rivalGenerationSince(facts) !== null);
-  const loss = { dropped, losesAll };
-  const away = nodes.flatMap(({ disk, host }) => (disk === 'away' ? host : []));
-  const ofDropped = dropped.length === 0 ? [] : [adviceOnDropped(dropped, away)];
-  if (continues) {
-    const former = nodes.filter((_, at) => facts.nodes[at]?.member.isLeaving);
-    const warnings = [...ofDropped, ...unreadableWarnings(facts), ...formerWarnings(facts, former)];
-    const shown = nodes.map((node, at) => {
-      const isLeftOut = !former.includes(node) && (!node.survives || facts.nodes[at]?.isEmptied);
-      return isLeftOut ? { ...node, survives: false, staysMember: true } : node;
-    });
-    const refusals = [...behind, ...ofOrder];
-    return { continues, nodes: shown, refusals, warnings: ofOrder.length === 0 ? warnings : [], ...loss };
+  if (isOnlyFinishing(facts)) {
+    const shown = facts.nodes.map((node) => finishedNodeOf(node, facts));
+    return { continues: true, nodes: shown, refusals: behind, warnings: [], dropped: [], losesAll: false };
   }
-  const refusals = [ofOrder, refusalsOf(facts, survivors), behind].find(({ length }) => length > 0) ?? [];
+  const survivors = nodes.filter(({ survives }) => survives);
+  const { dropped } = facts;
+  const losesAll = facts.losesAll || rivalGenerationSince(facts) !== null;
+  const away = nodes.flatMap(({ disk, host }) => (disk === 'away' ? host : []));
+  const refusals =
+    [behind, unfinishedReseedRefusals(facts), refusalsOf(facts, survivors)].find(({ length }) => length > 0) ?? [];
   const warnings = [
-    ...ofDropped,
+    ...(dropped.length === 0 ? [] : [adviceOnDropped(dropped, away)]),
     ...restoreWarnings(facts),
     ...reinstalledWarnings(facts),
     ...(losesAll ? [describeTotalLoss(facts)] : replacedRecoveryWarnings(facts)),
@@ -62,31 +52,30 @@ export function recoveryVerdictOf(facts: RecoveryFacts): RecoveryVerdict {
     ...otherWarnings(facts, survivors),
     ...(hasExpired(facts, survivors) ? [renewal(facts, 'afterwards')] : []),
   ];
-  return { continues, nodes, refusals, warnings: refusals.length === 0 ? warnings : [], ...loss };
+  return { continues: false, nodes, refusals, warnings: refusals.length === 0 ? warnings : [], dropped, losesAll };
 }
 
-/**
- * True if an interrupted recovery can resume rather than restart. It can resume without a minority of nodes that are
- * wiped, or that are unreachable while the others serve.
- */
-function isContinued({ isBegun, nodes, without, status }: RecoveryFacts): boolean {
-  const members = nodes.filter(({ member }) => !member.isLeaving);
-  const isSpared = ({ trouble }: SurveyedNode) =>
-    trouble?.kind === 'away' && isServing(status) === true && !isHeldBack(status);
-  if (!isBegun || !members.every((node) => isFit(node, without) || isSpared(node))) return false;
-  return isMajority(members.filter(({ trouble, isEmptied }) => trouble === null && !isEmptied).length, members.length);
+/** The members are settled by then. One that cannot start is left for later. */
+function finishedNodeOf(node: SurveyedNode, facts: RecoveryFacts): RecoveredNode {
+  const survives = !node.member.isLeaving && isFit(node, []) && !node.isEmptied;
+  return { ...nodeOf(node, facts), survives, ...(!survives && !node.member.isLeaving && { staysMember: true }) };
 }
 
 function isFit({ member, trouble, isWritable }: SurveyedNode, without: readonly string[]): boolean {
   return trouble === null && isWritable && member.moving === null && !without.includes(member.nodeId);
 }
 
-function mayGoOn(node: SurveyedNode, { nodes, without, status }: RecoveryFacts): boolean {
+function mayGoOn(node: SurveyedNode, facts: RecoveryFacts): boolean {
+  const { cluster, nodes, without, status } = facts;
   // An interrupted replacement has not yet deleted the removed node whose ports this node is meant to take.
   const lacksPorts = status.leaving.some((old) => !old.former && sharesPort(old, node.member));
   if (lacksPorts && node.disks.length === 0 && nodes.some((one) => one !== node && isFit(one, without))) return false;
-  // A former member may hold the only copy of some writes. It rejoins only if no current member survives.
-  const isNeeded = !node.member.isLeaving || nodes.every((one) => one.member.isLeaving || !isFit(one, without));
+  // An attempt that has not committed has removed nobody.
+  const isMember = (one: SurveyedNode) =>
+    !one.member.isLeaving ||
+    (cluster.order !== undefined && replacesAttempt(facts) && wasMemberBefore(cluster.order, one));
+  // A former member may hold the only copy of some writes. It rejoins only if no member survives.
+  const isNeeded = isMember(node) || nodes.every((one) => !isMember(one) || !isFit(one, without));
   return isNeeded && isFit(node, without);
 }
 
@@ -134,28 +123,22 @@ function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): 
   const { cluster, status, serving, nodes } = facts;
   const { name } = cluster;
   if (cluster.lifecycle === 'destroying') return [`${name} is partly destroyed.`];
-  if (facts.isBehind) {
-    const host = nodes.find(({ trouble }) => trouble === null)?.host;
-    return [
-      advice(`Another console has recovered or restored ${name}. Adopt it again.`, { kind: 'adoptCluster', host }),
-    ];
-  }
-  const isReturning = (node: string) =>
-    survivors.some((one) => one.name === node) && nodes.some(({ member }) => member.name === node && member.isLeaving);
-  // A generation that has not served may be replaced even if its nodes have a quorum: by former members, or if it is
-  // an interrupted recovery's, which refuses writes.
-  const isRecovered = cluster.beginnings?.at(-1)?.kind === 'recover';
-  const isReplaced = facts.served !== 'yes' && (isRecovered || survivors.some((one) => isReturning(one.name)));
-  if (isServing(status) === true && !isReplaced) {
+  const isReplacing = replacesAttempt(facts);
+  if (isServing(status) === true && !isReplacing) {
     const replace = advice('Replace the nodes that are lost.', { kind: 'replaceNode', cluster: name });
     const isWhole = status.working.length === status.voters.length;
     return [joinAdvice([`${name} has a quorum, so there is nothing to recover.`, ...(isWhole ? [] : [replace])])];
   }
+  // Nodes that take the place of an interrupted attempt, and former members that rejoin, are stopped and read first.
+  const isStopped = (node: string) =>
+    nodes.some(({ member, trouble }) => {
+      const survives = survivors.some(({ nodeId }) => nodeId === member.nodeId);
+      return member.name === node && (member.isLeaving ? survives : isReplacing && trouble?.kind !== 'away');
+    });
   const following = status.members.filter(({ sample }) => isServing(status) === null && sample?.believedLeader);
   const signs = [
-    ...following.map((member) => `${member.name} follows a leader`),
-    // Former members that take the place of an interrupted recovery's nodes are stopped and read first.
-    ...serving.filter((node) => !isReturning(node)).map((node) => `${node} serves clients`),
+    ...following.flatMap(({ name: node }) => (isStopped(node) ? [] : `${node} follows a leader`)),
+    ...serving.flatMap((node) => (isStopped(node) ? [] : `${node} serves clients`)),
   ];
   if (signs.length > 0)
     return [
@@ -259,7 +242,7 @@ function needlessWarnings(facts: RecoveryFacts): Advice[] {
   return [advice(text, ...starts)];
 }
 
-function formerWarnings({ status, isBegun }: RecoveryFacts, nodes: readonly RecoveredNode[]): Advice[] {
+function formerWarnings({ status, served }: RecoveryFacts, nodes: readonly RecoveredNode[]): Advice[] {
   const former = nodes.filter(({ survives }) => !survives);
   if (former.length === 0) return [];
   const names = formatList(former.map(({ name }) => name));
@@ -271,7 +254,7 @@ function formerWarnings({ status, isBegun }: RecoveryFacts, nodes: readonly Reco
   const hosts = formatList(away.map(({ host }) => host));
   const [is, its] = away.length === 1 ? ['is', 'its node'] : ['are', 'their nodes'];
   const can =
-    isBegun || away.length >= status.quorumSize
+    served !== 'yes' || away.length >= status.quorumSize
       ? 'can form a quorum and acknowledge writes that the recovered cluster never gets, and grant the same locks a second time'
       : 'can serve serializable reads from the old data';
   return [

@@ -9,7 +9,8 @@ import {
 import type { OldGenerationData } from '../../../../contract/changes/restore.ts';
 import { keysOfSnapshot } from '../../../backups/backup-keys.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import type { StoredCluster } from '../../../state/store/records.ts';
+import { isAmong, lineageOf } from '../../../state/store/pure/generation-order.ts';
+import { generationOf, type StoredCluster } from '../../../state/store/records.ts';
 import { type RemoteReadOptions, connectToNodeHost, surveyDataFolder } from '../data-folders/read-folder.ts';
 import {
   type SurveyedDisk,
@@ -18,7 +19,6 @@ import {
   withSalvagedSnapshot,
   writeSalvagedSnapshot,
 } from '../data-folders/salvage.ts';
-import { nextSeedPath } from '../steps/phases.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 import { describeUnusedDisk } from '../data-folders/pure/compatible-disks.ts';
 import { planSalvage, type SalvagePlan } from '../data-folders/pure/salvage-plan.ts';
@@ -65,7 +65,7 @@ export async function restoreSourceFromOldGeneration(
       refuseGaps(plan, { cluster, generation });
       const { slot, sha256, bytes, revision } = await writeSalvagedSnapshot(
         deps,
-        { plan, to: nextSeedPath(rollout) },
+        { plan, to: deps.seeds.pathOf(cluster.clusterId, generationOf(cluster) + 1) },
         at,
       );
       return { seed: { slot, sha256, bytes, revisionBump: 0, isPlanted: false }, revision };
@@ -127,7 +127,7 @@ type Generation = OldGenerationData['generations'][number];
 
 /** Warns if fewer than half of the disks can be read. Half is enough, because each acknowledged write is on a majority. */
 function doubtsAbout({ generation, copies }: Generation, { beginnings }: StoredCluster): string[] {
-  const members = beginnings?.find((one) => one.generation === generation + 1)?.membersBefore ?? 0;
+  const members = beginnings?.find((one) => one.generation > generation)?.membersBefore ?? 0;
   if (!isMajority(members - copies.length, members)) return [];
   return [`Only ${copies.length} of its ${members} nodes can be read, so its last writes may be missing.`];
 }
@@ -145,12 +145,9 @@ async function disksOf(
       return [{ memberSlot: member.memberSlot, source, survey: await surveyDataFolder(deps, source, at) }];
     }),
   );
-  // A folder without a superblock names no generation, so fall back on the folder's name.
-  return disks
-    .flat()
-    .filter(
-      ({ survey: { generationId } }) => generationId === null || parseGenerationId(generationId).number === generation,
-    );
+  // Another console's attempt may have had the same number. A folder without a superblock has only its name.
+  const name = lineageOf(cluster).filter(({ number }) => number === generation);
+  return disks.flat().filter(({ survey: { generationId: id } }) => id === null || isAmong(name, parseGenerationId(id)));
 }
 
 /** Undoing a restore must not replace working data with damaged data. */

@@ -11,13 +11,7 @@ import { generationOf, type StoredMember } from '../../../state/store/records.ts
 import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { snapshotRevisions } from '../data-folders/salvage-scripts.ts';
 import { describeSkippedRolloutHosts } from '../steps/left-out.ts';
-import {
-  continueGenerationSteps,
-  prepareGenerationSteps,
-  setClusterLifecycleStep,
-  type NextGeneration,
-  startGenerationSteps,
-} from '../steps/phases.ts';
+import * as phases from '../steps/phases.ts';
 import { bumpSeedRevision } from '../steps/revision.ts';
 import { reseedPlanDefaults } from '../steps/stored-order.ts';
 import { awaitFirstBackupStep } from '../../install/cluster/first-backup.ts';
@@ -32,7 +26,7 @@ import {
 } from '../../install/cluster/rollout.ts';
 import { LEASES_END_WARNING } from '../steps/lease-words.ts';
 import { previewOfPlan } from '../../runner/admission.ts';
-import { type Change, sharedStepValue } from '../../runner/change.ts';
+import type { Change } from '../../runner/change.ts';
 import { dataChangeSinceConsent, outdatedPreviewError } from '../../runner/data-consent.ts';
 import { isRiskAccepted, refuseUnacceptedRisks } from '../../runner/risks.ts';
 import { judgeRestoreCommand, describeNodesKeepingOldData } from './consent.ts';
@@ -119,17 +113,9 @@ function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted
   const { cluster, source, hosts } = facts;
   const nodes = startedNodes(facts);
   const { storeSource } = source;
-  const [next, handOn] = sharedStepValue<NextGeneration>();
-  const command = source.command(revisionBump);
-  const { aim, check, upload, fence, begin } = prepareGenerationSteps({
-    command,
-    hosts,
-    place: cluster.place,
-    needs: 'majority',
-    next,
-  });
+  const attempt: phases.Attempt = { command: source.command(revisionBump), hosts };
   const stop: RolloutStep = {
-    ...fence,
+    ...phases.fenceStep(attempt),
     says: `Stop ${nodes}.${storeSource ? '' : ' Clients get no responses until step 4.'}`,
     // Check the consent here, because this step determines which nodes keep the old data.
     checkConsent: (rollout) => refuseOthersLeft(rollout, accepted),
@@ -141,33 +127,36 @@ function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted
       title: 'Create the initial snapshot',
       effect: 'none',
       rows: storeSource ? [READ] : [READ, FIND_HIGHEST],
-      run: async (rollout) => handOn(await makeRestoreSeed(rollout, source, revisionBump)),
+      run: async (rollout) => (attempt.next = await makeRestoreSeed(rollout, source, revisionBump)),
     },
-    aim,
-    check,
-    { ...upload, says: `Send ${source.name} to the hosts, while ${cluster.name} is still running.` },
+    phases.aimStep(attempt),
+    phases.checkStep(attempt, 'majority'),
+    {
+      ...phases.uploadStep(attempt),
+      says: `Send ${source.name} to the hosts, while ${cluster.name} is still running.`,
+    },
     stop,
     ...(storeSource ? [{ id: 'storeSource', title: 'Store how to reach the source', run: storeSource }] : []),
-    begin,
-    ...startGenerationSteps({
+    phases.beginStep(attempt, cluster),
+    ...phases.startGenerationSteps({
       setAside: `Set the current data aside on each host. It is not deleted${storeSource ? '' : ', and you can roll back to it'}.`,
       start: storeSource
         ? `Start ${nodes} as a standby.`
         : `Start ${nodes} at a revision ${revisionBump.toLocaleString('en-US')} above the highest so far, so that watchers resynchronize.`,
     }),
     awaitFirstBackupStep,
-    setClusterLifecycleStep('provisioned'),
+    phases.setClusterLifecycleStep('provisioned'),
   ]);
 }
 
-/** Resuming keeps the writes that the nodes have acknowledged since the restore was interrupted. */
+/** The hosts have the seed. If the restore has committed, the writes since then are kept. */
 function continuing(facts: RestoreFacts) {
   const says = `Set the old data aside and start ${startedNodes(facts)} with ${facts.source.name}, on the hosts where this has not been done yet.`;
   const steps = [
     readClusterRecordStep,
-    ...continueGenerationSteps(says),
+    ...phases.continueGenerationSteps(says),
     awaitFirstBackupStep,
-    setClusterLifecycleStep('provisioned'),
+    phases.setClusterLifecycleStep('provisioned'),
   ];
   return createRolloutSteps(steps, ({ deps, cluster }) => ({ cluster: withThisBuildVersions(deps, cluster) }));
 }
@@ -180,7 +169,7 @@ export async function makeRestoreSeed(
   rollout: Rollout,
   source: ResolvedRestoreSource,
   bump: number,
-): Promise<NextGeneration> {
+): Promise<phases.NextGeneration> {
   const { run, log } = rollout;
   const made = await run.step(READ, async (report) => {
     const { seed, revision } = await source.makeSeed(rollout, { log, report });

@@ -64,14 +64,13 @@ export const removeOldGenerations: HostShellScript<{ place: InstallMode; dataDir
 export async function findOldGenerationData(deps: ClusterContext, cluster: StoredCluster): Promise<OldGenerationData> {
   const { beginnings = [] } = cluster;
   if (cluster.generation === undefined) return { generations: [], unknownOn: [] };
-  const members = recoveryCandidatesOf(deps, cluster).filter(({ former }) => !former?.isRival);
+  const members = recoveryCandidatesOf(deps, cluster);
   const answers = await Promise.allSettled(members.map((member) => copiesOf(deps, cluster, member)));
   const copies = answers.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
-  const beginningOf = (wanted: number) => beginnings.find(({ generation }) => generation === wanted);
   const generations = [...Map.groupBy(copies, ({ generation }) => generation)].map(([generation, found]) => ({
     generation,
-    untilUnixMs: beginningOf(generation + 1)?.beganAtUnixMs ?? null,
-    hasServed: beginningOf(generation)?.hasServed ?? true,
+    untilUnixMs: beginnings.find((one) => one.generation > generation)?.beganAtUnixMs ?? null,
+    hasServed: beginnings.find((one) => one.generation === generation)?.hasServed ?? true,
     copies: found.map(({ copy }) => copy),
   }));
   return {
@@ -93,7 +92,9 @@ async function copiesOf(deps: ClusterContext, cluster: StoredCluster, member: St
   const { host, dataDir, place, login } = on;
   const config = isFormer ? place.node(member.nodeId).config : null;
   const found = await deps.port.read(listOldGenerations, { dataDir, config }, { login, signal });
-  return found.map(({ generation, isOwn, bytes }) => {
+  // The later generations of a node that another console has recovered are not this cluster's.
+  const shared = found.filter(({ generation }) => !member.former?.isRival || generation === 1);
+  return shared.map(({ generation, isOwn, bytes }) => {
     const copy = {
       node: member.name,
       host: host.name,

@@ -21,7 +21,7 @@ export interface ResolvedRestoreSource {
   readonly warnings: readonly Advice[];
   /** Reads all of the data, so only a preview calls it. Changes no host. Throws if the data cannot be read. */
   readonly keys: () => Promise<RestoredContent>;
-  /** Writes the seed to `nextSeedPath`. Its revision is not raised yet. */
+  /** Writes the next generation's seed file. Its revision is not raised yet. */
   readonly makeSeed: (
     rollout: Rollout,
     at: { log: CommandLog; report: StepProgressReporter },

@@ -1,59 +1,41 @@
 import { expect, it } from 'vitest';
 import type { StoredReseedRequest, StoredCluster, StoredMember } from '../../../state/store/records.ts';
 import type { ClusterStepContext } from '../../install/cluster/rollout.ts';
-import { callFailure } from '../../runner/fleet-under-test.ts';
-import { abandonGenerationChange, previewAbandonGeneration } from './abandon.ts';
+import { classifyAttempt } from './attempt.ts';
+import { type DiskExample, interruptedAttempt, surveyedNodes } from './attempt-under-test.ts';
+import { abandonGenerationChange, cannotAbandonError, previewAbandonGeneration } from './abandon.ts';
 
 const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 };
 const fenced = [1, 2].map((slot) => ({ nodeId: `n-${slot}`, didRun: slot === 1 }));
 const members = [1, 2, 3].map((slot) => ({ nodeId: `n-${slot}` }) as StoredMember);
 
 /** `hasServed` missing: the generation has not begun. */
-function planOf({ kind = 'restore', hasServed, away = [] }: { kind?: string; hasServed?: boolean; away?: string[] }) {
-  const order = { command: { kind }, generation, fenced } as unknown as StoredReseedRequest;
+function planOf({ hasServed }: { hasServed?: boolean }) {
+  const order = { command: { kind: 'restore' }, generation, fenced, before: {} } as unknown as StoredReseedRequest;
   const begun = hasServed !== undefined && { generation, beginnings: [{ hasServed, seed: { slot: 40 } }] };
   const cluster = { clusterId: 'c-1', name: 'orders', lifecycle: 'incomplete', order, ...begun } as StoredCluster;
-  const signal = new AbortController().signal;
-  return abandonGenerationChange.plan({ clusterId: 'c-1', order, signal }, { cluster, members, nodes: [], away });
+  return abandonGenerationChange.plan({ clusterId: 'c-1', order }, { cluster, members });
 }
 
-it('abandoning is refused while a host is away, with advice on how to continue without it', () => {
-  const routesOf = (kind: string, away: string[]) =>
-    callFailure(planOf({ kind, hasServed: false, away }))?.remedies?.map((remedy) => remedy.kind);
-  expect(routesOf('restore', [])).toBeUndefined();
-  expect(routesOf('restore', ['db3'])).toEqual(['checkHosts', 'continueChange']);
-  expect(routesOf('restore', ['db2', 'db3'])).toEqual(['checkHosts', 'recoverCluster']);
-  expect(routesOf('recover', ['db3'])).toEqual(['checkHosts', 'recoverCluster']);
+it('a refusal to abandon says how to continue without the hosts that are away', () => {
+  const routesOf = (kind: string, disks: Record<number, DiskExample>) => {
+    const cluster = interruptedAttempt({ command: { kind } });
+    const state = classifyAttempt(cluster, surveyedNodes(disks));
+    return cannotAbandonError({ cluster, members }, cluster.order!, state).failure.remedies?.map((one) => one.kind);
+  };
+  expect(routesOf('restore', { 1: { chosenUpTo: 41 } })).toEqual(['continueChange']);
+  expect(routesOf('restore', { 2: 'away' })).toEqual(['checkHosts', 'continueChange']);
+  expect(routesOf('restore', { 1: 'wiped', 2: 'away' })).toEqual(['checkHosts', 'recoverCluster']);
+  expect(routesOf('recover', { 1: 'wiped', 2: 'away' })).toEqual(['checkHosts', 'continueChange']);
 });
 
 it('looks for writes before and after it stops a generation, and only then puts the data back', () => {
   const stages = (hasServed?: boolean) =>
     planOf(hasServed === undefined ? {} : { hasServed }).steps.flatMap(
-      ({ title }) => /^(Check(?=.* writes)|Refuse(?= to lose)|Stop|Restore)/.exec(title)?.[0] ?? [],
+      ({ title }) => /^(Check(?=.* writes)|Stop|Restore)/.exec(title)?.[0] ?? [],
     );
-  expect(stages(false)).toEqual(['Check', 'Refuse', 'Stop', 'Check', 'Refuse', 'Restore']);
-  expect(stages()).toEqual(['Restore']);
-});
-
-it('is refused before its first change once the generation has served', async () => {
-  const { steps, cluster } = planOf({ hasServed: true });
-  const work = { cluster } as ClusterStepContext;
-  const firstChange = steps.findIndex(({ effect }) => effect !== 'none');
-  const inspect = async () => {
-    for (const step of steps.slice(0, firstChange)) if (step.applies?.(work) !== false) await step.run(work);
-  };
-  await expect(inspect()).rejects.toMatchObject({ failure: { kind: 'refused' } });
-});
-
-it('neither refuses nor restarts the new generation while no write was seen', () => {
-  const { steps, cluster } = planOf({ hasServed: false });
-  const guarded = steps.filter(({ title }) => /^(Refuse|Leave out|Install)/.test(title));
-  expect(guarded.map(({ applies }) => applies?.({ cluster } as ClusterStepContext))).toEqual([
-    false,
-    false,
-    false,
-    false,
-  ]);
+  expect(stages(false)).toEqual(['Check', 'Stop', 'Check', 'Restore']);
+  expect(stages()).toEqual(['Check', 'Restore']);
 });
 
 it('puts back and starts the nodes that were not fenced only if the generation has begun', async () => {

@@ -36,25 +36,25 @@ function nodeWithData() {
       .toSorted()
       .map((name) => join(paths.stateDir, name))
       .map((path) => (statSync(path).isFile() ? `${path}: ${readFileSync(path, 'utf8')}` : path));
-  const beginGeneration = () => {
-    run(fenceScript({ ...at, node }));
+  const beginGeneration = (number = 2, id = generationId) => {
+    run(fenceScript({ ...at, generationId: id, node }));
     const resource = {
       phase: 'Configuration',
       kind: 'setAside',
       path: paths.dataDir,
       node: paths,
-      generation: 2,
+      generation: number,
     } as const;
     const step = {
       resource,
       change: 'update',
       diff: null,
       why: '',
-      to: oldGenerationFolder(paths.dataDir, 1),
+      to: oldGenerationFolder(paths.dataDir, number - 1),
     } as const;
     run(hostStepsScript([step], { place: 'home', runDir: paths.runDir }));
-    fill(generationId);
-    write(firstStartPathOf(paths, 2), 'born');
+    fill(id);
+    write(firstStartPathOf(paths, number), 'born');
   };
   fill('c-00000001');
   write(join(paths.dataDir, 'recorder/seconds'), 'the flight record');
@@ -90,19 +90,24 @@ describe.skipIf(process.platform !== 'linux')('the fence of a data folder (needs
     expect(files()).toEqual(fenced);
   });
 
-  it('a repeated rollback restores the previous data, wherever the first was interrupted', () => {
-    for (let allowed = 0; ; allowed++) {
-      const { node, run, files, beginGeneration, env } = nodeWithData();
-      const before = files();
-      beginGeneration();
-      const script = rollBackGenerationScript({ ...at, node, staysFenced: false });
-      const counted = `left=${allowed}\n${['mv', 'rm', 'rmdir'].map((name) => `${name}() { [ $((left -= 1)) -ge 0 ] || exit 99; command ${name} "$@"; }`).join('\n')}\nsync() { :; }\n`;
-      const { status } = spawnSync('sh', [], { input: counted + script, env });
-      run(`sync() { :; }\n${script}`);
-      expect(files(), `cut off after ${allowed} changes`).toEqual(before);
-      if (status === 99) continue;
-      expect([status, allowed > 10]).toEqual([0, true]);
-      return;
-    }
-  });
+  it.for([1, 2])(
+    'a repeated rollback of %i attempts restores the previous data, wherever it was interrupted',
+    (count) => {
+      const second = { generationId: 'c-00000001/3/1700000000001', earlierIds: [generationId] };
+      for (let allowed = 0; ; allowed++) {
+        const { node, run, files, beginGeneration, env } = nodeWithData();
+        const before = files();
+        beginGeneration();
+        if (count > 1) beginGeneration(3, second.generationId);
+        const script = rollBackGenerationScript({ ...at, ...(count > 1 && second), node, staysFenced: false });
+        const counted = `left=${allowed}\n${['mv', 'rm', 'rmdir'].map((name) => `${name}() { [ $((left -= 1)) -ge 0 ] || exit 99; command ${name} "$@"; }`).join('\n')}\nsync() { :; }\n`;
+        const { status } = spawnSync('sh', [], { input: counted + script, env });
+        run(`sync() { :; }\n${script}`);
+        expect(files(), `cut off after ${allowed} changes`).toEqual(before);
+        if (status === 99) continue;
+        expect([status, allowed > 10]).toEqual([0, true]);
+        return;
+      }
+    },
+  );
 });

@@ -107,7 +107,7 @@ interface StopInput {
   readonly steps: readonly HostStep[] | null;
   readonly fence: LockFence;
   /** The previous generation, if it has served. */
-  readonly votedIn?: Pick<GenerationId, 'number' | 'startedAtUnixMs'> | undefined;
+  readonly votedIn?: (Pick<GenerationId, 'number' | 'startedAtUnixMs'> & { readonly id: string }) | undefined;
 }
 
 /** Restores the node's previous configuration, then stops the node. */
@@ -141,8 +141,9 @@ export function lostDiskStartRecord(nodeId: string, bornAtUnixMs: number): strin
 function noteLostData({ place, member, dataDir }: Node, votedIn: NonNullable<StopInput['votedIn']>): string {
   const firstStart = shellQuote(firstStartPathOf(place.node(member.nodeId), votedIn.number));
   const text = shellQuote(lostDiskStartRecord(member.nodeId, votedIn.startedAtUnixMs));
-  return `data=${shellQuote(dataDir)}
-for kept in ${firstStart} "$data/${FORMER_SUPERBLOCK_FILE}" "$data"/${OLD_GENERATION_PREFIX}*/log; do [ ! -e "$kept" ] || exit 0; done
+  return `aside=${shellQuote(oldGenerationFolder(dataDir, votedIn.number))}
+for kept in ${firstStart} "$aside"/log "$aside".*/log; do [ ! -e "$kept" ] || exit 0; done
+! grep -sqaF -- ${shellQuote(`"${votedIn.id}"`)} ${shellQuote(`${dataDir}/${FORMER_SUPERBLOCK_FILE}`)} || exit 0
 (umask 022; set -C; printf %s ${text} > ${firstStart})
 sync ${firstStart} "$(dirname ${firstStart})"`;
 }
@@ -165,12 +166,12 @@ fi`;
 
 interface RollbackInput extends FenceInput {
   readonly staysFenced: boolean;
-  /** Other generation ids whose fences are removed too. */
+  /** The attempts before it, oldest first. They are rolled back too. */
   readonly earlierIds?: readonly string[] | undefined;
 }
 
 /**
- * Rolls one node back from a generation that acknowledged no write: deletes the generation's files, restores the
+ * Rolls one node back from generations that acknowledged no write: deletes their files, restores the
  * previous data, and removes the fence unless `staysFenced`. The script is safe to repeat or interrupt.
  */
 export const rollBackNodeGeneration: HostShellScript<RollbackInput> = {
@@ -189,21 +190,33 @@ export function rollBackGenerationScript({
   earlierIds = [],
 }: RollbackInput): string {
   const { place, member, dataDir } = node;
-  const generation = parseGenerationId(generationId);
-  const ofGeneration = [firstStartPathOf(place.node(member.nodeId), generation.number), seedPath(place, member.nodeId)];
-  const lines = [
-    `data=${shellQuote(dataDir)}; id=${shellQuote(generationId)}; fences=${shellQuote([generationId, ...earlierIds].join('\n'))}`,
-    '[ -d "$data" ] || exit 0',
-    findSetAside(node, generation),
+  const rollBack = (id: string, at: number, { length }: readonly string[]) => [
+    `id=${shellQuote(id)}`,
+    findSetAside(node, parseGenerationId(id)),
     refuseSymlinkScript('$aside'),
     refuseSymlinkScript('$aside.part'),
     deleteGeneration,
-    `rm -f -- ${ofGeneration.map(shellQuote).join(' ')}`,
+    `rm -f -- ${shellQuote(firstStartPathOf(place.node(member.nodeId), parseGenerationId(id).number))}`,
     putBack,
-    staysFenced ? hideSuperblock(node) : unfence,
+    staysFenced && at === length - 1 ? hideSuperblock(node) : unfence,
+  ];
+  const lines = [
+    `data=${shellQuote(dataDir)}; fences=${shellQuote([generationId, ...earlierIds].join('\n'))}`,
+    '[ -d "$data" ] || exit 0',
+    `rm -f -- ${shellQuote(seedPath(place, member.nodeId))}`,
+    ...generationsToRollBack({ generationId, earlierIds }).flatMap(rollBack),
     'sync "$data"',
   ];
   return exclusiveHostScript([inFoldersOf(node, lines)], { place: place.name, fence });
+}
+
+/** Newest first. Of the attempts that share a number, only the last has begun its generation. */
+export function generationsToRollBack({
+  generationId,
+  earlierIds = [],
+}: Omit<RollbackInput, 'node' | 'fence' | 'staysFenced'>) {
+  const lastOfNumber = new Map([...earlierIds, generationId].map((id) => [parseGenerationId(id).number, id]));
+  return [...lastOfNumber.values()].toReversed();
 }
 
 /** The fence file was moved along with the data that was set aside. */

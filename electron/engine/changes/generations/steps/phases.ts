@@ -2,12 +2,11 @@
  * The steps that begin a cluster's next generation: the same nodes start again from one snapshot, the seed, and their
  * data is set aside. Restoring in place, going back and recovering are sequences of these steps.
  *
- * The request is stored before the first node stops, and each node's data is fenced as it stops. So from then on no
- * node takes a write that the seed lacks, whatever starts it. `begin` makes the new generation the desired state. Until
- * that generation has served, the request can be abandoned.
+ * The attempt is recorded on the hosts before the first node stops, and each node's data is fenced as it stops. So
+ * from then on no node takes a write that the seed lacks, whatever starts it. The new nodes refuse all writes but the
+ * console's test write, which commits the attempt. `attempt.ts` says what happens after an interruption.
  */
 
-import type { ReseedCommand } from '../../../../contract/model/reseed-command.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import type { OperationStepResult } from '../../../state/operations/operations.ts';
 import {
@@ -38,83 +37,77 @@ import {
   CLUSTER_WIDE_STEP,
 } from '../../install/cluster/rollout.ts';
 import { hostStepTitlesOf, stepNameOnHost } from '../../install/host/host-apply.ts';
+import { type AttemptRequest, generationIdOfOrder, newAttemptOf } from './attempt.ts';
 import { fenceNodeData, runOnNode } from './fence.ts';
-import { generationIdOfOrder, reseedOrderOf } from './order.ts';
 
 /** Operators' scripts wait for this step by its name. */
 const BEGIN = { ...CLUSTER_WIDE_STEP, step: 'Begin the generation' };
 
-export interface NextGeneration extends Omit<NextGenerationStart, 'beganAtUnixMs' | 'membersBefore'> {
-  /** The nodes that begin the generation. The other members become former members. Missing: all members. */
-  readonly nodeIds?: readonly string[];
-}
+export type NextGeneration = Omit<NextGenerationStart, 'beganAtUnixMs' | 'membersBefore'>;
 
-type StepName = 'aim' | 'check' | 'upload' | 'fence' | 'begin';
-
-interface Reseed {
-  readonly command: ReseedCommand;
+/** What the steps of one attempt share. */
+export interface Attempt extends AttemptRequest {
   /** The hosts of the nodes that begin the generation. */
   readonly hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[];
-  readonly place: StoredCluster['place'];
-  readonly needs: 'all' | 'majority';
-  /** Called by each step, because an earlier step may have created the seed. */
-  readonly next: () => NextGeneration;
+  /** The ids of these nodes. The other members become former members. Missing: all members. */
+  readonly nodeIds?: readonly string[];
   /** Nodes that will be former members, and whose hosts answer. Failing to stop one of them is not fatal. */
   readonly leftOut?: readonly StoredMember[];
+  /** Set by the step that creates the seed. Until then, hosts are checked and get their programs without one. */
+  next?: NextGeneration;
+  order?: StoredReseedRequest;
 }
 
-/** The path on this computer at which the seed of the next generation must be. */
-export function nextSeedPath({ deps, cluster }: Pick<ClusterStepContext, 'deps' | 'cluster'>): string {
-  return deps.seeds.pathOf(cluster.clusterId, generationOf(cluster) + 1);
+const WITHOUT_SEED: NextGeneration = {
+  seed: { slot: 0, sha256: '0'.repeat(64), bytes: 0, revisionBump: 0, isPlanted: true },
+  revision: 0,
+};
+
+/** Plans the attempt when a step first needs it. */
+export function orderOf(attempt: Attempt, { deps, cluster }: ClusterStepContext): StoredReseedRequest {
+  return (attempt.order ??= newAttemptOf(deps.store, cluster.clusterId, { ...attempt, nowUnixMs: deps.clock() }));
 }
 
-/** The steps up to the commit point, in order. Only the last two need the final seed file. */
-export function prepareGenerationSteps({
-  command,
-  hosts,
-  place,
-  needs,
-  next,
-  leftOut = [],
-}: Reseed): Record<StepName, RolloutStep> {
-  let order: StoredReseedRequest | undefined;
-  const orderIn = ({ deps, cluster }: Rollout) =>
-    (order ??= reseedOrderOf(deps.store, cluster.clusterId, { command, nowUnixMs: deps.clock() }));
-  return {
-    /** Makes the following steps target the next generation. Stores nothing. */
-    aim: {
-      id: 'planNextGeneration',
-      title: 'Plan for the next generation',
-      effect: 'none',
-      run: (rollout) => aim(rollout, orderIn(rollout), next()),
-    },
-    check: { ...checkHostsStep(needs), rows: stepNamesForHosts(hosts, 'Connect', 'Check host') },
-    /** Changes nothing that a running node uses. */
-    upload: {
-      id: 'uploadSeed',
-      title: 'Upload the programs and the seed',
-      rows: stepNamesForHosts(hosts, 'Upload'),
-      run: (rollout) => mapHostsInParallel(rollout.hosts, (one) => one.upload()),
-    },
-    fence: {
-      id: 'fence',
-      title: 'Store the order, stop the nodes and fence their data',
-      effect: 'stopsVoter',
-      rows: stepNamesForHosts(hosts, 'Stop node'),
-      run: (rollout) => fenceNodes(rollout, orderIn(rollout), leftOut),
-    },
-    begin: {
-      id: 'beginGeneration',
-      title: 'Store and record the next generation',
-      effect: 'touchesData',
-      // Includes the per-host progress rows of `startGenerationSteps`, which runs next.
-      rows: [BEGIN, ...stepNamesForHosts(hosts, ...hostStepTitlesOf('present', place))],
-      run: (rollout) => beginGeneration(rollout, orderIn(rollout), next()),
-    },
-  };
-}
+/** Makes the following steps target the next generation. Stores nothing. */
+export const aimStep = (attempt: Attempt): RolloutStep => ({
+  id: 'planNextGeneration',
+  title: 'Plan for the next generation',
+  effect: 'none',
+  run: (rollout) => aim(rollout, attempt),
+});
 
-/** Follows `begin`. `says`: the preview's lines for three of the steps. */
+export const checkStep = ({ hosts }: Attempt, needs: 'all' | 'majority'): RolloutStep => ({
+  ...checkHostsStep(needs),
+  rows: stepNamesForHosts(hosts, 'Connect', 'Check host'),
+});
+
+/** Changes nothing that a running node uses. */
+export const uploadStep = ({ hosts }: Attempt): RolloutStep => ({
+  id: 'uploadSeed',
+  title: 'Upload the programs and the seed',
+  rows: stepNamesForHosts(hosts, 'Upload'),
+  run: (rollout) => mapHostsInParallel(rollout.hosts, (one) => one.upload()),
+});
+
+export const fenceStep = (attempt: Attempt): RolloutStep => ({
+  id: 'fence',
+  title: 'Store the order, stop the nodes and fence their data',
+  effect: 'stopsVoter',
+  rows: stepNamesForHosts(attempt.hosts, 'Stop node'),
+  run: (rollout) => fenceNodes(rollout, orderOf(attempt, rollout), attempt.leftOut ?? []),
+});
+
+/** Makes the new generation the desired state. */
+export const beginStep = (attempt: Attempt, { place }: StoredCluster): RolloutStep => ({
+  id: 'beginGeneration',
+  title: 'Store and record the next generation',
+  effect: 'touchesData',
+  // Includes the per-host progress rows of `startGenerationSteps`, which runs next.
+  rows: [BEGIN, ...stepNamesForHosts(attempt.hosts, ...hostStepTitlesOf('present', place))],
+  run: (rollout) => beginGeneration(rollout, attempt),
+});
+
+/** Follows `beginStep`. `says`: the preview's lines for three of the steps. */
 export function startGenerationSteps(says: Partial<Record<'setAside' | 'start' | 'serve', string>>): RolloutStep[] {
   const saying = (line: string | undefined, step: RolloutStep) => (line === undefined ? step : { ...step, says: line });
   return [
@@ -129,13 +122,18 @@ export function startGenerationSteps(says: Partial<Record<'setAside' | 'start' |
     saying(says.start, phase.startNodes),
     phase.verifyHosts,
     phase.awaitQuorum,
-    // This is the generation's first write, so it supersedes the previous generation.
+    // The commit point: the generation's first write supersedes the previous generation.
     saying(says.serve, phase.testWriteStep),
-    phase.markClusterServing,
+    { ...phase.markClusterServing, run: recordCommit },
   ];
 }
 
-/** The remaining steps after an interruption past `begin`. Nodes already in the new generation keep their data. */
+async function recordCommit(rollout: Rollout): Promise<void> {
+  await phase.markClusterServing.run(rollout);
+  await rollout.claim.recordProgress();
+}
+
+/** The remaining steps of a generation that has begun. Nodes already in the new generation keep their data. */
 export function continueGenerationSteps(says?: string): RolloutStep[] {
   return [
     checkHostsStep('majority'),
@@ -182,7 +180,7 @@ async function fenceNodes(
     .filter(({ nodeId }) => !order.fenced.some((one) => one.nodeId === nodeId));
   const stored = { ...order, fenced: [...order.fenced, ...fenced] };
   deps.store.putCluster(withRequestStored(deps.store.cluster(cluster.clusterId), stored));
-  await claim.recordProgress();
+  await claim.recordAttempt();
   const stop = async (member: StoredMember): Promise<OperationStepResult> => {
     const on = await connectToNodeHost(deps, { cluster, member }, run.signal);
     const input = { node: on, generationId: generationIdOfOrder(cluster, order), fence: claim.guardOn(on) };
@@ -203,10 +201,10 @@ async function fenceNodes(
   });
 }
 
-async function beginGeneration(rollout: Rollout, order: StoredReseedRequest, next: NextGeneration): Promise<void> {
+async function beginGeneration(rollout: Rollout, attempt: Attempt): Promise<void> {
   const { deps, claim, run } = rollout;
   const { store } = deps;
-  const { cluster, members } = await aim(rollout, order, next);
+  const { cluster, members } = await aim(rollout, attempt);
   await run.step(BEGIN, async () => {
     store.transaction(() => {
       for (const member of store.listMembers(cluster.clusterId))
@@ -214,17 +212,18 @@ async function beginGeneration(rollout: Rollout, order: StoredReseedRequest, nex
       for (const member of members) store.putMember(member);
       store.putCluster({ ...cluster, lifecycle: 'provisioning' });
     });
-    await claim.recordGeneration();
+    await claim.recordAttempt({ hasBegun: true });
     return { state: 'succeeded', detail: `number ${generationOf(cluster)}` };
   });
 }
 
 /** The members of the next generation are its founders, at their present addresses. */
-async function aim(rollout: Rollout, order: StoredReseedRequest, { nodeIds, ...next }: NextGeneration) {
+async function aim(rollout: Rollout, attempt: Attempt) {
   const { store, clock } = rollout.deps;
   const before = store.cluster(rollout.cluster.clusterId);
+  const { next = WITHOUT_SEED, nodeIds } = attempt;
   const start = { ...next, membersBefore: store.listMembers(before.clusterId).length, beganAtUnixMs: clock() };
-  const cluster = withThisBuildVersions(rollout.deps, withGenerationBegun(before, order, start));
+  const cluster = withThisBuildVersions(rollout.deps, withGenerationBegun(before, orderOf(attempt, rollout), start));
   const members = store
     .listNodes(before.clusterId)
     .filter(({ nodeId, isLeaving }) => nodeIds?.includes(nodeId) ?? !isLeaving)

@@ -8,17 +8,21 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, it, onTestFinished } from 'vitest';
 import { describeUnfinishedReseed } from '../../../monitoring/status/unfinished-order.ts';
-import { unfinishedReseed, withAbandonEnded } from '../../../state/store/pure/reseed-states.ts';
+import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
 import { remediesOf } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { FleetStore } from '../../../state/store/store.ts';
-import { generationIdOfOrder, reseedOrderOf } from './order.ts';
+import { generationIdOfOrder, newAttemptOf } from './attempt.ts';
 
 const captured = (name: string) =>
   readFileSync(join(import.meta.dirname, '../../../../../test/fixtures/released/stored', name), 'utf8');
 const [stopping, begun, abandoning, served, recovering, destroying] = captured('a4a7e70e-clusters.jsonl').split('\n');
 
-/** Opens a fleet file of that release with this row, of which no field may get lost. */
+/** 0.8.0 listed the nodes that a seed was built without, which nothing needs any more. */
+const withoutAway = (row: string) =>
+  JSON.parse(row, (key, value: unknown) => (key === 'away' ? undefined : value)) as object;
+
+/** Opens a fleet file of that release with this row, of which no field may get lost unless it is converted. */
 function open(row = '') {
   const dir = mkdtempSync(join(tmpdir(), 'synod-order-'));
   const path = join(dir, 'fleet.db');
@@ -33,7 +37,7 @@ function open(row = '') {
     rmSync(dir, { recursive: true });
   });
   const cluster = store.cluster(written.clusterId);
-  expect(cluster).toMatchObject(written);
+  expect(cluster).toMatchObject({ ...withoutAway(row), ...(row === recovering && { order: {} }) });
   return { store, cluster };
 }
 
@@ -42,7 +46,7 @@ it.for([
   ['restore', 'begun', ['continueChange', 'abandonChange'], begun],
   ['restore', 'abandoning', ['abandonChange'], abandoning],
   ['undoRestore', 'served', ['continueChange', 'applyPlan'], served],
-  ['recover', 'begun', ['continueChange', 'abandonChange'], recovering],
+  ['recover', 'begun', ['continueChange'], recovering],
 ] as const)('a stored %s at the stage %s offers the remedies %j', ([kind, stage, offers, row]) => {
   const { cluster } = open(row);
   expect(unfinishedReseed(cluster)).toMatchObject({ kind, stage });
@@ -51,15 +55,16 @@ it.for([
 
 it('a restore that continues knows the generation for which it has fenced the nodes', () => {
   const { store, cluster } = open(stopping);
-  const order = reseedOrderOf(store, cluster.clusterId, { command: cluster.order!.command, nowUnixMs: 2 });
+  const order = newAttemptOf(store, cluster.clusterId, { command: cluster.order!.command, nowUnixMs: 2 });
   expect(order.fenced).toHaveLength(3);
   expect(order.earlierIds).toEqual(['c-3b997416/2/1893456001456']);
   expect(generationIdOfOrder(cluster, order)).toBe('c-3b997416/2/1893456001457');
 });
 
-it('an abandoned recovery returns to the restore that it has replaced', () => {
-  const { cluster } = open(recovering);
-  expect(withAbandonEnded(cluster, cluster.order!, []).order?.command.kind).toBe('restore');
+it('a recovery and the restore that it has replaced become one attempt, which can only be finished', () => {
+  const { order } = open(recovering).cluster;
+  expect(order).toMatchObject({ command: { kind: 'recover' }, generation: { number: 5 }, isFinal: true });
+  expect([order?.before.generation?.number, order?.fenced.length]).toEqual([3, 3]);
 });
 
 it('a stored destruction that has deleted nothing has the lifecycle to return to', () => {
@@ -84,7 +89,7 @@ it.for(captured('00276c64-unfinished.jsonl').trimEnd().split('\n'))(
 const rowsOf080 = captured('4997cc13a-clusters.jsonl').trimEnd().split('\n');
 
 it.for(rowsOf080)('cluster %# of 0.8.0 is read without losing a field', (row) => {
-  expect(open(row).cluster).toMatchObject(JSON.parse(row) as object);
+  expect(open(row).cluster).toMatchObject(withoutAway(row));
 });
 
 it('a recovery of 0.8.0 knows the origin of its seed, and can be continued', () => {

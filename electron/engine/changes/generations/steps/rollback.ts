@@ -2,7 +2,7 @@
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import type { OperationStepResult } from '../../../state/operations/operations.ts';
-import { withAbandonBegun, withAbandonEnded } from '../../../state/store/pure/reseed-states.ts';
+import { baseGenerationOf, withAbandonBegun, withAbandonEnded } from '../../../state/store/pure/reseed-states.ts';
 import type { StoredReseedRequest, StoredMember } from '../../../state/store/records.ts';
 import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { mapHostsInParallel } from '../../install/cluster/all-hosts.ts';
@@ -10,7 +10,7 @@ import { desiredHostsOf } from '../../install/cluster/planning.ts';
 import type { ClusterStep, ClusterStepContext } from '../../install/cluster/rollout.ts';
 import { HostApplier, stepNameOnHost } from '../../install/host/host-apply.ts';
 import { runOnNode, rollBackNodeGeneration } from './fence.ts';
-import { generationIdOfOrder, nodesBeforeReseed } from './order.ts';
+import { generationIdOfOrder, nodesBeforeReseed } from './attempt.ts';
 
 /**
  * Restores the previous desired state and data, and starts the nodes that were running. An unreachable host remains in
@@ -99,7 +99,7 @@ async function storeBefore(
     });
     await claim.recordProgress();
   }
-  await seeds.discard(clusterId, order.generation.number);
+  await seeds.discardAfter(clusterId, baseGenerationOf(order));
 }
 
 /** Returns false if this node's rollback failed. The other nodes are started regardless. */

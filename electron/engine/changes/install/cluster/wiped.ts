@@ -1,8 +1,9 @@
 /** The steps that keep a node from being installed again on a host that has lost it. */
+import { existsSync } from 'node:fs';
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { advice, refusalAndWarningFields } from '../../../state/failures/pure/advice.ts';
-import type { StoredCluster } from '../../../state/store/records.ts';
+import { generationOf, type StoredCluster } from '../../../state/store/records.ts';
 import { refusalError } from '../../runner/admission.ts';
 import type { HostApplier } from '../host/host-apply.ts';
 import { wipedMembers, wipedHostsRefusal, describeWipedNodes } from '../plan/wiped-hosts.ts';
@@ -19,14 +20,25 @@ export const refuseWipedHosts = (before: StoredCluster): RolloutStep => ({
   },
 });
 
-/** Used when a restore or recovery is resumed, because no node can be replaced until the new generation serves. */
+/**
+ * Used when a restore or recovery is resumed, because no node can be replaced until the new generation serves. A host
+ * that never got the seed is left out too, unless this console has it.
+ */
 export const skipWipedHosts: RolloutStep = {
   id: 'skipWipedVoters',
   title: 'Leave out the voters that have lost their data',
   effect: 'none',
   run(rollout) {
-    const { cluster, hosts, away } = rollout;
-    const emptied = wipedMembers(cluster, rolloutMembers(rollout));
+    const { deps, cluster, hosts, away } = rollout;
+    const needsSeed = ({ inspected }: HostApplier) =>
+      inspected.steps.some(({ resource }) => resource.kind === 'shipped' && resource.source === 'seed');
+    const unseeded = existsSync(deps.seeds.pathOf(cluster.clusterId, generationOf(cluster)))
+      ? []
+      : hosts.filter(needsSeed);
+    const wiped = wipedMembers(cluster, rolloutMembers(rollout));
+    const emptied = rolloutMembers(rollout).filter(({ nodeId }) =>
+      [...wiped, ...unseeded.map(memberOnHost)].some((one) => one.nodeId === nodeId),
+    );
     rollout.emptied = hosts.filter(({ desired }) => emptied.some(({ nodeId }) => nodeId === desired.member.nodeId));
     rollout.hosts = hosts.filter((one) => !rollout.emptied.includes(one));
     if (isMajority(rollout.hosts.length, hosts.length + away.length)) return;

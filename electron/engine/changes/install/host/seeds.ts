@@ -4,7 +4,7 @@
  * the backup.
  */
 import { existsSync, rmSync } from 'node:fs';
-import { mkdir, open, rename, rm } from 'node:fs/promises';
+import { mkdir, open, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import pLimit from 'p-limit';
 import type { BackupContent, RestoreRequest } from '../../../../contract/changes/backup.ts';
@@ -121,6 +121,14 @@ export class SeedSnapshots {
   async discard(clusterId: string, generation: number): Promise<void> {
     const path = this.pathOf(clusterId, generation);
     await Promise.all([path, `${path}.part`].map((file) => rm(file, { force: true })));
+  }
+
+  /** Deletes the seeds of the later generations, whose attempts are given up. */
+  async discardAfter(clusterId: string, generation: number): Promise<void> {
+    const folder = join(this.#clustersDir, clusterId);
+    const names = existsSync(folder) ? await readdir(folder) : [];
+    const later = names.filter((name) => Number(/^seed-(\d+)\.snapshot/.exec(name)?.[1]) > generation);
+    await Promise.all(later.map((name) => rm(join(folder, name), { force: true })));
   }
 
   /** Holds what recoveries have built their seeds from, until a new generation has served. */

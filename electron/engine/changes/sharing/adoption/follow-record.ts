@@ -1,10 +1,10 @@
 /** Imports a newer record automatically, unless this console would have to trust something new. */
-import { isDeepStrictEqual } from 'node:util';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Failure } from '../../../../contract/model/model.ts';
 import { certificateFingerprint } from '../../../state/certificates/validity.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { generationOf, type StoredCluster } from '../../../state/store/records.ts';
+import { areRivals } from '../../../state/store/pure/generation-order.ts';
+import type { StoredCluster } from '../../../state/store/records.ts';
 import type { ApplyContext, ClusterContext } from '../../install/host/context.ts';
 import { isNewerClusterRecord } from '../record/judge.ts';
 import { clusterRecordCheckContextOf } from '../record/read-host-records.ts';
@@ -34,11 +34,12 @@ export async function syncClusterRecord(
   const request = { hostIds: [...hostIds], cluster: cluster.clusterId, authority: null };
   const search = await searchForClusterRecord(deps, request, { withKeys: true, place: cluster.place, silent, signal });
   const judging = await clusterRecordCheckContextOf(deps, cluster);
-  const { signed, rivals } = search.newest;
+  const { signed, rivals, evidence } = search.newest;
+  if (areRivals(judging.cluster, signed.record.cluster, evidence)) return;
   const isKnown = signed.digest === judging.known?.digest;
   const hasNewRival = isKnown && !rivals.every((one) => judging.known?.rivals?.includes(one));
-  if (!isKnown && !isNewerClusterRecord(signed, judging)) return;
-  const obstacle = obstacleIn(deps, cluster, search);
+  if (!isKnown && !isNewerClusterRecord(signed, judging, evidence)) return;
+  const obstacle = obstacleIn(deps, search);
   if (obstacle !== null) throw behind(cluster, search, obstacle);
   if (!isKnown || hasNewRival) await importClusterRecord(deps, search, { isChanging });
   else await importUnreadNodeFiles(deps, search, { isChanging });
@@ -73,21 +74,9 @@ interface Obstacle {
   readonly effect: string;
 }
 
-function obstacleIn(
-  { store }: ClusterContext,
-  cluster: StoredCluster,
-  search: ClusterRecordSearchResult,
-): Obstacle | null {
+function obstacleIn({ store }: ClusterContext, search: ClusterRecordSearchResult): Obstacle | null {
   const { newest, found, here, trusted } = search;
   const { record } = newest.signed;
-  const isRival =
-    generationOf(record.cluster) === generationOf(cluster) &&
-    !isDeepStrictEqual(record.cluster.generation, cluster.generation);
-  if (isRival && cluster.beginnings?.at(-1)?.hasServed)
-    return {
-      cause: 'another console has also recovered or restored the cluster, so two clusters may have accepted writes',
-      effect: "give up this console's cluster for the other",
-    };
   const unknown = trusted.filter((one) => !here.certificates.includes(one)).map(certificateFingerprint);
   if (unknown.length > 0)
     return {

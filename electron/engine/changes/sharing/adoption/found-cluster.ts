@@ -10,17 +10,17 @@ import { certificateFingerprint } from '../../../state/certificates/validity.ts'
 import { FailureError } from '../../../state/failures/failure.ts';
 import { type Advice } from '../../../state/failures/pure/advice.ts';
 import {
+  type CommitEvidence,
+  compareRecords,
+  type ClusterHistory,
+} from '../../../state/store/pure/generation-order.ts';
+import {
   type ClusterRecord,
   NewerFormatError,
   type SignedClusterRecord,
   verifyClusterRecord,
 } from '../record/cluster-record.ts';
-import {
-  isClusterRecordSuperseded,
-  newerFormatFailure,
-  nextStepWithAlternative,
-  newAuthorityAdvice,
-} from '../record/judge.ts';
+import { newerFormatFailure, nextStepWithAlternative, newAuthorityAdvice } from '../record/judge.ts';
 import type { ScannedNode, HostScanResult } from './found-on-host.ts';
 
 /** The cluster that the hosts know. Throws FailureError `noRecord`, `whichCluster`. */
@@ -137,16 +137,17 @@ export interface NewestClusterRecord {
   readonly differences: readonly string[];
   /** Digests of other records with the same sequence number. */
   readonly rivals: string[];
+  readonly evidence: CommitEvidence;
 }
 
 /**
- * The record with the highest number that is not superseded. If several have that number, the most common record.
+ * The record that ranks highest. Among equals, the most common record.
  * Throws FailureError `recordNotOurs`, and `behind` for a record from a later release.
  */
 export function newestClusterRecord(
   found: readonly HostScanResult[],
-  clusterId: string,
-  authorities: readonly string[],
+  { clusterId, authorities }: { clusterId: string; authorities: readonly string[] },
+  evidenceWith: (recorded: readonly ClusterHistory[]) => CommitEvidence,
 ): NewestClusterRecord {
   const valid: { host: string; signed: SignedClusterRecord }[] = [];
   const bad: string[] = [];
@@ -163,12 +164,10 @@ export function newestClusterRecord(
     }
   }
   const votes = (one: SignedClusterRecord) => valid.filter(({ signed }) => signed.digest === one.digest).length;
-  const current = valid.filter(
-    ({ signed }) => !valid.some((other) => isClusterRecordSuperseded(signed, other.signed.record.cluster)),
-  );
-  const [best] = current.toSorted(
+  const evidence = evidenceWith(valid.map(({ signed }) => signed.record.cluster));
+  const [best] = valid.toSorted(
     (a, b) =>
-      b.signed.record.sequence - a.signed.record.sequence ||
+      compareRecords(b.signed.record, a.signed.record, evidence) ||
       votes(b.signed) - votes(a.signed) ||
       a.signed.digest.localeCompare(b.signed.digest),
   );
@@ -184,12 +183,12 @@ export function newestClusterRecord(
     .map(({ host, signed: { record } }) =>
       record.sequence === sequence
         ? `The record on ${host} has the same number ${sequence} but different content: two consoles wrote it at the same time.`
-        : `The record on ${host} is ${record.sequence < sequence ? 'older' : 'from an earlier generation'} (number ${record.sequence}, the newest is ${sequence}).`,
+        : `The record on ${host} is ${record.sequence < sequence ? 'older' : 'from another generation'} (number ${record.sequence}, the newest is ${sequence}).`,
     );
   const rivals = valid.flatMap(({ signed: { digest, record } }) =>
     record.sequence === sequence && digest !== best.signed.digest ? digest : [],
   );
-  return { ...best, differences: [...bad, ...others], rivals };
+  return { ...best, differences: [...bad, ...others], rivals, evidence };
 }
 
 /** Differences between the record and what was found on the hosts. */

@@ -30,6 +30,8 @@ interface Sampled {
   readonly hasAnsweringNode: boolean;
   /** The last digests that this cluster's nodes on the host have reported of their certificates. */
   readonly certificates: string | undefined;
+  /** A node on the host has reported that its generation has committed, which may change the order of the records. */
+  readonly hasServed: boolean;
   readonly atUnixMs: number;
 }
 
@@ -75,8 +77,10 @@ export class HostRecordCache {
     const hasAnsweringNode = own.length > 0;
     const certificates = own.map(({ node }) => node?.certificates.digest).join() || before?.certificates;
     const mayStartSearch = !hasAnsweringNode && before?.hasAnsweringNode !== false && !this.mayHaveMoved();
-    this.#samples.set(hostId, { digest, isLocked, clusterIds, hasAnsweringNode, certificates, atUnixMs: clock() });
-    if (mayStartSearch && this.mayHaveMoved()) return true;
+    const hasServed = own.some(({ node }) => node?.hasServed);
+    const sampled = { digest, isLocked, clusterIds, hasAnsweringNode, certificates, hasServed };
+    this.#samples.set(hostId, { ...sampled, atUnixMs: clock() });
+    if ((mayStartSearch && this.mayHaveMoved()) || (hasServed && !before?.hasServed)) return true;
     if (before === undefined) return false;
     return certificates !== before.certificates || (digest === null && clusterIds !== before.clusterIds);
   }

@@ -2,8 +2,10 @@
 import type { AdoptionRequest } from '../../../../contract/changes/adoption.ts';
 import type { LocalCertificateAuthority } from '../../../state/certificates/cluster-keys.ts';
 import { certificateFingerprint } from '../../../state/certificates/validity.ts';
+import { type ClusterHistory, commitEvidenceOf } from '../../../state/store/pure/generation-order.ts';
 import type { StoredHost } from '../../../state/store/records.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
+import { samplesOfNodes } from '../record/read-host-records.ts';
 import {
   acceptedAuthorities,
   clusterIdIn,
@@ -62,10 +64,13 @@ export async function searchForClusterRecord(
   if (answered.length === 0) throw unreached[0]?.error;
   const clusterId = clusterIdIn(found, request.cluster);
   const here = await deps.keysOf(clusterId).authorityHere();
+  const own = [deps.store.getCluster(clusterId) ?? []].flat();
+  const evidenceWith = (recorded: readonly ClusterHistory[]) =>
+    commitEvidenceOf([...own, ...recorded], samplesOfNodes(deps, clusterId));
   for (;;) {
     const belief = { clusterId, here: here.certificates, fingerprint: request.authority };
     const { authorities, isKnown: isAuthorityKnown } = acceptedAuthorities(found, belief);
-    const newest = newestClusterRecord(found, clusterId, authorities);
+    const newest = newestClusterRecord(found, { clusterId, authorities }, evidenceWith);
     const { record } = newest.signed;
     const named = new Set(record.members.flatMap((member) => candidateHostsFor(deps.store, { found, record }, member)));
     const more = [...named].filter(({ hostId }) => !asked.has(hostId) && !silent.includes(hostId));

@@ -182,19 +182,30 @@ export class ExclusiveClusterAccess implements ClusterLock {
   }
 
   /**
-   * Like `recordProgress`, after a generation has begun. Skips to the next block of record numbers, because an
-   * abandoned attempt may have used this block.
+   * Like `recordProgress`, for a restore or recovery, which must not go on unless the hosts know of it. `hasBegun`:
+   * skips to the next block of record numbers, because an abandoned attempt may have used this block.
    */
-  async recordGeneration(): Promise<void> {
-    const known = knownClusterRecord(this.#deps.store, this.#request.cluster.clusterId)?.sequence ?? 0;
-    this.#leastSequence = (Math.floor(known / RECORDS_PER_GENERATION) + 1) * RECORDS_PER_GENERATION;
-    await this.recordProgress();
+  async recordAttempt({ hasBegun = false } = {}): Promise<void> {
+    const { needs, cluster } = this.#request;
+    const known = knownClusterRecord(this.#deps.store, cluster.clusterId)?.sequence ?? 0;
+    if (hasBegun) this.#leastSequence = (Math.floor(known / RECORDS_PER_GENERATION) + 1) * RECORDS_PER_GENERATION;
+    const written = await this.#write('inProgress', null);
+    const wanted = typeof needs === 'string' ? this.#memberIds() : needs.nodeIds;
+    const count = wanted.filter((nodeId) => written.includes(nodeId)).length;
+    if (typeof needs === 'string' ? isMajority(count, wanted.length) : count === wanted.length) return;
+    throw notRecorded(
+      `The operation cannot go on, because its record was written on only ${count} of ${wanted.length} hosts`,
+    );
+  }
+
+  #memberIds(): string[] {
+    return this.#deps.store.listMembers(this.#request.cluster.clusterId).map(({ nodeId }) => nodeId);
   }
 
   /** Records the success on the hosts, then releases the lock. Throws FailureError `notRecorded`, `behind`. */
   async succeed(outcome: string): Promise<void> {
     if (this.#state === 'free') return;
-    const members = this.#hosts().filter(({ member }) => !member.isLeaving).length;
+    const members = this.#memberIds().length;
     if (members > 0) await this.run.step({ ...WHOLE, step: 'Record' }, () => this.#recordEnd(outcome, members));
     this.#state = 'free';
     if (!this.#isPart) await this.#lock.release();
@@ -204,14 +215,11 @@ export class ExclusiveClusterAccess implements ClusterLock {
     const { pair } = await this.#deps.keysOf(this.#request.cluster.clusterId).authorityHere();
     if (pair === null)
       return { state: 'skipped', detail: 'not written: this console does not have the signing key' } as const;
-    const written = await this.#write('succeeded', outcome);
+    const nodeIds = await this.#write('succeeded', outcome);
+    const written = this.#memberIds().filter((nodeId) => nodeIds.includes(nodeId)).length;
     const isEnough = this.#request.needs === 'some' ? written > 0 : isMajority(written, members);
     if (isEnough) return { state: 'succeeded', detail: `on ${written} of ${members} hosts` } as const;
-    throw new FailureError({
-      kind: 'notRecorded',
-      message: `The operation completed, but its record was written on only ${written} of ${members} hosts: other consoles may not learn of it.`,
-      nextStep: 'Make the hosts reachable again, then run this again to write the record.',
-    });
+    throw notRecorded(`The operation completed, but its record was written on only ${written} of ${members} hosts`);
   }
 
   /** Records the failure where possible, then releases the lock. Never throws. */
@@ -230,21 +238,21 @@ export class ExclusiveClusterAccess implements ClusterLock {
   }
 
   /**
-   * Writes the record, if this console has the key to sign it. Returns the number of remaining members' hosts that
+   * Writes the record, if this console has the key to sign it. Returns the ids of the nodes whose hosts
    * have it. Throws FailureError `behind` if another console was faster.
    */
   async #write(
     result: ClusterRecordOperation['result'],
     outcome: string | null,
     signal = this.run.signal,
-  ): Promise<number> {
+  ): Promise<string[]> {
     const { store, keysOf } = this.#deps;
     const { clusterId } = this.#request.cluster;
     const { pair } = await keysOf(clusterId).authorityHere();
     const issuer = (await keysOf(clusterId).issuer())?.chain;
     const cluster = store.getCluster(clusterId);
     const members = this.#hosts();
-    if (pair === null || cluster === null || members.length === 0) return 0;
+    if (pair === null || cluster === null || members.length === 0) return [];
     const at = result === 'succeeded' ? 'success' : this.#state === 'taken' ? 'beginning' : 'work';
     const progress = await progressOf(this.#deps, cluster, { ...this.#request, at });
     const first = (generationOf(cluster) - 1) * RECORDS_PER_GENERATION;
@@ -281,9 +289,7 @@ export class ExclusiveClusterAccess implements ClusterLock {
       this.#lock.hosts.held.map(async ({ at, made }) => {
         const answer = await changeHostRecord(this.#deps, at, { ...ask, log: this.#log });
         for (const path of answer.made) made.add(path);
-        // A recovery may have made a former member a member again since its host was locked.
-        const isMember = !at.member.isLeaving || store.getMember(at.member.nodeId)?.isLeaving === false;
-        return { isWritten: answer.done === 'written' && isMember, seen: recordsInReply(at, answer) };
+        return { nodeIds: answer.done === 'written' ? [at.member.nodeId] : [], seen: recordsInReply(at, answer) };
       }),
     );
     const heard = answers.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
@@ -291,7 +297,7 @@ export class ExclusiveClusterAccess implements ClusterLock {
       heard.flatMap(({ seen }) => seen),
       await this.#judging(),
     );
-    return heard.filter(({ isWritten }) => isWritten).length;
+    return heard.flatMap(({ nodeIds }) => nodeIds);
   }
 
   #operation(result: ClusterRecordOperation['result'], outcome: string | null): ClusterRecordOperation {
@@ -317,6 +323,14 @@ export class ExclusiveClusterAccess implements ClusterLock {
   #judging(): Promise<ClusterRecordCheckContext> {
     return clusterRecordCheckContextOf(this.#deps, this.#request.cluster);
   }
+}
+
+function notRecorded(cause: string): FailureError {
+  return new FailureError({
+    kind: 'notRecorded',
+    message: `${cause}: other consoles may not learn of it.`,
+    nextStep: 'Make the hosts reachable again, then run this again to write the record.',
+  });
 }
 
 function notLocked(unreached: readonly string[]): FailureError {

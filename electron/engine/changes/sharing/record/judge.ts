@@ -1,11 +1,20 @@
 /** Judges whether a console may change a cluster, from the records and locks on its hosts. */
+import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { upperFirst } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { keepOneAdvice } from '../../../monitoring/status/generations.ts';
 import { certificateFingerprint } from '../../../state/certificates/validity.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../../state/failures/pure/advice.ts';
 import type { KnownClusterRecord } from '../../../state/store/known-records.ts';
-import { generationOf, type StoredCluster } from '../../../state/store/records.ts';
+import {
+  areRivals,
+  type ClusterHistory,
+  type CommitEvidence,
+  commitEvidenceOf,
+  compareRecords,
+} from '../../../state/store/pure/generation-order.ts';
+import type { StoredCluster } from '../../../state/store/records.ts';
 import type { LockAndClusterRecord } from './ask-host.ts';
 import {
   unverifiedRecordSigner,
@@ -23,7 +32,9 @@ export interface ClusterRecordOnHost {
 }
 
 export interface ClusterRecordCheckContext {
-  readonly cluster: Pick<StoredCluster, 'name' | 'clusterId' | 'place' | 'beginnings'>;
+  readonly cluster: Pick<StoredCluster, 'name' | 'clusterId' | 'place'> & ClusterHistory;
+  /** The last reports of its members and former members. */
+  readonly samples?: readonly NodeSample[];
   /** null: this console has not written a record yet. */
   readonly known: KnownClusterRecord | null;
   /** Certificates of the authority that this console has. */
@@ -42,45 +53,36 @@ export function areClusterRecordsInSync(
   });
 }
 
-/** Throws FailureError `recordNotOurs`, `behind`. */
+/** Throws FailureError `recordNotOurs`, `twoClusters`, `behind`. */
 export function refuseForeignClusterRecords(
   seen: readonly ClusterRecordOnHost[],
   judging: ClusterRecordCheckContext,
 ): void {
-  const { known } = judging;
-  for (const { host, kept } of seen) {
-    if (kept.recordText === null || isOutdated(kept.recordText, judging)) continue;
-    // This console's own record may be signed by an authority that it has abandoned since.
-    if (clusterRecordDigestOf(kept.recordText) === known?.digest) continue;
-    const found = verified(host, kept.recordText, judging);
-    if (isNewerClusterRecord(found, judging)) throw behind(host, found, judging);
-  }
+  const { cluster, known, samples } = judging;
+  // This console's own record may be signed by an authority that it has abandoned since.
+  const others = seen.flatMap(({ host, kept: { recordText: text } }) =>
+    text === null || clusterRecordDigestOf(text) === known?.digest ? [] : verified(host, text, judging),
+  );
+  const evidence = commitEvidenceOf([cluster, ...others.map(({ signed }) => signed.record.cluster)], samples);
+  const rival = others.find(({ signed }) => areRivals(cluster, signed.record.cluster, evidence));
+  if (rival) throw twoClustersError(cluster.name, rival.host);
+  const newer = others.find(({ signed }) => isNewerClusterRecord(signed, judging, evidence));
+  if (newer) throw behind(newer.host, newer.signed, judging);
 }
 
 /** True for a record that this console has not seen, and that is not older than its own. */
 export function isNewerClusterRecord(
-  found: SignedClusterRecord,
+  { digest, record }: SignedClusterRecord,
   { known, cluster }: ClusterRecordCheckContext,
+  evidence: CommitEvidence,
 ): boolean {
-  if (found.digest === known?.digest || known?.rivals?.includes(found.digest)) return false;
-  return !isClusterRecordSuperseded(found, cluster) && found.record.sequence >= (known?.sequence ?? 0);
+  const order = compareRecords(record, { cluster, sequence: known?.sequence ?? 0 }, evidence);
+  return digest !== known?.digest && (order > 0 || (order === 0 && !known?.rivals?.includes(digest)));
 }
 
-/**
- * True if a later generation has served. The record number cannot tell: a console that abandoned its own recovery may
- * have a higher one.
- */
-export function isClusterRecordSuperseded(
-  { record }: SignedClusterRecord,
-  { beginnings = [] }: Pick<StoredCluster, 'beginnings'>,
-): boolean {
-  return beginnings.some(({ generation, hasServed }) => hasServed && generation > generationOf(record.cluster));
-}
-
-/** True for an older record. It will be replaced anyway, and a previous authority may have signed it. */
-function isOutdated(text: string, { known }: ClusterRecordCheckContext): boolean {
-  const sequence = unverifiedRecordSequence(text);
-  return known !== null && sequence !== null && sequence < known.sequence;
+function twoClustersError(cluster: string, host: string): FailureError {
+  const message = `Another console has also recovered or restored ${cluster}, on ${host}, so two clusters may have accepted writes.`;
+  return new FailureError({ kind: 'twoClusters', host, message, ...asNextStep(keepOneAdvice(cluster, host)) });
 }
 
 function isOfKnownAuthority(text: string, authorities: readonly string[]): boolean {
@@ -102,15 +104,13 @@ export function nextStepWithAlternative(remedy: Advice | null, other: string) {
   return remedy === null ? asNextStep(upperFirst(other)) : asNextStep(remedy, `Otherwise ${other}`);
 }
 
-function verified(
-  host: string,
-  text: string,
-  { cluster, authorities }: ClusterRecordCheckContext,
-): SignedClusterRecord {
+/** Skips an invalid record with a lower number. It will be replaced anyway, and a previous authority may have signed it. */
+function verified(host: string, text: string, { cluster, known, authorities }: ClusterRecordCheckContext) {
   const path = hostPaths(cluster.place, '~').clusterRecord(cluster.clusterId);
   try {
-    return verifyClusterRecord(text, authorities);
+    return [{ host, signed: verifyClusterRecord(text, authorities) }];
   } catch (cause) {
+    if ((unverifiedRecordSequence(text) ?? Infinity) < (known?.sequence ?? 0)) return [];
     if (cause instanceof NewerFormatError) throw newerFormatFailure(host, cluster.name, cause);
     const remedy = newAuthorityAdvice(host, text, authorities);
     throw new FailureError(

@@ -84,7 +84,18 @@ export async function clusterRecordCheckContextOf(
   cluster: StoredCluster,
 ): Promise<ClusterRecordCheckContext> {
   const { certificates } = await deps.keysOf(cluster.clusterId).authorityHere();
-  return { cluster, known: knownClusterRecord(deps.store, cluster.clusterId), authorities: certificates };
+  const { clusterId } = cluster;
+  return {
+    cluster: deps.store.getCluster(clusterId) ?? cluster,
+    samples: samplesOfNodes(deps, clusterId),
+    known: knownClusterRecord(deps.store, clusterId),
+    authorities: certificates,
+  };
+}
+
+/** Includes the former members. */
+export function samplesOfNodes({ store, nodes }: ClusterContext, clusterId: string) {
+  return store.listNodes(clusterId).flatMap(({ nodeId }) => nodes.observations.node(nodeId)?.sample ?? []);
 }
 
 export function recordsInReply({ host }: MemberHost, { kept }: HostRecordReply): ClusterRecordOnHost[] {

@@ -3,6 +3,7 @@ import type { ClusterRecordStatus } from '../../../../contract/changes/adoption.
 import type { Failure } from '../../../../contract/model/model.ts';
 import { tryOrNull } from '../../../state/basics/attempt.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
+import { commitEvidenceOf, compareRecords } from '../../../state/store/pure/generation-order.ts';
 import { verifyClusterRecord } from './cluster-record.ts';
 import { type ClusterRecordCheckContext, refuseForeignClusterRecords, type ClusterRecordOnHost } from './judge.ts';
 import type { HostRecords } from './read-host-records.ts';
@@ -50,13 +51,14 @@ function ownerOf({ who, title, sinceUnixMs }: { who: string; title: string; sinc
 
 function newestIn(
   seen: readonly ClusterRecordOnHost[],
-  { authorities }: ClusterRecordCheckContext,
+  { authorities, cluster, samples }: ClusterRecordCheckContext,
 ): ClusterRecordStatus['record'] {
   // `staleClusterRecordFailure` reports an invalid record.
   const records = seen.flatMap(
     ({ kept }) => tryOrNull(() => verifyClusterRecord(kept.recordText ?? '', authorities).record) ?? [],
   );
-  const newest = records.toSorted((a, b) => b.sequence - a.sequence)[0];
+  const evidence = commitEvidenceOf([cluster, ...records.map((one) => one.cluster)], samples);
+  const newest = records.toSorted((a, b) => compareRecords(b, a, evidence))[0];
   if (newest === undefined) return null;
   const { title, who, startedAtUnixMs, result } = newest.lastOperation;
   return { sequence: newest.sequence, title, who, startedAtUnixMs, result };

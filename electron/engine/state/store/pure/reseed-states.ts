@@ -1,10 +1,11 @@
 /**
- * The states of a restore or recovery, and their transitions. Pure.
+ * The stages of an attempt at a restore or recovery. Pure.
  *
- *     stopping ──▶ begun ──▶ served ──▶ (finished)
+ *     stopping ──▶ begun ══▶ served ──▶ (finished)
  *        └───────────┴──▶ abandoning ──▶ abandoned, or (as before)
  *
- * A recovery may also replace a request that has begun. Abandoning that recovery reinstates the replaced request.
+ * The commit point (══▶) is the new generation's first log entry, which only a console can make. Before it, the attempt
+ * holds no acknowledged write: a new attempt replaces it, and abandoning that one discards both.
  */
 import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { majorityOf } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
@@ -28,7 +29,7 @@ export interface ReseededCluster extends Pick<StoredCluster, 'lifecycle'> {
     | undefined;
   /** A restore or recovery that has not finished. */
   readonly order?:
-    | (Pick<StoredReseedRequest, 'command' | 'generation' | 'abandon'> & {
+    | (Pick<StoredReseedRequest, 'command' | 'generation' | 'abandon' | 'isFinal'> & {
         readonly fenced: Readonly<StoredReseedRequest['fenced']>;
       })
     | undefined;
@@ -55,6 +56,11 @@ export function unfinishedReseed(cluster: ReseededCluster): UnfinishedReseed | n
   const begun = generation?.number !== order.generation.number ? 'stopping' : last?.hasServed ? 'served' : 'begun';
   const { command, abandon } = order;
   return { kind: command.kind, stage: abandon ?? begun, sinceUnixMs: order.generation.startedAtUnixMs, command };
+}
+
+/** The number of the generation that was current before the unfinished attempts. */
+export function baseGenerationOf({ before }: StoredReseedRequest): number {
+  return before.generation?.number ?? 1;
 }
 
 /** `maybe`: a disk has a value of the generation, which may have been acknowledged. Only `yes` supersedes older data. */
@@ -91,7 +97,8 @@ export function withRequestStored(cluster: StoredCluster, order: StoredReseedReq
   return { ...cluster, lifecycle: 'provisioning', order };
 }
 
-export interface NextGenerationStart extends Omit<GenerationStart, 'generation' | 'kind' | 'hasServed'> {
+export interface NextGenerationStart
+  extends Omit<GenerationStart, 'generation' | 'startedAtUnixMs' | 'kind' | 'hasServed'> {
   /** The seed has every acknowledged write, so clients keep their leases. */
   readonly isComplete?: boolean;
 }
@@ -107,15 +114,20 @@ export function withGenerationBegun(
   // A standby's leases are its source's, whose holders have lost nothing.
   const takenBackTo = start.seed.isStandby ? undefined : isComplete ? before.generation?.takenBackTo : start.seed.slot;
   const { formerQuorum, earlierQuorums = [] } = (isUnprovenGeneration(before) && before.generation) || {};
+  const quorum = majorityOf(start.membersBefore);
+  // The list has one size for each number, also for those that were skipped.
+  const skipped = Array.from({ length: next.number - (before.generation?.number ?? 1) - 1 }, () => quorum);
+  const earlier = formerQuorum ? [...skipped, formerQuorum, ...earlierQuorums] : skipped;
   const quorums = kind === 'recover' && {
-    formerQuorum: majorityOf(start.membersBefore),
-    ...(formerQuorum && { earlierQuorums: [formerQuorum, ...earlierQuorums] }),
+    formerQuorum: quorum,
+    ...(earlier.length > 0 && { earlierQuorums: earlier }),
   };
+  const name = { generation: next.number, startedAtUnixMs: next.startedAtUnixMs };
   return {
     ...before,
     founders: [],
     generation: { ...next, ...(takenBackTo && { takenBackTo }), ...quorums },
-    beginnings: [...(before.beginnings ?? []), { ...start, seed, kind, generation: next.number, hasServed: false }],
+    beginnings: [...(before.beginnings ?? []), { ...start, ...name, seed, kind, hasServed: false }],
   };
 }
 
@@ -133,23 +145,22 @@ export function withRequestFinished(cluster: StoredCluster): StoredCluster {
   return { ...cluster, order: undefined };
 }
 
-/** To `abandoning`: the desired state is again what it was before the request. */
+/** To `abandoning`: the desired state is again what it was before the attempts. */
 export function withAbandonBegun(cluster: StoredCluster, order: StoredReseedRequest): StoredCluster {
   const { nodes: _, generation, unmanaged, ...fields } = order.before;
-  const earlier = cluster.beginnings?.filter((start) => start.generation < order.generation.number);
+  const earlier = cluster.beginnings?.filter((start) => start.generation <= baseGenerationOf(order));
   const before = { ...cluster, ...fields, generation, unmanaged, beginnings: earlier?.length ? earlier : undefined };
   return withRequestStored(before, { ...order, abandon: 'abandoning' });
 }
 
-/** To the replaced request, if any. Otherwise to `abandoned` as long as the data of the nodes in `left` is not back. */
+/** To `abandoned`, as long as the data of the nodes in `left` is not back. */
 export function withAbandonEnded(
   cluster: StoredCluster,
   order: StoredReseedRequest,
   left: readonly string[],
 ): StoredCluster {
-  const [newest, ...replaced] = order.replaced ?? [];
   const fenced = order.fenced.filter(({ nodeId }) => left.includes(nodeId));
   const rest = fenced.length === 0 ? undefined : ({ ...order, abandon: 'abandoned', fenced } as const);
   const lifecycle = order.abandon === 'abandoned' ? cluster.lifecycle : order.before.lifecycle;
-  return { ...cluster, lifecycle, order: newest ? { ...newest, replaced } : rest };
+  return { ...cluster, lifecycle, order: rest };
 }

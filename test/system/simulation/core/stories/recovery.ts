@@ -1,9 +1,8 @@
 import { describe, expect } from 'vitest';
-import { VERIFY_KEY_PREFIX } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import { RECOVERY_LOSSES } from '../../../../simulation/fleet/accepting.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
-import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
+import { COMMITTED, saying, story } from '../../../../simulation/fleet/stories/story.ts';
 
 async function loseMajority(ann: Desk, stage: Stage): Promise<void> {
   stage.powerOff(2, 3);
@@ -170,13 +169,13 @@ describe('an interrupted recovery on emptied hosts', () => {
     await stage.put(3, 'k');
     stage.empty(1, 2);
     await ann.reopen();
-    await ann.killedAt(step, ann.recover());
+    await (step === COMMITTED ? ann.killedBefore(step, ann.recover()) : ann.killedAt(step, ann.recover()));
   }
 
-  story('is continued, although they have no files yet', async (ann, stage) => {
+  story('begins anew, although they have no files yet', async (ann, stage) => {
     await interrupt(ann, stage, 'Begin the generation');
     await ann.done(ann.recover());
-    expect((await ann.whole()).generationNumber).toBe(2);
+    expect((await ann.whole()).generationNumber).toBe(3);
     expect(await stage.get(1, 'k')).toBe('new');
   });
 
@@ -184,8 +183,8 @@ describe('an interrupted recovery on emptied hosts', () => {
     ['empty', 'replaceNode'],
     ['powerOff', 'applyPlan'],
   ] as const)
-    story(`is continued without a node that is lost before any client writes: ${loss}`, async (ann, stage) => {
-      await interrupt(ann, stage, 'Verify');
+    story(`is finished without a node that is lost after the commit: ${loss}`, async (ann, stage) => {
+      await interrupt(ann, stage, COMMITTED);
       stage[loss](1);
       await ann.reopen();
       const { nodes } = await ann.previewRecovery();
@@ -195,10 +194,31 @@ describe('an interrupted recovery on emptied hosts', () => {
       expect(await stage.get(2, 'k')).toBe('new');
     });
 
-  story('begins anew with its own writes if most of them are emptied again', async (ann, stage) => {
+  story('is abandoned together with the attempt that it has replaced', async (ann, stage) => {
     await interrupt(ann, stage, 'Verify');
-    // The console's test write was on its way.
-    await stage.put(3, `${VERIFY_KEY_PREFIX}1`);
+    await ann.killedAt('Verify', ann.recover());
+    await ann.done(ann.abandon());
+    // The emptied nodes must not form a quorum without the data.
+    for (const host of [1, 2]) await ann.failure(ann.act('nodeStart', host));
+    expect((await ann.view()).generationNumber).toBe(1);
+    await ann.done(ann.recover());
+    expect(await stage.get(1, 'k')).toBe('new');
+  });
+
+  story('cannot be abandoned once it has replaced an attempt whose host was wiped', async (ann, stage) => {
+    await interrupt(ann, stage, 'Verify');
+    stage.empty(1);
+    await ann.reopen();
+    await ann.killedAt('Verify', ann.recover());
+    expect((await ann.view()).change?.remedies).toMatchObject([{ kind: 'continueChange' }]);
+    const { refusals } = await ann.preview({ kind: 'abandon', clusterId: ann.clusterId });
+    expect(refusals).toEqual([saying('cannot be abandoned')]);
+    await ann.done(ann.recover());
+    expect(await stage.get(1, 'k')).toBe('new');
+  });
+
+  story('begins anew with its own writes if most of them are emptied again', async (ann, stage) => {
+    await interrupt(ann, stage, COMMITTED);
     await stage.put(3, 'k', 'later');
     stage.empty(1, 2);
     await ann.reopen();

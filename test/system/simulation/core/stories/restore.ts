@@ -1,11 +1,13 @@
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
+import { VERIFY_KEY_PREFIX } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import { PutRequest } from '../../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { until } from '../../../../fixtures/until.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
-import { expectNothingToApply, saying, story } from '../../../../simulation/fleet/stories/story.ts';
+import { COMMITTED, expectNothingToApply, saying, story } from '../../../../simulation/fleet/stories/story.ts';
 
 const before = { kind: 'setAside', generation: null } as const;
 
@@ -36,7 +38,7 @@ async function expectLeftToExpire(stage: Stage, lease: bigint) {
 describe('a restore in place', () => {
   story('is not continued over its own writes after most hosts were emptied', async (ann, stage) => {
     const { backup } = await backUp(ann, stage);
-    await ann.killedAt('Write and read', ann.restore(backup));
+    await ann.killedBefore(COMMITTED, ann.restore(backup));
     await stage.put(3, 'k', 'later');
     stage.empty(1, 2);
     await ann.reopen();
@@ -50,9 +52,10 @@ describe('a restore in place', () => {
 
   story('is not continued on emptied hosts while the only disk with its writes is away', async (ann, stage) => {
     const { backup } = await backUp(ann, stage);
-    await ann.reaches('Verify', ann.restore(backup));
-    ann.close();
+    await ann.killedBefore(COMMITTED, ann.restore(backup));
     await stage.put(3, 'k', 'later');
+    // The other two may have acknowledged it before this disk had it.
+    await sleep(1000);
     stage.empty(1, 2);
     stage.powerOff(3);
     await ann.reopen();
@@ -67,7 +70,7 @@ describe('a restore in place', () => {
 
   story('is continued without one emptied host, whose node can then be replaced', async (ann, stage) => {
     const { backup } = await backUp(ann, stage);
-    await ann.killedAt('Verify', ann.restore(backup));
+    await ann.killedBefore(COMMITTED, ann.restore(backup));
     await stage.put(3, 'k', 'later');
     stage.empty(1);
     await ann.reopen();
@@ -157,16 +160,17 @@ describe('a restore in place', () => {
     expect(await ann.calls.restores.setAside({ clusterId: ann.clusterId })).toMatchObject({ generations: [] });
   });
 
-  story('is not advised to be abandoned once clients can write to the new data', async (ann, stage) => {
+  story('refuses writes until it commits, and cannot be abandoned afterwards', async (ann, stage) => {
     const { backup } = await backUp(ann, stage);
     await ann.killedBefore('Check the hosts again', ann.restore(backup));
-    await ann.killedBefore('Mark the cluster as provisioning', ann.abandon());
-    const advised = async () => (await ann.view()).remedies?.map(({ kind }) => kind);
+    const advised = async () => (await ann.view()).change?.remedies?.map(({ kind }) => kind);
     const refusals = async () => (await ann.preview({ kind: 'abandon', clusterId: ann.clusterId })).refusals;
-    expect([await advised(), await refusals()]).toEqual([['continueChange'], []]);
+    await ann.view(({ health }) => health.headline.startsWith('Puts are refused'));
+    for (const key of ['k', `${VERIFY_KEY_PREFIX}1`])
+      await expect(stage.client(1).put(key, 'early')).rejects.toMatchObject({ kind: 'unavailable' });
+    expect([await advised(), await refusals()]).toEqual([['continueChange', 'abandonChange'], []]);
+    await ann.killedBefore(COMMITTED, ann.restore(backup));
     await stage.put(1, 'k', 'later');
-    // No sample shows the write yet.
-    expect(await advised()).toEqual(['continueChange']);
     expect(await until('a refusal', async () => (await refusals())[0])).toContain('cannot be abandoned');
     await ann.done(ann.restore(backup));
     await expectServed(stage, 'later');
@@ -176,7 +180,7 @@ describe('a restore in place', () => {
     const { backup, lease } = await backUp(ann, stage);
     await ann.done(ann.restore(backup));
     const later = await stage.put(1, 'later');
-    await ann.killedAt('Verify', ann.restore(before));
+    await ann.killedBefore(COMMITTED, ann.restore(before));
     await stage.put(1, 'meanwhile');
     await ann.done(ann.restore(before));
     await expectServed(stage, 'new', { above: later });

@@ -179,8 +179,7 @@ describe('after the node of an interrupted recovery is lost, the next recovery',
   });
 });
 
-story('a former member that returns with writes replaces recovered nodes that lack one host', async (ann, stage) => {
-  const members = await Promise.all([1, 2, 3].map(async (host) => (await ann.nodeOn(host)).nodeId));
+story('a former member that returns with writes takes part in the next attempt', async (ann, stage) => {
   await addNodes(ann, [4, 5]);
   await stage.put(1, 'early');
   await ann.whole();
@@ -195,10 +194,8 @@ story('a former member that returns with writes replaces recovered nodes that la
   stage.powerOn(4);
   await ann.reopen();
   await ann.view(({ quorum }) => quorum.working === 2);
-  const { remedies } = await ann.previewRecovery();
-  expect(remedies).toMatchObject([{ command: { without: members } }]);
-  await ann.done(ann.recover({ without: members }));
-  expect(stage.nodes.running().map((process) => process.valueOf('late') !== null)).toEqual([true]);
+  await ann.done(ann.recover());
+  expect(stage.nodes.running().map((process) => process.valueOf('late'))).toEqual(['new', 'new', 'new']);
 });
 
 describe('the nodes of an interrupted recovery refuse writes', () => {

@@ -105,7 +105,7 @@ function silentLosses(
 }
 
 function faultsOf(world: World, sources: readonly TrueSource[], decision: Decision): string[] {
-  const { dropped, droppedByFinishing } = decision;
+  const { dropped } = decision;
   const current = world.generations.at(-1) as Generation;
   const log = carryOut(decision);
   const faults = silentLosses(world, sources, { log, dropped });
@@ -116,16 +116,6 @@ function faultsOf(world: World, sources: readonly TrueSource[], decision: Decisi
       const isKept = current.number === 1 && log[slot - 1] === value;
       if (value === null || isKept) faults.push(`wrongly names slot ${slot} of ${source.name}`);
     }
-  if (current.number === 1) return faults;
-
-  // The current generation's nodes keep their own logs, and the seed.
-  const others = sources.filter(({ generationId }) => generationId !== current.id);
-  const losses = silentLosses(world, others, { log: current.seedValues, dropped: droppedByFinishing });
-  faults.push(...losses.map((loss) => `finishing ${loss}`));
-  const readsNothingNew = nodesAmong(sources).join() === world.founders.join();
-  const hasSeed = sources.length > others.length;
-  if (world.isClean && readsNothingNew && hasSeed && droppedByFinishing.length > 0)
-    faults.push('finishing drops values needlessly');
   return faults;
 }
 

@@ -33,7 +33,7 @@ export interface KnownGeneration {
   /** According to the store and the nodes' samples. The sources may prove it too. */
   readonly hasServed: boolean;
   /** Without it, the seed's slots count as the generation's own values. */
-  readonly origin?: Pick<SeedOrigin, 'generationId' | 'values'> | undefined;
+  readonly origin?: SeedOrigin | undefined;
   /** A host has data of this generation that cannot be read yet. */
   readonly isUnread?: boolean;
 }
@@ -60,10 +60,8 @@ export interface RecoveryDecision<Source> {
   readonly disks: readonly Source[];
   readonly plan: SalvagePlan<Source>;
   /** What the new seed will hold. */
-  readonly origin: Pick<SeedOrigin, 'generationId' | 'values'>;
+  readonly origin: SeedOrigin;
   readonly dropped: readonly DroppedValues<Source>[];
-  /** What is dropped if the current generation only continues, with the seed and the logs that it has. */
-  readonly droppedByFinishing: readonly DroppedValues<Source>[];
   /** Nothing is left of what was last restored, or written to the newest generation that has served. */
   readonly losesAll: boolean;
   /** Whether the current generation has served. */
@@ -107,8 +105,6 @@ export function decideRecovery<Source extends RecoverySource>(
     plan: { ...plan, isComplete: plan.isComplete && best.kept === current && served === 'yes' },
     origin: { generationId: id, values: valuesOfPlan(plan) },
     dropped: best.dropped,
-    droppedByFinishing:
-      current.served === 'yes' ? [] : droppedBy(current).filter(({ source }) => !current.disks.includes(source)),
     losesAll: number < wanted || hasNoWrites,
     served: current.served,
   };
@@ -137,10 +133,10 @@ interface Comparison<Source> extends RecoveryQuestion<Source> {
 
 function droppedValues<Source extends RecoverySource>(
   kept: Candidate<Source>,
-  { sources, first, all, oldest, hasSeed }: Comparison<Source>,
+  { sources, all, oldest, hasSeed }: Comparison<Source>,
 ): DroppedValues<Source>[] {
   const isDivergent = (source: Source) => all.some(({ plan }) => plan.unused.some(({ disk }) => disk === source));
-  const inSeed = hasSeed ? [...inheritedValues(kept.id, all), ...valuesOfFounders(kept, { first, all })] : [];
+  const inSeed = hasSeed ? inheritedValues(kept.id, all) : [];
   const accountedFor = [...inSeed, ...inGeneration(kept.id, valuesOfPlan(kept.plan), all), ...all.flatMap(leftovers)];
   return sources.flatMap((source): DroppedValues<Source>[] => {
     const { generationId, snapshot } = source.survey;
@@ -179,20 +175,6 @@ function inheritedValues(generationId: string | null, all: readonly KnownGenerat
     ...inGeneration(origin.generationId, origin.values, earlier),
     ...inheritedValues(origin.generationId, earlier),
   ];
-}
-
-/** Without an origin, a recovery's seed is proved to account only for the disks of the nodes that it was built for. */
-function valuesOfFounders<Source extends RecoverySource>(
-  kept: Candidate<Source>,
-  { first, all }: Pick<Comparison<Source>, 'first' | 'all'>,
-): HeldValues[] {
-  const previous = all.at(-2);
-  if (kept !== all.at(-1) || kept.origin || kept.isRestore || previous === undefined) return [];
-  return previous.disks
-    .filter((disk) => first.members.some(({ memberSlot }) => memberSlot === disk.memberSlot))
-    .filter((disk) => previous.plan.takes.has(disk))
-    .flatMap(({ survey }) => clipRanges(valuesOfSurvey(survey), [{ from: 1, upTo: kept.seed.slot }]))
-    .map((one) => ({ ...one, generationId: previous.id }));
 }
 
 /** The proposals that a barrier shows to be a deposed leader's, which were never chosen. */

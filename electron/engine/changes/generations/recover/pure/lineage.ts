@@ -1,9 +1,7 @@
 /** Lists a cluster's generations for `decideRecovery`. Pure. */
 import type { NodeSample } from '../../../../../../cluster-node/shared/contract/calls/sample.ts';
-import {
-  generationIdOf,
-  parseGenerationId,
-} from '../../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { parseGenerationId } from '../../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { lineageOf } from '../../../../state/store/pure/generation-order.ts';
 import { servedState } from '../../../../state/store/pure/reseed-states.ts';
 import type { StoredCluster } from '../../../../state/store/records.ts';
 import type { KnownGeneration } from './decision.ts';
@@ -18,16 +16,15 @@ interface Evidence {
 }
 
 export function knownGenerationsOf(
-  { clusterId, generation, order, beginnings = [] }: StoredCluster,
+  cluster: StoredCluster,
   { ids, unreadIds, samples, seed }: Evidence,
 ): KnownGeneration[] {
-  // An abandoned generation's number is used again, so stored ids come first. They cover all unfinished generations.
-  const requests = order === undefined ? [] : [order, ...(order.replaced ?? [])];
-  const stored = [generation, ...requests.map(({ before }) => before.generation)];
-  const allIds = [
-    ...stored.map((one) => generationIdOf({ clusterId, generation: one })),
-    ...ids.toSorted().toReversed(),
-  ];
+  const { clusterId, generation, beginnings = [] } = cluster;
+  // An abandoned generation's number is used again, so stored ids come first.
+  const stored = lineageOf(cluster).flatMap(({ number, startedAtUnixMs }) =>
+    startedAtUnixMs === undefined ? [] : `${clusterId}/${number}/${startedAtUnixMs}`,
+  );
+  const allIds = [...stored, ...ids.toSorted().toReversed()];
   const first = { id: clusterId, number: 1, seed: { slot: generation ? 0 : (seed?.slot ?? 0) }, hasServed: true };
   const later = beginnings.map((start) => ({
     id: allIds.find((id) => parseGenerationId(id).number === start.generation) ?? `${clusterId}/${start.generation}/0`,

@@ -1,0 +1,83 @@
+/**
+ * The one order of a cluster's generations, attempts and records. Pure.
+ *
+ * A record ranks by the newest of its generations that has committed, and then by its number. So no attempt outranks
+ * a generation that has served, however often it was repeated. test/long/model/attempts.pml models this.
+ */
+import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
+import { parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import type { StoredCluster } from '../records.ts';
+
+export interface GenerationName {
+  readonly number: number;
+  /** If it is unknown, the number alone identifies the generation. */
+  readonly startedAtUnixMs?: number | undefined;
+}
+
+export type ClusterHistory = Pick<StoredCluster, 'generation' | 'beginnings' | 'order' | 'givenUp'>;
+
+/** What is known beyond one record. A generation that an operator has given up counts as never committed. */
+export interface CommitEvidence {
+  readonly committed: readonly GenerationName[];
+  readonly givenUp: readonly GenerationName[];
+}
+
+const FIRST = { number: 1, startedAtUnixMs: 0, hasServed: true };
+
+/** The generations that have led to the cluster's current one, oldest first. */
+export function lineageOf({ generation, beginnings = [], order }: ClusterHistory) {
+  const named = [
+    generation,
+    order?.before.generation,
+    ...(order?.earlierIds ?? []).toReversed().map(parseGenerationId),
+  ];
+  const later = beginnings.map(({ generation: number, startedAtUnixMs, hasServed }) => ({
+    number,
+    startedAtUnixMs: startedAtUnixMs ?? named.find((one) => one?.number === number)?.startedAtUnixMs,
+    hasServed,
+  }));
+  return [FIRST, ...later];
+}
+
+export function isAmong(generations: readonly GenerationName[], { number, startedAtUnixMs }: GenerationName): boolean {
+  const startOf = (one: GenerationName) => one.startedAtUnixMs ?? startedAtUnixMs;
+  return generations.some((one) => one.number === number && startOf(one) === (startedAtUnixMs ?? startOf(one)));
+}
+
+/** A console may die between a commit and its record, so the nodes' reports count too. */
+export function commitEvidenceOf(
+  clusters: readonly ClusterHistory[],
+  samples: readonly Pick<NodeSample, 'generation' | 'generationStartedAtUnixMs' | 'hasServed'>[] = [],
+): CommitEvidence {
+  const reported = samples.flatMap(
+    ({ generation: number = 1, generationStartedAtUnixMs: startedAtUnixMs, hasServed }) =>
+      startedAtUnixMs === undefined ? [] : { number, startedAtUnixMs, hasServed },
+  );
+  return {
+    committed: [...clusters.flatMap(lineageOf), ...reported].filter(({ hasServed }) => hasServed),
+    givenUp: clusters.flatMap(({ givenUp = [] }) => givenUp),
+  };
+}
+
+function newestCommitted(cluster: ClusterHistory, { committed, givenUp }: CommitEvidence): GenerationName {
+  return lineageOf(cluster).findLast((one) => isAmong(committed, one) && !isAmong(givenUp, one)) ?? FIRST;
+}
+
+export interface RankedRecord {
+  readonly cluster: ClusterHistory;
+  readonly sequence: number;
+}
+
+/** Positive if `one` is the newer record. The evidence must include both records. */
+export function compareRecords(one: RankedRecord, other: RankedRecord, evidence: CommitEvidence): number {
+  const [ours, theirs] = [newestCommitted(one.cluster, evidence), newestCommitted(other.cluster, evidence)];
+  if (isAmong([ours], theirs)) return one.sequence - other.sequence;
+  return ours.number - theirs.number || (ours.startedAtUnixMs ?? 0) - (theirs.startedAtUnixMs ?? 0);
+}
+
+/** Both have committed a generation that the other does not continue. Only a person can choose between them. */
+export function areRivals(one: ClusterHistory, other: ClusterHistory, evidence: CommitEvidence): boolean {
+  const continues = (cluster: ClusterHistory, earlier: ClusterHistory) =>
+    isAmong(lineageOf(cluster), newestCommitted(earlier, evidence));
+  return !continues(one, other) && !continues(other, one);
+}
