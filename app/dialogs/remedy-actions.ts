@@ -101,6 +101,13 @@ function actionOf(
     healFaults: { label: 'Heal everything…', run: () => openChangeDialog({ kind: 'healAll', clusterId }) },
     disarmAlarms: { label: 'Disarm the alarm…', run: () => openChangeDialog({ kind: 'alarmsDisarm', clusterId }) },
     thawCluster: { label: 'Thaw the cluster…', run: () => openChangeDialog({ kind: 'alarmsDisarm', clusterId }) },
+    keepCluster: {
+      label: host === undefined ? "Keep this console's cluster…" : `Keep the cluster on ${host}…`,
+      run() {
+        const hostId = fleetStore.get()?.hosts.find((one) => one.name === host)?.hostId;
+        openChangeDialog({ kind: 'clusterKeep', clusterId, hostId }, 'Keep');
+      },
+    },
     detachSource: {
       label: 'Detach the former source…',
       run: () => openChangeDialog({ kind: 'standbyDetach', clusterId }, 'Detach'),

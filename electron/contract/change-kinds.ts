@@ -21,7 +21,7 @@ import { standbyRequestSchema } from './changes/standby.ts';
 import { accessChangeRequestSchema, type accessPreviewSchema } from './keys/users.ts';
 import { baseCall, optionalWhySchema } from './model/call.ts';
 import { certificateRotationRequestSchema } from './model/certificates.ts';
-import { clusterIdSchema } from './model/model.ts';
+import { clusterIdSchema, hostIdSchema } from './model/model.ts';
 import { backupSettingsChangeSchema } from './model/scheduled-backups.ts';
 import type { operationStartedSchema } from './state/operations.ts';
 
@@ -41,6 +41,7 @@ export const changeRequestSchema = z.discriminatedUnion('kind', [
   request('clusterRestore', restoreInPlaceSchema),
   request('clusterRestoreAsNew', restoreRequestSchema),
   request('clusterRecover', recoveryRequestSchema),
+  request('clusterKeep', ofCluster.extend({ hostId: hostIdSchema.optional() })),
   request('standbyCreate', standbyRequestSchema),
   request('standbyPromote', ofCluster),
   request('standbyDetach', ofCluster),

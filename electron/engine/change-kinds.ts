@@ -17,6 +17,7 @@ import type { ClusterFileDeps } from './changes/cluster-file/parts.ts';
 import { alertSettingsChange } from './changes/clusters/alerts/changes.ts';
 import { backupSettingsChange } from './changes/clusters/backup-settings.ts';
 import { clusterApplyCalls, clusterCreationCalls, restoreAsNewCalls } from './changes/clusters/apply-calls.ts';
+import { keepOneCalls } from './changes/clusters/keep-one.ts';
 import { recoveryCalls } from './changes/generations/recover/recovery.ts';
 import { deleteOldGenerationsChange } from './changes/generations/restore/delete-set-aside.ts';
 import { restoreInPlaceCalls } from './changes/generations/restore/restore-calls.ts';
@@ -58,6 +59,7 @@ const changeKinds: { readonly [Kind in Exclude<ChangeKind, Action['kind']>]: Cal
   clusterRestore: restoreInPlaceCalls,
   clusterRestoreAsNew: restoreAsNewCalls,
   clusterRecover: recoveryCalls,
+  clusterKeep: keepOneCalls,
   standbyCreate: standbyCreationCalls,
   standbyPromote: callsOf(promoteStandbyChange),
   standbyDetach: callsOf(detachSourceChange),

@@ -9,7 +9,7 @@ import type { EngineClient } from '../../serve/engine-socket.ts';
 import { recoveredNodeColumns } from '../../shared/tables.ts';
 import { checkOptionsMatchCluster, loadClusterRequest, newClusterOptions } from '../parsing/cluster-options.ts';
 import { type CommandArgs, defineCommand, type OptionValues } from '../parsing/command.ts';
-import { fetchStoredCluster, findNodeOrFormerMember, parseNewName } from '../parsing/find.ts';
+import { fetchStoredCluster, findHost, findNodeOrFormerMember, parseNewName } from '../parsing/find.ts';
 import {
   auditReasonOption,
   commaListOption,
@@ -217,6 +217,16 @@ Another name makes a copy, which keeps only the settings and revocations; there,
         request: { kind: 'setAsideDelete', clusterId, generations },
         what: `You cannot roll back to ${which} afterwards.`,
       });
+    },
+  }),
+  defineCommand('cluster keep <cluster>', {
+    about: 'keep one of two clusters that were recovered separately; stop the other, and save its data as a backup',
+    options: { '--host <host>': "a host of the cluster to keep (default: this console's cluster)", ...deletingOptions },
+    async run(given, client) {
+      const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
+      checkConfirmedName(given, name);
+      const hostId = given.host === undefined ? undefined : findHost(await client.fleet.get(), given.host).hostId;
+      await makeAndPrintChange(given, client, { request: { kind: 'clusterKeep', clusterId, hostId } });
     },
   }),
   defineCommand('cluster recover <cluster>', {

@@ -15,7 +15,7 @@ const clusterJobs = {
   'Everyday use:': ['status', 'list', 'access', 'configure', 'plan', 'apply', 'restart', 'backup'],
   'Creating and removing:': ['create', 'file', 'destroy'],
   'Members:': ['add-node', 'remove-node', 'replace-node', 'move-node'],
-  'Restoring and recovering:': ['restore', 'undo-restore', 'recover', 'set-aside'],
+  'Restoring and recovering:': ['restore', 'undo-restore', 'recover', 'keep', 'set-aside'],
   'Certificates and other consoles:': ['rotate-certificates', 'export-keys', 'import-keys', 'adopt', 'shared'],
   'Unfinished changes and alarms:': ['stop-operation', 'abandon', 'disarm', 'unwatch'],
 };

@@ -252,6 +252,7 @@ export const CHANGES = {
       },
     },
   },
+  clusterKeep: 'it needs two clusters, which the stories of rival recoveries have',
   setAsideDelete: {
     'a deletion of old generations': {
       prepare: restore,

@@ -89,6 +89,7 @@ export const changeRows: { readonly [Kind in ChangeKind]: RowOf<Extract<ParsedCh
   hostFix: placement,
   hostChange: placement,
   setAsideDelete: placement,
+  clusterKeep: placement,
   // It refuses a name that is taken.
   clusterCreate: placement,
   // Its plan applies `service` to the steps that change the service.

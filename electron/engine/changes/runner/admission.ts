@@ -103,12 +103,15 @@ export function withConflictRefusals(
  */
 function behindFor(
   { store, nodes }: ReadOnlyChangeContext<ChangeRunnerContext>,
-  { cluster, lock, kind }: AnyChangePlanOutline,
+  { cluster, lock, kind, resume }: AnyChangePlanOutline,
 ): FailureError | null {
   if (cluster === null || typeof lock !== 'string' || !takesLock(lock) || !store.getCluster(cluster.clusterId))
     return null;
   const { behind } = nodes.status(cluster.clusterId);
-  const isAdvised = kind === 'clusterDestroy' && behind?.remedies?.some((one) => one.kind === 'destroyCluster');
+  const advised = behind?.remedies?.map((one) => one.kind) ?? [];
+  const isAdvised =
+    (kind === 'clusterDestroy' && advised.includes('destroyCluster')) ||
+    (resume?.order?.kind === 'keepCluster' && advised.includes('keepCluster'));
   return behind && !isAdvised ? new FailureError(behind) : null;
 }
 

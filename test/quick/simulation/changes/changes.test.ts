@@ -37,7 +37,7 @@ test('the table has every kind of change that the contract has', () => {
 
 test('the simulator runs every kind but the faults, the client limits and the fix of a host', () => {
   const notRun = Object.entries(CHANGES).flatMap(([kind, entry]) => (typeof entry === 'string' ? kind : []));
-  const others = ['heal', 'healAll', 'clientLimit', 'clientUnlimit', 'hostFix'];
+  const others = ['heal', 'healAll', 'clientLimit', 'clientUnlimit', 'clusterKeep', 'hostFix'];
   expect(notRun.sort()).toEqual([...faultKinds, ...others].sort());
 });
 

@@ -17,6 +17,7 @@ await import('./stories/recovery.ts');
 await import('./stories/reinstalled.ts');
 await import('./stories/restore.ts');
 await import('./stories/returned-writes.ts');
+await import('./stories/rivals.ts');
 await import('./stories/rolling.ts');
 await import('./stories/rotation.ts');
 await import('./stories/second-console.ts');

@@ -1,8 +1,10 @@
 /** Saves the data of an earlier generation as a backup. Changes nothing on the hosts. */
 import { createReadStream } from 'node:fs';
 import type { SaveOldGeneration } from '../../../backups/backups.ts';
-import { writeBackup } from '../../../backups/take-backup.ts';
-import { withSalvagedSnapshot } from '../data-folders/salvage.ts';
+import { type BackupWriteOptions, writeBackup } from '../../../backups/take-backup.ts';
+import type { StoredCluster } from '../../../state/store/records.ts';
+import type { SalvagePlan } from '../data-folders/pure/salvage-plan.ts';
+import { type SurveyedDisk, withSalvagedSnapshot } from '../data-folders/salvage.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 import { planOldGenerationSalvage } from './from-set-aside.ts';
 
@@ -17,13 +19,26 @@ export async function saveOldGeneration(
     { cluster, generation, node },
     at,
   );
-  const made = await withSalvagedSnapshot(deps, { ...at, cluster, plan }, (path, { slot, revision }) =>
-    // The backup gets its data's timestamp, so that it is not mistaken for a fresh backup.
-    writeBackup({ ...request, nowUnixMs: untilUnixMs ?? request.nowUnixMs }, async (writer) => {
+  // The backup gets its data's timestamp, so that it is not mistaken for a fresh backup.
+  const file = { ...request, nowUnixMs: untilUnixMs ?? request.nowUnixMs };
+  return { made: await saveSalvagedBackup(deps, { ...file, plan, nodeName }, at), doubts };
+}
+
+/** Writes what disks hold as a backup file. */
+export function saveSalvagedBackup(
+  deps: ClusterContext,
+  {
+    plan,
+    nodeName,
+    ...file
+  }: BackupWriteOptions & { cluster: StoredCluster; plan: SalvagePlan<SurveyedDisk>; nodeName: string },
+  at: Parameters<SaveOldGeneration>[1],
+) {
+  return withSalvagedSnapshot(deps, { ...at, cluster: file.cluster, plan }, (path, { slot, revision }) =>
+    writeBackup(file, async (writer) => {
       for await (const chunk of createReadStream(path, { highWaterMark: 1 << 20, signal: at.signal }))
         await writer.add(chunk as Buffer);
       return { nodeName, slot, revision };
     }),
   );
-  return { made, doubts };
 }
