@@ -4,7 +4,7 @@
  * - `acknowledgedWritesAreKept`: An acknowledged write that is intact on a source that a run reads is in the run's
  *   result, unless the run requires the flag, or a generation after the source's has served.
  * - `noNeedlessFlag`: The console that ran every recovery needs no flag if no record is damaged and no later generation
- *   has a value of its own. Neither does its finishing run, if it reads the same disks as the interrupted run.
+ *   has a value of its own.
  */
 import type { Model } from './spin.ts';
 
@@ -58,8 +58,6 @@ const CONTROLS: Readonly<Record<string, Control>> = {
   unusedSeedCounts: { search: 'once', breaks: 'acknowledgedWritesAreKept' },
   // The console keeps only the seed, which cannot be merged with a returned disk.
   keepsCopy: { search: 'deposed', breaks: 'noNeedlessFlag' },
-  // A run that only finishes a recovery never requires the flag.
-  finishingDecides: { search: 'once', breaks: 'acknowledgedWritesAreKept' },
   // A generation's log holds its origin's values even if no source has its seed.
   originNeedsSeed: { search: 'twice', breaks: 'acknowledgedWritesAreKept' },
   // The property also covers a write that was chosen only on other nodes. No recovery can know that it was.

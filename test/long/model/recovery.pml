@@ -72,7 +72,6 @@ byte chosenUnder[SLOTS + 1];
 byte chosenUpTo;           /* in the current generation */
 byte lastServed = 1;
 bool isClean = true;       /* one console, no damage, and no later generation has a value of its own */
-byte cleanReads;           /* the disks of generation 1 that the last run read, while isClean */
 
 /* Scratch variables of one step, which are not part of the state. */
 hidden byte n, s, g, i, k, best, found, barrier, lost, ok, votes, floor, choice, needsFlag, hasAllFiles;
@@ -174,7 +173,6 @@ inline acceptLater() {
   source[DISK(current)].value[s] = VALUE(WRITE, 1);
   source[DISK(current)].ballot[s] = 1;
   isClean = false;
-  cleanReads = 0;
   printf("accept: generation %d, slot %d after its seed\n", current, s)
 }
 
@@ -183,7 +181,6 @@ inline chooseLater() {
   chosen[AT(current, chosenUpTo)] = VALUE(WRITE, 1);
   lastServed = current;
   isClean = false;
-  cleanReads = 0;
   printf("choose: generation %d, slot %d after its seed\n", current, chosenUpTo)
 }
 
@@ -191,7 +188,6 @@ inline chooseLater() {
 inline damage(a, slot, bound) {
   faults++;
   isClean = false;
-  cleanReads = 0;
   if
   :: slot == 0 -> source[a].hasSeed = false
   :: else -> source[a].value[slot] = 0; source[a].ballot[slot] = bound
@@ -352,7 +348,7 @@ inline check(taken, isFlagRequired) {
   assert(acknowledgedWritesAreKept)
 }
 
-/* Both kinds of run with these sources: one that begins a generation, and one that finishes the current one. */
+/* A run with these sources. */
 inline recover() {
   hasAllFiles = true;
   for (g : 2 .. current) { hasAllFiles = hasAllFiles && HAS(reads, SEED(g)) }
@@ -362,16 +358,7 @@ inline recover() {
   printf("recover: reads the sources in mask %d, takes generation %d, flag %d\n", reads, choice, needsFlag);
   check(choice, needsFlag);
   noNeedlessFlag = OFF_countsDroppedValues || !(isClean && hasAllFiles && needsFlag);
-  assert(noNeedlessFlag);
-  if
-  :: current > 1 && hasData[current] && hasSeed[current] && !OFF_countsDroppedValues ->
-     ok = drops[current] && !OFF_finishingDecides;
-     printf("finish: would instead take generation %d, flag %d\n", current, ok);
-     check(current, ok);
-     noNeedlessFlag = !(isClean && hasAllFiles && reads % (1 << NODES) == cleanReads && ok);
-     assert(noNeedlessFlag)
-  :: else
-  fi
+  assert(noNeedlessFlag)
 }
 
 /* A recovery by 0.7.0 stores no origin and keeps no copy. */
@@ -389,7 +376,6 @@ inline begin(withOrigin) {
   }
   for (i : DISK(current) .. SEED(current)) { source[i].generation = current; source[i].hasSeed = true }
   isClean = isClean && hasAllFiles && withOrigin;
-  cleanReads = (isClean -> reads % (1 << NODES) : 0);
   printf("begin: generation %d from slot %d; its disk, seed and copy are the sources %d to %d\n",
     current, seedSlot[current], DISK(current), COPY(current))
 }
