@@ -60,10 +60,10 @@ function seedsStage(): Stage {
   return scriptStage('seeds', "fresh seeds of the protocol's simulator", Object.fromEntries(scripts));
 }
 
-/** Its line in the verdict lists every seed that failed. The pinned seeds are system tests, and must pass all checks. */
+/** Its line in the verdict lists every seed that failed. The pinned seeds are system tests. */
 function fleetStage(): Stage {
-  const scripts = { 'seeds fleet': [...freshSeedsScript(FLEET_SIMULATION), '--safety'] };
-  return scriptStage('fleet', 'the safety checks of fresh seeds of the simulated fleet', scripts);
+  const scripts = { 'seeds fleet': freshSeedsScript(FLEET_SIMULATION) };
+  return scriptStage('fleet', 'fresh seeds of the simulated fleet', scripts);
 }
 
 function modelStage(): Stage {

@@ -5,11 +5,9 @@ import * as z from 'zod';
 import { actionKinds } from '../../../electron/engine/changes/actions/registry.ts';
 import { reportResult } from '../../run/results/result.ts';
 import { FIRST_FRESH_SEED, type FleetOutcome, type FleetSeeds, startFleetSeeds } from './fleet-seeds.ts';
-import { breaksSafety } from './story.ts';
 
 const USAGE = `use: fleet [--seeds N] [--seed FIRST] [--minutes M] [--threads T] [--failures F] [--json]   plays seeds
      fleet --seeds 1 --seed S --trace     one seed, with every step and script
-     fleet --safety                       lists every failure, but only a broken safety check ends or fails the run
      fleet --pairs                        only the seeds that have a source and a standby
      fleet --action KIND                  mostly this action, such as nodeRestart
      fleet --control NAME                 with one guard switched off
@@ -27,7 +25,6 @@ const optionsSchema = z.object({
   control: z.string().nullable().default(null),
   action: z.enum(Object.keys(actionKinds)).optional(),
   controls: z.boolean().default(false),
-  safety: z.boolean().default(false),
   pairs: z.boolean().default(false),
   trace: z.boolean().default(false),
   json: z.boolean().default(false),
@@ -60,8 +57,7 @@ function refuse(text: string, exitCode = 2): number {
 }
 
 function readOptions(args: readonly string[]): Options | string {
-  const typeOf = (name: string) =>
-    ['controls', 'safety', 'pairs', 'trace', 'json'].includes(name) ? 'boolean' : 'string';
+  const typeOf = (name: string) => (['controls', 'pairs', 'trace', 'json'].includes(name) ? 'boolean' : 'string');
   const options = Object.fromEntries(
     Object.keys(optionsSchema.shape).map((name) => [name, { type: typeOf(name) }] as const),
   );
@@ -73,11 +69,11 @@ function readOptions(args: readonly string[]): Options | string {
 }
 
 async function playSeeds(seeds: FleetSeeds, given: Options, write: Write): Promise<number> {
-  const { seed, control, action, minutes, trace: hasTrace, failures: maxFailures, safety: isSafetyOnly } = given;
+  const { seed, control, action, minutes, trace: hasTrace, failures: maxFailures } = given;
   const count = given.seeds ?? (minutes === undefined ? DEFAULT_SEEDS : Number.POSITIVE_INFINITY);
   const [startedMs, cpuBefore] = [performance.now(), process.cpuUsage()];
   const forMs = (minutes ?? Number.POSITIVE_INFINITY) * 60_000;
-  const range = { seed, count, maxFailures, forMs, isSafetyOnly, isPairsOnly: given.pairs };
+  const range = { seed, count, maxFailures, forMs, isPairsOnly: given.pairs };
   const outcomes = await seeds.run({ ...range, control, action, hasTrace });
   const { user, system } = process.cpuUsage(cpuBefore);
   const failed = outcomes.filter(({ violation }) => violation !== null);
@@ -97,7 +93,7 @@ async function playSeeds(seeds: FleetSeeds, given: Options, write: Write): Promi
       write(`${`${interrupted}`.padStart(11)} ${`${begun}`.padStart(6)}  ${step}`);
     for (const [name, figure] of Object.entries({ ...figures, violations: failed.length })) write(`${name}: ${figure}`);
   }
-  const hasFailed = failed.some(({ violation }) => !isSafetyOnly || breaksSafety(violation));
+  const hasFailed = failed.length > 0;
   await reportResult({ name: 'fleet', outcome: hasFailed ? 'failed' : 'passed', detail: summaryOf(outcomes) });
   if (hasFailed) return 1;
   if (outcomes.length === 0) return refuse('no seed was played\n');
@@ -105,11 +101,11 @@ async function playSeeds(seeds: FleetSeeds, given: Options, write: Write): Promi
   return wasGiven ? 0 : refuse(`no console offered ${action} with the tone "plain", so it was not tried\n`);
 }
 
-/** For the verdict of a release. Broken safety checks come first. */
+/** For the verdict of a release. */
 function summaryOf(outcomes: readonly FleetOutcome[]): string {
-  const failures = outcomes
-    .toSorted((one, other) => Number(breaksSafety(other.violation)) - Number(breaksSafety(one.violation)))
-    .flatMap(({ seed, violation }) => (violation === null ? [] : `seed ${seed} breaks "${violation.invariant}"`));
+  const failures = outcomes.flatMap(({ seed, violation }) =>
+    violation === null ? [] : `seed ${seed} breaks "${violation.invariant}"`,
+  );
   return [`${outcomes.length} seeds from ${outcomes[0]?.seed}`, ...failures].join('; ');
 }
 

@@ -1,7 +1,7 @@
 /** Plays seeds of the simulated fleet in worker threads. */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { type Broken, breaksSafety } from './story.ts';
+import type { Broken } from './story.ts';
 
 /**
  * From this seed on, a third of the seeds open with an interrupted recovery, and another third have a pair. Lower seeds
@@ -36,8 +36,6 @@ export interface FleetRange extends Partial<FleetJob> {
   /** No more seeds are begun once this many have failed, or this many milliseconds have passed. */
   readonly maxFailures?: number;
   readonly forMs?: number;
-  /** Only a broken safety check counts towards `maxFailures`. */
-  readonly isSafetyOnly?: boolean;
   /** The seeds without a pair are left out, and do not count. */
   readonly isPairsOnly?: boolean;
 }
@@ -73,7 +71,7 @@ async function run(workers: readonly Worker[], range: FleetRange): Promise<Fleet
       begun += 1;
       worker.postMessage({ seed: next++, control, action: range.action, hasTrace } satisfies FleetJob);
       const outcome = await answerOf<FleetOutcome>(worker);
-      if (range.isSafetyOnly ? breaksSafety(outcome.violation) : outcome.violation !== null) failures += 1;
+      if (outcome.violation !== null) failures += 1;
       outcomes.push(outcome.violation === null && !hasTrace ? { ...outcome, lines: [] } : outcome);
     }
   };

@@ -1,7 +1,7 @@
 /**
  * Plays one seed. It replaces the thread's timers meanwhile, so it runs in a worker (`fleet-worker.ts`).
  *
- * The output names these checks, each listed here with its failure condition. `story.ts` says which are safety checks.
+ * The output names these checks, each listed here with its failure condition.
  * - acknowledged writes are kept: A replica lacks a write that neither an accepted restore nor a recovery has left out.
  *   The check also fails if a recovery leaves out a write that it could read, unless that attempt was first refused
  *   without consent to a loss (`recovery-checks.ts`). A recovery can read every log and snapshot on the hosts that stay

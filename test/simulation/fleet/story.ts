@@ -19,21 +19,6 @@ export type Invariant =
   | 'every command ends'
   | 'no internal error';
 
-/** These protect the data and the operator's consent. The others concern progress, messages and speed. */
-const SAFETY = new Set<Invariant>([
-  'acknowledged writes are kept',
-  'no outage without consent',
-  'one side takes writes',
-  'both sides are one service',
-  'one seed for each generation',
-  'one holder of the lock',
-  'looking changes nothing',
-  'run again ends like one run',
-  'a stopped node stays stopped',
-]);
-
-export const breaksSafety = (violation: Broken | null) => violation !== null && SAFETY.has(violation.invariant);
-
 export interface Broken {
   readonly invariant: Invariant;
   readonly detail: string;
