@@ -10,9 +10,9 @@ import {
 } from '../../monitoring/status/pair-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { advice } from '../../state/failures/pure/advice.ts';
-import { formerSourceOf, servingSideOf, sourceOf, standbysOf } from '../../state/store/pure/pairs.ts';
-import { type Cell, formerSourcesOf, type Objections, type PairSituation, standbysIn } from './situation.ts';
+import { formerSourceOf, pairsAs, servingSideOf, sourceOf, standbysOf } from '../../state/store/pure/pairs.ts';
 import type { PairSide } from '../../state/store/records.ts';
+import { type Cell, formerSourcesOf, type Objections, type PairSituation, standbysIn } from './situation.ts';
 
 const refuse = (message: string, nextStep: string, ...remedies: Remedy[]): Objections => ({
   refusal: new FailureError({ kind: 'refused', message, nextStep, ...(remedies.length > 0 && { remedies }) }),
@@ -177,19 +177,27 @@ export const mayServeAfterRecovery: Cell = (situation) => {
   return { warnings: [{ kind: 'loss', text }] };
 };
 
-export const destroysServingSide: Cell = (situation) => {
-  const { status, statusOf } = situation;
+/** The stored pairs decide on the outage, so a console that lacks the other side asks too. */
+export const destroysServingSide: Cell = ({ status, statusOf }) => {
   const { name } = status.cluster;
-  const sources = formerSourcesOf(situation);
   const wasFrozen = (side: PairSide) => statusOf(side) !== undefined || standbyReportOf(status)?.isSourceFrozen;
+  // A restored cluster stands alone for as long as its original has not returned.
+  const lost = pairsAs('standby', status.cluster, 'promoted')
+    .filter(({ isRestored, source }) => isRestored && !wasFrozen(source))
+    .map(({ source }) => source);
+  const sources = formerSourcesOf(status).filter((side) => !lost.includes(side));
   const fates = [
-    ...sources.filter(wasFrozen).map((side) => `Its former source ${side.name} stays frozen.`),
+    ...sources.map(
+      (side) => `Its former source ${side.name} ${wasFrozen(side) ? 'stays frozen' : 'may be frozen or lost'}.`,
+    ),
     ...standbysOf(status.cluster).map((side) => `Its standby ${side.name} serves no clients until you promote it.`),
   ].join(' ');
-  if (fates === '') return { warnings: sources.map((side) => `Nothing freezes ${side.name} if it returns.`) };
+  if (fates === '') return { warnings: lost.map((side) => `Nothing freezes ${side.name} if it returns.`) };
   // The first attempt has accepted the outage.
   if (status.cluster.lifecycle === 'destroying') return { warnings: [fates] };
-  const text = `${name} is the only side that serves clients, so nobody serves them afterwards. ${fates}`;
+  const text = sources.every(wasFrozen)
+    ? `${name} is the only side that serves clients, so nobody serves them afterwards. ${fates}`
+    : `${name} may be the only side that serves clients. ${fates}`;
   return { warnings: [{ kind: 'outage', text }] };
 };
 

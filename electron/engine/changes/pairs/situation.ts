@@ -39,7 +39,7 @@ export function pairObjections({ store, nodes }: PairDeps, clusterId: string, ro
     side?.clusterId !== undefined && store.getCluster(side.clusterId) ? nodes.status(side.clusterId) : undefined;
   const status = nodes.status(clusterId);
   const role = currentRoleOf(status);
-  const hasReplaced = formerSourcesOf({ status, statusOf }).length > 0;
+  const hasReplaced = formerSourcesOf(status).length > 0;
   const roles = new Set(role ? [role] : []);
   if (hasReplaced && (role ?? 'source') === 'source') roles.add('successor');
   const release = store.getCluster(clusterId)?.releaseVersion ?? '';
@@ -52,13 +52,10 @@ export function pairObjections({ store, nodes }: PairDeps, clusterId: string, ro
   };
 }
 
-/** A detached source counts for as long as this console knows it, because it stays frozen. */
-export function formerSourcesOf({
-  status: { cluster },
-  statusOf,
-}: Pick<PairSituation, 'status' | 'statusOf'>): PairSide[] {
+/** A detached Synod cluster counts until it is destroyed or thawed, because it stays frozen. A detached etcd was left behind. */
+export function formerSourcesOf({ cluster }: ClusterStatus): PairSide[] {
   const detached = pairsAs('standby', cluster, 'detached').map(({ source }) => source);
-  return [formerSourceOf(cluster) ?? [], detached.filter(statusOf)].flat();
+  return [formerSourceOf(cluster) ?? [], detached.filter(({ clusterId }) => clusterId !== undefined)].flat();
 }
 
 /** `status` is missing unless the standby has a quorum. */

@@ -99,6 +99,21 @@ describe.each([
     expect(risksOf(FOLLOWING, { west: node, east: UP })).toEqual([]);
   });
 
+  it.each(['promoted', 'detached'] as const)(
+    'needs an outage accepted to destroy a %s successor at a console that lacks its former source',
+    (stage) => {
+      const judged = judge({ kind: 'clusterDestroy' }, { pairs: [pair('east', 'west', stage)], nodes: { west: node } });
+      expect(judged).toMatchObject({ risks: ['outage'], text: expect.stringContaining('east may be frozen') });
+    },
+  );
+
+  it('needs no outage accepted to destroy a successor whose former source is destroyed, lost or a detached etcd', () => {
+    const ofEtcd = { ...pair('', 'west', 'detached'), source: { name: 'etcd1:2379', etcdClusterId: '7' } };
+    const restored = { ...pair('east', 'west', 'promoted'), isRestored: true } as const;
+    for (const last of [pair('east', 'west', 'ended'), restored, ofEtcd])
+      expect(judge({ kind: 'clusterDestroy' }, { pairs: [last], nodes: { west: node } }).risks).toEqual([]);
+  });
+
   it('refuses a replaced cluster as the source of its own successor', () => {
     const write = { kind: 'standbyCreate', name: 'west' } as const;
     expect(judge(write, { pairs: PROMOTED, nodes: { east: node, west: UP } }).refusal).toContain('cannot be a source');

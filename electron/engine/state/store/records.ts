@@ -1,7 +1,6 @@
 /** Records of the store: the fleet's desired state. Uses the contract's schemas where they fit. */
 import * as z from 'zod';
 import { clusterSettingsSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { nodeDutiesSchema } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { generationSchema, seedRoleSchema } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
   clientAddressOf,
@@ -13,6 +12,8 @@ import {
   type MemberAddress,
   memberAddressSchema,
 } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
+import { stringOf } from '../../../../cluster-node/shared/contract/common/string-kinds.ts';
+import { nodeDutiesSchema } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { certificateRevocationSchema } from '../../../contract/changes/cas.ts';
 import { consentSchema } from '../../../contract/changes/consent.ts';
 import { hostFactsSchema } from '../../../contract/model/host-facts.ts';
@@ -21,14 +22,13 @@ import {
   folderSchema,
   hostAddressSchema,
   hostIdSchema,
-  nameSchema,
   installModeSchema,
+  nameSchema,
 } from '../../../contract/model/model.ts';
 import { remedySchema } from '../../../contract/model/remedies.ts';
 import { reseedCommandSchema } from '../../../contract/model/reseed-command.ts';
 import { migrateReseedOrder } from '../../migrations/reseed-order.ts';
 import { pairStages } from './pure/pair-stages.ts';
-import { stringOf } from '../../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 export const hostOriginSchema = z.enum(['operator', 'lab']);
 
@@ -179,6 +179,8 @@ const pairSchema = z.object({
   /** When the standby got the source's data. Together with the standby's id, it identifies the pair. */
   sinceUnixMs: z.number(),
   stage: z.enum(pairStages),
+  /** The successor never was a standby: it was restored from a backup, because the source was lost. */
+  isRestored: z.literal(true).optional(),
 });
 export type Pair = z.infer<typeof pairSchema>;
 

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ChangeRequest, previewChange, runChange } from '../../../../electron/contract/change-kinds.ts';
-import type { CertificateRotationRequest } from '../../../../electron/contract/model/certificates.ts';
 import type { MembershipChange } from '../../../../electron/contract/changes/members.ts';
-import type { ClusterView, NodeView, Operation } from '../../../../electron/contract/model/model.ts';
 import type { RestoreSource } from '../../../../electron/contract/changes/restore.ts';
+import type { CertificateRotationRequest } from '../../../../electron/contract/model/certificates.ts';
+import type { ClusterView, NodeView, Operation } from '../../../../electron/contract/model/model.ts';
 import { until } from '../../../fixtures/until.ts';
 import { type AcceptedRisk, RECOVERY_LOSSES, yes } from '../accepting.ts';
 import { type Calls, ConsoleKilled, SimulatedConsole } from '../console.ts';
@@ -193,9 +193,9 @@ export class Desk {
     );
   }
 
-  /** From the record on the first host. */
-  async adopt(authority: string | null = null) {
-    const asked = { hostIds: [this.hostId(1)], cluster: null, authority };
+  /** From the record on this host. */
+  async adopt(authority: string | null = null, host = 1) {
+    const asked = { hostIds: [this.hostId(host)], cluster: null, authority };
     const { digest } = await this.calls.clusters.previewAdoption(asked);
     return this.calls.clusters.adopt({ ...asked, digest });
   }

@@ -129,7 +129,7 @@ export async function succeedOriginal(
   const etcdClusterId = etcdClusterIdOf(clusterId);
   const source = { name, clusterId, etcdClusterId, endpoints, ca: authoritiesOf(inheritance), cert };
   return {
-    pairs: beginPair(cluster, source, 'promoted'),
+    pairs: beginPair(cluster, source, 'promoted').map((pair) => ({ ...pair, isRestored: true })),
     guarded: { source, secrets: { [STANDBY_KEY_SECRET_NAME]: key } },
   };
 }

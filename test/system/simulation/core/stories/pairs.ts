@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
+import { runChange } from '../../../../../electron/contract/change-kinds.ts';
 import { yes } from '../../../../simulation/fleet/accepting.ts';
 import { createStandby, promote } from '../../../../simulation/fleet/stories/pair.ts';
 import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
@@ -66,6 +67,23 @@ describe('a pair', () => {
     ann.clusterId = sourceId;
     expect(await stage.admitted(await stage.clientFiles(ann))).toEqual([false, false, false]);
   });
+
+  story(
+    'needs an accepted outage to destroy a detached successor, at a console without its source',
+    async (ann, stage) => {
+      const clusterId = await createStandby(ann, [4]);
+      await promote(ann, clusterId);
+      await ann.done(ann.run({ kind: 'standbyDetach', clusterId }));
+      const bob = await stage.newConsole([4]);
+      await bob.adopt(null, 4);
+      const request = { kind: 'clusterDestroy', clusterId } as const;
+      const deletion = { kind: 'deletion', subject: STANDBY } as const;
+      await expect(runChange(bob.calls, request, { accepted: { risks: [deletion] } })).rejects.toMatchObject({
+        data: { kind: 'notAgreed', message: saying(`former source ${CLUSTER}`) },
+      });
+      await bob.done(bob.run(request, deletion, { kind: 'outage' }));
+    },
+  );
 
   story('refuses a confirmed recovery that loses writes which the standby has', async (ann, stage) => {
     await createStandby(ann, [4]);
