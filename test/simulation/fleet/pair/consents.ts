@@ -21,6 +21,12 @@ export interface BackedUp {
   readonly orderedAtMs: number;
 }
 
+interface Replica {
+  readonly generationId: string;
+  /** The generations that have acknowledged the writes that it has. */
+  readonly writers: ReadonlySet<string>;
+}
+
 interface Consent {
   /** Whether these two generations may both take writes until the successor can freeze the other. */
   readonly splits?: (one: string, other: string) => boolean;
@@ -72,9 +78,12 @@ export class Consents {
   }
 
   /** A split excuses only the other side for lacking a write. Its own side must keep it, also on the way back. */
-  allowLack(write: AcknowledgedWrite, generationId: string): boolean {
+  allowLack(write: AcknowledgedWrite, { generationId, writers }: Replica): boolean {
     if (this.#given.some(({ givesUp }) => givesUp?.(write, generationId))) return true;
     if (clusterOf(write.generationId) === clusterOf(generationId)) return false;
+    // Nothing freezes a rival, so whoever has the data of one lacks all writes of the other.
+    const isRival = (writer: string) => this.#areRivals(clusterOf(writer), clusterOf(write.generationId));
+    if (!writers.has(write.generationId) && writers.values().some(isRival)) return true;
     return this.#given.some((given) => given.splitsForGood || (isTakeover(given) && write.atMs < given.splitEndedAtMs));
   }
 

@@ -112,11 +112,13 @@ export class PairChecks {
   /** A node must have all writes that any side had acknowledged before the last one that it has. */
   #checkReplica(witness: NodeProcess): void {
     const { story } = this.#world;
-    const last = this.clients.acknowledged.findLast(({ key }) => witness.valueOf(key) !== null);
+    const held = this.clients.acknowledged.filter(({ key }) => witness.valueOf(key) !== null);
+    const last = held.at(-1);
     if (last === undefined) return;
     const { generationId, config, self } = witness.node;
     const missing = this.clients.missingAt(witness).filter(({ atMs }) => atMs < last.calledAtMs);
-    const lost = missing.filter((write) => !this.consents.allowLack(write, generationId));
+    const writers = new Set(held.map((write) => write.generationId));
+    const lost = missing.filter((write) => !this.consents.allowLack(write, { generationId, writers }));
     story.count("checks of a pair's writes");
     const [first] = lost;
     if (first === undefined) return;
