@@ -61,6 +61,7 @@ const table: Readonly<Partial<Record<HealthConditionName, DocumentedKinds>>> = {
   quotaNearlyFull: { incident: ['alarm', 'warn'] },
   diskFilling: { incident: ['growth', 'warn'] },
   bothSidesWritable: { incident: ['standby', 'bad'] },
+  rivalSuccessor: { incident: ['standby', 'bad'] },
   sourceHasWrites: { incident: ['standby', 'bad'] },
   sourceWiped: { incident: ['standby', 'warn'] },
   standbyStopped: { incident: ['standby', 'bad'] },

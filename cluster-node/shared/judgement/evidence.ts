@@ -120,6 +120,8 @@ export interface SuccessorEvidence {
 export interface ReplacedEvidence {
   /** The names of those that accept writes. */
   readonly writable: readonly string[];
+  /** The names of other clusters that have replaced them too, and accept writes. */
+  readonly rivals?: readonly string[];
   /** The data of its former source. Missing: that is not seen to be frozen. */
   readonly frozen?: FormerSource | undefined;
 }

@@ -75,6 +75,11 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
     [serving({ freeze: 'replaced', successorSilentMs: 30_000 }), 'stopped', serving({ successorSilentMs: 40_000 })],
     'bad Frozen, and no successor serves its clients.',
   ],
+  rivalSuccessor: [
+    [{}, {}, {}],
+    'warn Fine, but the cluster is one of two successors that accept writes.',
+    { replaced: { writable: [], rivals: ['north'] } },
+  ],
   bothSidesWritable: [
     [{}, {}, {}],
     'warn Fine, but the cluster is one of two sides that accept writes.',

@@ -198,6 +198,19 @@ export const frozenConditions = {
       'If the successor serves clients, freeze the former source by restarting one of its nodes from a console. Move its clients to the successor, and export the writes that only the former source has.',
     runbook: 'clients-not-served',
   },
+  rivalSuccessor: {
+    rule: clusterHealthRule(({ replaced, quorum }) => {
+      if (!replaced?.rivals?.length || !quorum.hasQuorum) return null;
+      return tenselessOccurrence(
+        `This cluster and ${formatList(replaced.rivals)} have replaced the same source. Each accepts writes that the other lacks, and nothing freezes them.`,
+      );
+    }),
+    health: 'warn',
+    says: ['is one of two successors that accept writes', 'was one of two successors that accepted writes'],
+    advice: () =>
+      'Choose one of them, and move all clients there. Export the writes that you need from the other, and then make it a standby or destroy it.',
+    runbook: 'clients-not-served',
+  },
   replacedByStandby: {
     rule: clusterHealthRule((now) => {
       if (!isFrozen(now, 'replaced') || missingSuccessorOf(now) !== null) return null;

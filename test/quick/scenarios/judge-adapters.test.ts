@@ -144,6 +144,7 @@ const examples: Record<HealthConditionName, Example> = {
   },
   frozenByStandby: { nodes: all(serving({ freeze: 'frozen' })), gaps: { record: LASTS } },
   successorMissing: { nodes: all(serving({ freeze: 'replaced', successorSilentMs: 30_000 })), gaps: { record: LASTS } },
+  rivalSuccessor: { known: () => ({ replaced: { writable: [], rivals: ['north'] } }), gaps: ofConsole },
   bothSidesWritable: { known: () => ({ replaced: { writable: ['east'] } }), gaps: ofConsole },
   replacedByStandby: { nodes: all(serving({ freeze: 'replaced' })), gaps: { record: LASTS } },
   sourceHasWrites: following({

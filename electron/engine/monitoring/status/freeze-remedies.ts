@@ -37,6 +37,7 @@ export function freezeRemediesOf(condition: HealthConditionName, status: Cluster
       successor?.state === 'serves'
         ? [{ kind: 'restartNode', cluster: name, node: leaderMember(status)?.name }]
         : (status.replaced?.writable ?? []).map((side) => ({ kind: 'showStatus', cluster: side })),
+    rivalSuccessor: (status.replaced?.rivals ?? []).map((side) => ({ kind: 'showStatus', cluster: side })),
     replacedByStandby: successor?.found ? lackedWritesRemedies(successor.found, cluster, successor.name) : [],
     sourceHasWrites: [...lacked, detach],
     sourceWiped: [detach],

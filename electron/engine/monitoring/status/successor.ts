@@ -2,7 +2,13 @@
 import { formerSourceAt } from '../../../../cluster-node/shared/contract/clients/former-source.ts';
 import type { ReplacedEvidence, SuccessorEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { pairStages } from '../../state/store/pure/pair-stages.ts';
-import { otherClusterIdsOf, pairRoleOf, pairsAs, servingSideOf } from '../../state/store/pure/pairs.ts';
+import {
+  otherClusterIdsOf,
+  type PairedCluster,
+  pairRoleOf,
+  pairsAs,
+  servingSideOf,
+} from '../../state/store/pure/pairs.ts';
 import {
   type ClusterStatus,
   isClosedToClients,
@@ -38,19 +44,30 @@ export function successorEvidenceOf(cluster: DesiredCluster, statusOf: StatusOf)
 /** undefined: the cluster serves in place of no other. */
 export function replacedEvidenceOf(cluster: DesiredCluster, statusOf: StatusOf): ReplacedEvidence | undefined {
   const { clusterId, pairs } = cluster;
-  const sources = otherClusterIdsOf(cluster)
-    .map((id) => ({ clusterId: id, name: '', pairs }))
+  const others = otherClusterIdsOf(cluster).map((id) => ({ clusterId: id, name: '', pairs }));
+  // Consoles do not see each other's promotions while the source is lost.
+  const rivals = (servesAsSuccessor(cluster) ? others.filter(servesAsSuccessor) : [])
+    .flatMap((side) => statusOf(side.clusterId) ?? [])
+    .filter(acceptsWrites);
+  const sources = others
     .filter((side) => pairRoleOf(side) === 'frozen' && servingSideOf(side)?.clusterId === clusterId)
     .flatMap((side) => statusOf(side.clusterId) ?? []);
-  const successor = sources.length === 0 ? null : statusOf(clusterId);
+  const successor = sources.length + rivals.length === 0 ? null : statusOf(clusterId);
   if (successor === null) return undefined;
   const unguarded = sources.filter((source) => !keepsFrozen(successor, source));
   const frozen = unguarded.find((source) => isLastSource(successor, source) && isFrozenByStandby(source));
   return {
     writable: unguarded.filter(acceptsWrites).map((source) => source.cluster.name),
+    rivals: rivals.map((rival) => rival.cluster.name),
     frozen: frozen && foundBy(successor, frozen),
   };
 }
+
+/** It has replaced a source, and has since become neither a standby nor frozen. */
+const servesAsSuccessor = (side: PairedCluster) =>
+  pairsAs('standby', side, 'promoted', 'detached').length > 0 &&
+  pairRoleOf(side) !== 'standby' &&
+  pairRoleOf(side) !== 'frozen';
 
 /** A successor's report is about this source. */
 const isLastSource = (successor: ClusterStatus, source: ClusterStatus) =>

@@ -13,6 +13,7 @@ const OF_CONSOLE: ReadonlySet<HealthConditionName> = new Set([
   'silence',
   'slowCommits',
   'bothSidesWritable',
+  'rivalSuccessor',
   'nodeStopped',
   'nodeMissing',
   'nodeStarting',

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
 import { runChange } from '../../../../../electron/contract/change-kinds.ts';
 import { yes } from '../../../../simulation/fleet/accepting.ts';
-import { createStandby, promote } from '../../../../simulation/fleet/stories/pair.ts';
+import { createStandby, promote, standbyOf } from '../../../../simulation/fleet/stories/pair.ts';
 import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
 import { CLUSTER, STANDBY } from '../../../../simulation/fleet/world.ts';
 
@@ -84,6 +84,21 @@ describe('a pair', () => {
       await bob.done(bob.run(request, deletion, { kind: 'outage' }));
     },
   );
+
+  story('reports two successors of one source, until one follows the other', async (ann, stage) => {
+    const [secondId, thirdId] = [await createStandby(ann, [4]), await createStandby(ann, [5], 'third')];
+    const bob = await stage.newConsole([5]);
+    await bob.adopt(null, 5);
+    stage.powerOff(1, 2, 3);
+    await promote(ann, secondId, { kind: 'loss' });
+    await bob.done(bob.run({ kind: 'standbyPromote', clusterId: thirdId }, ...yes('third'), { kind: 'loss' }));
+    for (const clusterId of [thirdId, secondId]) {
+      ann.clusterId = clusterId;
+      await ann.view(({ health }) => health.level === 'warn' && health.headline.includes('two successors'));
+    }
+    await ann.done(ann.run(standbyOf(ann, [], 'third'), ...yes('third'), { kind: 'outage' }));
+    await ann.whole();
+  });
 
   story('refuses a confirmed recovery that loses writes which the standby has', async (ann, stage) => {
     await createStandby(ann, [4]);
