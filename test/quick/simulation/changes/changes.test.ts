@@ -35,7 +35,7 @@ test('the table has every kind of change that the contract has', () => {
   expect(Object.values(CHANGES).filter((entry) => Object.keys(entry).length === 0)).toEqual([]);
 });
 
-test('the simulator runs every kind but the faults, the client limits and the fix of a host', () => {
+test('the simulator runs every kind but the faults, the client limits, the choice between two clusters and a fix', () => {
   const notRun = Object.entries(CHANGES).flatMap(([kind, entry]) => (typeof entry === 'string' ? kind : []));
   const others = ['heal', 'healAll', 'clientLimit', 'clientUnlimit', 'clusterKeep', 'hostFix'];
   expect(notRun.sort()).toEqual([...faultKinds, ...others].sort());
