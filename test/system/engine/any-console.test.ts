@@ -9,6 +9,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runChange } from '../../../electron/contract/change-kinds.ts';
 import type { ClusterView } from '../../../electron/contract/model/model.ts';
+import type { Remedy } from '../../../electron/contract/model/remedies.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { accepting, deletionOf, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import {
@@ -26,6 +27,8 @@ import { until } from '../../fixtures/until.ts';
 
 const HOSTS = ['db1', 'db2', 'db3'];
 const USUAL_STEPS = new Set(['Stop node', 'Configuration', 'Quorum']);
+/** The status suggests this whenever it says that the majority is lost. */
+const RECOVER: Remedy = { kind: 'recoverCluster' };
 const MAX_COMMANDS = 3;
 const isEveryStep = process.env['SYNOD_KILL_EVERY_STEP'] === '1';
 const timeout = isEveryStep ? 1_800_000 : 400_000;
@@ -113,8 +116,8 @@ describe.skipIf(process.platform !== 'linux' || !hasEtcdctl)('a new console (nee
   /** Takes the first advice that it has not tried. Returns the commands and how they ended. */
   async function followStatus(): Promise<string[]> {
     const told: string[] = [];
-    const adviceIn = ({ change, remedies = [] }: ClusterView) =>
-      [...(change?.remedies ?? []), ...remedies]
+    const adviceIn = ({ change, remedies = [], hasLostMajority }: ClusterView) =>
+      [...(change?.remedies ?? []), ...remedies, ...(hasLostMajority ? [RECOVER] : [])]
         .map(
           ({ kind, command }) =>
             ({
@@ -125,7 +128,10 @@ describe.skipIf(process.platform !== 'linux' || !hasEtcdctl)('a new console (nee
         )
         .find((command) => command !== undefined && !told.some((line) => line.startsWith(command.name)));
     for (;;) {
-      const cluster = await clusterWhere((view) => isWhole(view) || adviceIn(view) !== undefined);
+      const cluster = await clusterWhere((view) => isWhole(view) || adviceIn(view) !== undefined).catch(async () => {
+        const { health, unfinished } = await clusterWhere(() => true);
+        throw new Error(`no advice after [${told.join('; ')}]: ${JSON.stringify([health, unfinished])}`);
+      });
       const command = adviceIn(cluster);
       if (isWhole(cluster) || command === undefined) return told;
       const result = await command()
