@@ -9,6 +9,7 @@ import type { NodeConfig } from '../../../../cluster-node/shared/contract/cluste
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { definitionOfCluster } from '../../backups/definition.ts';
 import { tryOrNull } from '../../state/basics/attempt.ts';
+import { FailureError } from '../../state/failures/failure.ts';
 import { type ClusterHistory, isAmong, lineageOf } from '../../state/store/pure/generation-order.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import { planSalvage } from '../generations/data-folders/pure/salvage-plan.ts';
@@ -24,6 +25,7 @@ import { admitChange, planChange } from '../runner/admission.ts';
 import { type ChangeCalls, callsOf } from '../runner/change-calls.ts';
 import type { Change } from '../runner/change.ts';
 import { beginChange } from '../runner/runner.ts';
+import { obstacleToImport } from '../sharing/adoption/follow-record.ts';
 import { scanHost } from '../sharing/adoption/found-on-host.ts';
 import { searchForClusterRecord } from '../sharing/adoption/search.ts';
 import { importClusterRecord } from '../sharing/adoption/take-record.ts';
@@ -109,18 +111,25 @@ export const keepOneCalls: ChangeCalls<Order, ProvisioningDeps> = {
     const { clusterId, hostId } = request.order;
     if (hostId !== undefined) {
       admitChange(deps, (await planChange(deps, keepOneChange, request)).plan, request);
-      const silent = deps.store.listHosts().map((host) => host.hostId);
-      const options = { withKeys: true, place: deps.store.cluster(clusterId).place, silent };
-      const search = await searchForClusterRecord(
-        deps,
-        { hostIds: [hostId], cluster: clusterId, authority: null },
-        options,
-      );
-      await importClusterRecord(deps, search, {});
+      await switchToClusterOn(deps, deps.store.cluster(clusterId), hostId);
     }
     return beginChange(deps, keepOneChange, { ...request, order: { clusterId } });
   },
 };
+
+/** Takes this host's record, even if it ranks lower. One host's word is not enough to trust a new CA or host. */
+async function switchToClusterOn(deps: ProvisioningDeps, { clusterId, place }: StoredCluster, hostId: string) {
+  const silent = deps.store.listHosts().map((host) => host.hostId);
+  const request = { hostIds: [hostId], cluster: clusterId, authority: null };
+  const search = await searchForClusterRecord(deps, request, { withKeys: true, place, silent });
+  const obstacle = obstacleToImport(deps, search);
+  if (obstacle === null) return importClusterRecord(deps, search, {});
+  throw new FailureError({
+    kind: 'refused',
+    message: `This console cannot take over the cluster on ${search.newest.host}: ${obstacle.cause}. Nothing was changed.`,
+    nextStep: 'Keep that cluster from the console that has recovered it, without specifying a host.',
+  });
+}
 
 async function findOtherCluster(deps: ClusterContext, { clusterId, hostId }: Order): Promise<Facts> {
   const { store } = deps;

@@ -39,7 +39,7 @@ export async function syncClusterRecord(
   const isKnown = signed.digest === judging.known?.digest;
   const hasNewRival = isKnown && !rivals.every((one) => judging.known?.rivals?.includes(one));
   if (!isKnown && !isNewerClusterRecord(signed, judging, evidence)) return;
-  const obstacle = obstacleIn(deps, search);
+  const obstacle = obstacleToImport(deps, search);
   if (obstacle !== null) throw behind(cluster, search, obstacle);
   if (!isKnown || hasNewRival) await importClusterRecord(deps, search, { isChanging });
   else await importUnreadNodeFiles(deps, search, { isChanging });
@@ -74,7 +74,8 @@ interface Obstacle {
   readonly effect: string;
 }
 
-function obstacleIn({ store }: ClusterContext, search: ClusterRecordSearchResult): Obstacle | null {
+/** What this console would have to trust or give up for the record. null: nothing. */
+export function obstacleToImport({ store }: ClusterContext, search: ClusterRecordSearchResult): Obstacle | null {
   const { newest, found, here, trusted } = search;
   const { record } = newest.signed;
   const unknown = trusted.filter((one) => !here.certificates.includes(one)).map(certificateFingerprint);

@@ -6,7 +6,7 @@ import { describe, expect } from 'vitest';
 import { OPERATION_LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/sharing/record/lock-file.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
-import { COMMITTED, story } from '../../../../simulation/fleet/stories/story.ts';
+import { COMMITTED, saying, story } from '../../../../simulation/fleet/stories/story.ts';
 
 type Work = (desk: Desk) => Promise<unknown>;
 
@@ -93,4 +93,15 @@ describe('of two clusters that have both served, one command keeps', () => {
       await bob.done(bob.restore({ kind: 'backup', path }));
       expect(await stage.get(host, `on ${3 - host}`)).toBe('new');
     });
+});
+
+story('keeping the other cluster does not make a console trust a new CA', async (ann, stage) => {
+  const rotate: Work = (desk) => desk.done(desk.rotate({ authority: true }));
+  await split(ann, stage, { ann: [recover], bob: [recover, rotate] });
+  await expect(ann.run({ kind: 'clusterKeep', clusterId: ann.clusterId, hostId: ann.hostId(2) })).rejects.toMatchObject(
+    {
+      data: { kind: 'refused', message: saying('which this console does not know') },
+    },
+  );
+  expect(stage.nodes.running()).toHaveLength(2);
 });
