@@ -6,7 +6,6 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { hostRuntime } from '../../fixtures/built.ts';
 import { keepsLeaderKey, missing, startPatroni } from '../../fixtures/clients/patroni.ts';
 import { until } from '../../fixtures/until.ts';
 import { Site } from '../../system/runbooks/site.ts';
@@ -14,12 +13,14 @@ import { programsIn, skipWithout, WAIT_MS } from './client-site.ts';
 import { MAPS, startApiServer } from './kube-apiserver.ts';
 
 const LOST = ['db1', 'db2', 'db3'];
+/** Node's library cannot connect to an address, so it knows the nodes by these names. */
+const NAMES = ['etcd1.test', 'etcd2.test', 'etcd3.test'];
 
 /** Answers each change of "app/order" with a write. */
 const jobFor = (endpoints: readonly string[]) => `import { readFileSync } from 'node:fs';
 import { Etcd3 } from 'etcd3';
 const client = new Etcd3({
-  hosts: ${JSON.stringify(endpoints.map((one) => `https://${one}`))},
+  hosts: ${JSON.stringify(endpoints.map((one, at) => `https://${NAMES[at]}:${one.split(':')[1]}`))},
   credentials: { rootCertificate: readFileSync('ca.pem') },
   auth: { username: 'app', password: 'sesame' },
 });
@@ -38,7 +39,9 @@ test('applications outlive the loss of all hosts', { timeout: 600_000 }, async (
   const backups = join(site.dir, 'backups');
   mkdirSync(backups);
   await site.openPlain();
-  await synod('cluster create orders --hosts db1,db2,db3 --auto-compaction off --watch-progress 5s');
+  await synod(
+    `cluster create orders --hosts db1,db2,db3 --auto-compaction off --watch-progress 5s --tls-san ${NAMES.join()}`,
+  );
   await synod(`backup configure orders --to ${backups}`);
   await synod('auth role add app --yes');
   for (const prefix of ['/service/', 'app/'])
@@ -69,8 +72,10 @@ test('applications outlive the loss of all hosts', { timeout: 600_000 }, async (
   symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(dir, 'node_modules'));
   const startJob = (at: string[]) => {
     programs.write('job.mjs', jobFor(at));
-    // On later versions of Node, the library cannot log in at an IP address.
-    return programs.start(`"${hostRuntime}" job.mjs`);
+    programs.write('hosts', at.map((one, index) => `${one.split(':')[0]} ${NAMES[index]}\n`).join(''));
+    return programs.start(
+      `unshare --mount sh -c 'mount --bind hosts /etc/hosts && exec "${process.execPath}" job.mjs'`,
+    );
   };
   const job = startJob(endpoints);
   await (await startApiServer({ files, endpoints: async () => endpoints }, context)).api.create('kept');
