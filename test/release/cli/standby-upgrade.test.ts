@@ -23,7 +23,11 @@ test.runIf(hasReleased())(
     expect(await west('get kept --print-value-only')).toBe(VALUE);
 
     await withConsole(script, folder, async (call) => {
-      for (const name of ['west', 'east']) await call(`cluster apply ${name} --yes --allow-downgrade`);
+      await call('cluster apply west --yes --allow-downgrade');
+      // That release ends every apply with a test write, which a frozen cluster refuses.
+      expect(await call('cluster apply east --yes --allow-downgrade', 1)).toMatchObject({
+        error: { kind: 'notServing', step: 'Write and read' },
+      });
     });
     await west('put since downgrade');
     expect(await west('get kept --print-value-only')).toBe(VALUE);
