@@ -102,7 +102,11 @@ function actionOf(
     disarmAlarms: { label: 'Disarm the alarm…', run: () => openChangeDialog({ kind: 'alarmsDisarm', clusterId }) },
     thawCluster: { label: 'Thaw the cluster…', run: () => openChangeDialog({ kind: 'alarmsDisarm', clusterId }) },
     keepCluster: {
-      label: host === undefined ? "Keep this console's cluster…" : `Keep the cluster on ${host}…`,
+      label: "Keep this console's cluster…",
+      run: () => openChangeDialog({ kind: 'clusterKeep', clusterId }, 'Keep'),
+    },
+    keepClusterOnHost: {
+      label: `Keep the cluster on ${host}…`,
       run() {
         const hostId = fleetStore.get()?.hosts.find((one) => one.name === host)?.hostId;
         openChangeDialog({ kind: 'clusterKeep', clusterId, hostId }, 'Keep');

@@ -147,9 +147,10 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   undoRestore: ({ cluster }) => ['To roll back', ['cluster', 'undo-restore', cluster]],
   showSetAside: ({ cluster }) => ['To see the data that is kept', ['cluster', 'set-aside', cluster]],
   recoverCluster: ({ cluster }) => ['To see what a recovery would keep', ['cluster', 'recover', cluster]],
-  keepCluster: ({ cluster, host }) => [
-    host === undefined ? "To keep this console's cluster" : `To keep the cluster on ${host}`,
-    ['cluster', 'keep', cluster, ...optionToArgv('--host', host)],
+  keepCluster: ({ cluster }) => ["To keep this console's cluster", ['cluster', 'keep', cluster]],
+  keepClusterOnHost: ({ cluster, host }) => [
+    `To keep the cluster on ${host}`,
+    ['cluster', 'keep', cluster, '--host', host],
   ],
   createStandby: ({ cluster, source }) => [
     source === undefined ? 'To create the standby again' : 'To make it a standby',

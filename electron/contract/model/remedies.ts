@@ -50,6 +50,7 @@ export const remedySchema = z.object({
     'showSetAside',
     'recoverCluster',
     'keepCluster',
+    'keepClusterOnHost',
     'createStandby',
     'promoteStandby',
     'promoteOutdatedStandby',

@@ -63,6 +63,6 @@ export function keepOneAdvice(cluster: string, host: string): Advice {
   return advice(
     "Keep one of them, which stops the other's nodes and saves its data as a backup.",
     { kind: 'keepCluster', cluster },
-    { kind: 'keepCluster', cluster, host },
+    { kind: 'keepClusterOnHost', cluster, host },
   );
 }

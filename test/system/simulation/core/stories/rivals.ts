@@ -80,7 +80,9 @@ describe('of two clusters that have both served, one command keeps', () => {
     story(name, async (ann, stage) => {
       const bob = await split(ann, stage, { ann: [recover], bob: [...first, recover] });
       for (const desk of [ann, bob])
-        await desk.view(({ remedies = [] }) => remedies.filter(({ kind }) => kind === 'keepCluster').length === 2);
+        await desk.view(
+          ({ remedies = [] }) => remedies.filter(({ kind }) => kind.startsWith('keepCluster')).length === 2,
+        );
       expect(stage.nodes.running()).toHaveLength(2);
       const { clusterId } = ann;
       const { outcome } = await ann.done(
