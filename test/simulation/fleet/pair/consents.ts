@@ -98,12 +98,23 @@ export class Consents {
 
   /** Consoles do not see each other's promotions while the source is lost. */
   #areRivals(one: string, other: string): boolean {
-    const takeoversBy = (id: string) => this.#given.filter(({ sent, replaces }) => replaces && sent.clusterId === id);
-    return takeoversBy(one).some((a) =>
-      takeoversBy(other).some(
-        (b) => a.replaces === b.replaces && a.sent.operator !== b.sent.operator && (a.splits ?? b.splits),
-      ),
-    );
+    const [ofOne, ofOther] = [this.#takeoversBehind(one), this.#takeoversBehind(other)];
+    const compete = (a: Given, b: Given) =>
+      a.replaces === b.replaces && a.sent.operator !== b.sent.operator && (a.splits ?? b.splits) !== undefined;
+    const own = [...ofOther.difference(ofOne)];
+    return ofOne
+      .difference(ofOther)
+      .values()
+      .some((a) => own.some((b) => compete(a, b)));
+  }
+
+  /** The promotions by which the cluster has come to serve. Whoever replaces a rival takes its place as a rival. */
+  #takeoversBehind(clusterId: string, given: readonly Given[] = this.#given): Set<Given> {
+    const own = given.filter(({ sent, replaces }) => replaces && sent.clusterId === clusterId);
+    const last = own.at(-1);
+    if (last?.replaces === undefined) return new Set();
+    const earlier = this.#takeoversBehind(last.replaces, given.slice(0, given.indexOf(last)));
+    return earlier.union(new Set(own.filter(({ replaces }) => replaces === last.replaces)));
   }
 
   /** A cluster that a new console has restored has replaced the backup's. */

@@ -89,6 +89,7 @@ test.for([
   ['only an earlier console knows of a recovery whose record was on a lost disk', 769_629_667],
   ['the node of an interrupted recovery serves no client when it returns after a second recovery', 1_822_541_844],
   ['two standbys that were promoted with consent each lack the writes of the other', 1_300_000_447],
+  ['a cluster that replaces one of two rival successors serves beside the other', 1_400_000_113],
 ] as const)('%s', options, async ([, seed]) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
