@@ -53,6 +53,7 @@ function actionOf(
       run: () => goToNavDestination(destination, clusterId, nodeId),
     };
   };
+  const namedHost = fleetStore.get()?.hosts.find((one) => one.name === host);
   const toContinue = {
     restore:
       command?.kind === 'restore' && command.isStandby
@@ -105,13 +106,12 @@ function actionOf(
       label: "Keep this console's cluster…",
       run: () => openChangeDialog({ kind: 'clusterKeep', clusterId }, 'Keep'),
     },
-    keepClusterOnHost: {
-      label: `Keep the cluster on ${host}…`,
-      run() {
-        const hostId = fleetStore.get()?.hosts.find((one) => one.name === host)?.hostId;
-        openChangeDialog({ kind: 'clusterKeep', clusterId, hostId }, 'Keep');
+    ...(namedHost && {
+      keepClusterOnHost: {
+        label: `Keep the cluster on ${host}…`,
+        run: () => openChangeDialog({ kind: 'clusterKeep', clusterId, hostId: namedHost.hostId }, 'Keep'),
       },
-    },
+    }),
     detachSource: {
       label: 'Detach the former source…',
       run: () => openChangeDialog({ kind: 'standbyDetach', clusterId }, 'Detach'),
