@@ -221,7 +221,11 @@ Another name makes a copy, which keeps only the settings and revocations; there,
   }),
   defineCommand('cluster keep <cluster>', {
     about: 'keep one of two clusters that were recovered separately; stop the other, and save its data as a backup',
-    options: { '--host <host>': "a host of the cluster to keep (default: this console's cluster)", ...deletingOptions },
+    options: {
+      '--host <host>': "a host of the cluster to keep (default: this console's cluster)",
+      '--accept-loss': 'proceed even if nodes of the other cluster cannot be reached',
+      ...deletingOptions,
+    },
     async run(given, client) {
       const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
       checkConfirmedName(given, name);

@@ -209,6 +209,15 @@ function warningsOf(input: MembershipChangeContext, quorums: readonly QuorumAtSt
       kind: 'loss',
       text: `${member.name} belongs to a second cluster, which another console has recovered. Its writes would be deleted.`,
     });
+  else if (
+    member &&
+    change.kind !== 'move' &&
+    status.cluster.unsavedNodes?.some(({ nodeId }) => nodeId === member.nodeId)
+  )
+    warnings.push({
+      kind: 'loss',
+      text: `${member.name} belongs to the cluster that was given up. Its writes are not saved, and would be deleted.`,
+    });
   else if (member?.former)
     warnings.push(`The data of ${member.name} may be the last copy of writes that the recovery lacks.`);
   const { serving, clients } = memberById(status, member?.nodeId)?.sample ?? {};

@@ -72,13 +72,14 @@ const abandon = ({ cluster }: ClusterStatus): Remedy => ({ kind: 'abandonChange'
 
 /** Most urgent first. The status, its remedies, the runner's conflict checks and `abandon` all use this list. */
 export function unfinishedWorkOf(status: ClusterStatus): UnfinishedWork[] {
-  const why = status.behind?.kind === 'twoClusters' ? 'a second cluster has served too' : 'this console is behind';
+  const why = status.behind?.kind === 'twoClusters' ? 'it has split into two clusters' : 'this console is behind';
   const behind = all('behind', why, describeBehind(status));
   const open: UnfinishedWork[] = [
     ...(status.cluster.lifecycle === 'destroying' ? [destruction(status)] : reseed(status)),
     ...apply(status),
     ...steps(status),
     ...unfinishedMembers(status),
+    ...all('former', 'the cluster that was given up is not saved', describeUnsavedNodes(status)),
     ...all('former', 'a former member remains', formerMembers(status)),
     ...certificates(status),
     ...settings(status),
@@ -346,7 +347,29 @@ function formerMembers(status: ClusterStatus): Advice[] {
   return leaving
     .filter(({ former }) => former && (former.hasStoodDown || !isUnprovenGeneration(cluster)))
     .filter(({ hostId }) => !joiningOf(status).some((member) => member.hostId === hostId))
+    .filter(({ nodeId }) => !cluster.unsavedNodes?.some((one) => one.nodeId === nodeId))
     .map((member) => describeFormer(member, { cluster: cluster.name, host: hostNameOf(status, member) }));
+}
+
+function describeUnsavedNodes(status: ClusterStatus): Advice[] {
+  const { name: cluster, unsavedNodes = [] } = status.cluster;
+  const keep = { kind: 'keepCluster', cluster } as const;
+  return unsavedNodes.flatMap(({ nodeId, name: node, host: recorded, isAdded }) => {
+    const member = [...status.members, ...status.leaving].find((one) => one.nodeId === nodeId);
+    if (!member && !isAdded) return [];
+    const host = member ? hostNameOf(status, member) : recorded;
+    const what = `${node} on ${host} belongs to the cluster that was given up`;
+    if (status.leaving.some((one) => one.nodeId === nodeId && one.former?.hasStoodDown))
+      return advice(
+        `${what}. It is stopped, but its writes are not saved. Keep this cluster again to save them. If that fails, remove the node and accept the loss.`,
+        keep,
+        { kind: 'removeNodeWithLoss', cluster, node },
+      );
+    const text = `${what}. It may still serve clients, and its writes are not saved. When ${host} responds, keep this cluster again. If the host is permanently lost,`;
+    return member
+      ? advice(`${text} remove it from the fleet.`, keep, { kind: 'forgetHost', host })
+      : advice(`${text} do that now, and accept the loss.`, keep);
+  });
 }
 
 function describeFormer(

@@ -184,6 +184,12 @@ const pairSchema = z.object({
 });
 export type Pair = z.infer<typeof pairSchema>;
 
+/** A node of a cluster that was given up. `isAdded`: only that cluster had it, so it is no stored member. */
+const unsavedNodeSchema = memberAddressSchema
+  .pick({ nodeId: true, name: true })
+  .extend({ host: stringOf('name'), isAdded: z.boolean() });
+export type UnsavedNode = z.infer<typeof unsavedNodeSchema>;
+
 export const storedClusterSchema = z.object({
   clusterId: clusterIdSchema,
   name: nameSchema,
@@ -228,6 +234,8 @@ export const storedClusterSchema = z.object({
   beginnings: z.array(generationStartSchema).optional(),
   /** The generations of a second cluster that an operator has given up for this one. */
   givenUp: z.array(generationSchema.pick({ number: true, startedAtUnixMs: true })).optional(),
+  /** The nodes of those generations that may still run, or whose writes no backup has. */
+  unsavedNodes: z.array(unsavedNodeSchema).optional(),
   order: z.preprocess(migrateReseedOrder, reseedOrderSchema).optional(),
   /** All pairs of the cluster's service, also those between other clusters. Read them with `pure/pairs.ts`. */
   pairs: z.array(pairSchema).optional(),

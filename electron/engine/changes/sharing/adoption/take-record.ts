@@ -25,14 +25,14 @@ import type { ClusterRecordSearchResult } from './search.ts';
 type Named = Pick<StoredCluster, 'clusterId' | 'name'>;
 
 /** The running operation, if any, that blocks an import. It depends on the copy of the cluster from which it was planned. */
-export function runningOperationOn({ store, operations }: ClusterContext, cluster: Named) {
+export function runningOperationOn({ store, operations }: ClusterContext, cluster: Named, askedBy?: string) {
   const reserves = store.listNodes(cluster.clusterId).map(({ hostId }) => hostId);
-  return findConflictingOperation(operations, { cluster, touches: { reserves } });
+  return findConflictingOperation(operations, { cluster, touches: { reserves }, askedBy });
 }
 
 /** Throws FailureError `busy`. */
-export function refuseWhileBusy(deps: ClusterContext, cluster: Named): void {
-  const running = runningOperationOn(deps, cluster);
+export function refuseWhileBusy(deps: ClusterContext, cluster: Named, askedBy?: string): void {
+  const running = runningOperationOn(deps, cluster, askedBy);
   if (running !== null) throw busy(running.title);
 }
 
@@ -48,12 +48,12 @@ function busy(title: string): FailureError {
  * Writes the files first, then updates the cluster and the record's number in one transaction. An operation that begins
  * before that commit finds the newer record when it takes the lock. `isChanging`: another console holds the lock, so
  * the hosts' files may still change. `isAdoption`: the operator asked for the import, so a single host's data is
- * trusted. Throws FailureError `busy`.
+ * trusted. `askedBy`: the operation that imports the record. Throws FailureError `busy`.
  */
 export async function importClusterRecord(
   deps: ApplyContext,
   search: ClusterRecordSearchResult,
-  { isChanging = false, isAdoption = false },
+  { isChanging = false, isAdoption = false, askedBy }: { isChanging?: boolean; isAdoption?: boolean; askedBy?: string },
 ): Promise<void> {
   const { store } = deps;
   const { signed, rivals } = search.newest;
@@ -81,7 +81,7 @@ export async function importClusterRecord(
     deps,
     { record, theirs: trustedDuties(record, nodes) ?? (isAdoption ? newestDuties(nodes) : null) },
     (duties) => {
-      refuseWhileBusy(deps, record.cluster);
+      refuseWhileBusy(deps, record.cluster, askedBy);
       if (hasChanged(clusterId)) throw busy('Another reading of the record');
       store.transaction(() => {
         keepCluster(store, record, { hostIds, duties });

@@ -11,6 +11,7 @@ import { tryParseJson } from '../../../../../cluster-node/shared/contract/common
 import type { DutiesFile } from '../../../../../cluster-node/shared/contract/services/duties.ts';
 import { hostAddressSchema } from '../../../../contract/model/model.ts';
 import { migrateClusterRecord } from '../../../migrations/cluster-record.ts';
+import { tryOrNull } from '../../../state/basics/attempt.ts';
 import type { KeyPair } from '../../../state/certificates/certificates.ts';
 import {
   type StoredCluster,
@@ -143,6 +144,11 @@ export function verifyClusterRecord(text: string, authorities: readonly string[]
   if (!record.success)
     throw new NewerFormatError(releasedSchema.safeParse(fields).data?.cluster.releaseVersion ?? null);
   return { record: record.data, digest: clusterRecordDigestOf(text), authority };
+}
+
+/** What the file claims, whoever has signed it. null: it is no record. */
+export function unverifiedClusterRecord(text: string): ClusterRecord | null {
+  return tryOrNull(() => clusterRecordSchema.parse(migrateClusterRecord(objectSchema.parse(JSON.parse(text)))));
 }
 
 /** The number in a record, without verifying it. null: none. */

@@ -13,10 +13,12 @@ import {
   type CommitEvidence,
   commitEvidenceOf,
   compareRecords,
+  isAmong,
 } from '../../../state/store/pure/generation-order.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import type { LockAndClusterRecord } from './ask-host.ts';
 import {
+  unverifiedClusterRecord,
   unverifiedRecordSigner,
   unverifiedRecordSequence,
   clusterRecordDigestOf,
@@ -105,11 +107,16 @@ export function nextStepWithAlternative(remedy: Advice | null, other: string) {
 }
 
 /** Skips an invalid record with a lower number. It will be replaced anyway, and a previous authority may have signed it. */
-function verified(host: string, text: string, { cluster, known, authorities }: ClusterRecordCheckContext) {
+function verified(host: string, text: string, { cluster, known, authorities, samples }: ClusterRecordCheckContext) {
   const path = hostPaths(cluster.place, '~').clusterRecord(cluster.clusterId);
   try {
     return [{ host, signed: verifyClusterRecord(text, authorities) }];
   } catch (cause) {
+    // One of two clusters may have replaced its CA.
+    const other = isOfKnownAuthority(text, authorities) ? undefined : unverifiedClusterRecord(text)?.cluster;
+    if (other?.generation && isAmong(cluster.givenUp ?? [], other.generation)) return [];
+    if (other && areRivals(cluster, other, commitEvidenceOf([cluster, other], samples)))
+      throw twoClustersError(cluster.name, host);
     if ((unverifiedRecordSequence(text) ?? Infinity) < (known?.sequence ?? 0)) return [];
     if (cause instanceof NewerFormatError) throw newerFormatFailure(host, cluster.name, cause);
     const remedy = newAuthorityAdvice(host, text, authorities);

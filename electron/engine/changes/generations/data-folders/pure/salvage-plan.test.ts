@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { firstConfiguration } from '../../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatSlotRanges, parseSlotRanges } from '../../../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import { planSalvage, type SalvagedDisk } from './salvage-plan.ts';
+import { disksWithinPlan, planSalvage, type SalvagedDisk } from './salvage-plan.ts';
 
 const configurationOf = (slots: readonly number[], configId = 1) => ({
   ...firstConfiguration(
@@ -43,6 +43,12 @@ describe('the log that a recovery makes of several disks', () => {
       upTo: 20,
       isComplete: false,
     });
+  });
+
+  it('has all values of its disks only if no gap ends it', () => {
+    const within = (...disks: SalvagedDisk[]) => disksWithinPlan(disks, planSalvage(disks, configurationOf([1, 2, 3])));
+    expect(within(disk(1, '1..3,5..9'), disk(2, '1..4'))).toHaveLength(2);
+    expect(within(disk(1, '1..3,5..9'), disk(2, '1..2'))).toEqual([]);
   });
 
   it('keeps accepted values by the highest ballot, with no-ops in the gaps', () => {

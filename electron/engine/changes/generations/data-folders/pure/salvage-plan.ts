@@ -109,6 +109,11 @@ function combine<Disk extends SalvagedDisk>(
   return { base, takes, empty, chosenUpTo, upTo: slot - 1, knownUpTo, isComplete };
 }
 
+/** The disks whose chosen values are all in the plan's log. None, if the log ends at a gap. */
+export function disksWithinPlan<Disk>(disks: readonly Disk[], { upTo, knownUpTo, unused }: SalvagePlan<Disk>): Disk[] {
+  return upTo < knownUpTo ? [] : disks.filter((disk) => !unused.some((one) => one.disk === disk));
+}
+
 /** Cuts each range off after the first barrier of a higher ballot, as `isLeftover` of paxos/rules.ts does. */
 function withoutLeftovers(accepted: Accepted, barriers: NonNullable<SalvageSurvey['barriers']>): Accepted {
   return accepted.flatMap((range) => {
