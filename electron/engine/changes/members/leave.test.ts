@@ -18,7 +18,7 @@ it.for([
     const deps = {
       nodes: new ScriptedCluster({ voters: 3 }),
       hosts: { get: () => host, isReachable: () => true },
-      port: { connect() {}, run: async () => isOld },
+      port: { connect() {}, read: async () => ({ records: new Map(), nodes: [] }), run: async () => isOld },
       store: { getMember: () => member, putMember() {} },
     };
     const { handOver } = leaveSteps({ cluster, member, hosts: { present: host.name } } as unknown as MembershipFacts, {
