@@ -31,6 +31,14 @@ it.each(['applyPlan', 'addNode', 'destroyCluster'] as const)('offers to continue
   expect(buttonsFor([], { change, wayOut: { isOfChange: true } })).toEqual(['Continue…', 'Abandon…']);
 });
 
+it('names the cluster that a button keeps, and offers none for an unknown host', () => {
+  const change = {
+    state: 'interrupted',
+    remedies: [{ kind: 'keepCluster' }, { kind: 'keepClusterOnHost', host: 'x' }],
+  };
+  expect(buttonsFor([], { change, wayOut: { isOfChange: true } })).toEqual(["Keep this console's cluster…"]);
+});
+
 const drill = { operationId: 'o-drill001', title: 'Drill alone', startedAtUnixMs: 1000 };
 const isolation = {
   state: 'active',

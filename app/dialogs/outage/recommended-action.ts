@@ -113,6 +113,9 @@ export function adviceForOverload(
 /** "Continue" and "Abandon" for a change that is interrupted or not applied. */
 export function unfinishedChangeActions(cluster: ClusterView): MarkedAction[] {
   const { state, remedies = [] } = cluster.change ?? {};
+  // "Continue" would hide that there is a choice, and which cluster is given up.
+  const choices = remedies.filter(({ kind }) => kind === 'keepCluster' || kind === 'keepClusterOnHost');
+  if (choices.length > 1) return marked(choices, cluster);
   const firstOf = (isAbandon: boolean) =>
     remedyActionsOf(
       remedies.filter(({ kind }) => (kind === 'abandonChange') === isAbandon),
