@@ -11,6 +11,7 @@ import {
   commitEvidenceOf,
   type GenerationName,
   isAmong,
+  isRunningRival,
   lineageOf,
 } from '../../state/store/pure/generation-order.ts';
 import type { StoredCluster, StoredMember, UnsavedNode } from '../../state/store/records.ts';
@@ -72,7 +73,7 @@ export async function findTwoClusters(
   if (!isNew && nodes.others.length + nodes.unreached.length === 0 && cluster.unsavedNodes === undefined)
     throw refused(
       `No host that responds has a second cluster of ${cluster.name} that has served`,
-      'If the status names a host of a second cluster, make that host reachable, and run this again.',
+      'If the status names a host of a second cluster, make it reachable, and run this again. If it is permanently lost, remove it from the fleet.',
     );
   const verified = reading.scans.flatMap(({ record, isVerified }) => (record && isVerified ? record.cluster : []));
   const revoked = [cluster, ...verified].flatMap(({ trust }) => trust?.revoked ?? []);
@@ -165,8 +166,6 @@ function generationsToGiveUp({ store }: ClusterContext, { cluster, scans, isRiva
     .filter((one, at) => !isAmong([...lineageOf(history), ...all.slice(0, at)], one))
     .flatMap(({ number, startedAtUnixMs }) => (startedAtUnixMs === undefined ? [] : { number, startedAtUnixMs }));
 }
-
-const isRunningRival = (member: StoredMember | null) => member?.former?.isRival && !member.former.hasStoodDown;
 
 function findOtherNodes(
   { store, hosts }: ClusterContext,

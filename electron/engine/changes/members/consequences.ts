@@ -17,6 +17,7 @@ import {
   domainToleranceOf,
 } from '../../monitoring/status/survival.ts';
 import { type Advice, advice, joinAdvice, remediesOf } from '../../state/failures/pure/advice.ts';
+import { isRunningRival } from '../../state/store/pure/generation-order.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import { consentOf } from '../runner/consent.ts';
 import { memberPortsDiffer } from './newcomer.ts';
@@ -204,7 +205,7 @@ function warningsOf(input: MembershipChangeContext, quorums: readonly QuorumAtSt
     );
   if (after && after.voters % 2 === 0 && change.kind !== 'move')
     warnings.push(`${after.voters} voters tolerate no more failures than ${after.voters - 1}; use an odd number.`);
-  if (member?.former?.isRival && !member.former.hasStoodDown)
+  if (member && isRunningRival(member))
     warnings.push({
       kind: 'loss',
       text: `${member.name} belongs to a second cluster, which another console has recovered. Its writes would be deleted.`,

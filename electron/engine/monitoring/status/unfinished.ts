@@ -26,6 +26,7 @@ import type { MemberStatus } from './member-status.ts';
 import { adviceWhileMissing, nextStepsOf } from './next-steps.ts';
 import type { DesiredMember } from './observed-cluster.ts';
 import { assessUnfinishedReseed, unfinishedGenerationAdvice } from './unfinished-order.ts';
+import { isRunningRival } from '../../state/store/pure/generation-order.ts';
 import {
   isUnprovenGeneration,
   unfinishedReseed,
@@ -42,6 +43,7 @@ export interface UnfinishedWork {
     | 'apply'
     | 'steps'
     | 'members'
+    | 'split'
     | 'former'
     | 'certificates'
     | 'settings';
@@ -70,16 +72,19 @@ const storedAs = ({ storedChanges = [] }: ClusterStatus, kind: Operation['kind']
 
 const abandon = ({ cluster }: ClusterStatus): Remedy => ({ kind: 'abandonChange', cluster: cluster.name });
 
+const SPLIT = 'it has split into two clusters';
+
 /** Most urgent first. The status, its remedies, the runner's conflict checks and `abandon` all use this list. */
 export function unfinishedWorkOf(status: ClusterStatus): UnfinishedWork[] {
-  const why = status.behind?.kind === 'twoClusters' ? 'it has split into two clusters' : 'this console is behind';
+  const why = status.behind?.kind === 'twoClusters' ? SPLIT : 'this console is behind';
   const behind = all('behind', why, describeBehind(status));
   const open: UnfinishedWork[] = [
     ...(status.cluster.lifecycle === 'destroying' ? [destruction(status)] : reseed(status)),
     ...apply(status),
     ...steps(status),
     ...unfinishedMembers(status),
-    ...all('former', 'the cluster that was given up is not saved', describeUnsavedNodes(status)),
+    ...all('split', SPLIT, describeRivalNodes(status)),
+    ...all('split', 'the cluster that was given up is not saved', describeUnsavedNodes(status)),
     ...all('former', 'a former member remains', formerMembers(status)),
     ...certificates(status),
     ...settings(status),
@@ -347,8 +352,23 @@ function formerMembers(status: ClusterStatus): Advice[] {
   return leaving
     .filter(({ former }) => former && (former.hasStoodDown || !isUnprovenGeneration(cluster)))
     .filter(({ hostId }) => !joiningOf(status).some((member) => member.hostId === hostId))
-    .filter(({ nodeId }) => !cluster.unsavedNodes?.some((one) => one.nodeId === nodeId))
+    .filter((member) => !isRunningRival(member) && !isUnsaved(status, member))
     .map((member) => describeFormer(member, { cluster: cluster.name, host: hostNameOf(status, member) }));
+}
+
+const isUnsaved = ({ cluster }: ClusterStatus, { nodeId }: DesiredMember) =>
+  cluster.unsavedNodes?.some((one) => one.nodeId === nodeId);
+
+function describeRivalNodes(status: ClusterStatus): Advice[] {
+  const { cluster, leaving } = status;
+  if (isUnprovenGeneration(cluster)) return [];
+  return leaving
+    .filter((member) => isRunningRival(member) && !isUnsaved(status, member))
+    .map((member) => {
+      const host = hostNameOf(status, member);
+      const text = `${member.name} on ${host} ${describeRivalGeneration(cluster.name)}.`;
+      return joinAdvice([text, keepOneAdvice(cluster.name, host)]);
+    });
 }
 
 function describeUnsavedNodes(status: ClusterStatus): Advice[] {
@@ -376,8 +396,6 @@ function describeFormer(
   { name: node, former }: DesiredMember,
   { cluster, host }: { cluster: string; host: string },
 ): Advice {
-  if (former?.isRival && !former.hasStoodDown)
-    return joinAdvice([`${node} on ${host} ${describeRivalGeneration(cluster)}.`, keepOneAdvice(cluster, host)]);
   return former?.hasStoodDown
     ? advice(
         `${node} on ${host} is a former member, and is permanently stopped. Its data may contain writes that the recovery lacks, and can be saved as a backup. Replacing or removing the node deletes this data.`,

@@ -6,7 +6,7 @@
  */
 import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
-import type { StoredCluster } from '../records.ts';
+import type { StoredCluster, StoredMember } from '../records.ts';
 
 export interface GenerationName {
   readonly number: number;
@@ -80,4 +80,9 @@ export function areRivals(one: ClusterHistory, other: ClusterHistory, evidence: 
   const continues = (cluster: ClusterHistory, earlier: ClusterHistory) =>
     isAmong(lineageOf(cluster), newestCommitted(earlier, evidence));
   return !continues(one, other) && !continues(other, one);
+}
+
+/** A former member that was left running, because another console's generation on it may have committed. */
+export function isRunningRival(member: Pick<StoredMember, 'former'> | null): boolean {
+  return member?.former?.isRival === true && !member.former.hasStoodDown;
 }

@@ -129,7 +129,8 @@ describe('keeping one of two clusters', () => {
       await ann.reopen();
       await expect(keep(ann)).rejects.toMatchObject(refusedAs('lossNotAccepted', 'node-4 on host-4 and node-5'));
       expect((await ann.done(keepWithLoss(ann))).outcome).not.toContain('one cluster again');
-      expect((await says(ann, 'node-5 on host-5')).health.level).toBe('warn');
+      const { health } = await says(ann, 'node-5 on host-5');
+      expect(health).toMatchObject({ level: 'warn', headline: saying('given up is not saved') });
       // The only host that answers has lost the other cluster's record by now.
       await expect(keep(ann)).rejects.toMatchObject(refusedAs('lossNotAccepted', 'node-5'));
       stage.refuseSsh([]);
