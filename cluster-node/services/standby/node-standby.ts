@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from 'pino';
 import type { StandbyState } from '../../kv/admin/standby-state.ts';
 import type { FormerSourceNote } from '../../shared/contract/clients/former-source.ts';
+import type { ServicePart } from '../../shared/contract/clients/service-summary.ts';
 import { isStandbyStage, type StandbyReport } from '../../shared/contract/clients/standby.ts';
 import type { DutiesFile } from '../../shared/contract/services/duties.ts';
 import {
@@ -147,7 +148,8 @@ export class NodeStandby {
     if (leader && this.#promotion?.requestId !== order.requestId) {
       // Clients may have come in the last seconds. The promotion does not wait for the answer.
       if (this.#isStandby) void this.#term?.use.check();
-      this.#promotion = { requestId: order.requestId, result: leader.promote(order, this.#requests) };
+      const result = leader.promote(order, this.#requests, () => this.#compareService());
+      this.#promotion = { requestId: order.requestId, result };
     }
     const promotion = this.#promotion;
     if (promotion?.requestId !== order.requestId) return RUNNING;
@@ -155,6 +157,12 @@ export class NodeStandby {
     // The leadership has ended meanwhile, so the next call begins anew.
     if (result?.state === 'running' && this.#promotion === promotion) this.#promotion = null;
     return result ?? RUNNING;
+  }
+
+  async #compareService(): Promise<ServicePart[]> {
+    const monitor = this.serviceMonitor;
+    await monitor?.compare();
+    return monitor?.report().outdated ?? [];
   }
 
   #poll(): void {

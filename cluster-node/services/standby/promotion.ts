@@ -4,6 +4,7 @@
  * The log decides whether an attempt opens the standby or is given up, and only an attempt that was given up is thawed.
  * So the two sides never both accept writes, whichever leader fails at whichever step.
  */
+import { formatServiceParts, type ServicePart } from '../../shared/contract/clients/service-summary.ts';
 import { AFTER_PROMOTION, freezeMemberId, parseFreezeAlarm } from '../../shared/contract/clients/standby.ts';
 import type { PromotionOrder } from '../../shared/contract/services/standby.ts';
 import type { LagMeter } from './lag-meter.ts';
@@ -27,6 +28,10 @@ export class RequestLimitError extends Error {
   override readonly message = 'the source has accepted a request that the standby would refuse';
 }
 
+export class OutdatedServiceError extends Error {
+  override readonly name = 'OutdatedServiceError';
+}
+
 export interface Promotion extends StandbyDeps {
   readonly editor: StandbyEditor;
   readonly lag: LagMeter;
@@ -34,17 +39,25 @@ export interface Promotion extends StandbyDeps {
   /** Whether the keys were found equal, and the watch has not broken since. A source that was away may have been restored. */
   readonly isVerified: () => boolean;
   readonly verify: () => Promise<void>;
+  /** Asks the source anew. Returns the parts of its service that this node lacks, as far as it knows. Never rejects. */
+  readonly compareService: () => Promise<readonly ServicePart[]>;
 }
 
 /** Returns how long the source was frozen before the standby opened. After an error, call `abandonPromotion`. */
-export async function promoteStandby(promotion: Promotion, { bumpIfLossy, limits }: PromotionOrder): Promise<number> {
+export async function promoteStandby(promotion: Promotion, order: PromotionOrder): Promise<number> {
+  const { bumpIfLossy, limits, mustBeUpToDate } = order;
   const { source, node, clock, editor } = promotion;
   const succeeds = (step: Promise<void>) =>
     step.then(
       () => true,
       (error: Error) => (bumpIfLossy === null || error instanceof RivalStandbyError ? Promise.reject(error) : false),
     );
+  // The console has seen a comparison that is some seconds old. Both run together, so a silent source costs one timeout.
+  const comparing = mustBeUpToDate ? promotion.compareService() : [];
   const isPrepared = await succeeds(prepare(promotion));
+  const lacked = await comparing;
+  if (lacked.length > 0)
+    throw new OutdatedServiceError(`it lacks changes to its source's ${formatServiceParts(lacked)}`);
   await checkLimits(promotion, limits);
   const attempt = editor.state.attempt + 1;
   await editor.change({ set: { stage: 'promoting', attempt } });

@@ -10,6 +10,8 @@ import { mirrorAccess, mirrorCompaction } from './mirror.ts';
 import {
   abandonPromotion,
   checkNotReplaced,
+  OutdatedServiceError,
+  type Promotion,
   promoteStandby,
   RequestLimitError,
   RivalStandbyError,
@@ -87,7 +89,11 @@ export class StandbyLeader {
   }
 
   /** Never rejects. `requests`: a meter that has done most of its work already. */
-  async promote(order: PromotionOrder, requests = new RequestMeter()): Promise<PromotionResult> {
+  async promote(
+    order: PromotionOrder,
+    requests = new RequestMeter(),
+    compareService: Promotion['compareService'] = async () => [],
+  ): Promise<PromotionResult> {
     const deps = this.#deps;
     const outcome = await this.#edit(async (editor) => {
       if (!isStandbyStage(editor.state.stage)) return null;
@@ -97,6 +103,7 @@ export class StandbyLeader {
           ...deps,
           editor,
           requests,
+          compareService,
           lag: this.#lag,
           isVerified: () => this.#isVerified,
           verify: () => this.#compare(),
@@ -117,7 +124,8 @@ export class StandbyLeader {
         () => true,
       );
       const [hasRival, exceedsLimits] = [outcome instanceof RivalStandbyError, outcome instanceof RequestLimitError];
-      return { state: 'failed', reason: outcome.message, hasRival, exceedsLimits, mayBeFrozen };
+      const isOutdated = outcome instanceof OutdatedServiceError;
+      return { state: 'failed', reason: outcome.message, hasRival, exceedsLimits, isOutdated, mayBeFrozen };
     }).catch(() => ({ state: 'running' }));
   }
 

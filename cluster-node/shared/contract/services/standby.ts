@@ -40,6 +40,8 @@ export const promotionOrderSchema = z.object({
   bumpIfLossy: z.number().int().min(1).nullable(),
   /** The standby stays closed if its data shows a larger request. */
   limits: requestSizeSchema.optional(),
+  /** The standby stays closed if it lacks changes to its source's service. */
+  mustBeUpToDate: z.boolean().optional(),
 });
 export type PromotionOrder = z.infer<typeof promotionOrderSchema>;
 
@@ -55,6 +57,8 @@ export const promotionResultSchema = z.discriminatedUnion('state', [
     hasRival: z.boolean(),
     /** The data shows a request above the order's limits. */
     exceedsLimits: z.boolean().optional(),
+    /** The standby lacks changes to its source's service. */
+    isOutdated: z.boolean().optional(),
     /** The source may be frozen until the standby reaches it again. */
     mayBeFrozen: z.boolean(),
   }),

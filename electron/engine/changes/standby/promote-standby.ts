@@ -168,11 +168,11 @@ async function promote(work: ClusterStepContext, { source, acceptsLoss }: { sour
       : '';
     const age = describeAge(name, standbyReportOf(deps.nodes.status(clusterId))?.lagMs ?? null);
     const message = `${name} was not promoted: ${asSentence(result.reason)}${thaw}`;
-    if (result.exceedsLimits)
+    if (result.exceedsLimits || result.isOutdated)
       throw new FailureError({
         kind: 'refused',
         message,
-        nextStep: 'Promote it again, which raises its limits first.',
+        nextStep: `Promote it again, which ${result.isOutdated ? 'brings it up to date' : 'raises its limits'} first.`,
         remedies: [{ kind: 'promoteStandby', cluster: name }],
       });
     throw new FailureError({
@@ -212,7 +212,8 @@ async function askLeader(work: ClusterStepContext, acceptsLoss: boolean) {
     run,
   } = work;
   const bumpIfLossy = acceptsLoss ? DEFAULT_REVISION_BUMP : null;
-  const order = { requestId: run.operationId, bumpIfLossy, limits: limitsToCheck(work) };
+  const mustBeUpToDate = !isRiskAccepted({ kind: 'lockout' }, work.accepted);
+  const order = { requestId: run.operationId, bumpIfLossy, limits: limitsToCheck(work), mustBeUpToDate };
   for (let heardAtUnixMs = clock(); clock() - heardAtUnixMs < progressTimeoutsMs.agreement;) {
     const leader = leaderMember(nodes.status(clusterId));
     const params = leader && { nodeId: leader.nodeId, ...order, timeoutMs: ASK_AGAIN_MS };

@@ -128,9 +128,7 @@ export class SimulatedAgent {
       unwatchPorts: ofNode(() => ({ memberSlots: [] })),
       clientNeeds: ofNode(({ deps }) => deps.port.meter.clientNeeds()),
       traffic: ofNode(({ deps }) => deps.port.meter.traffic(Date.now())),
-      promoteStandby: ofNode(({ deps }, { requestId, bumpIfLossy, timeoutMs }) =>
-        deps.standby.promote({ requestId, bumpIfLossy }, timeoutMs),
-      ),
+      promoteStandby: ofNode(({ deps }, { timeoutMs, ...order }) => deps.standby.promote(order, timeoutMs)),
       limitClient: notSimulated,
       testAlerts: notSimulated,
       testBackup: notSimulated,

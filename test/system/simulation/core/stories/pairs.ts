@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describe, expect } from 'vitest';
+import { describe, expect, onTestFinished, vi } from 'vitest';
+import { ServiceMonitor } from '../../../../../cluster-node/services/standby/service-monitor.ts';
 import { runChange } from '../../../../../electron/contract/change-kinds.ts';
 import { yes } from '../../../../simulation/fleet/accepting.ts';
 import { createStandby, promote, standbyOf } from '../../../../simulation/fleet/stories/pair.ts';
@@ -84,6 +85,25 @@ describe('a pair', () => {
       await bob.done(bob.run(request, deletion, { kind: 'outage' }));
     },
   );
+
+  story('stays closed if another console has just changed its source', async (ann, stage) => {
+    const clusterId = await createStandby(ann, [4]);
+    const bob = await stage.newConsole([4]);
+    await bob.adopt(null, 4);
+    bob.clusterId = clusterId;
+    await bob.view(({ nodes }) => nodes[0]?.sample?.serving.standby?.service?.isCompared === true);
+    stage.refuseSsh([4]);
+    await ann.reopen();
+    // The change and the promotion fit between two of the standby's regular comparisons.
+    const compare = vi.spyOn(ServiceMonitor.prototype, 'compare');
+    onTestFinished(() => compare.mockRestore());
+    while (compare.mock.settledResults.length === 0) await sleep(10);
+    await ann.done(ann.rotate({ authority: true }));
+    const request = { kind: 'standbyPromote', clusterId } as const;
+    expect(await bob.failure(bob.run(request, ...yes(STANDBY)))).toMatchObject({ message: saying("source's CA") });
+    await stage.put(1, 'still served');
+    await bob.done(bob.run(request, ...yes(STANDBY), { kind: 'lockout' }));
+  });
 
   story('reports two successors of one source, until one follows the other', async (ann, stage) => {
     const [secondId, thirdId] = [await createStandby(ann, [4]), await createStandby(ann, [5], 'third')];
