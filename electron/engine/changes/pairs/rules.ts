@@ -1,4 +1,5 @@
 /** The cells of the table. Pure. */
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';
 import { canStartFrozen } from '../../migrations/minimum-release.ts';
 import { isFrozenByStandby, isServing, standbyReportOf } from '../../monitoring/status/cluster-status.ts';
@@ -195,6 +196,11 @@ export const destroysServingSide: Cell = ({ status, statusOf }) => {
   if (fates === '') return { warnings: lost.map((side) => `Nothing freezes ${side.name} if it returns.`) };
   // The first attempt has accepted the outage.
   if (status.cluster.lifecycle === 'destroying') return { warnings: [fates] };
+  const rivals = status.replaced?.rivals ?? [];
+  if (rivals.length > 0) {
+    const text = `Clients are also served by ${formatList(rivals)}, but the writes that only ${name} has accepted are lost. ${fates}`;
+    return { warnings: [{ kind: 'loss', text }] };
+  }
   const text = sources.every(wasFrozen)
     ? `${name} is the only side that serves clients, so nobody serves them afterwards. ${fates}`
     : `${name} may be the only side that serves clients. ${fates}`;

@@ -116,6 +116,10 @@ describe('a pair', () => {
       ann.clusterId = clusterId;
       await ann.view(({ health }) => health.level === 'warn' && health.headline.includes('two successors'));
     }
+    const { risks = [] } = await ann.preview({ kind: 'clusterDestroy', clusterId: thirdId });
+    expect(risks.filter(({ kind }) => kind !== 'deletion')).toMatchObject([
+      { kind: 'loss', text: saying(`also served by ${STANDBY}`) },
+    ]);
     await ann.done(ann.run(standbyOf(ann, [], 'third'), ...yes('third'), { kind: 'outage' }));
     await ann.whole();
   });
