@@ -46,7 +46,7 @@ import { syncClusterRecord } from '../../../electron/engine/changes/sharing/adop
 import { monitorFormerSources } from '../../../electron/engine/changes/standby/former-source-monitor.ts';
 import { lackedWritesWarnings } from '../../../electron/engine/changes/standby/lacked-writes.ts';
 import { findServiceGap } from '../../../electron/engine/changes/standby/service-gap.ts';
-import { newestServedGeneration } from '../../../electron/engine/monitoring/status/generations.ts';
+import { committedGenerationOf } from '../../../electron/engine/state/store/pure/generation-order.ts';
 import { blockingChangeAdvice } from '../../../electron/engine/monitoring/status/unfinished.ts';
 import { seedRoleOf } from '../../../electron/engine/state/store/pure/pairs.ts';
 import { unfinishedReseed } from '../../../electron/engine/state/store/pure/reseed-states.ts';
@@ -89,7 +89,7 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
     swapProperty(simulatedScripts, 'fenceData', onlyStop),
   ],
   unservedSupersedes: () => [
-    swap(newestServedGeneration, () => (cluster) => cluster.beginnings?.at(-1)?.generation ?? 1),
+    swap(committedGenerationOf, () => (cluster) => cluster.beginnings?.at(-1)?.generation ?? 1),
   ],
   servedRestoreBeginsAnew: () => [
     swap(judgeRestoreCommand, (real) => (cluster, command) => {

@@ -6,7 +6,7 @@ import {
   type RestoreSource,
   awaitReplayResult,
 } from '../../../electron/contract/changes/restore.ts';
-import { RECOVERY_LOSSES, yes } from './accepting.ts';
+import { RECOVERY_LOSSES, UNSEEN_COMMIT, yes } from './accepting.ts';
 import {
   accepting,
   atCluster,
@@ -101,7 +101,9 @@ function recoverOnce(without: readonly string[], acceptLoss: boolean): Order {
       const previewedAtMs = Date.now() - BEGIN_UNIX_MS;
       const { refusals, remedies, consent, nodes, account, risks: shown = [] } = await previewChange(calls, request);
       const savesMemory = shown.some(({ subject }) => subject === 'memory');
-      const risks = [...yes(cluster.name), ...(acceptLoss ? RECOVERY_LOSSES : [])];
+      const losses = shown.filter(({ kind }) => kind === 'loss');
+      const keepsReadable = losses.length > 0 && losses.every(({ subject }) => subject === UNSEEN_COMMIT.subject);
+      const risks = [...yes(cluster.name), ...(!acceptLoss ? [] : keepsReadable ? [UNSEEN_COMMIT] : RECOVERY_LOSSES)];
       const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
       const untilUnixMs = account?.isComplete ? Date.now() : (account?.knownUntilUnixMs ?? null);
       // The report counts on a node's memory, and the consent covers a failure to save that.
@@ -112,7 +114,7 @@ function recoverOnce(without: readonly string[], acceptLoss: boolean): Order {
         outage: true,
         recovery: {
           previewedAtMs,
-          acceptsLoss: acceptLoss,
+          acceptsLoss: acceptLoss && !keepsReadable,
           keepsUntilMs: isDated ? untilUnixMs - BEGIN_UNIX_MS : undefined,
         },
         run: () => runAccepting(calls, { ...request, survivors }, { risks, consent }),

@@ -249,13 +249,13 @@ export class RecoveryChecks {
     }
   }
 
-  /** The disks that were reachable throughout the attempt, and the seed of an interrupted recovery of the same console. */
-  async #readableBy({ console, fromMs, earlier, nodeIds, memories }: RecoveryAttempt): Promise<Holding[]> {
+  /** The disks that were reachable throughout the attempt, and the seed of the interrupted recovery that it replaces. */
+  async #readableBy({ fromMs, earlier, nodeIds, memories }: RecoveryAttempt): Promise<Holding[]> {
     const { world, served } = this.#deps;
     const period = { fromMs: fromMs - CONNECTS_WITHIN_MS, toMs: world.scheduler.nowMs };
     const hosts = world.hosts.all.filter(({ name }) => world.wasReachable(name, period));
     const seeds =
-      earlier?.begunBy.console.name === console.name && served.sinceMs(earlier.id) === undefined
+      earlier !== null && served.sinceMs(earlier.id) === undefined
         ? [{ where: 'the seed of an interrupted recovery', generationId: earlier.id, keys: earlier.keys }]
         : [];
     const disks = await Promise.all(hosts.map((host) => holdingsOn(host, nodeIds)));

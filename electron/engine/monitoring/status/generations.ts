@@ -1,8 +1,7 @@
 /** Each generation numbers its ballots and configurations separately, so their reports must not be mixed. Pure. */
 
-import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
-import type { GenerationStart } from '../../state/store/records.ts';
+import { reportedCommits } from '../../state/store/pure/generation-order.ts';
 import type { NodeObservation, ObservedCluster } from './observed-cluster.ts';
 
 const ownOf = ({ cluster }: ObservedCluster) => cluster.generation?.number ?? 1;
@@ -10,19 +9,7 @@ const ownOf = ({ cluster }: ObservedCluster) => cluster.generation?.number ?? 1;
 /** Another console's attempt counts only once it has committed. */
 function newestOf(observed: ObservedCluster): number {
   const samples = observed.members.flatMap(({ nodeId }) => observed.observations.get(nodeId)?.sample ?? []);
-  return Math.max(ownOf(observed), newestServedGeneration({}, samples));
-}
-
-/** The number of the newest generation that is known to have served. `samples`: those of the members. */
-export function newestServedGeneration(
-  {
-    beginnings = [],
-  }: { readonly beginnings?: readonly Pick<GenerationStart, 'generation' | 'hasServed'>[] | undefined },
-  samples: readonly Pick<NodeSample, 'generation' | 'hasServed'>[],
-): number {
-  // Samples may be of a generation that this console does not know yet.
-  const served = [...beginnings, ...samples].filter(({ hasServed }) => hasServed);
-  return Math.max(1, ...served.map(({ generation = 1 }) => generation));
+  return Math.max(ownOf(observed), ...reportedCommits([observed.cluster], samples).map(({ number }) => number));
 }
 
 /** A node of another generation counts as one that does not answer. */

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import { healthOf } from './cluster-health.ts';
 import { clusterStatusOf } from './cluster-status.ts';
-import { newestServedGeneration } from './generations.ts';
+import { committedGenerationOf } from '../../state/store/pure/generation-order.ts';
 import type { DesiredCluster } from './observed-cluster.ts';
 import { type Change, NOW, observedExample } from './observed-under-test.ts';
 import { blockingChangeAdvice } from './unfinished.ts';
@@ -12,7 +12,7 @@ const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
 const command = { kind: 'restore', file: '/night.backup', sha256: 'a', revisionBump: 1 } as const;
 const order = { command, generation, fenced: [] };
 const begun = (hasServed: boolean) =>
-  ({ generation, beginnings: [{ kind: 'restore', beganAtUnixMs: NOW, hasServed }] }) as const;
+  ({ generation, beginnings: [{ generation: 2, kind: 'restore', beganAtUnixMs: NOW, hasServed }] }) as const;
 
 function statusOf(cluster: Partial<DesiredCluster>, change: Record<number, Change> = {}) {
   const example = observedExample({ voters: 3, change });
@@ -68,9 +68,9 @@ describe('the generation that supersedes', () => {
     ['its node runs and has decided nothing', [{ generation: 2, hasServed: false }], 1],
     ['its node has served', [{ generation: 2, hasServed: true }], 2],
     ["another console's generation has not served", [{ generation: 3, hasServed: false }], 1],
-    ["another console's generation has served", [{ generation: 3, hasServed: true }], 3],
+    ["another console's generation is only reported", [{ generation: 3, hasServed: true }], 1],
   ])('when %s', (_, samples, served) => {
-    expect(newestServedGeneration(cluster, samples)).toBe(served);
+    expect(committedGenerationOf(cluster, samples)).toBe(served);
   });
 });
 

@@ -3,7 +3,8 @@ import type { Remedy } from '../../../contract/model/remedies.ts';
 import type { ReseedCommand } from '../../../contract/model/reseed-command.ts';
 import { formatZonedTime } from '../../../shared/times.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
-import { type ReseededCluster, servedState, unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
+import { committedGenerationOf } from '../../state/store/pure/generation-order.ts';
+import { type ReseededCluster, unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 
 type Cluster = ReseededCluster & { readonly name: string };
@@ -72,10 +73,8 @@ export function assessUnfinishedReseed(
   if (stage === 'served') return { said, refusal };
   const final = cluster.order?.isFinal ? advice(CANNOT_ABANDON_FINAL, goOn) : null;
   if (stage !== 'begun') return { said, refusal: final };
-  const samples = members
-    .flatMap(({ sample }) => sample ?? [])
-    .filter(({ generation = Infinity }) => generation >= (cluster.generation?.number ?? 1));
-  if (servedState(cluster.beginnings?.at(-1), { samples }) === 'yes')
+  const samples = members.flatMap(({ sample }) => sample ?? []);
+  if (committedGenerationOf(cluster, samples) === cluster.generation?.number)
     return {
       said: advice(
         'The new data has already been served to clients. Continue the change, which keeps its writes.',

@@ -73,6 +73,8 @@ const seedOriginSchema = z.object({
   generationId: stringOf('safe'),
   /** The slots that have a value, and the ballots of these values. A chosen value has the highest possible ballot. */
   values: z.array(z.object({ from: z.number(), upTo: z.number(), ballot: z.number() })),
+  /** User and computer of the console that has a copy of these values. */
+  copiedTo: z.string().optional(),
 });
 export type SeedOrigin = z.infer<typeof seedOriginSchema>;
 
@@ -190,6 +192,8 @@ const unsavedNodeSchema = memberAddressSchema
   .extend({ host: stringOf('name'), isAdded: z.boolean() });
 export type UnsavedNode = z.infer<typeof unsavedNodeSchema>;
 
+const generationNameSchema = generationSchema.pick({ number: true, startedAtUnixMs: true });
+
 export const storedClusterSchema = z.object({
   clusterId: clusterIdSchema,
   name: nameSchema,
@@ -233,9 +237,16 @@ export const storedClusterSchema = z.object({
   /** One for each generation after the first, in order. */
   beginnings: z.array(generationStartSchema).optional(),
   /** The generations of a second cluster that an operator has given up for this one. */
-  givenUp: z.array(generationSchema.pick({ number: true, startedAtUnixMs: true })).optional(),
+  givenUp: z.array(generationNameSchema).optional(),
   /** The nodes of those generations that may still run, or whose writes no backup has. */
   unsavedNodes: z.array(unsavedNodeSchema).optional(),
+  /** The generations of abandoned attempts. Their disks have proved that they never committed. */
+  abandoned: z.array(generationNameSchema).optional(),
+  /**
+   * What attempts have saved from a node's memory, and the origins of abandoned attempts. A console may have the only
+   * copy. They are listed until a new generation has served.
+   */
+  copiedValues: z.array(seedOriginSchema).optional(),
   order: z.preprocess(migrateReseedOrder, reseedOrderSchema).optional(),
   /** All pairs of the cluster's service, also those between other clusters. Read them with `pure/pairs.ts`. */
   pairs: z.array(pairSchema).optional(),

@@ -8,7 +8,7 @@ import type { RestoreSource } from '../../../../electron/contract/changes/restor
 import type { CertificateRotationRequest } from '../../../../electron/contract/model/certificates.ts';
 import type { ClusterView, NodeView, Operation } from '../../../../electron/contract/model/model.ts';
 import { until } from '../../../fixtures/until.ts';
-import { type AcceptedRisk, RECOVERY_LOSSES, yes } from '../accepting.ts';
+import { type AcceptedRisk, RECOVERY_LOSSES, UNSEEN_COMMIT, yes } from '../accepting.ts';
 import { type Calls, ConsoleKilled, SimulatedConsole } from '../console.ts';
 import { CLUSTER, type World } from '../world.ts';
 
@@ -180,12 +180,13 @@ export class Desk {
     return this.preview({ kind: 'clusterRecover', clusterId: this.clusterId, without });
   }
 
-  /** With the survivors of the preview. */
-  async recover({ acceptLoss = false, without = [] as string[] } = {}): Begun {
+  /** With the survivors of the preview. `acceptUnseen`: accepts only the loss of `UNSEEN_COMMIT`. */
+  async recover({ acceptLoss = false, acceptUnseen = false, without = [] as string[] } = {}): Begun {
     const { refusals, nodes, consent } = await this.previewRecovery(without);
     assert.deepEqual(refusals, []);
     const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
-    const accepted = { risks: [...yes(CLUSTER), ...(acceptLoss ? RECOVERY_LOSSES : [])], consent };
+    const losses = acceptLoss ? RECOVERY_LOSSES : acceptUnseen ? [UNSEEN_COMMIT] : [];
+    const accepted = { risks: [...yes(CLUSTER), ...losses], consent };
     return runChange(
       this.calls,
       { kind: 'clusterRecover', clusterId: this.clusterId, without, survivors },

@@ -13,6 +13,7 @@ const REASONS = {
   behindGap: 'an earlier write is damaged or missing on every disk that was read',
   divergentLog: 'that log differs from the log that is kept',
   otherGeneration: 'they do not belong to the generation that is kept',
+  onlyCopied: 'they are on no disk that can be read here',
 } as const;
 
 /** One sentence for each source. */
@@ -35,7 +36,9 @@ export function adviceOnDropped(dropped: Dropped, away: readonly string[]): Advi
   return advice(`${text} ${repair}`, { kind: 'checkHosts', hosts: [...away] });
 }
 
-function locationOf({ source }: SurveyedDisk): string {
+function locationOf(held: Dropped[number]['source']): string {
+  if ('values' in held) return `that an interrupted recovery has copied to ${held.copiedTo ?? 'its console'}`;
+  const { source } = held;
   if ('on' in source) return `of ${source.on.member.name} on ${source.on.host.name}`;
   if ('copy' in source) return `that this console has copied from ${source.node ?? "a node's memory"}`;
   return 'seed' in source

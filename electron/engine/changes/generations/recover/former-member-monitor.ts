@@ -1,13 +1,13 @@
 /**
  * Fences nodes of earlier generations as soon as their hosts answer, but only once the new generation has served. Until
- * then, the old nodes may be the only cluster. This also runs in a console that did not perform the recovery, which
- * learns of the new generation from samples.
+ * then, the old nodes may be the only cluster. This also runs in a console that did not perform the recovery, once it
+ * has the signed record of that generation.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Operation } from '../../../../contract/model/model.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
-import { newestServedGeneration, describeRivalGeneration } from '../../../monitoring/status/generations.ts';
-import { isAmong, lineageOf } from '../../../state/store/pure/generation-order.ts';
+import { describeRivalGeneration } from '../../../monitoring/status/generations.ts';
+import { committedGenerationOf } from '../../../state/store/pure/generation-order.ts';
 import { isUnprovenGeneration, unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import { generationOf, type StoredCluster } from '../../../state/store/records.ts';
@@ -93,13 +93,8 @@ export class FormerMemberMonitor {
     const { store, nodes, background } = this.#deps;
     const samples = store
       .listMembers(cluster.clusterId)
-      .flatMap(({ nodeId }) => nodes.observations.node(nodeId)?.sample ?? [])
-      .filter(
-        (one) =>
-          one.generation !== generationOf(cluster) ||
-          isAmong(lineageOf(cluster), { number: one.generation, startedAtUnixMs: one.generationStartedAtUnixMs }),
-      );
-    const generation = newestServedGeneration(cluster, samples);
+      .flatMap(({ nodeId }) => nodes.observations.node(nodeId)?.sample ?? []);
+    const generation = committedGenerationOf(cluster, samples);
     if (isUnprovenGeneration(cluster) && generation === generationOf(cluster))
       background.start('record that the generation has served clients', () => this.#noteServed(cluster));
     return generation;

@@ -4,10 +4,11 @@ import { loginForInstallMode } from '../../../hosts/port/host-port.ts';
 import { pingHostScript } from '../../../hosts/port/probes.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { isHeldBack } from '../../../monitoring/status/unfinished-order.ts';
-import { servedState, unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
+import { committedGenerationOf } from '../../../state/store/pure/generation-order.ts';
+import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../../state/failures/pure/advice.ts';
-import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
+import { generationOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
 import type { ClusterStepContext } from '../../install/cluster/rollout.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 import { previewAgainAdvice } from '../../runner/data-consent.ts';
@@ -25,7 +26,7 @@ export async function refuseIfMajorityReturned(
   const stage = unfinishedReseed(cluster)?.stage;
   const isBegun = cluster.lifecycle === 'provisioning' && stage !== 'stopping';
   const samples = deps.nodes.status(clusterId).members.flatMap(({ sample }) => sample ?? []);
-  const hasServed = servedState(cluster.beginnings?.at(-1), { samples }) === 'yes';
+  const hasServed = committedGenerationOf(cluster, samples) === generationOf(cluster);
   if (isBegun && hasServed) return;
   const signs = await signsOfLife(deps, cluster, { lost, signal: run.signal });
   // An attempt that has stopped some nodes must be replaced, even if the others have a quorum.

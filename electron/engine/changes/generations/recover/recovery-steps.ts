@@ -1,10 +1,11 @@
 /** The steps of a recovery. Until its test write commits it, running it again begins anew (see `attempt.ts`). */
-import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { SalvagedSnapshot } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { pluralize, formatBytes, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { DEFAULT_REVISION_BUMP } from '../../../../contract/changes/backup.ts';
 import { describeRivalGeneration } from '../../../monitoring/status/generations.ts';
+import { localUserAtHost } from '../../../state/audit/this-console.ts';
 import { splitPemCertificates } from '../../../state/certificates/certificates.ts';
 import type { NodeTlsKeys } from '../../../state/certificates/node-keys.ts';
 import { isSignedBy } from '../../../state/certificates/validity.ts';
@@ -37,8 +38,9 @@ import { dataChangeSinceConsent, outdatedPreviewError } from '../../runner/data-
 import { dataLossReportOf, summarizeDataLoss } from './account.ts';
 import { recoveryConsentOf } from './consent.ts';
 import type { RecoveryFacts } from './facts.ts';
+import { CHOSEN } from './pure/held-values.ts';
 import type { SurveyedNode } from '../data-folders/find-disks.ts';
-import { findSurvivingData, type SurvivingData, rescuedStatePath } from './remains.ts';
+import { findSurvivingData, type SurvivingData } from './remains.ts';
 import { isRiskAccepted, type PlannedRisk } from '../../runner/risks.ts';
 
 const READ_AGAIN = { ...CLUSTER_WIDE_STEP, step: 'Read the disks again' };
@@ -96,15 +98,6 @@ const LAST_STEPS: readonly ClusterStep[] = [
   { id: 'stopFormerMembers', title: 'Stop the former members whose hosts respond', run: stopFormer },
   awaitFirstBackupStep,
   phases.setClusterLifecycleStep('provisioned'),
-  {
-    id: 'deleteSavedMemory',
-    title: "Delete the copy of a node's memory",
-    effect: 'none',
-    async run({ deps, cluster }) {
-      for (let generation = generationOf(cluster); generation >= 1; generation--)
-        await rm(rescuedStatePath(deps, cluster, generation), { force: true });
-    },
-  },
 ];
 
 function recoveryOf(facts: RecoveryFacts, survivors: readonly SurveyedNode[]): Recovery {
@@ -149,7 +142,8 @@ const buildSeedStep = (recovery: Recovery, before: RecoveryFacts): ClusterStep =
   rows: [BUILD],
   effect: 'none',
   async run(work) {
-    const { plan, origin } = recovery.remains;
+    const { plan } = recovery.remains;
+    const origin = { ...recovery.remains.origin, copiedTo: localUserAtHost() };
     const to = work.deps.seeds.pathOf(work.cluster.clusterId, phases.orderOf(recovery, work).generation.number);
     const salvaged = await buildSeed(work, plan, to);
     const { seed, revision } = recoverySeedOf(salvaged, before);
@@ -182,14 +176,20 @@ function workOn(survivors: readonly SurveyedNode[], steps: readonly RolloutStep[
 async function rescueMemory({ deps, cluster, run, accepted }: ClusterStepContext, toRescue: StoredMember) {
   const save = async (report: StepProgressReporter) => {
     const routes = await deps.routes.asConsole(cluster, [toRescue]);
-    const request = { cluster, routes, path: rescuedStatePath(deps, cluster), nowUnixMs: deps.clock() };
-    return takeBackup({ ...request, force: true, isKnownOnly: true }, { signal: run.signal, report });
+    const request = { cluster, routes, path: deps.seeds.rescuedPath(cluster), nowUnixMs: deps.clock() };
+    const { slot } = await takeBackup({ ...request, force: true, isKnownOnly: true }, { signal: run.signal, report });
+    // The hosts learn of the copy together with the attempt, before the node stops.
+    const { copiedValues = [], ...stored } = deps.store.cluster(cluster.clusterId);
+    const values = [{ from: 1, upTo: slot, ballot: CHOSEN }];
+    const copy = { generationId: generationIdOf(cluster), values, copiedTo: localUserAtHost() };
+    deps.store.putCluster({ ...stored, copiedValues: [...copiedValues, copy] });
+    return slot;
   };
   const { state } = await run.step(
     stepNameOnHost(deps.hosts.get(toRescue.hostId), 'Save the state in memory'),
     (report) =>
       save(report).then(
-        ({ slot }): OperationStepResult => ({ state: 'succeeded', detail: `up to slot ${slot}` }),
+        (slot): OperationStepResult => ({ state: 'succeeded', detail: `up to slot ${slot}` }),
         (cause: unknown): OperationStepResult => {
           run.signal.throwIfAborted();
           const { message } = failureOf(cause);

@@ -186,7 +186,6 @@ describe('the verdict on a recovery', () => {
   it.each<[string, RecoveryFacts]>([
     ['would start empty', factsOf([{ chosen: [] }, null, null])],
     ['would start with the data of generation 1', decided(withCluster({ generation, beginnings: began(true) }))],
-    ['If node-2 and node-3 accepted writes', decided(withCluster(interrupted(false)))],
     ['node-1 cannot be read', unreadable],
     ['node-2 and node-3 will be former members', alone],
     ['whether db3 is dead', unreadable],

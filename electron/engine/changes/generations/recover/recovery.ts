@@ -23,6 +23,7 @@ import { findRecoveryFacts, type RecoveryFacts, refuseWithoutCaKey } from './fac
 import { refuseIfMajorityReturned } from './majority-lost.ts';
 import { memoryLossRisk, recoverySteps, finishingSteps } from './recovery-steps.ts';
 import { recoveryCandidatesOf } from './remains.ts';
+import { unseenCommitRisks } from './unfinished.ts';
 import { type RecoveryVerdict, recoveryVerdictOf } from './verdict.ts';
 import type { ChangeCalls } from '../../runner/change-calls.ts';
 import { refuseIfConflicting } from '../../runner/conflicts.ts';
@@ -84,7 +85,10 @@ export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningDeps> = {
       warnings: facts.missingKey ? [] : warnings,
       resume: { order: { kind: 'continueChange', cluster: facts.cluster.name, command } },
       consent: recoveryConsentOf(facts, continues),
-      risks: refusals.length > 0 ? [] : [...lossRisks(facts, verdict), ...ofMemory, ...head.risks],
+      risks:
+        refusals.length > 0
+          ? []
+          : [...lossRisks(facts, verdict), ...unseenCommitRisks(facts), ...ofMemory, ...head.risks],
       steps: steps.map((step) => (!continues && needsLostMajority(step) ? { ...step, checkConsent } : step)),
       outcome,
       onFailure: async (work, error) => abandonIfReturned(work, await reseedPlanDefaults.onFailure(work, error)),
@@ -161,8 +165,9 @@ function whatIsNotAgreed(
 function lossRisks({ cluster }: RecoveryFacts, { losesAll, dropped }: RecoveryVerdict): PlannedRisk[] {
   if (!losesAll && dropped.length === 0) return [];
   const ofAll = losesAll ? [`Nothing is left of the current data of ${cluster.name}.`] : [];
-  const nextStep =
-    losesAll || dropped.some(({ why }) => why === 'behindGap')
+  const nextStep = dropped.some(({ why }) => why === 'onlyCopied')
+    ? 'Run the recovery on the console that has the copy, or bring back a disk with these writes. Otherwise accept the loss.'
+    : losesAll || dropped.some(({ why }) => why === 'behindGap')
       ? `Bring back a disk that has the missing data, or accept the loss${losesAll ? ' and restore a backup afterwards' : ''}.`
       : "Accept the loss. The nodes' old data stays on their hosts.";
   return [{ kind: 'loss', text: [...ofAll, ...describeDropped(dropped)].join(' '), ifRefused: { nextStep } }];

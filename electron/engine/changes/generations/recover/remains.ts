@@ -1,6 +1,5 @@
 /** Reads everything that is left of a cluster, and asks `decideRecovery` what to make of it. Changes nothing. */
 import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import {
   generationIdOf,
   parseGenerationId,
@@ -9,8 +8,9 @@ import {
 } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { SalvageSurvey } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
-import { newestServedGeneration } from '../../../monitoring/status/generations.ts';
 import { isSilentMember, type MemberStatus } from '../../../monitoring/status/member-status.ts';
+import { committedGenerationOf } from '../../../state/store/pure/generation-order.ts';
+import { copiedValuesOf } from '../../../state/store/pure/reseed-states.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
 import { readBackup } from '../../../backups/backup-file.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
@@ -27,7 +27,7 @@ export interface SurvivingData extends RecoveryDecision<SurveyedDisk> {
   /** Members and former members. */
   readonly nodes: readonly SurveyedNode[];
   readonly status: ClusterStatus;
-  /** A running node that has more data in memory than the disks have. The plan relies on saving it to `rescuedStatePath`. */
+  /** A running node that has more data in memory than the disks have. The plan relies on saving it. */
   readonly toRescue: StoredMember | null;
 }
 
@@ -38,15 +38,6 @@ export interface SurvivorSearchOptions extends RemoteReadOptions {
   readonly isStopped?: boolean;
   /** Ids of the nodes that the operator has left out. */
   readonly without?: readonly string[];
-}
-
-/** The state of a running node is saved here before it is stopped, if its disk lacks some of it. */
-export function rescuedStatePath(
-  { seeds }: ClusterContext,
-  cluster: StoredCluster,
-  generation = generationOf(cluster),
-): string {
-  return join(dirname(seeds.pathOf(cluster.clusterId)), `rescued-${generation}.backup`);
 }
 
 export function recoveryCandidatesOf({ store }: ClusterContext, { clusterId }: StoredCluster): StoredMember[] {
@@ -68,7 +59,7 @@ export async function findSurvivingData(
       ),
     );
   // Set-aside data is slow to read. If it is superseded, it matters only when nothing newer is left.
-  const since = newestServedGeneration(cluster, []);
+  const since = committedGenerationOf(cluster);
   const nodes = await search(options.asks, since);
   const answered = new Set(nodes.filter(({ trouble }) => trouble?.kind !== 'away').map(({ member }) => member.nodeId));
   const status = await awaitHostReports(deps.nodes, { ...cluster, signal: options.signal }, ({ members }) =>
@@ -120,6 +111,7 @@ async function withDecision(
     decideRecovery({
       generations,
       sources: [...sources, ...memory],
+      copied: copiedValuesOf(cluster),
       first: firstConfigurationOf(deps, cluster),
       without: nodes.flatMap(({ member }) => (options.without?.includes(member.nodeId) ? member.memberSlot : [])),
     });
@@ -151,7 +143,7 @@ function unsavedMemory(deps: ClusterContext, found: Survey, { generation, plan }
 /** Each of them may be the only copy of data that an interrupted recovery read from a node that is now lost. */
 async function snapshotsOnThisComputer(deps: ClusterContext, found: Survey): Promise<SurveyedDisk[]> {
   const { cluster, nodes } = found;
-  const [seed, rescued] = [await deps.seeds.here(cluster), rescuedStatePath(deps, cluster)];
+  const [seed, rescued] = [await deps.seeds.here(cluster), deps.seeds.rescuedPath(cluster)];
   const saved = existsSync(rescued) ? await readBackup(rescued) : null;
   const node = nodes.find(({ member }) => saved !== null && 'nodeName' in saved && member.name === saved.nodeName);
   return [
@@ -172,7 +164,7 @@ function memoryOf(
   const differs = ({ survey }: SurveyedDisk) => survey.differsAt !== undefined || survey.differsFrom?.length;
   const mayDiffer = nodes.some(({ disks }) => disks.filter(isCurrent).some(differs));
   const { differsAt, differsFrom } = node?.disks.find(isCurrent)?.survey ?? { differsAt: mayDiffer ? slot : undefined };
-  const source = { backup: rescuedStatePath(deps, cluster), node: node?.member.name ?? null };
+  const source = { backup: deps.seeds.rescuedPath(cluster), node: node?.member.name ?? null };
   const { survey } = snapshotOnly(cluster, source, slot);
   return { memberSlot: node?.member.memberSlot ?? 0, source, survey: { ...survey, differsAt, differsFrom } };
 }

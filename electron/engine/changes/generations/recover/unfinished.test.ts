@@ -3,7 +3,7 @@ import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { remediesOf } from '../../../state/failures/pure/advice.ts';
 import { type DiskExample, interruptedAttempt, surveyedNodes } from '../steps/attempt-under-test.ts';
-import { replacedRecoveryWarnings, unfinishedReseedRefusals } from './unfinished.ts';
+import { unfinishedReseedRefusals, unseenCommitRisks } from './unfinished.ts';
 
 interface Situation {
   readonly order?: object;
@@ -38,7 +38,12 @@ it.for<[string, Situation, string[]]>([
   expect(remediesOf(refusals).remedies?.map(({ kind }) => kind) ?? []).toEqual(remedies);
 });
 
-it("warns of lost writes only for the first recovery's nodes that cannot be read", () => {
-  const facts = { cluster: interruptedAttempt(), nodes: surveyedNodes({ 2: 'away' }), served: 'no' as const };
-  expect(replacedRecoveryWarnings(facts)).toEqual([expect.stringContaining('If node-2 accepted')]);
+it.for<[Record<number, DiskExample>, number]>([
+  [{ 2: 'away' }, 0],
+  [{ 1: 'away', 2: 'away', 3: {} }, 1],
+  [{ 1: 'wiped', 2: 'away', 3: {} }, 1],
+])('replacing an attempt risks a loss only if none of its founders can be read: %j', ([disks, count]) => {
+  expect(unseenCommitRisks({ cluster: interruptedAttempt(), nodes: surveyedNodes(disks), served: 'no' })).toHaveLength(
+    count,
+  );
 });

@@ -5,6 +5,7 @@ import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { assessUnfinishedReseed, isHeldBack } from '../../../monitoring/status/unfinished-order.ts';
 import { unfinishedReseed, nodesAwaitingDataRollback } from '../../../state/store/pure/reseed-states.ts';
 import { type Advice, joinAdvice } from '../../../state/failures/pure/advice.ts';
+import type { PlannedRisk } from '../../runner/risks.ts';
 import type { SurveyedNode } from '../data-folders/find-disks.ts';
 import { classifyAttempt, hasBegunGeneration } from '../steps/attempt.ts';
 import type { RecoveryFacts } from './facts.ts';
@@ -49,17 +50,17 @@ export function unfinishedReseedRefusals(facts: Facts): Advice[] {
   return [joinAdvice([why, abandonRecoveryAdvice(cluster.name)])];
 }
 
-/** Warns of the writes that an interrupted recovery's nodes may have, if their disks cannot be read. */
-export function replacedRecoveryWarnings({
+/** An attempt may have committed just before its console died, and only the disks of its founders can show that. */
+export function unseenCommitRisks({
   cluster,
   nodes,
   served,
-}: Pick<Facts, 'cluster' | 'nodes' | 'served'>): string[] {
-  const unread = classifyAttempt(cluster, nodes).unproven.flatMap(({ member }) =>
-    member.isLeaving ? [] : member.name,
-  );
-  if (served === 'yes' || cluster.beginnings?.at(-1)?.kind !== 'recover' || unread.length === 0) return [];
-  return [
-    `This replaces the interrupted recovery. If ${formatList(unread)} accepted writes after that recovery, those writes are lost: the data there cannot be checked.`,
-  ];
+}: Pick<Facts, 'cluster' | 'nodes' | 'served'>): PlannedRisk[] {
+  const founders = nodes.filter(({ member }) => !member.isLeaving);
+  const isRead = ({ trouble, isEmptied }: SurveyedNode) => trouble === null && !isEmptied;
+  if (served === 'yes' || !hasBegunGeneration(cluster) || founders.some(isRead)) return [];
+  const names = formatList(founders.map(({ member, host }) => `${member.name} on ${host}`));
+  const text = `The data of ${names} cannot be read. If the interrupted attempt got far enough to accept writes there, they are lost.`;
+  const nextStep = 'Bring that data back if you can. Otherwise accept the loss.';
+  return [{ kind: 'loss', subject: 'attempt', text, ifRefused: { nextStep } }];
 }

@@ -15,7 +15,7 @@ import { adviceOnDropped, type Dropped } from './dropped.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { SurveyedNode } from '../data-folders/find-disks.ts';
 import { rivalGenerationSince } from './remains.ts';
-import { isOnlyFinishing, replacedRecoveryWarnings, replacesAttempt, unfinishedReseedRefusals } from './unfinished.ts';
+import { isOnlyFinishing, replacesAttempt, unfinishedReseedRefusals } from './unfinished.ts';
 
 export interface RecoveryVerdict {
   /** The run only finishes a recovery that has committed. */
@@ -45,7 +45,7 @@ export function recoveryVerdictOf(facts: RecoveryFacts): RecoveryVerdict {
     ...(dropped.length === 0 ? [] : [adviceOnDropped(dropped, away)]),
     ...restoreWarnings(facts),
     ...reinstalledWarnings(facts),
-    ...(losesAll ? [describeTotalLoss(facts)] : replacedRecoveryWarnings(facts)),
+    ...(losesAll ? [describeTotalLoss(facts)] : []),
     ...unreadableWarnings(facts),
     ...needlessWarnings(facts),
     ...formerWarnings(facts, nodes),

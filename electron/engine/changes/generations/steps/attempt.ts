@@ -45,7 +45,10 @@ export function classifyAttempt(cluster: StoredCluster, nodes: readonly Surveyed
     .map((start) => {
       const name = lineage.filter(({ number }) => number === start.generation);
       const own = disks.filter(({ survey }) => isAmong(name, parseGenerationId(survey.generationId ?? '')));
-      return servedState(start, { surveys: own.map(({ survey }) => survey) });
+      return servedState(
+        start,
+        own.map(({ survey }) => survey),
+      );
     });
   // A wiped host answers, but reveals no more than an unreachable one.
   const isUnreadFounder = ({ member, trouble, unread, isEmptied }: SurveyedNode) =>

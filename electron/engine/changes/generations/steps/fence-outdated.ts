@@ -69,5 +69,5 @@ async function findRivalAttempt(deps: ProvisioningDeps, on: ConnectedNode, { sig
     throw error;
   }
   const surveys = [await surveyDataFolder(deps, { on, path: on.dataDir }, { signal, log })];
-  return { number, mayHaveCommitted: servedState({ hasServed: false, ...(seed && { seed }) }, { surveys }) !== 'no' };
+  return { number, mayHaveCommitted: servedState({ hasServed: false, ...(seed && { seed }) }, surveys) !== 'no' };
 }

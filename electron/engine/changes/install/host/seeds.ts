@@ -125,10 +125,7 @@ export class SeedSnapshots {
 
   /** Deletes the seeds of the later generations, whose attempts are given up. */
   async discardAfter(clusterId: string, generation: number): Promise<void> {
-    const folder = join(this.#clustersDir, clusterId);
-    const names = existsSync(folder) ? await readdir(folder) : [];
-    const later = names.filter((name) => Number(/^seed-(\d+)\.snapshot/.exec(name)?.[1]) > generation);
-    await Promise.all(later.map((name) => rm(join(folder, name), { force: true })));
+    await this.#discardWhere(clusterId, (name) => Number(/^seed-(\d+)\.snapshot/.exec(name)?.[1]) > generation);
   }
 
   /** Holds what recoveries have built their seeds from, until a new generation has served. */
@@ -136,9 +133,19 @@ export class SeedSnapshots {
     return join(this.#clustersDir, clusterId, 'recovery-inputs');
   }
 
+  /** A recovery saves a running node's state here before it stops the node, if the disks lack some of it. */
+  rescuedPath(cluster: StoredCluster): string {
+    return join(this.#clustersDir, cluster.clusterId, `rescued-${generationOf(cluster)}.backup`);
+  }
+
   async discardInputs(clusterId: string): Promise<void> {
-    const path = this.inputsDir(clusterId);
-    if (existsSync(path)) await rm(path, { recursive: true, force: true });
+    await this.#discardWhere(clusterId, (name) => /^(recovery-inputs|rescued-\d+\.backup)$/.test(name));
+  }
+
+  async #discardWhere(clusterId: string, isUnneeded: (name: string) => boolean): Promise<void> {
+    const folder = join(this.#clustersDir, clusterId);
+    const names = existsSync(folder) ? await readdir(folder) : [];
+    await Promise.all(names.filter(isUnneeded).map((name) => rm(join(folder, name), { recursive: true, force: true })));
   }
 
   forget(clusterId: string): void {

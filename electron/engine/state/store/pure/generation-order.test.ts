@@ -8,7 +8,7 @@ function history(...names: string[]): ClusterHistory {
     startedAtUnixMs: /[a-z]/.exec(name)?.[0].charCodeAt(0),
     hasServed: name.endsWith('!'),
   }));
-  return { beginnings } as ClusterHistory;
+  return { beginnings };
 }
 
 type Samples = Parameters<typeof commitEvidenceOf>[1];
@@ -45,6 +45,13 @@ describe('the order of two records', () => {
     expect(judge(history('2a'), history('2b', '3b'), reported('a'))).toBe('first');
     expect(judge(history('2a!'), history('2b'), reported('b'))).toBe('rivals');
     expect(judge(history('2a'), history('2b'), [{ generation: 2, hasServed: true }])).toBe('second');
+  });
+
+  it('believes only a signed record that an abandoned attempt has committed', () => {
+    const name = { number: 2, startedAtUnixMs: 'a'.charCodeAt(0) };
+    const later = { ...history(), abandoned: [name] };
+    const reports = [{ generation: 2, generationStartedAtUnixMs: name.startedAtUnixMs, hasServed: true }];
+    expect([judge(history('2a'), later, reports), judge(history('2a!'), later)]).toEqual(['second', 'first']);
   });
 
   it('follows the choice between rivals', () => {

@@ -6,7 +6,7 @@
  */
 import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
-import type { StoredCluster, StoredMember } from '../records.ts';
+import type { GenerationStart, StoredCluster, StoredMember, StoredReseedRequest } from '../records.ts';
 
 export interface GenerationName {
   readonly number: number;
@@ -14,7 +14,13 @@ export interface GenerationName {
   readonly startedAtUnixMs?: number | undefined;
 }
 
-export type ClusterHistory = Pick<StoredCluster, 'generation' | 'beginnings' | 'order' | 'givenUp'>;
+/** A `StoredCluster` fits. */
+export interface ClusterHistory extends Pick<StoredCluster, 'generation' | 'givenUp' | 'abandoned'> {
+  readonly beginnings?: readonly Pick<GenerationStart, 'generation' | 'startedAtUnixMs' | 'hasServed'>[] | undefined;
+  readonly order?: Partial<Pick<StoredReseedRequest, 'generation' | 'before' | 'earlierIds'>> | undefined;
+}
+
+type Report = Pick<NodeSample, 'generation' | 'generationStartedAtUnixMs' | 'hasServed'>;
 
 /** What is known beyond one record. A generation that an operator has given up counts as never committed. */
 export interface CommitEvidence {
@@ -28,7 +34,7 @@ const FIRST = { number: 1, startedAtUnixMs: 0, hasServed: true };
 export function lineageOf({ generation, beginnings = [], order }: ClusterHistory) {
   const named = [
     generation,
-    order?.before.generation,
+    order?.before?.generation,
     ...(order?.earlierIds ?? []).toReversed().map(parseGenerationId),
   ];
   const later = beginnings.map(({ generation: number, startedAtUnixMs, hasServed }) => ({
@@ -44,19 +50,31 @@ export function isAmong(generations: readonly GenerationName[], { number, starte
   return generations.some((one) => one.number === number && startOf(one) === (startedAtUnixMs ?? startOf(one)));
 }
 
-/** A console may die between a commit and its record, so the nodes' reports count too. */
-export function commitEvidenceOf(
-  clusters: readonly ClusterHistory[],
-  samples: readonly Pick<NodeSample, 'generation' | 'generationStartedAtUnixMs' | 'hasServed'>[] = [],
-): CommitEvidence {
-  const reported = samples.flatMap(
-    ({ generation: number = 1, generationStartedAtUnixMs: startedAtUnixMs, hasServed }) =>
-      startedAtUnixMs === undefined ? [] : { number, startedAtUnixMs, hasServed },
-  );
+/**
+ * A console may die between a commit and its record, so the nodes' reports count too. They are not signed, so they
+ * never count for an abandoned attempt: one host could otherwise make that attempt's record outrank all later ones.
+ */
+export function reportedCommits(clusters: readonly ClusterHistory[], samples: readonly Report[]): GenerationName[] {
+  const abandoned = clusters.flatMap((one) => one.abandoned ?? []);
+  return samples
+    .filter(({ hasServed }) => hasServed)
+    .map(({ generation: number = 1, generationStartedAtUnixMs: startedAtUnixMs }) => ({ number, startedAtUnixMs }))
+    .filter((one) => !isAmong(abandoned, one));
+}
+
+export function commitEvidenceOf(clusters: readonly ClusterHistory[], samples: readonly Report[] = []): CommitEvidence {
+  // A number alone cannot tell the attempts of two consoles apart.
+  const reported = reportedCommits(clusters, samples).filter(({ startedAtUnixMs }) => startedAtUnixMs !== undefined);
   return {
-    committed: [...clusters.flatMap(lineageOf), ...reported].filter(({ hasServed }) => hasServed),
+    committed: [...clusters.flatMap(lineageOf).filter(({ hasServed }) => hasServed), ...reported],
     givenUp: clusters.flatMap(({ givenUp = [] }) => givenUp),
   };
+}
+
+/** The number of the newest of the cluster's own generations that has committed. `samples`: those of its members. */
+export function committedGenerationOf(cluster: ClusterHistory, samples: readonly Report[] = []): number {
+  const reported = reportedCommits([cluster], samples);
+  return (lineageOf(cluster).findLast((one) => one.hasServed || isAmong(reported, one)) ?? FIRST).number;
 }
 
 function newestCommitted(cluster: ClusterHistory, { committed, givenUp }: CommitEvidence): GenerationName {

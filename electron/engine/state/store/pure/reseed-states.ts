@@ -7,7 +7,6 @@
  * The commit point (══▶) is the new generation's first log entry, which only a console can make. Before it, the attempt
  * holds no acknowledged write: a new attempt replaces it, and abandoning that one discards both.
  */
-import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { majorityOf } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import {
   type Generation,
@@ -15,7 +14,8 @@ import {
 } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { SalvageSurvey } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import type { ReseedCommand } from '../../../../contract/model/reseed-command.ts';
-import type { GenerationStart, StoredCluster, StoredReseedRequest } from '../records.ts';
+import type { GenerationStart, SeedOrigin, StoredCluster, StoredReseedRequest } from '../records.ts';
+import { lineageOf } from './generation-order.ts';
 import { seedRoleOf } from './pairs.ts';
 
 /** A `StoredCluster` fits. */
@@ -23,7 +23,7 @@ export interface ReseededCluster extends Pick<StoredCluster, 'lifecycle'> {
   readonly generation?: Generation | undefined;
   /** How each generation after the first began. */
   readonly beginnings?:
-    | readonly (Pick<GenerationStart, 'kind' | 'beganAtUnixMs' | 'hasServed'> & {
+    | readonly (Pick<GenerationStart, 'generation' | 'startedAtUnixMs' | 'kind' | 'beganAtUnixMs' | 'hasServed'> & {
         readonly seed?: Pick<GenerationStart['seed'], 'slot' | 'isStandby'>;
       })[]
     | undefined;
@@ -66,30 +66,29 @@ export function baseGenerationOf({ before }: StoredReseedRequest): number {
 /** `maybe`: a disk has a value of the generation, which may have been acknowledged. Only `yes` supersedes older data. */
 export type ServedState = 'yes' | 'maybe' | 'no';
 
-/** What the generation's own nodes report, and what their disks hold. */
-interface ServedEvidence {
-  readonly samples?: readonly Pick<NodeSample, 'hasServed'>[];
-  readonly surveys?: readonly Pick<SalvageSurvey, 'chosenUpTo' | 'accepted' | 'damaged'>[];
-}
-
-/** Whether a generation has served clients, as far as this evidence shows. `start` undefined: the first generation. */
+/** Whether a generation has served clients, as far as the record and the disks of its own nodes show. */
 export function servedState(
-  start: { readonly hasServed: boolean; readonly seed?: { readonly slot: number } } | undefined,
-  { samples = [], surveys = [] }: ServedEvidence = {},
+  start: { readonly hasServed: boolean; readonly seed?: { readonly slot: number } },
+  surveys: readonly Pick<SalvageSurvey, 'chosenUpTo' | 'accepted' | 'damaged'>[],
 ): ServedState {
-  if (start === undefined || start.hasServed || samples.some(({ hasServed }) => hasServed)) return 'yes';
+  if (start.hasServed) return 'yes';
   if (surveys.some(({ chosenUpTo }) => generationHasServed(chosenUpTo, start.seed))) return 'yes';
   return surveys.some(({ accepted, damaged }) => accepted.length + damaged.length > 0) ? 'maybe' : 'no';
 }
 
 /** True until the store says that the current generation has served. */
 export function isUnprovenGeneration({ beginnings }: Pick<ReseededCluster, 'beginnings'>): boolean {
-  return servedState(beginnings?.at(-1)) !== 'yes';
+  return beginnings?.at(-1)?.hasServed === false;
 }
 
 /** The nodes whose data an abandoned restore or recovery has not put back. Their current data is still set aside. */
 export function nodesAwaitingDataRollback({ order }: Pick<ReseededCluster, 'order'>): string[] {
   return order?.abandon === undefined ? [] : order.fenced.map(({ nodeId }) => nodeId);
+}
+
+/** The values that recoveries have copied to their consoles since a generation last served for the first time. */
+export function copiedValuesOf({ copiedValues = [], beginnings = [] }: StoredCluster): SeedOrigin[] {
+  return [...copiedValues, ...beginnings.flatMap(({ origin }) => origin ?? [])];
 }
 
 /** To `stopping`, before the first node stops. */
@@ -137,7 +136,7 @@ export function withGenerationServed(cluster: StoredCluster, isPlanted: boolean)
     const { origin: _, ...start } = one;
     return at < length - 1 ? start : { ...start, seed: { ...start.seed, isPlanted }, hasServed: true };
   });
-  return { ...cluster, beginnings };
+  return { ...cluster, beginnings, copiedValues: undefined };
 }
 
 /** From `served`, once a change has brought all nodes to the desired state. */
@@ -150,7 +149,15 @@ export function withAbandonBegun(cluster: StoredCluster, order: StoredReseedRequ
   const { nodes: _, generation, unmanaged, ...fields } = order.before;
   const earlier = cluster.beginnings?.filter((start) => start.generation <= baseGenerationOf(order));
   const before = { ...cluster, ...fields, generation, unmanaged, beginnings: earlier?.length ? earlier : undefined };
-  return withRequestStored(before, { ...order, abandon: 'abandoning' });
+  const copied = copiedValuesOf(cluster);
+  const begun = lineageOf(cluster).flatMap(({ number, startedAtUnixMs }) =>
+    number > baseGenerationOf(order) && startedAtUnixMs !== undefined ? { number, startedAtUnixMs } : [],
+  );
+  const kept = {
+    ...(copied.length > 0 && { copiedValues: copied }),
+    ...(begun.length > 0 && { abandoned: [...(cluster.abandoned ?? []), ...begun] }),
+  };
+  return withRequestStored({ ...before, ...kept }, { ...order, abandon: 'abandoning' });
 }
 
 /** To `abandoned`, as long as the data of the nodes in `left` is not back. */

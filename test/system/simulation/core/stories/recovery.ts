@@ -121,7 +121,7 @@ describe('a recovered node that is lost too', () => {
       stage.host(1).services.powerOff();
       await ann.reopen();
       expect(await preview()).toEqual([false, 3]);
-      await ann.done(ann.recover());
+      await ann.done(ann.recover({ acceptUnseen: true }));
       expect(await stage.get(1, 'third')).toBe('new');
     },
   );
@@ -147,7 +147,7 @@ describe('a recovered node that is lost too', () => {
     await ann.reopen();
     const { account } = await ann.previewRecovery();
     expect(account).toMatchObject({ generation: 1, acceptedSlots: 1 });
-    await ann.done(ann.recover());
+    await ann.done(ann.recover({ acceptUnseen: true }));
     expect(await stage.get(2, 'last')).toBe('new');
   });
 
@@ -155,11 +155,11 @@ describe('a recovered node that is lost too', () => {
     await interruptWithoutLastWrite(ann, stage);
     stage.powerOn(2);
     await ann.reopen();
-    await ann.killedAt('Start node', ann.recover());
+    await ann.killedAt('Start node', ann.recover({ acceptUnseen: true }));
     stage.powerOff(2);
     stage.powerOn(1);
     await ann.reopen();
-    await ann.done(ann.recover());
+    await ann.done(ann.recover({ acceptUnseen: true }));
     expect(await stage.get(1, 'last')).toBe('new');
   });
 });

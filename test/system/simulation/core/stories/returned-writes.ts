@@ -79,7 +79,8 @@ story('a recovery drops the writes behind a lost record only if that loss is acc
   expect(await stage.get(1, 'late')).toBeNull();
 });
 
-story("a recovery prefers a node's memory to a deposed leader's longer log", async (ann, stage) => {
+/** Node 2 has the write "late" only in its memory, and node 1 is a deposed leader. */
+async function keepOnlyInMemory(ann: Desk, stage: Stage): Promise<void> {
   const { dataDir } = stage.place.node((await ann.nodeOn(2)).nodeId);
   await depose(ann, stage);
   await ann.view(({ nodes }) => nodes.filter(({ sample }) => sample?.keys === 2).length === 2);
@@ -90,11 +91,56 @@ story("a recovery prefers a node's memory to a deposed leader's longer log", asy
   stage.powerOn(1);
   stage.host(1).services.powerOff();
   await ann.reopen();
+}
+
+story("a recovery prefers a node's memory to a deposed leader's longer log", async (ann, stage) => {
+  await keepOnlyInMemory(ann, stage);
   expect((await ann.previewRecovery()).risks).toContainEqual(
     expect.objectContaining({ kind: 'loss', subject: 'memory', isPossible: true }),
   );
   await ann.done(ann.recover());
   await expectBoth(stage, 1);
+});
+
+describe('a second console requires consent to lose what only the first one has copied', () => {
+  async function expectOnlyAnnToKeep(ann: Desk, bob: Desk, stage: Stage): Promise<void> {
+    await sleep(OPERATION_LOCK_TTL_SECONDS * 1000);
+    await bob.reopen();
+    const refusal = { kind: 'lossNotAccepted', message: saying('that an interrupted recovery has copied to') };
+    expect(await bob.failure(bob.recover())).toMatchObject(refusal);
+    await ann.reopen();
+    await ann.done(ann.recover());
+    await expectBoth(stage, 1);
+  }
+
+  for (const isAbandoned of [false, true])
+    story(`from a node's memory${isAbandoned ? ', also after an abandonment' : ''}`, async (ann, stage) => {
+      const bob = await consoleWithKeys(ann, stage);
+      await keepOnlyInMemory(ann, stage);
+      await ann.killedBefore('Read the disks again', ann.recover());
+      if (isAbandoned) await ann.done(ann.abandon());
+      await expectOnlyAnnToKeep(ann, bob, stage);
+    });
+
+  story('from a disk that is lost since', async (ann, stage) => {
+    const bob = await consoleWithKeys(ann, stage);
+    await leaveBehind(ann, stage);
+    stage.powerOn(2);
+    stage.host(2).services.powerOff();
+    await ann.reopen();
+    await ann.killedBefore('Plan again', ann.recover());
+    stage.powerOff(2);
+    await expectOnlyAnnToKeep(ann, bob, stage);
+  });
+});
+
+story('a recovery requires consent if an attempt may have committed out of its sight', async (ann, stage) => {
+  await leaveBehind(ann, stage);
+  await ann.killedAt('Start node', ann.recover());
+  stage.powerOff(1);
+  stage.powerOn(2);
+  await ann.reopen();
+  expect(await ann.failure(ann.recover())).toMatchObject({ kind: 'lossNotAccepted', message: saying('node-1') });
 });
 
 story("an abandoned recovery's copy is deleted only when the cluster serves", async (ann, stage) => {
@@ -119,7 +165,7 @@ describe('after the node of an interrupted recovery is lost, the next recovery',
     stage.powerOff(1);
     stage.powerOn(2);
     await ann.reopen();
-    await ann.done(ann.recover());
+    await ann.done(ann.recover({ acceptUnseen: true }));
     await expectBoth(stage, 2);
     expect(await stage.get(2, 'unchosen 6')).toBeNull();
   });
@@ -134,7 +180,7 @@ describe('after the node of an interrupted recovery is lost, the next recovery',
     stage.powerOff(1);
     stage.powerOn(2, 3);
     await ann.reopen();
-    await ann.done(ann.recover());
+    await ann.done(ann.recover({ acceptUnseen: true }));
     await expectBoth(stage, 2);
   });
 
@@ -146,7 +192,7 @@ describe('after the node of an interrupted recovery is lost, the next recovery',
     boot();
     await ann.reopen();
     expect(existsSync(inputsDir(ann))).toBe(true);
-    await ann.done(ann.recover());
+    await ann.done(ann.recover({ acceptUnseen: true }));
     await expectBoth(stage, 2);
     expect(existsSync(inputsDir(ann))).toBe(false);
   });
@@ -175,7 +221,7 @@ describe('after the node of an interrupted recovery is lost, the next recovery',
     stage.powerOff(1);
     boot();
     await bob.reopen();
-    expect(await bob.failure(bob.recover())).toMatchObject({ kind: 'lossNotAccepted' });
+    expect(await bob.failure(bob.recover({ acceptUnseen: true }))).toMatchObject({ kind: 'lossNotAccepted' });
   });
 });
 

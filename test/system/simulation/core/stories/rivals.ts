@@ -248,3 +248,24 @@ describe('keeping one of two clusters', () => {
       expect(stage.nodes.running().map(({ machine }) => machine)).toEqual([stage.host(1)]);
     });
 });
+
+story('one host cannot revive an abandoned attempt', async (ann, stage) => {
+  const [{ files }, path] = [stage.host(1), stage.place.clusterRecord(ann.clusterId)];
+  const onHost = () => stage.nodes.running().find(({ machine }) => machine === stage.host(1)) ?? expect.unreachable();
+  stage.powerOff(2, 3);
+  await ann.reopen();
+  await ann.killedAt('Verify', ann.recover());
+  const [record, { generation, generationStartedAtUnixMs }] = [files.text(path) ?? '', onHost().glance()];
+  await ann.done(ann.abandon());
+  stage.powerOn(2, 3);
+  await ann.whole();
+  await ann.done(ann.restart());
+
+  const glance = onHost().glance.bind(onHost());
+  onHost().glance = () => ({ ...glance(), generation, generationStartedAtUnixMs, hasServed: true });
+  files.write(path, record);
+  await sleep(30_000);
+  expect(stage.nodes.running()).toHaveLength(3);
+  const { generationNumber, quorum } = await ann.view();
+  expect([generationNumber, quorum.working]).toEqual([1, 2]);
+});

@@ -42,6 +42,8 @@ export interface RecoveryQuestion<Source> {
   /** Oldest first. The first one has served, and the last one is the current generation. */
   readonly generations: readonly KnownGeneration[];
   readonly sources: readonly Source[];
+  /** What earlier attempts have recorded as copied to a console, which need not be this one. */
+  readonly copied?: readonly SeedOrigin[];
   /** The configuration that the current generation began with. */
   readonly first: Configuration;
   /** Member slots whose disks are excluded if logs diverge and no version has a majority. */
@@ -49,9 +51,10 @@ export interface RecoveryQuestion<Source> {
 }
 
 export interface DroppedValues<Source> {
-  readonly source: Source;
+  /** An origin: no source has these values any more. */
+  readonly source: Source | SeedOrigin;
   readonly slots: readonly SlotRange[];
-  readonly why: 'behindGap' | 'divergentLog' | 'otherGeneration';
+  readonly why: 'behindGap' | 'divergentLog' | 'otherGeneration' | 'onlyCopied';
 }
 
 export interface RecoveryDecision<Source> {
@@ -86,8 +89,8 @@ export function decideRecovery<Source extends RecoverySource>(
   const restoredAt = open.findLastIndex(({ isRestore }) => isRestore);
   const sinceRestore = open.slice(Math.max(0, restoredAt)).filter(hasData);
   const candidates = sinceRestore.length > 0 ? sinceRestore : open.filter(hasData);
-  const droppedBy = (kept: Candidate<Source>, hasSeed = true) =>
-    droppedValues(kept, { ...question, all, oldest: open[0]?.number ?? 1, hasSeed });
+  const comparison = { ...question, all, oldest: open[0]?.number ?? 1 };
+  const droppedBy = (kept: Candidate<Source>, hasSeed = true) => droppedValues(kept, { ...comparison, hasSeed });
 
   // The sort is stable. Among equals the oldest generation wins, because only its disks can date the loss.
   const [best = { kept: current, dropped: droppedBy(current, false) }] = candidates
@@ -104,7 +107,7 @@ export function decideRecovery<Source extends RecoverySource>(
     // Only the current generation's quorum is known, and it says nothing about what an unused seed lacks.
     plan: { ...plan, isComplete: plan.isComplete && best.kept === current && served === 'yes' },
     origin: { generationId: id, values: valuesOfPlan(plan) },
-    dropped: best.dropped,
+    dropped: [...best.dropped, ...valuesOnNoSource(comparison)],
     losesAll: number < wanted || hasNoWrites,
     served: current.served,
   };
@@ -118,7 +121,10 @@ function candidateOf<Source extends RecoverySource>(
   return {
     ...generation,
     disks,
-    served: servedState(generation, { surveys: disks.map(({ survey }) => survey) }),
+    served: servedState(
+      generation,
+      disks.map(({ survey }) => survey),
+    ),
     plan: planSalvage(disks, first, { without, seedSlot: generation.seed.slot }),
   };
 }
@@ -127,32 +133,46 @@ interface Comparison<Source> extends RecoveryQuestion<Source> {
   readonly all: readonly Candidate<Source>[];
   /** The number of the oldest generation that none has superseded. */
   readonly oldest: number;
-  /** False if no source has the kept generation's seed, so that its log is empty. */
-  readonly hasSeed: boolean;
 }
 
+/** `hasSeed` is false if no source has the kept generation's seed, so that its log is empty. */
 function droppedValues<Source extends RecoverySource>(
   kept: Candidate<Source>,
-  { sources, all, oldest, hasSeed }: Comparison<Source>,
+  { sources, all, oldest, hasSeed }: Comparison<Source> & { readonly hasSeed: boolean },
 ): DroppedValues<Source>[] {
   const isDivergent = (source: Source) => all.some(({ plan }) => plan.unused.some(({ disk }) => disk === source));
   const inSeed = hasSeed ? inheritedValues(kept.id, all) : [];
   const accountedFor = [...inSeed, ...inGeneration(kept.id, valuesOfPlan(kept.plan), all), ...all.flatMap(leftovers)];
   return sources.flatMap((source): DroppedValues<Source>[] => {
-    const { generationId, snapshot } = source.survey;
+    const { generationId } = source.survey;
     if (generationId !== null && parseGenerationId(generationId).number < oldest) return [];
-    const held = [
-      ...inGeneration(generationId, valuesOfSurvey(source.survey), all),
-      ...(snapshot === null ? [] : inheritedValues(generationId, all)),
-    ];
     // Equal slots and ballots prove nothing about a log that differs.
     const proof = accountedFor.filter((one) => !isDivergent(source) || one.generationId !== generationId);
-    const slots = valuesNotIn(held, proof);
+    const slots = valuesNotIn(valuesOn(source, all), proof);
     const logEnd = all.find(({ id }) => id === generationId)?.plan.upTo ?? Infinity;
     const isBehindGap = slots.some(({ upTo }) => upTo > logEnd);
     const why = isDivergent(source) ? 'divergentLog' : isBehindGap ? 'behindGap' : 'otherGeneration';
     return slots.length === 0 ? [] : [{ source, slots, why }];
   });
+}
+
+/** Whichever generation is kept, it lacks these. A value that some source has is kept, or dropped with that source. */
+function valuesOnNoSource<Source extends RecoverySource>(comparison: Comparison<Source>): DroppedValues<Source>[] {
+  const { copied = [], sources, all, oldest } = comparison;
+  const found = [...sources.flatMap((source) => valuesOn(source, all)), ...all.flatMap(leftovers)];
+  return copied.flatMap((source) => {
+    if (!all.some(({ id, number }) => id === source.generationId && number >= oldest)) return [];
+    const held = inGeneration(source.generationId, source.values, all);
+    const slots = valuesNotIn(held, found);
+    // Repeated attempts have copied the same values.
+    found.push(...held);
+    return slots.length === 0 ? [] : { source, slots, why: 'onlyCopied' as const };
+  });
+}
+
+function valuesOn({ survey }: RecoverySource, all: readonly KnownGeneration[]): HeldValues[] {
+  const inSeed = survey.snapshot === null ? [] : inheritedValues(survey.generationId, all);
+  return [...inGeneration(survey.generationId, valuesOfSurvey(survey), all), ...inSeed];
 }
 
 /** Leaves out the slots of the generation's seed, if its origin accounts for them. */
