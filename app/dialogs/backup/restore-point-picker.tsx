@@ -201,11 +201,13 @@ function Refusal({ source }: { source: RestorePointSource }) {
 /** Replaces the picker once the log has been replayed to the restore point. */
 function SelectedRestorePoint({ source: { replayed, reset } }: { source: RestorePointSource }) {
   if (replayed === null) return null;
-  const { clusterName, revision, createdAtUnixMs } = replayed.manifest;
+  const { manifest, name } = replayed;
   return (
     <p className="flex items-center gap-3">
       <span className="min-w-0 flex-1 font-medium" data-testid="moment-chosen">
-        {clusterName} at {formatTimestamp(createdAtUnixMs)}, revision {formatCount(revision)}
+        {manifest === null
+          ? name
+          : `${manifest.clusterName} at ${formatTimestamp(manifest.createdAtUnixMs)}, revision ${formatCount(manifest.revision)}`}
       </span>
       <Button size="sm" onClick={reset}>
         Select another point in time

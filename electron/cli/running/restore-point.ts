@@ -44,7 +44,7 @@ export function restoreTargetOf({ at, revision }: RestorePointValues): RestoreTa
 
 /** Options with an absolute time, because a relative time such as "10m" changes its meaning. */
 export function absoluteRestorePointOptions({ kind }: RestoreTarget, { manifest }: ReplayedBackup): OptionOverrides {
-  return kind === 'time' ? { '--at': new Date(manifest.createdAtUnixMs).toISOString() } : {};
+  return kind === 'time' && manifest ? { '--at': new Date(manifest.createdAtUnixMs).toISOString() } : {};
 }
 
 /** A plain name that is not an existing local path is taken as a cluster's name. Throws UsageError. */

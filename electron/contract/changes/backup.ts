@@ -8,6 +8,7 @@ import { operationStartedSchema } from '../state/operations.ts';
 import { s3LoginSchema, scheduledBackupsSchema } from '../model/scheduled-backups.ts';
 import { clusterDefinitionSchema } from '../../../cluster-node/shared/contract/services/definition.ts';
 import type { Remedy } from '../model/remedies.ts';
+import { restorePointRequestSchema } from '../model/reseed-command.ts';
 
 /** How a backup was made from an earlier one and the log after it. */
 const replayedSchema = z.object({
@@ -20,6 +21,7 @@ const replayedSchema = z.object({
   revisionAtUnixMs: z.number().nullable(),
   /** Warnings about files and locations of the destination that could not be used. */
   doubts: z.array(z.string()),
+  request: restorePointRequestSchema.optional(),
 });
 
 /** The header of a backup file. */

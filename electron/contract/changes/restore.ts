@@ -91,7 +91,12 @@ const replayRequestSchema = backupFetchRequestSchema.omit({ from: true }).extend
 export type ArchiveReplayRequest = z.input<typeof replayRequestSchema>;
 
 /** `path` and `name` can be used as a restore source of the kind `backup`. The file is kept for an hour. */
-const replayedBackupSchema = z.object({ path: z.string(), name: z.string(), manifest: backupManifestSchema });
+const replayedBackupSchema = z.object({
+  path: z.string(),
+  name: z.string(),
+  /** null: the hosts have this data from an unfinished restore, so there is no file. */
+  manifest: backupManifestSchema.nullable(),
+});
 export type ReplayedBackup = z.infer<typeof replayedBackupSchema>;
 
 /** `fraction`: the progress of the current stage. null: unknown. */

@@ -1,6 +1,17 @@
 /** The commands that begin a cluster's next generation, with the arguments that identify a request. */
 import * as z from 'zod';
 import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
+import { restoreTargetSchema } from '../../../cluster-node/shared/contract/services/replay.ts';
+
+/** How the operator has asked for a restore point. With it, the same words mean the same point later, on any console. */
+export const restorePointRequestSchema = z.object({
+  /** A time is absolute here. */
+  target: restoreTargetSchema,
+  /** The time as typed, such as "10m". */
+  typed: z.string().optional(),
+  /** The names of the backup destination and of the source cluster. */
+  sources: z.array(z.string()),
+});
 
 export const reseedCommandSchema = z.discriminatedUnion('kind', [
   /** `file`: as the operator named it. `sha256`: of its snapshot, so that a copy counts as the same backup. */
@@ -11,6 +22,7 @@ export const reseedCommandSchema = z.discriminatedUnion('kind', [
     revisionBump: z.number().int(),
     /** Only for a point-in-time restore, whose `file` is a description: the revision that it has reached. */
     revision: z.number().int().optional(),
+    request: restorePointRequestSchema.optional(),
     /** The cluster becomes a standby of the source `file`, whose id is in `sha256`. */
     isStandby: z.literal(true).optional(),
   }),

@@ -57,9 +57,10 @@ export function restoreMoment({
       const { path, name, manifest } = await awaitReplayResult(
         seat.calls.restores.replay({ ...request, into: CLUSTER }),
       );
-      onReplayed?.(manifest);
+      if (manifest !== null) onReplayed?.(manifest);
+      // A restore that only continues may lose nothing.
       return previewRestore(seat, { kind: 'backup', path, name }, () => ({
-        sinceMs: manifest.createdAtUnixMs - BEGIN_UNIX_MS,
+        sinceMs: (manifest?.createdAtUnixMs ?? Infinity) - BEGIN_UNIX_MS,
       }));
     }),
   };

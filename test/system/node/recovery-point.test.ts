@@ -30,7 +30,7 @@ async function restoredRevision({ path, identity }: BackupSite): Promise<number>
   // Its exit code does not matter: unfinished files may vanish meanwhile.
   spawnSync('cp', ['-r', path, from]);
   for await (const event of await under.client.restores.replay({ from, identity, target: { kind: 'latest' } }))
-    if (event.kind === 'done') return event.manifest.revision;
+    if (event.kind === 'done' && event.manifest) return event.manifest.revision;
   throw new Error('the replay has no result');
 }
 

@@ -13,8 +13,17 @@ export function judgeRestoreCommand(cluster: StoredCluster, command: RestoreComm
   const unfinished = unfinishedReseed(cluster);
   if (unfinished === null) return { continues: false, isAnother: false };
   const { stage } = unfinished;
-  const isAnother = !isSameReseedCommand(unfinished.command, command) || stage === 'abandoning';
+  // Another console replays the log again, and may end in another slot of the same revision.
+  const isReplayedAgain =
+    stage === 'stopping' &&
+    restorePointOf(command) !== null &&
+    restorePointOf(command) === restorePointOf(unfinished.command);
+  const isAnother = !(isReplayedAgain || isSameReseedCommand(unfinished.command, command)) || stage === 'abandoning';
   return { continues: !isAnother && (stage === 'begun' || stage === 'served'), isAnother };
+}
+
+function restorePointOf(command: ReseedCommand): string | null {
+  return command.kind === 'restore' && command.revision !== undefined ? command.file : null;
 }
 
 /**

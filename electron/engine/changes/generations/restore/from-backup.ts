@@ -55,7 +55,8 @@ async function fromBackup(
   const ageMs = Math.max(0, deps.clock() - atUnixMs);
   const [age, at] = [formatDuration(Math.max(1000, roundDuration(ageMs))), formatZonedTime(atUnixMs)];
   const restorePoint = describeRestorePoint(backup, formatZonedTime);
-  const ordered = { file, ...(restorePoint !== null && { revision: backup.revision }) };
+  const replayed = 'replayed' in backup ? backup.replayed : undefined;
+  const ordered = { file, ...(replayed && { revision: backup.revision, request: replayed.request }) };
   const about = isDated
     ? `The backup is ${age} old: it was taken from ${backup.clusterName} at ${at}, at revision ${backup.revision}.`
     : `The backup is at least ${age} old: it has no date, and its file was written at ${at}. It ends at revision ${backup.revision}.`;

@@ -6,7 +6,6 @@ import { planChange } from '../../runner/admission.ts';
 import { refuseIfConflicting } from '../../runner/conflicts.ts';
 import { beginChange } from '../../runner/runner.ts';
 import type { ChangeCalls } from '../../runner/change-calls.ts';
-import { recordRestoreRun } from './point-in-time/unfinished.ts';
 import { lastRehearsals } from './point-in-time/last-rehearsals.ts';
 import type { PointInTimeRestores } from './point-in-time/restores.ts';
 import { restorePreviewOf, restoreChange } from './restore.ts';
@@ -29,12 +28,9 @@ export const restoreInPlaceCalls: ChangeCalls<InPlaceRestoreRequest, Provisionin
     return restorePreviewOf(order, (await planChange(deps, restoreChange, { order })).facts);
   },
   async begin(deps, request) {
-    const { clusterId, source } = request.order;
+    const { clusterId } = request.order;
     // Check first. Otherwise the error would name a running change's side effects, such as data not yet set aside.
     refuseIfConflicting(deps.operations, { cluster: deps.store.cluster(clusterId) });
-    const operation = await beginChange(deps, restoreChange, request);
-    const name = (source.kind === 'backup' && source.name) || '';
-    recordRestoreRun(deps, clusterId, { name, operationId: operation.operationId });
-    return operation;
+    return beginChange(deps, restoreChange, request);
   },
 };

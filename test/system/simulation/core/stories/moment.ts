@@ -4,12 +4,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { describe, expect } from 'vitest';
 import { type ArchiveReplayRequest, awaitReplayResult } from '../../../../../electron/contract/changes/restore.ts';
+import { OPERATION_LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/sharing/record/lock-file.ts';
 import { RecordedLog } from '../../../../fixtures/recorded-log.ts';
 import { LogStore } from '../../../../simulation/fleet/log-store.ts';
 import { CLUSTER } from '../../../../simulation/fleet/world.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
-import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
+import { COMMITTED, saying, story } from '../../../../simulation/fleet/stories/story.ts';
 
 const RECIPIENT = await identityToRecipient(await generateX25519Identity());
 const toRevision = (revision: number) => ({ target: { kind: 'revision', revision } }) as const;
@@ -83,18 +84,25 @@ describe('a restore to a moment', () => {
       expect([await stage.get(2, 'k'), (await ann.whole()).generationNumber]).toEqual(['2', 2]);
     });
 
-  story(
-    'keeps its moment if it was killed before it stopped a node, but not after it has succeeded',
-    async (ann, stage) => {
-      const { replay, restore, revisionOf } = await record(stage);
-      await ann.killedAt('Upload', restore(ann, ago(50_000)));
-      await sleep(20_000);
-      expect((await replay(ann, ago(50_001))).manifest.revision).toBeGreaterThan(revisionOf(1));
-      await ann.done(restore(ann, ago(50_000)));
-      expect(await stage.get(2, 'k')).toBe('1');
-      expect((await replay(ann, ago(50_000))).manifest.revision).toBeGreaterThan(revisionOf(1));
-    },
-  );
+  for (const [step, needsStore] of [
+    ['Store and record the next generation', true],
+    ['Plan again', false],
+    [COMMITTED, false],
+  ] as const)
+    story(`is continued before "${step}" by the same words at a new console`, async (ann, stage) => {
+      const { restore } = await record(stage);
+      const passphrase = 'a simulated passphrase';
+      const { sealed } = await ann.calls.clusters.exportKeys({ clusterId: ann.clusterId, passphrase });
+      await ann.killedBefore(step, restore(ann, ago(30_000)));
+      ann.close();
+      await sleep(OPERATION_LOCK_TTL_SECONDS * 1000);
+      const bob = await stage.newConsole([1, 2, 3, 5]);
+      await bob.calls.clusters.importKeys({ sealed, passphrase });
+      await bob.adopt();
+      if (!needsStore) stage.powerOff(5);
+      await bob.done(restore(bob, ago(30_000)));
+      expect([await stage.get(2, 'k'), (await bob.whole()).generationNumber]).toEqual(['2', 2]);
+    });
 
   story('is continued by the revision that the status names, and not by another', async (ann, stage) => {
     const { restore, revisionOf } = await record(stage);
@@ -137,7 +145,7 @@ describe('a restore to a moment', () => {
     }
     expect(readdirSync(join(ann.stateDir, 'fetched'))).toEqual([]);
     for (const value of [1, 3])
-      expect((await replay(ann, toRevision(revisionOf(value)))).manifest.revision).toBe(revisionOf(value));
+      expect((await replay(ann, toRevision(revisionOf(value)))).manifest?.revision).toBe(revisionOf(value));
   });
 
   for (const [event, happen] of Object.entries<(stage: Stage) => unknown>({
@@ -149,7 +157,7 @@ describe('a restore to a moment', () => {
       const { replay, revisionOf } = await record(stage);
       const refusal = { data: { kind: 'noSuchMoment' } };
       await sleep(5000);
-      expect((await replay(ann, ago(1000))).manifest.revision).toBe(revisionOf(4));
+      expect((await replay(ann, ago(1000))).manifest?.revision).toBe(revisionOf(4));
       await expect(replay(ann, ago(-60_000))).rejects.toMatchObject(refusal);
       await happen(stage);
       await sleep(2000);
@@ -181,8 +189,8 @@ describe('a restore to a moment', () => {
     const intact = await replay(ann, latest);
     store.replace(newer, flipped(store.read(newer)));
     const { manifest } = await replay(ann, latest);
-    expect(manifest).toMatchObject({ revision: revisionOf(4), snapshotSha256: intact.manifest.snapshotSha256 });
-    expect([intact.manifest.replayed, manifest.replayed]).toMatchObject([
+    expect(manifest).toMatchObject({ revision: revisionOf(4), snapshotSha256: intact.manifest?.snapshotSha256 });
+    expect([intact.manifest?.replayed, manifest?.replayed]).toMatchObject([
       { backup: newer, pieces: 1, doubts: [] },
       { backup: older, pieces: 4, doubts: [saying(newer)] },
     ]);

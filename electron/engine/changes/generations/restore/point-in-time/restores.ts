@@ -1,5 +1,5 @@
 /** Builds an ordinary backup of a past point in time. Both kinds of restore then use it like any other backup. */
-import { createReadStream, existsSync } from 'node:fs';
+import { createReadStream } from 'node:fs';
 import { mkdir, open, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -23,7 +23,7 @@ import { writeErrorHandler } from '../../../../backups/backup-place.ts';
 import type { FetchedBackups } from '../../../../backups/fetched.ts';
 import type { ScheduledBackupDeps } from '../../../../backups/scheduled.ts';
 import type { ClusterContext } from '../../../install/host/context.ts';
-import { findUnfinishedRestore, recordReplay, restoreSourceNameOf } from './unfinished.ts';
+import { findUnfinishedRestore, rememberReplay, restoreSourceNameOf } from './unfinished.ts';
 import { type ArchiveFetchProgress, type ArchiveFetchContext, fetchSnapshot } from './fetch.ts';
 import { findStoredArchive, type StoredArchive } from './find-store.ts';
 import { generationPositionsAt } from './pure/replay-plan.ts';
@@ -35,8 +35,6 @@ import { rehearsalClusterFactsOf, rehearseRestore } from './rehearse.ts';
 const REPORTED_INTERVAL_MS = 250;
 /** An operator may try many restore points, and each result is as large as the database. */
 const KEPT_RESULTS = 3;
-const KEEPS_RESTORE_POINT =
-  'The last restore specified the same time and did not finish, so its point in time is reused. To choose another point, write the time differently.';
 
 export type PointInTimeDeps = ScheduledBackupDeps &
   Pick<ClusterContext, 'seeds' | 'routes'> & { readonly fetched: FetchedBackups };
@@ -83,10 +81,10 @@ export class PointInTimeRestores {
     const deps = this.#deps;
     const path = join(work.folder, 'moment.backup');
     const begun = findUnfinishedRestore(deps, request);
-    if (begun?.seed && existsSync(begun.seed.path))
-      return this.#keep(path, await writeBackup({ snapshot: begun.seed.path, path }, begun.manifest, work));
+    if (begun?.cached)
+      return this.#keep(path, await writeBackup({ ...begun.cached, path }, begun.cached.manifest, work));
     // A restore whose seed is already on the hosts is identified by its name, and reads no file.
-    if (begun?.seed?.isOnHosts) return this.#keep(path, begun.manifest);
+    if (begun?.isOnHosts) return { path, name: begun.file, manifest: null };
     const { target } = begun ?? request;
     const [folder, snapshot] = [join(work.folder, 'work'), join(work.folder, 'snapshot')];
     const claims =
@@ -109,10 +107,14 @@ export class PointInTimeRestores {
     const claim = claims.find((one) => one.generationId === generationId);
     const missing = claim && missingArchiveFilesProblem(claim, { destination: stored.location, point: route.end });
     if (missing) description.replayed?.doubts.push(missing.message);
-    if (begun !== null && target.kind === 'time') description.replayed?.doubts.push(KEEPS_RESTORE_POINT);
+    const { from = [], cluster = [], typed } = request;
+    const sources = [
+      ...new Set([from, stored.location, cluster, description.clusterName, description.clusterId].flat()),
+    ];
+    if (description.replayed) description.replayed.request = begun?.request ?? { target, typed, sources };
     const manifest = await writeBackup({ snapshot, path }, description, work);
     await rm(snapshot);
-    recordReplay(deps, { ...request, target }, manifest);
+    rememberReplay(deps, request, manifest);
     return this.#keep(path, manifest);
   }
 

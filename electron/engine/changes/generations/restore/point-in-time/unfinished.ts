@@ -1,100 +1,64 @@
 /**
- * Finds the data of an unfinished point-in-time restore. Repeating the command must resume it, although "10m" then
- * means a later time and the destination may have grown or be down. So each replay is recorded, and its seed reused.
+ * Recognizes the command of an unfinished point-in-time restore. Repeating it must resume that restore, although "10m"
+ * then means a later time and the destination may have grown or be down.
  */
+import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import * as z from 'zod';
-import { restoreTargetSchema } from '../../../../../../cluster-node/shared/contract/services/replay.ts';
 import { type BackupManifest, backupManifestSchema } from '../../../../../contract/changes/backup.ts';
 import type { ArchiveReplayRequest } from '../../../../../contract/changes/restore.ts';
-import { unfinishedReseed } from '../../../../state/store/pure/reseed-states.ts';
 import type { StoredCluster } from '../../../../state/store/records.ts';
 import type { ClusterContext } from '../../../install/host/context.ts';
+import { hasBegunGeneration } from '../../steps/attempt.ts';
 
-const noteSchema = z.object({
-  key: z.string(),
-  target: restoreTargetSchema,
-  typed: z.string().optional(),
-  from: z.string().optional(),
-  cluster: z.string().optional(),
-  manifest: backupManifestSchema,
-});
-type Note = z.infer<typeof noteSchema>;
-const NOTES = { kind: 'replay', schema: noteSchema, limit: 200 };
-const KEPT_NOTES = 100;
+/** The manifest of the last replay for each cluster name. With the seed's file, it saves a second replay. */
+const LAST_REPLAY = 'lastReplay';
 
-/** A cluster's last restore in place, by the name of its source. */
-const RUNS = { kind: 'restoreRun', schema: z.object({ name: z.string(), operationId: z.string() }) };
-/**
- * A restore that ended before stopping a node does not count as unfinished. But if it is repeated within this time, its
- * target still means the same restore point.
- */
-const REPEATED_WITHIN_MS = 3_600_000;
+type Deps = Pick<ClusterContext, 'store' | 'seeds'>;
 
-type Deps = Pick<ClusterContext, 'store' | 'seeds' | 'clock'>;
-
-export interface UnfinishedRestore extends Pick<Note, 'target' | 'manifest'> {
-  /** null: the restore has stored no request, and its data must be rebuilt. */
-  readonly seed: {
-    readonly path: string;
-    /** The hosts have their data, so the file may be gone. */
-    readonly isOnHosts: boolean;
-  } | null;
-}
-
-/** The name that a stored restore request uses in place of a backup's location. */
+/** The name that an attempt uses in place of a backup's location. */
 export function restoreSourceNameOf({ revision, clusterId }: BackupManifest): string {
   return `revision ${revision} of ${clusterId}`;
 }
 
-export function recordReplay({ store }: Deps, request: ArchiveReplayRequest, manifest: BackupManifest): void {
-  const { target, typed, from, cluster } = request;
-  const key = `${manifest.snapshotSha256} ${typed ?? target.kind}`;
-  store.putDocument(NOTES.kind, key, { key, target, typed, from, cluster, manifest });
-  for (const old of store.findDocuments(NOTES, () => true).slice(KEPT_NOTES)) store.removeDocument(NOTES.kind, old.key);
-}
-
-export function recordRestoreRun({ store }: Deps, clusterId: string, run: z.infer<typeof RUNS.schema>): void {
-  store.putDocument(RUNS.kind, clusterId, run);
+export function rememberReplay(deps: Deps, { into }: ArchiveReplayRequest, manifest: BackupManifest): void {
+  if (into !== undefined && !unfinishedRestoreInto(deps, into)?.cached)
+    deps.store.putDocument(LAST_REPLAY, into, manifest);
 }
 
 /** null: the request does not resume any restore. */
-export function findUnfinishedRestore(deps: Deps, request: ArchiveReplayRequest): UnfinishedRestore | null {
-  const cluster = deps.store.listClusters().find(({ name }) => name === request.into);
+export function findUnfinishedRestore(deps: Deps, { into, typed, target, from, cluster }: ArchiveReplayRequest) {
+  const found = into === undefined ? null : unfinishedRestoreInto(deps, into);
+  if (found === null) return null;
+  const { request, revision } = found;
+  const reached = { kind: 'revision', revision } as const;
+  const isSameText = typed !== undefined && typed === request?.typed;
+  const isSamePoint = isSameText || [request?.target, reached].some((one) => isDeepStrictEqual(one, target));
+  const isSameSource = [from, cluster].every((name) => name === undefined || (request?.sources.includes(name) ?? true));
+  if (!isSamePoint || !isSameSource) return null;
+  return { ...found, target: target.kind === 'time' && request?.target.kind === 'time' ? request.target : reached };
+}
+
+function unfinishedRestoreInto({ store, seeds }: Deps, name: string) {
+  const cluster = store.listClusters().find((one) => one.name === name);
   if (cluster === undefined) return null;
-  const seed = unfinishedSeed(deps, cluster);
-  const name = seed === null ? cutShort(deps, cluster) : null;
-  const [found] = deps.store.findDocuments(NOTES, (note) => {
-    const { manifest, typed } = note;
-    const isSameText = typed !== undefined && typed === request.typed;
-    if (seed === null) return restoreSourceNameOf(manifest) === name && isSameText && isSameSource(note, request);
-    const targets = [note.target, { kind: 'revision', revision: manifest.revision }];
-    const isSameRestorePoint = isSameText || targets.some((one) => isDeepStrictEqual(one, request.target));
-    return manifest.snapshotSha256 === seed.sha256 && isSameRestorePoint && isSameSource(note, request);
-  });
-  return found === undefined ? null : { target: found.target, manifest: found.manifest, seed };
+  const manifest = store.getDocument(LAST_REPLAY, name, backupManifestSchema);
+  const begun = attemptOf(cluster) ?? (manifest && creationFrom(manifest, cluster, seeds));
+  if (!begun) return null;
+  const snapshot = seeds.pathOf(cluster.clusterId, cluster.order?.generation.number);
+  const cached = manifest?.snapshotSha256 === begun.sha256 && existsSync(snapshot) ? { snapshot, manifest } : null;
+  return { ...begun, cached, isOnHosts: hasBegunGeneration(cluster) };
 }
 
-function isSameSource({ from, cluster, manifest }: Note, request: ArchiveReplayRequest): boolean {
-  const isSamePlace = [undefined, from, manifest.replayed?.from].includes(request.from);
-  return isSamePlace && [undefined, cluster, manifest.clusterName, manifest.clusterId].includes(request.cluster);
+function attemptOf({ order }: StoredCluster) {
+  if (order?.command.kind !== 'restore' || order.abandon) return null;
+  const { file, sha256, revision, request } = order.command;
+  return revision === undefined ? null : { file, sha256, revision, request };
 }
 
-function unfinishedSeed({ seeds }: Deps, cluster: StoredCluster) {
-  const { clusterId, order, lifecycle, generation } = cluster;
-  const { command, stage } = unfinishedReseed(cluster) ?? {};
-  if (order && command?.kind === 'restore' && order.abandon === undefined) {
-    const path = seeds.pathOf(clusterId, order.generation.number);
-    return { sha256: command.sha256, path, isOnHosts: stage !== 'stopping' };
-  }
-  const seed = generation === undefined && lifecycle === 'incomplete' ? seeds.of(cluster) : null;
-  return seed?.isPlanted === false ? { sha256: seed.sha256, path: seeds.pathOf(clusterId), isOnHosts: false } : null;
-}
-
-/** The name of the source of a restore that has just failed or was interrupted. null: there is none. */
-function cutShort({ store, clock }: Deps, { clusterId }: StoredCluster): string | null {
-  const run = store.getDocument(RUNS.kind, clusterId, RUNS.schema);
-  const operation = run && store.getOperation(run.operationId);
-  if (!operation || operation.state === 'succeeded') return null;
-  return clock() - operation.startedAtUnixMs < REPEATED_WITHIN_MS ? run.name : null;
+/** A restore as a new cluster is no attempt, so only its own console knows it. */
+function creationFrom(manifest: BackupManifest, cluster: StoredCluster, seeds: Deps['seeds']) {
+  const seed = cluster.generation === undefined && cluster.lifecycle === 'incomplete' ? seeds.of(cluster) : null;
+  const { snapshotSha256: sha256, revision, replayed } = manifest;
+  if (seed?.isPlanted !== false || seed.sha256 !== sha256) return null;
+  return { file: restoreSourceNameOf(manifest), sha256, revision, request: replayed?.request };
 }
