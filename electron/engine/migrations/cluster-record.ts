@@ -1,8 +1,8 @@
-/** Converts the records of formats 1 to 3 that hosts store. A record is signed, so it is converted only in memory. */
+/** Converts the records of formats 1 to 4 that hosts store. A record is signed, so it is converted only in memory. */
 import * as z from 'zod';
 
 const knownSchema = z.object({
-  formatVersion: z.literal([1, 2, 3]),
+  formatVersion: z.literal([1, 2, 3, 4]),
   lastOperation: z.object({ kind: z.string(), result: z.string() }),
 });
 
@@ -16,7 +16,7 @@ const NEEDED_NO_APPLY = new Set([
 ]);
 
 /**
- * Returns the fields of today's format, or the same fields if their format is unknown. The three formats have the same
+ * Returns the fields of today's format, or the same fields if their format is unknown. The formats have the same
  * shape: their numbers only kept consoles from rewriting fields that they did not know.
  */
 export function migrateClusterRecord(fields: Record<string, unknown>): Record<string, unknown> {

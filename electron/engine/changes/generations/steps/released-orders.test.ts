@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, it, onTestFinished } from 'vitest';
+import { migrateReseedOrder } from '../../../migrations/reseed-order.ts';
 import { describeUnfinishedReseed } from '../../../monitoring/status/unfinished-order.ts';
 import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
 import { remediesOf } from '../../../state/failures/pure/advice.ts';
@@ -65,6 +66,12 @@ it('a recovery and the restore that it has replaced become one attempt, which ca
   const { order } = open(recovering).cluster;
   expect(order).toMatchObject({ command: { kind: 'recover' }, generation: { number: 5 }, isFinal: true });
   expect([order?.before.generation?.number, order?.fenced.length]).toEqual([3, 3]);
+});
+
+it('a stack that was being abandoned can only be finished too, because the replaced attempt cannot be reinstated', () => {
+  const { order } = JSON.parse(recovering ?? '') as { order: object };
+  const migrated = migrateReseedOrder({ ...order, abandon: 'abandoning' });
+  expect(migrated).toEqual(migrateReseedOrder(order));
 });
 
 it('a stored destruction that has deleted nothing has the lifecycle to return to', () => {

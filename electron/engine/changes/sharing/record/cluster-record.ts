@@ -59,7 +59,8 @@ const progressSchema = z.object({
 export type ClusterRecordProgress = z.infer<typeof progressSchema>;
 
 export const clusterRecordSchema = z.object({
-  formatVersion: z.literal(3),
+  /** 4 only with an unfinished attempt, which earlier releases would misjudge. They can take over all other clusters. */
+  formatVersion: z.literal([3, 4]),
   /** Increases with each write by any console. */
   sequence: z.number().int().min(1),
   cluster: storedClusterSchema.omit({
@@ -98,7 +99,7 @@ export interface ClusterRecordInput {
 export function clusterRecordOf({ cluster, members, issuer, ...rest }: ClusterRecordInput): ClusterRecord {
   // Removes fields that are not in the schema.
   return clusterRecordSchema.parse({
-    formatVersion: 3,
+    formatVersion: cluster.order === undefined ? 3 : 4,
     cluster,
     members: members.map(({ member, host }) => ({ ...member, host })),
     ...(issuer && { issuer }),

@@ -143,6 +143,7 @@ describe('the cluster record on the hosts', () => {
     [2, 'clusterCreate', 'failed', 'incomplete'],
     [2, 'clusterRestore', 'inProgress', 'incomplete'],
     [3, 'clusterRestart', 'failed', 'provisioned'],
+    [4, 'clusterRecover', 'failed', 'incomplete'],
   ] as const)(
     'of format %i gets its progress from the last operation (%s, %s)',
     ([formatVersion, kind, result, lifecycle]) => {
