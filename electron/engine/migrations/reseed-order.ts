@@ -16,5 +16,5 @@ export function migrateReseedOrder(order: unknown): unknown {
   if (stacked === undefined) return order;
   const { replaced, abandon: _, ...newest } = stacked;
   const fenced = new Map([newest, ...replaced].flatMap((one) => one.fenced).map((node) => [node.nodeId, node]));
-  return { ...newest, isFinal: true, fenced: [...fenced.values()], before: replaced.at(-1)?.['before'] };
+  return { ...newest, cannotBeAbandoned: true, fenced: [...fenced.values()], before: replaced.at(-1)?.['before'] };
 }

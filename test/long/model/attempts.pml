@@ -42,7 +42,7 @@ typedef Attempt {
   byte chain;      /* this attempt, and the attempts since the base that it replaces */
   byte counter;    /* the highest record number that its console had seen */
   byte founders;
-  byte isFinal;    /* an attempt that it replaces may have committed */
+  byte cannotBeAbandoned;    /* an attempt that it replaces may have committed */
   byte isRestore;
   byte seedOn;     /* the consoles that have its seed */
   byte runsOn;     /* the hosts whose node runs in its generation */
@@ -129,7 +129,7 @@ inline follow() {
 /* Sets `ok` if the disks prove that no attempt since the base has committed, or can commit while its nodes are stopped. */
 inline classify() {
   held = reached & ~(OFF_wipedFounderProvesNothing -> 0 : attempt[WANTED(MINE)].wipedOn);
-  ok = IS_OPEN(MINE) && !LAST.isFinal && (WANTED(MINE) == LAST.base || !(attempt[WANTED(MINE)].founders & ~held));
+  ok = IS_OPEN(MINE) && !LAST.cannotBeAbandoned && (WANTED(MINE) == LAST.base || !(attempt[WANTED(MINE)].founders & ~held));
   EACH_ATTEMPT(a) { WHEN(HAS(LAST.chain, a) && (attempt[a].entryOn & reached), ok = false) }
 }
 
@@ -205,7 +205,7 @@ inline begin() {
     attempt[own].base = (IS_OPEN(MINE) -> LAST.base : ours);
     attempt[own].chain = BIT(own) | (IS_OPEN(MINE) -> LAST.chain : 0);
     classify();
-    attempt[own].isFinal = IS_OPEN(MINE) && !ok && !OFF_unprovenAttemptIsFinal;
+    attempt[own].cannotBeAbandoned = IS_OPEN(MINE) && !ok && !OFF_unprovenAttemptIsFinal;
     other = attempt[ours].number;
     EACH_ATTEMPT(a) { WHEN((attempt[a].runsOn & reached) && attempt[a].number > other, other = attempt[a].number) }
     attempt[own].number = other + 1;
@@ -285,7 +285,7 @@ inline abandon() {
 inline forget() {
   for (a : 0 .. ATTEMPTS) {
     attempt[a].number = 0; attempt[a].previous = 0; attempt[a].base = 0; attempt[a].chain = 0; attempt[a].founders = 0;
-    attempt[a].counter = 0; attempt[a].isFinal = 0;
+    attempt[a].counter = 0; attempt[a].cannotBeAbandoned = 0;
     attempt[a].isRestore = 0; attempt[a].seedOn = 0; attempt[a].runsOn = 0; attempt[a].entryOn = 0; attempt[a].wipedOn = 0
   }
   EACH_HOST(h) { onHost[h] = 0 }

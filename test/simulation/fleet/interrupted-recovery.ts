@@ -13,7 +13,7 @@ import { ABSENCES, type World } from './world.ts';
 const AWAY_MS = 3_600_000;
 const NOTICED_MS = 8000;
 const MAX_COMMANDS = 4;
-const FENCE = 'recover: Store the order, stop the nodes and fence their data';
+const FENCE = 'recover: Record the attempt, stop the nodes and fence their data';
 /** The first step after the generation is stored. A run that only finishes has it too. */
 const BEGUN = 'recover: Plan again';
 const CHANCES = {

@@ -1,6 +1,5 @@
 /** Makes an existing cluster follow a source: with new credentials, or from a new snapshot while its data is set aside. */
 import type { Advice } from '../../state/failures/pure/advice.ts';
-import { generationOf } from '../../state/store/records.ts';
 import { observeRestore, type RestoreFacts } from '../generations/restore/facts.ts';
 import { restoreChange } from '../generations/restore/restore.ts';
 import type { ResolvedRestoreSource } from '../generations/restore/source.ts';
@@ -74,10 +73,9 @@ function restoreOrderOf({ clusterId, facts }: Order, name: string) {
     backup: null,
     warnings: [],
     keys: () => Promise.reject(new Error("a standby's keys are not compared before it is created")),
-    makeSeed({ deps, cluster, run }, { report }) {
+    makeSeed({ deps, run }, { generation, report }) {
       const hostId = deps.store.listMembers(clusterId)[0]?.hostId ?? '';
       return withSourceSnapshot(deps, { facts, hostId, signal: run.signal, report }, async (path) => {
-        const generation = generationOf(cluster) + 1;
         const { seed, manifest } = await deps.seeds.take(clusterId, { path, revisionBump: 0 }, { generation });
         return { seed: { ...seed, isStandby: true }, revision: manifest.revision };
       });

@@ -51,8 +51,8 @@ it('names a violated invariant, and starts the nodes first even if a majority ha
 it('finishes an interrupted restore instead of starting a node on the data that it replaces', () => {
   const { cluster } = observedExample({ voters: 3 });
   const after = (hasServed: boolean) => {
-    const beginnings = [{ kind: 'restore', beganAtUnixMs: NOW, hasServed } as const];
-    const generation = { number: 1, startedAtUnixMs: NOW, nextMemberSlot: 4 };
+    const beginnings = [{ generation: 2, kind: 'restore', beganAtUnixMs: NOW, hasServed } as const];
+    const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
     const order = { command: { kind: 'undoRestore', generation: 1, revisionBump: 1 }, generation, fenced: [] } as const;
     return stepsWith(stopped, { cluster: { ...cluster, lifecycle: 'incomplete', generation, beginnings, order } });
   };

@@ -2,7 +2,7 @@
 import type { Remedy } from '../../../contract/model/remedies.ts';
 import type { ReseedCommand } from '../../../contract/model/reseed-command.ts';
 import { formatZonedTime } from '../../../shared/times.ts';
-import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import { type Advice, advice, joinAdvice } from '../../state/failures/pure/advice.ts';
 import { committedGenerationOf } from '../../state/store/pure/generation-order.ts';
 import { type ReseededCluster, unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
 import type { ClusterStatus } from './cluster-status.ts';
@@ -15,8 +15,15 @@ const words: Readonly<Record<ReseedCommand['kind'], readonly [what: string, effe
   recover: ['A recovery', 'lets the remaining nodes serve the recovered data'],
 };
 
-const CANNOT_ABANDON_FINAL =
-  'This change has replaced an earlier attempt that may have received writes, so it cannot be abandoned. Continue the change.';
+/** Why an attempt cannot be abandoned. `isCertain`: it has committed. */
+export function describeAbandonRefusal(cluster: string, isCertain: boolean): string {
+  return `The new data of ${cluster} ${isCertain ? 'has' : 'may have'} received writes, so the change cannot be abandoned.`;
+}
+
+export function continueInsteadAdvice(cluster: string, command: ReseedCommand): Advice {
+  const text = 'Continue the change, which keeps any such writes. Afterwards you can roll back to the previous data.';
+  return advice(text, { kind: 'continueChange', cluster, command });
+}
 
 /** The state of an unfinished restore or recovery, with its remedies. null: there is none, or it still runs. */
 export function describeUnfinishedReseed(cluster: Cluster): Advice | null {
@@ -45,7 +52,7 @@ export function describeUnfinishedReseed(cluster: Cluster): Advice | null {
         abandon,
       );
     default:
-      if (cluster.order?.isFinal) return advice(`${left}. Continue it, which ${effect}.`, goOn);
+      if (cluster.order?.cannotBeAbandoned) return advice(`${left}. Continue it, which ${effect}.`, goOn);
       return advice(
         `${left}. Continue it, which ${effect}. Or abandon it, so that the nodes start with their previous data.`,
         goOn,
@@ -65,28 +72,21 @@ export function assessUnfinishedReseed(
   const [found, said] = [unfinishedReseed(cluster), describeUnfinishedReseed(cluster)];
   if (found === null || said === null) return null;
   const { stage, command } = found;
-  const goOn = { kind: 'continueChange', cluster: cluster.name, command } as const;
-  const refusal = advice(
-    'The new data has already been served to clients, so the change cannot be abandoned. Continue the change, and then undo it.',
-    goOn,
-  );
-  if (stage === 'served') return { said, refusal };
-  const final = cluster.order?.isFinal ? advice(CANNOT_ABANDON_FINAL, goOn) : null;
-  if (stage !== 'begun') return { said, refusal: final };
   const samples = members.flatMap(({ sample }) => sample ?? []);
-  if (committedGenerationOf(cluster, samples) === cluster.generation?.number)
-    return {
-      said: advice(
-        'The new data has already been served to clients. Continue the change, which keeps its writes.',
-        goOn,
-      ),
-      refusal,
-    };
-  if (final === null && isHeldBack(status)) {
+  const hasCommitted =
+    stage === 'served' || (stage === 'begun' && committedGenerationOf(cluster, samples) === cluster.generation?.number);
+  if (hasCommitted || cluster.order?.cannotBeAbandoned) {
+    const refusal = joinAdvice([
+      describeAbandonRefusal(cluster.name, hasCommitted),
+      continueInsteadAdvice(cluster.name, command),
+    ]);
+    return { said: hasCommitted && stage === 'begun' ? refusal : said, refusal };
+  }
+  if (stage === 'begun' && isHeldBack(status)) {
     const text = `${words[found.kind][0]} did not finish, and former members have returned with data that may be newer. Abandon it, so that the nodes start with their previous data.`;
     return { said: advice(text, { kind: 'abandonChange', cluster: cluster.name }), refusal: null };
   }
-  return { said, refusal: final };
+  return { said, refusal: null };
 }
 
 /** The recovered nodes refuse writes, because the majority that was taken for lost has returned. */

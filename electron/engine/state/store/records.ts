@@ -149,7 +149,7 @@ const reseedOrderSchema = z.object({
   /** The generation ids of the interrupted attempts that this one has replaced, oldest first. */
   earlierIds: z.array(stringOf('safe')).optional(),
   /** One of those attempts may have committed, so this one cannot be abandoned. */
-  isFinal: z.literal(true).optional(),
+  cannotBeAbandoned: z.literal(true).optional(),
   /** The nodes that the attempts have stopped and fenced, or were about to. */
   fenced: z.array(z.object({ nodeId: stringOf('safe'), didRun: z.boolean() })),
   /** The fields that beginning a generation changes, as they were before the first of the attempts. */

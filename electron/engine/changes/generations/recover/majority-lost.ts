@@ -39,7 +39,9 @@ export async function refuseIfMajorityReturned(
     kind: 'consentOutdated',
     message: `The recovery was accepted without ${formatList(lost.map(({ name }) => name)) || 'a quorum'}, but ${formatList(signs)}. ${isBegun ? 'The recovered data has received no writes.' : 'No data was changed.'}`,
     ...asNextStep(
-      isBegun && !cluster.order?.isFinal ? abandonRecoveryAdvice(cluster.name) : previewAgainAdvice(cluster.name),
+      isBegun && !cluster.order?.cannotBeAbandoned
+        ? abandonRecoveryAdvice(cluster.name)
+        : previewAgainAdvice(cluster.name),
     ),
   });
 }

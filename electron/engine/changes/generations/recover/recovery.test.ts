@@ -314,7 +314,7 @@ describe('the plan of a recovery', () => {
 
   it('checks the consent before the stop, the decision, the move of the data and the first write', () => {
     expect(riskyIn(alone)).toEqual([
-      'Store the order, stop the nodes and fence their data',
+      'Record the attempt, stop the nodes and fence their data',
       'Store and record the next generation',
       'Install the files',
       expect.stringMatching(/^Write a key/),

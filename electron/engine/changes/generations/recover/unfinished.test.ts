@@ -20,7 +20,11 @@ it.for<[string, Situation, string[]]>([
   ['a recovery, if a lost host is back', { disks: { 3: {} } }, []],
   ['a recovery, if the lost majority serves', { serving: ['node-3'] }, ['abandonChange']],
   ['a recovery without a founder, if the lost majority serves', { serving: ['node-3'], disks: { 2: 'away' } }, []],
-  ['a final recovery, if the lost majority serves', { serving: ['node-3'], order: { isFinal: true } }, []],
+  [
+    'a recovery that cannot be abandoned, if the lost majority serves',
+    { serving: ['node-3'], order: { cannotBeAbandoned: true } },
+    [],
+  ],
   ['a restore', { order: restore }, ['continueChange', 'abandonChange']],
   ['a restore that has lost a node', { order: restore, disks: { 2: 'wiped' } }, []],
   ['an abandonment', { order: { abandon: 'abandoning' }, disks: { 1: 'away', 2: 'away' } }, ['abandonChange']],

@@ -5,7 +5,7 @@ import { describeRestorePoint } from '../../../../contract/changes/restore.ts';
 import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
 import type { Advice } from '../../../state/failures/pure/advice.ts';
 import { createTransferReporter } from '../../../state/operations/transfer.ts';
-import { generationOf, type StoredCluster } from '../../../state/store/records.ts';
+import type { StoredCluster } from '../../../state/store/records.ts';
 import { readBackup } from '../../../backups/backup-file.ts';
 import { keysOfBackup } from '../../../backups/backup-keys.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
@@ -68,14 +68,13 @@ async function fromBackup(
     backup,
     warnings: doubtsAbout(backup, cluster),
     keys: () => keysOfBackup(path, backup),
-    async makeSeed({ run }, { report }) {
+    async makeSeed({ run }, { generation, report }) {
       const tell = createTransferReporter(report);
       let sentBytes = 0;
       const onChunk = ({ length }: Uint8Array) => {
         run.signal.throwIfAborted();
         tell({ sentBytes: (sentBytes += length), totalBytes: backup.snapshotBytes });
       };
-      const generation = generationOf(cluster) + 1;
       const order = { path, revisionBump: 0 };
       const { seed, manifest } = await deps.seeds.take(cluster.clusterId, order, { generation, onChunk });
       if (seed.sha256 !== backup.snapshotSha256)

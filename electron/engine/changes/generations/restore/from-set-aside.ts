@@ -10,7 +10,7 @@ import type { OldGenerationData } from '../../../../contract/changes/restore.ts'
 import { keysOfSnapshot } from '../../../backups/backup-keys.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { isAmong, lineageOf } from '../../../state/store/pure/generation-order.ts';
-import { generationOf, type StoredCluster } from '../../../state/store/records.ts';
+import type { StoredCluster } from '../../../state/store/records.ts';
 import { type RemoteReadOptions, connectToNodeHost, surveyDataFolder } from '../data-folders/read-folder.ts';
 import {
   type SurveyedDisk,
@@ -65,7 +65,7 @@ export async function restoreSourceFromOldGeneration(
       refuseGaps(plan, { cluster, generation });
       const { slot, sha256, bytes, revision } = await writeSalvagedSnapshot(
         deps,
-        { plan, to: deps.seeds.pathOf(cluster.clusterId, generationOf(cluster) + 1) },
+        { plan, to: deps.seeds.pathOf(cluster.clusterId, given.generation) },
         at,
       );
       return { seed: { slot, sha256, bytes, revisionBump: 0, isPlanted: false }, revision };

@@ -183,7 +183,7 @@ it.for([
   const status = () => ({ members: [{ observation: { sample: { revision: seen } } }] });
   const deps = { store: { listMembers: () => [] }, nodes: { status } };
   const rollout = { deps, cluster: { ...cluster, beginnings: [{ revision: first }] }, run: { step }, accepted: [] };
-  expect(await makeRestoreSeed(rollout as unknown as Rollout, source, 1e9)).toEqual({
+  expect(await makeRestoreSeed(rollout as unknown as Rollout, source, { generation: 2, bump: 1e9 })).toEqual({
     revision: highest + 1e9,
     seed: { ...seed, revisionBump: highest + 1e9 - 7 },
   });

@@ -127,7 +127,10 @@ function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted
       title: 'Create the initial snapshot',
       effect: 'none',
       rows: storeSource ? [READ] : [READ, FIND_HIGHEST],
-      run: async (rollout) => (attempt.next = await makeRestoreSeed(rollout, source, revisionBump)),
+      async run(rollout) {
+        const generation = phases.orderOf(attempt, rollout).generation.number;
+        attempt.next = await makeRestoreSeed(rollout, source, { generation, bump: revisionBump });
+      },
     },
     phases.aimStep(attempt),
     phases.checkStep(attempt, 'majority'),
@@ -168,15 +171,15 @@ function startedNodes({ members, away }: RestoreFacts): string {
 export async function makeRestoreSeed(
   rollout: Rollout,
   source: ResolvedRestoreSource,
-  bump: number,
+  { generation, bump }: { generation: number; bump: number },
 ): Promise<phases.NextGeneration> {
   const { run, log } = rollout;
   const made = await run.step(READ, async (report) => {
-    const { seed, revision } = await source.makeSeed(rollout, { log, report });
+    const { seed, revision } = await source.makeSeed(rollout, { generation, log, report });
     return { state: 'succeeded', detail: `up to revision ${revision}`, seed, revision };
   });
   if (source.storeSource) return { seed: made.seed, revision: made.revision };
-  await refuseTurningAuthOff(rollout, source);
+  await refuseTurningAuthOff(rollout, source, generation);
   const highest = await run.step(FIND_HIGHEST, async () => {
     const { revision, from } = await highestRevision(rollout);
     return { state: 'succeeded', detail: `${revision}, ${from}`, revision };
@@ -185,10 +188,14 @@ export async function makeRestoreSeed(
 }
 
 /** Authentication may have been enabled since the preview, or there may have been no preview. */
-async function refuseTurningAuthOff({ deps, cluster, accepted }: Rollout, { backup }: ResolvedRestoreSource) {
+async function refuseTurningAuthOff(
+  { deps, cluster, accepted }: Rollout,
+  { backup }: ResolvedRestoreSource,
+  generation: number,
+) {
   if (isRiskAccepted(AUTH_OFF_RISK, accepted) || !(await isAuthMarkedOnHosts(deps, cluster))) return;
   const ofEtcd = backup !== null && 'auth' in backup ? backup.auth?.isEnabled : undefined;
-  const seedPath = deps.seeds.pathOf(cluster.clusterId, generationOf(cluster) + 1);
+  const seedPath = deps.seeds.pathOf(cluster.clusterId, generation);
   if (!(ofEtcd ?? (await isAuthEnabledInSnapshot(seedPath)))) refuseUnacceptedRisks([AUTH_OFF_RISK], accepted);
 }
 

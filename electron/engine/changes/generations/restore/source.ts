@@ -24,7 +24,7 @@ export interface ResolvedRestoreSource {
   /** Writes the next generation's seed file. Its revision is not raised yet. */
   readonly makeSeed: (
     rollout: Rollout,
-    at: { log: CommandLog; report: StepProgressReporter },
+    at: { generation: number; log: CommandLog; report: StepProgressReporter },
   ) => Promise<{ seed: SeedFile; revision: number }>;
   /** Set if the cluster becomes a standby, which keeps the seed's revision. Stores how the nodes reach the source. */
   readonly storeSource?: (rollout: Rollout) => Promise<void>;

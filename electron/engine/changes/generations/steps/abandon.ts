@@ -5,6 +5,7 @@
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { continueInsteadAdvice, describeAbandonRefusal } from '../../../monitoring/status/unfinished-order.ts';
 import { baseGenerationOf, isUnprovenGeneration, withAbandonBegun } from '../../../state/store/pure/reseed-states.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { advice, asNextStep } from '../../../state/failures/pure/advice.ts';
@@ -120,17 +121,11 @@ export function cannotAbandonError(
 ): FailureError {
   const away = unproven.flatMap(({ host, trouble }) => (trouble?.kind === 'away' ? host : []));
   const causes = unproven.map(({ host, trouble }) => `${host}: ${trouble?.text ?? 'its data is gone or replaced'}`);
-  const message =
-    kind === 'committed' || causes.length === 0
-      ? `The new data of ${cluster} ${kind === 'committed' ? 'has' : 'may have'} received writes, which would be lost by abandoning the change. The writes are kept.`
-      : `It is unknown whether the new data of ${cluster} has received writes (${causes.join('; ')}). No data was changed.`;
+  const doubt = kind === 'unknown' && causes.length > 0 ? ` Not every disk can be checked (${causes.join('; ')}).` : '';
+  const message = `${describeAbandonRefusal(cluster, kind === 'committed')}${doubt} No data was changed.`;
   const canContinue = command.kind === 'recover' || isMajority(members.length - unproven.length, members.length);
   const goOn = canContinue
-    ? advice('Continue the change. Afterwards you can roll back to the previous data.', {
-        kind: 'continueChange',
-        cluster,
-        command,
-      })
+    ? continueInsteadAdvice(cluster, command)
     : advice('Recover the cluster from the remaining nodes.', { kind: 'recoverCluster', cluster });
   const wait = advice(`To abandon the change, bring ${formatList(away)} back first.`, {
     kind: 'checkHosts',

@@ -16,10 +16,10 @@ it.for<[string, Record<number, DiskExample>, string]>([
   expect(classifyAttempt(interruptedAttempt(), surveyedNodes(disks)).kind).toBe(kind);
 });
 
-it('an attempt that has only stopped nodes needs no disk as proof, unless it is final', () => {
+it('an attempt that has only stopped nodes needs no disk as proof, unless it follows an unknown one', () => {
   const stateOf = (order: object) =>
     classifyAttempt(interruptedAttempt(order, { isBegun: false }), surveyedNodes({ 1: 'away', 2: 'wiped' })).kind;
-  expect([stateOf({}), stateOf({ isFinal: true })]).toEqual(['uncommitted', 'unknown']);
+  expect([stateOf({}), stateOf({ cannotBeAbandoned: true })]).toEqual(['uncommitted', 'unknown']);
 });
 
 describe('a new attempt', () => {
@@ -42,14 +42,14 @@ describe('a new attempt', () => {
     expect(generation).toMatchObject({ number: 2, startedAtUnixMs: 2 });
   });
 
-  it('is final if the one before may have committed, and so is every later one', () => {
-    expect(after(begun, { replaces: 'unknown' }).isFinal).toBe(true);
-    expect(after(interruptedAttempt({ isFinal: true })).isFinal).toBe(true);
+  it('cannot be abandoned if the one before may have committed, and neither can a later one', () => {
+    expect(after(begun, { replaces: 'unknown' }).cannotBeAbandoned).toBe(true);
+    expect(after(interruptedAttempt({ cannotBeAbandoned: true })).cannotBeAbandoned).toBe(true);
   });
 
   it('builds on one that has committed', () => {
-    const { before, earlierIds, isFinal } = after(begun, { replaces: 'committed' });
-    expect([before.generation?.number, earlierIds, isFinal]).toEqual([2, undefined, undefined]);
+    const { before, earlierIds, cannotBeAbandoned } = after(begun, { replaces: 'committed' });
+    expect([before.generation?.number, earlierIds, cannotBeAbandoned]).toEqual([2, undefined, undefined]);
   });
 
   it("has a higher number than another console's attempt on the disks", () => {

@@ -1,12 +1,16 @@
 /**
  * What happens after a restore or recovery was interrupted. Every console decides it from the cluster's record, which
- * holds the attempt, and from the nodes' disks. A console's own files never take part.
+ * holds the attempt, and from the nodes' disks.
  *
- * | the attempt   | running the command again                                  | abandoning |
- * |---------------|------------------------------------------------------------|------------|
- * | `committed`   | finishes it, like an apply                                 | is refused |
- * | `uncommitted` | a recovery begins anew, and a restore starts from its seed | discards it |
- * | `unknown`     | the same, but the new attempt can never be abandoned       | is refused |
+ * | the attempt   | recovering again                                   | restoring again     | abandoning  |
+ * |---------------|----------------------------------------------------|---------------------|-------------|
+ * | `committed`   | finishes it, or begins anew if it has no quorum    | finishes it         | is refused  |
+ * | `uncommitted` | begins anew                                        | continues it        | discards it |
+ * | `unknown`     | begins anew, and can then no longer be abandoned   | continues it        | is refused  |
+ *
+ * A restore reads its source again only if it has not begun its generation. A recovery also reads what its console has
+ * copied in earlier attempts. The record lists those values, so a console that lacks them requires consent to a loss.
+ * So does a recovery that can read none of the attempt's founders.
  *
  * `phases.ts` has the steps, and `generation-order.ts` decides which of several records counts.
  */
@@ -59,7 +63,7 @@ export function classifyAttempt(cluster: StoredCluster, nodes: readonly Surveyed
   const unproven = nodes.filter((node) => isUnreadFounder(node) || isInOtherAttempt(node));
   if (states.includes('yes')) return { kind: 'committed', unproven };
   return {
-    kind: order.isFinal || states.includes('maybe') || unproven.length > 0 ? 'unknown' : 'uncommitted',
+    kind: order.cannotBeAbandoned || states.includes('maybe') || unproven.length > 0 ? 'unknown' : 'uncommitted',
     unproven,
   };
 }
@@ -98,7 +102,13 @@ export function newAttemptOf(
   const stage = unfinishedReseed(cluster)?.stage;
   if (order && (stage === 'stopping' || (stage === 'begun' && replaces !== 'committed'))) {
     const earlierIds = [...(order.earlierIds ?? []), generationIdOfOrder(cluster, order)];
-    return { ...order, command, generation, earlierIds, ...(replaces !== 'uncommitted' && { isFinal: true }) };
+    return {
+      ...order,
+      command,
+      generation,
+      earlierIds,
+      ...(replaces !== 'uncommitted' && { cannotBeAbandoned: true }),
+    };
   }
   const before = { lifecycle, runtimeVersion, releaseVersion, founders, generation: current, unmanaged, nodes };
   return { command, generation, fenced: [], before };

@@ -2,16 +2,13 @@
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { type Advice, advice, remediesOf, adviceText } from '../../../state/failures/pure/advice.ts';
-import { memberOnHost } from '../../install/cluster/wiped.ts';
+import { describeSkippedNodes } from '../../install/cluster/wiped.ts';
 import type { Rollout } from '../../install/cluster/rollout.ts';
-import { describeWipedNodes } from '../../install/plan/wiped-hosts.ts';
 
 /** Each sentence begins with a space. Also recommends the remedies. */
 export function describeSkippedRolloutHosts(rollout: Rollout): string {
-  const { cluster, emptied, run } = rollout;
-  const remedies = adviceForAway(rollout);
-  if (emptied.length > 0) remedies.push(describeWipedNodes(cluster.name, emptied.map(memberOnHost), 'replace'));
-  if (remedies.length > 0) run.recommend(remediesOf(remedies).remedies ?? []);
+  const remedies = [...adviceForAway(rollout), ...describeSkippedNodes(rollout, 'replace')];
+  if (remedies.length > 0) rollout.run.recommend(remediesOf(remedies).remedies ?? []);
   return remedies.map((remedy) => ` ${adviceText(remedy)}`).join('');
 }
 

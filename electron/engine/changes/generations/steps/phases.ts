@@ -91,7 +91,7 @@ export const uploadStep = ({ hosts }: Attempt): RolloutStep => ({
 
 export const fenceStep = (attempt: Attempt): RolloutStep => ({
   id: 'fence',
-  title: 'Store the order, stop the nodes and fence their data',
+  title: 'Record the attempt, stop the nodes and fence their data',
   effect: 'stopsVoter',
   rows: stepNamesForHosts(attempt.hosts, 'Stop node'),
   run: (rollout) => fenceNodes(rollout, orderOf(attempt, rollout), attempt.leftOut ?? []),

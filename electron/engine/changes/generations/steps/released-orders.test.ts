@@ -64,7 +64,7 @@ it('a restore that continues knows the generation for which it has fenced the no
 
 it('a recovery and the restore that it has replaced become one attempt, which can only be finished', () => {
   const { order } = open(recovering).cluster;
-  expect(order).toMatchObject({ command: { kind: 'recover' }, generation: { number: 5 }, isFinal: true });
+  expect(order).toMatchObject({ command: { kind: 'recover' }, generation: { number: 5 }, cannotBeAbandoned: true });
   expect([order?.before.generation?.number, order?.fenced.length]).toEqual([3, 3]);
 });
 

@@ -53,7 +53,7 @@ export function planGenerationRollback(order: StoredReseedRequest): {
     },
     {
       id: 'endOrder',
-      title: 'End the order',
+      title: 'End the attempt',
       effect: 'none',
       run({ deps: { store }, cluster: { clusterId } }) {
         const ended = withAbandonEnded(

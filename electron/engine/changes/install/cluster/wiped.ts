@@ -2,11 +2,11 @@
 import { existsSync } from 'node:fs';
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { advice, refusalAndWarningFields } from '../../../state/failures/pure/advice.ts';
+import { type Advice, advice, refusalAndWarningFields } from '../../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster } from '../../../state/store/records.ts';
 import { refusalError } from '../../runner/admission.ts';
 import type { HostApplier } from '../host/host-apply.ts';
-import { wipedMembers, wipedHostsRefusal, describeWipedNodes } from '../plan/wiped-hosts.ts';
+import { wipedMembers, wipedHostsRefusal, describeUnseededNodes, describeWipedNodes } from '../plan/wiped-hosts.ts';
 import { type Rollout, type RolloutStep } from './rollout.ts';
 
 /** `before`: the cluster before this operation. */
@@ -36,20 +36,28 @@ export const skipWipedHosts: RolloutStep = {
       ? []
       : hosts.filter(needsSeed);
     const wiped = wipedMembers(cluster, rolloutMembers(rollout));
-    const emptied = rolloutMembers(rollout).filter(({ nodeId }) =>
-      [...wiped, ...unseeded.map(memberOnHost)].some((one) => one.nodeId === nodeId),
-    );
-    rollout.emptied = hosts.filter(({ desired }) => emptied.some(({ nodeId }) => nodeId === desired.member.nodeId));
+    const isWiped = ({ desired }: HostApplier) => wiped.some(({ nodeId }) => nodeId === desired.member.nodeId);
+    rollout.emptied = hosts.filter((one) => isWiped(one) || unseeded.includes(one));
     rollout.hosts = hosts.filter((one) => !rollout.emptied.includes(one));
     if (isMajority(rollout.hosts.length, hosts.length + away.length)) return;
     const silent = away.map(({ desired }) => desired.host.name);
     const first = `Bring back ${formatList(silent)} first if you can: the only copy of some writes may be there.`;
     const check = silent.length === 0 ? [] : [advice(first, { kind: 'checkHosts', hosts: silent })];
-    throw refusalError(refusalAndWarningFields([describeWipedNodes(cluster.name, emptied, 'recover'), ...check], []));
+    throw refusalError(refusalAndWarningFields([...describeSkippedNodes(rollout, 'recover'), ...check], []));
   },
 };
 
-export function memberOnHost({ desired: { member, host } }: HostApplier) {
+/** Describes the hosts that `skipWipedHosts` has left out. One that still has its configuration lacks only the seed. */
+export function describeSkippedNodes({ cluster, emptied }: Rollout, remedy: 'replace' | 'recover'): Advice[] {
+  const members = emptied.map((one) => ({ ...memberOnHost(one), holds: one.inspected.holds }));
+  const { wiped, unseeded } = Object.groupBy(members, ({ holds }) => (holds.config ? 'unseeded' : 'wiped'));
+  return [
+    ...(wiped ? [describeWipedNodes(cluster.name, wiped, remedy)] : []),
+    ...(unseeded ? [describeUnseededNodes(cluster.name, unseeded, remedy)] : []),
+  ];
+}
+
+function memberOnHost({ desired: { member, host } }: HostApplier) {
   return { ...member, host: host.name };
 }
 

@@ -115,6 +115,16 @@ export function describeWipedNodes(
   return withRemedy(cause, cluster, remedy === 'replace' ? emptied : null);
 }
 
+export function describeUnseededNodes(
+  cluster: string,
+  unseeded: readonly SeenMember[],
+  remedy: 'replace' | 'recover',
+): Advice {
+  const nodes = formatList(unseeded.map(({ name, host }) => `${name} on ${host}`));
+  const cause = `${nodes} never got the new data, and this console does not have it. If you can, ${remedy === 'replace' ? 'apply the plan' : 'continue'} on the console that began the change.`;
+  return withRemedy(cause, cluster, remedy === 'replace' ? unseeded : null);
+}
+
 function withRemedy(cause: string, cluster: string, toReplace: readonly SeenMember[] | null): Advice {
   if (toReplace === null) return advice(`${cause} Otherwise recover the cluster.`, { kind: 'recoverCluster', cluster });
   const remedies = toReplace.map(({ name: node, host }) => ({ kind: 'replaceNode', cluster, node, host }) as const);

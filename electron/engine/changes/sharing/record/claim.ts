@@ -41,8 +41,8 @@ import {
 import { OperationLock } from './operation-lock.ts';
 
 /**
- * Each generation's record numbers start at a multiple of this. A console that reaches only former members may keep
- * writing records there, and those records must never count as newer.
+ * Each generation's record numbers start at a multiple of this. While an attempt's commit is not known, only its number
+ * keeps its record ahead of those that another console writes on the former members' hosts.
  */
 const RECORDS_PER_GENERATION = 1_000_000;
 /** If all hosts have lost the record, skip numbers, so that the next record is newer than any console's copy. */
@@ -193,9 +193,11 @@ export class ExclusiveClusterAccess implements ClusterLock {
     const wanted = typeof needs === 'string' ? this.#memberIds() : needs.nodeIds;
     const count = wanted.filter((nodeId) => written.includes(nodeId)).length;
     if (typeof needs === 'string' ? isMajority(count, wanted.length) : count === wanted.length) return;
-    throw notRecorded(
-      `The operation cannot go on, because its record was written on only ${count} of ${wanted.length} hosts`,
-    );
+    throw new FailureError({
+      kind: 'notRecorded',
+      message: `The attempt was recorded on only ${count} of ${wanted.length} hosts, so it has stopped before it changed any data.`,
+      nextStep: 'Check that the hosts are reachable and have free disk space, then run this again.',
+    });
   }
 
   #memberIds(): string[] {
@@ -219,7 +221,11 @@ export class ExclusiveClusterAccess implements ClusterLock {
     const written = this.#memberIds().filter((nodeId) => nodeIds.includes(nodeId)).length;
     const isEnough = this.#request.needs === 'some' ? written > 0 : isMajority(written, members);
     if (isEnough) return { state: 'succeeded', detail: `on ${written} of ${members} hosts` } as const;
-    throw notRecorded(`The operation completed, but its record was written on only ${written} of ${members} hosts`);
+    throw new FailureError({
+      kind: 'notRecorded',
+      message: `The operation completed, but its record was written on only ${written} of ${members} hosts: other consoles may not learn of it.`,
+      nextStep: 'Make the hosts reachable again, then run this again to write the record.',
+    });
   }
 
   /** Records the failure where possible, then releases the lock. Never throws. */
@@ -323,14 +329,6 @@ export class ExclusiveClusterAccess implements ClusterLock {
   #judging(): Promise<ClusterRecordCheckContext> {
     return clusterRecordCheckContextOf(this.#deps, this.#request.cluster);
   }
-}
-
-function notRecorded(cause: string): FailureError {
-  return new FailureError({
-    kind: 'notRecorded',
-    message: `${cause}: other consoles may not learn of it.`,
-    nextStep: 'Make the hosts reachable again, then run this again to write the record.',
-  });
 }
 
 function notLocked(unreached: readonly string[]): FailureError {

@@ -29,7 +29,7 @@ export interface ReseededCluster extends Pick<StoredCluster, 'lifecycle'> {
     | undefined;
   /** A restore or recovery that has not finished. */
   readonly order?:
-    | (Pick<StoredReseedRequest, 'command' | 'generation' | 'abandon' | 'isFinal'> & {
+    | (Pick<StoredReseedRequest, 'command' | 'generation' | 'abandon' | 'cannotBeAbandoned'> & {
         readonly fenced: Readonly<StoredReseedRequest['fenced']>;
       })
     | undefined;

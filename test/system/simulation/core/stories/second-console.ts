@@ -59,7 +59,7 @@ describe('a second console keeps the data', () => {
     'Mark the cluster as provisioning',
     'Store and record',
     'Restore the previous data',
-    'End the order',
+    'End the attempt',
   ])
     story(`of a recovery whose abandonment was killed before "${step}"`, async (ann, stage) => {
       const bob = await secondConsole(ann, stage);
