@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { NOW } from '../../../monitoring/status/observed-under-test.ts';
+import { dataLossReportOf } from './account.ts';
 import { factsOf, said, survey } from './facts-under-test.ts';
 import { recoveryPreviewOf } from './recovery.ts';
 import { formatZonedTime } from '../../../../shared/times.ts';
@@ -46,6 +47,13 @@ describe('the account of the loss', () => {
       beginnings: [{ ...beginning, beganAtUnixMs: NOW - 90_000 }],
     };
     expect(recoveryPreviewOf({ ...facts, cluster }).account?.knownUntilUnixMs).toBe(NOW - 90_000);
+  });
+
+  it('names no time from the nodes of an earlier attempt, which never had the latest writes', () => {
+    const facts = factsOf([{}, null, null]);
+    const beginnings = [2, 3].map((generation) => ({ generation, hasServed: false, beganAtUnixMs: NOW }));
+    const cluster = { ...facts.cluster, generation: { number: 3 }, beginnings } as typeof facts.cluster;
+    expect(dataLossReportOf({ ...facts, cluster, generation: 2, served: 'no' }).knownUntilUnixMs).toBeNull();
   });
 
   it('says so if it cannot date the loss', () => {

@@ -92,7 +92,8 @@ function chosenAnywhere({ cluster, generation, status, plan }: Facts): number {
 /** No write that was acknowledged before this time is missing. */
 function knownUntil({ cluster, nodes, generation, disks, plan, status, served }: Facts): number | null {
   // The nodes of a generation that has not served know nothing of the writes that its seed lacks.
-  if (generation === generationOf(cluster) && served !== 'yes') return null;
+  const isUnserved = cluster.beginnings?.some((one) => one.generation === generation && !one.hasServed);
+  if (generation === generationOf(cluster) ? served !== 'yes' : isUnserved) return null;
   // Count only chosen slots: a value that was merely accepted may differ from the value that the node executed.
   const kept = disks.flatMap(({ survey }) => survey.caughtUp).filter((one) => one.decidedUpTo <= plan.chosenUpTo);
   // Former members may have kept serving after a later generation began. That generation's writes are all lost, so its
