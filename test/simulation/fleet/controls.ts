@@ -120,7 +120,7 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
   ],
   droppedWritesIgnored: () => [decideWith((real) => (question) => ({ ...real(question), dropped: [] }))],
   interruptedRecoveryForgotten: () => [
-    decideWith((real) => (question) => real({ ...question, sources: question.sources.filter(isOnHost) })),
+    decideWith((real) => (question) => real({ ...question, copied: [], sources: question.sources.filter(isOnHost) })),
   ],
   everyRecoveryLoses: () => [decideWith((real) => (question) => ({ ...real(question), losesAll: true }))],
   recordsNotFollowed: () => [swap(syncClusterRecord, () => async () => undefined)],
