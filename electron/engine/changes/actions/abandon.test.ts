@@ -72,10 +72,11 @@ it('a consent to abandon another change does not cover abandoning the new CA', (
 });
 
 it('warns that writes stop if abandoning rolls back a running generation', () => {
-  const example = observedExample({ voters: 3 });
-  const generation = { number: 1, startedAtUnixMs: 1, nextMemberSlot: 4 };
+  const begun = { sample: { generation: 2 } };
+  const example = observedExample({ voters: 3, change: { 1: begun, 2: begun, 3: begun } });
+  const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 };
   const order = { command: { kind: 'undoRestore', generation: 1, revisionBump: 1 }, generation, fenced: [] } as const;
-  const beginnings = [{ kind: 'undoRestore', beganAtUnixMs: 1, hasServed: false }] as const;
+  const beginnings = [{ generation: 2, kind: 'undoRestore', beganAtUnixMs: 1, hasServed: false }] as const;
   const cluster = { ...example.cluster, lifecycle: 'incomplete', generation, order, beginnings } as const;
   const shown = actionConsequenceOf({ ...example, cluster }, { kind: 'abandon', clusterId: cluster.clusterId });
   expect(shown).toMatchObject({ refusals: [], after: { writable: true }, consent: { outage: true } });

@@ -18,7 +18,7 @@ function afterBeginnings(beginnings: ReseededCluster['beginnings']): Promise<boo
 }
 
 it('a cluster with an interrupted restore counts as having stopped writes, and a new cluster does not', async () => {
-  expect(await afterBeginnings([{ kind: 'restore', beganAtUnixMs: NOW, hasServed: false }])).toBe(true);
+  expect(await afterBeginnings([{ generation: 2, kind: 'restore', beganAtUnixMs: NOW, hasServed: false }])).toBe(true);
   expect(await afterBeginnings([])).toBe(false);
 });
 

@@ -110,12 +110,14 @@ function faultsOf(world: World, sources: readonly TrueSource[], decision: Decisi
   const log = carryOut(decision);
   const faults = silentLosses(world, sources, { log, dropped });
   if (world.isClean && dropped.length > 0) faults.push('drops values needlessly');
-  for (const { source, slots } of dropped)
+  for (const { source, slots } of dropped) {
+    if ('values' in source) return [...faults, 'names a copy that no attempt has recorded'];
     for (const slot of slots.flatMap((range) => upTo(range.upTo).slice(range.from))) {
       const value = valueIn(source, slot);
       const isKept = current.number === 1 && log[slot - 1] === value;
       if (value === null || isKept) faults.push(`wrongly names slot ${slot} of ${source.name}`);
     }
+  }
   return faults;
 }
 
