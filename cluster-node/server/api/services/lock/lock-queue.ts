@@ -165,7 +165,7 @@ export class LockQueue {
   }
 
   #propose(operation: KvOperation, call: ClientCall | undefined) {
-    const caller = { user: () => this.#user, author: () => this.#author, isPatient: this.#isPatient };
+    const caller = { user: () => this.#user, author: () => this.#author, isPatient: this.#isPatient, isConsole: false };
     return authorizeAndPropose(this.#backend, operation, { caller, timeoutMs: MAX_CALL_TIMEOUT_MS, counted: call });
   }
 
