@@ -59,7 +59,7 @@ const progressSchema = z.object({
 export type ClusterRecordProgress = z.infer<typeof progressSchema>;
 
 export const clusterRecordSchema = z.object({
-  /** 4 only with an unfinished attempt, which earlier releases would misjudge. They can take over all other clusters. */
+  /** 4 while an attempt is unfinished. Otherwise it is 3, so that the cluster can be downgraded. */
   formatVersion: z.literal([3, 4]),
   /** Increases with each write by any console. */
   sequence: z.number().int().min(1),
