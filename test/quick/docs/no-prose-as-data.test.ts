@@ -24,7 +24,7 @@ const readersOf = {
     'ca-files.ts',
     'sealed-keys.ts',
   ],
-  OpenSSL: ['cluster/host-names.ts'],
+  OpenSSL: ['certificates/names.ts', 'cluster/host-names.ts'],
   commander: ['cli/main.ts', 'cli/parsing/wrong-use.ts'],
   Electron: ['electron-window.ts'],
   'Node.js': ['agents/agent-link.ts'],
