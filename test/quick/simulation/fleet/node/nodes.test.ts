@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
+import { CONSOLE_USER } from '../../../../../cluster-node/shared/contract/clients/console-user.ts';
+import { VERIFY_KEY_PREFIX } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import type { SnapshotResponse } from '../../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { Generation } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
@@ -14,8 +16,11 @@ import { salvageSurveySchema } from '../../../../../cluster-node/shared/contract
 import { snapshotRevisionIn } from '../../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
 import { VirtualTimeScheduler } from '../../../../../cluster-node/programs/simulator/scheduler.ts';
 import { EtcdClient } from '../../../../../electron/engine/hosts/etcd/client.ts';
+import type { EtcdEndpoint } from '../../../../../electron/engine/hosts/etcd/open-session.ts';
+import { issueCertificate, userLeafRequest } from '../../../../../electron/engine/state/certificates/certificates.ts';
 import { healthOf } from '../../../../../electron/engine/monitoring/status/cluster-health.ts';
 import { nodeIdOf } from '../../../../../electron/engine/monitoring/status/observed-under-test.ts';
+import { BEGIN_UNIX_MS } from '../../../../simulation/fleet/virtual/timers.ts';
 import { VirtualTime } from '../../../../simulation/fleet/virtual/virtual-time.ts';
 import { Clients } from '../../../../simulation/fleet/node/clients.ts';
 import { LOG_FILE, withDamagedRecord } from '../../../../simulation/fleet/node/log-file.ts';
@@ -32,6 +37,7 @@ import { build, entries, survey } from '../../../../simulation/fleet/node/salvag
 const SLOTS = [1, 2, 3];
 const SETTLE_MS = 6000;
 const CONSOLE = { isReachable: true, isAlive: () => true };
+const CONSOLE_KEYS = await issueCertificate(KEYS.own.authority, userLeafRequest(CONSOLE_USER), BEGIN_UNIX_MS);
 
 async function startThree(seed: number) {
   const fleet = new NodesUnderTest(new VirtualTime(new VirtualTimeScheduler(seed)));
@@ -79,6 +85,21 @@ async function recoverOnFirst({ fleet }: Started, more: Partial<Generation>): Pr
     seed: { ...seed, revisionBump: 1000, isPlanted: false },
   });
   await fleet.call(1, 'start', {});
+}
+
+/** Makes the console's test write at node 1. */
+async function commitRecovery({ fleet }: Started): Promise<void> {
+  await fleet.wait(SETTLE_MS);
+  const { authority } = KEYS.own;
+  const tls = { ca: authority.certificate, cert: CONSOLE_KEYS.certificate, key: CONSOLE_KEYS.key };
+  await fleet.time.finish(clientAt(fleet, 1, tls).put(`${VERIFY_KEY_PREFIX}test`, 'value'));
+}
+
+function clientAt({ nodes }: NodesUnderTest, slot: number, tls: EtcdEndpoint['tls']): EtcdClient {
+  const { openChannel } = EtcdClient;
+  onTestFinished(() => void (EtcdClient.openChannel = openChannel));
+  EtcdClient.openChannel = (endpoint, timeouts) => nodes.etcdChannel(CONSOLE, endpoint, timeouts);
+  return new EtcdClient({ endpoint: `https://10.0.0.${slot}:2379`, tls });
 }
 
 test('the engine finds three nodes healthy, and all have what was acknowledged', async () => {
@@ -205,12 +226,9 @@ test('a node under another authority reaches no peer', async () => {
 
 test("the engine's client writes, reads and takes a backup, with a certificate of the cluster only", async () => {
   const { fleet } = await threeNodes();
-  const { time, nodes } = fleet;
-  const { openChannel } = EtcdClient;
-  onTestFinished(() => void (EtcdClient.openChannel = openChannel));
-  EtcdClient.openChannel = (endpoint, timeouts) => nodes.etcdChannel(CONSOLE, endpoint, timeouts);
+  const { time } = fleet;
   const clientOf = (slot: number, { certificate: cert, key } = KEYS.own.operator) =>
-    new EtcdClient({ endpoint: `https://10.0.0.${slot}:2379`, tls: { ca: KEYS.own.authority.certificate, cert, key } });
+    clientAt(fleet, slot, { ca: KEYS.own.authority.certificate, cert, key });
   const [first, second] = [clientOf(1), clientOf(2)];
   await time.finish(first.put('greeting', 'hello'));
   expect(Buffer.from((await time.finish(second.get('greeting')))?.value ?? []).toString()).toBe('hello');
@@ -226,6 +244,7 @@ test('a recovered node has the salvaged writes, gives them to a new member, and 
   clients.addWriter({ everyMs: 500 });
   await fleet.wait(3000);
   await recoverOnFirst(started, {});
+  await commitRecovery(started);
   await fleet.wait(SETTLE_MS);
   expect(clients.acknowledged.at(-1)).toMatchObject({ generation: 2 });
   const { generation } = fleet.process(1).node.config;
@@ -255,6 +274,7 @@ test('the clients notice a lost write and a second holder when two generations s
   const started = await threeNodes();
   const { fleet, clients } = started;
   await recoverOnFirst(started, {});
+  await commitRecovery(started);
   for (const zone of [0, 1]) {
     const location = { isReachable: true, zone };
     clients.addWriter({ everyMs: 500, location });
