@@ -16,6 +16,7 @@ import type { Order } from '../order.ts';
 import * as order from '../orders.ts';
 import { orderFor, remediesIn } from '../remedies.ts';
 import { companyCa } from '../setting-orders.ts';
+import { currentProcess } from '../virtual/virtual-time.ts';
 import { CLUSTER, type World } from '../world.ts';
 import { type Move, MOVES, PLOTS, type Scene } from './moves.ts';
 import { PairChecks, SERVED_WITHIN_MS, SETTLED_MS } from './pair-checks.ts';
@@ -202,7 +203,8 @@ export class PairDay {
         const run: Calls['changes']['run'] = async (asked) => {
           const withdraw = this.#checks.onSent({ ...asked, operator: operator.name, clusterId: seat.found?.clusterId });
           return calls.changes.run(asked).catch((error: unknown) => {
-            if (error instanceof ORPCError) withdraw();
+            // A call also fails if the console is killed during it, and the change may have begun by then.
+            if (error instanceof ORPCError && currentProcess()?.isAlive !== false) withdraw();
             throw error;
           });
         };
