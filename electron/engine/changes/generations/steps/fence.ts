@@ -190,20 +190,20 @@ export function rollBackGenerationScript({
   earlierIds = [],
 }: RollbackInput): string {
   const { place, member, dataDir } = node;
+  const seed = shellQuote(seedPath(place, member.nodeId));
   const rollBack = (id: string, at: number, { length }: readonly string[]) => [
     `id=${shellQuote(id)}`,
     findSetAside(node, parseGenerationId(id)),
     refuseSymlinkScript('$aside'),
     refuseSymlinkScript('$aside.part'),
     deleteGeneration,
-    `rm -f -- ${shellQuote(firstStartPathOf(place.node(member.nodeId), parseGenerationId(id).number))}`,
+    `rm -f -- ${seed} ${shellQuote(firstStartPathOf(place.node(member.nodeId), parseGenerationId(id).number))}`,
     putBack,
     staysFenced && at === length - 1 ? hideSuperblock(node) : unfence,
   ];
   const lines = [
     `data=${shellQuote(dataDir)}; fences=${shellQuote([generationId, ...earlierIds].join('\n'))}`,
     '[ -d "$data" ] || exit 0',
-    `rm -f -- ${shellQuote(seedPath(place, member.nodeId))}`,
     ...generationsToRollBack({ generationId, earlierIds }).flatMap(rollBack),
     'sync "$data"',
   ];
