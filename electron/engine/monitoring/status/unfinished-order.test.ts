@@ -35,6 +35,18 @@ describe('an unfinished restore', () => {
     expect(hintsOf(blockingChangeAdvice(status))).toEqual(remedies);
   });
 
+  it.each([
+    ['has a standby', 'following', command, ['continueChange', 'abandonChange']],
+    ['was replaced meanwhile', 'promoted', command, ['abandonChange']],
+    ['has lost its successor', 'orphaned', command, ['continueChange', 'abandonChange']],
+    ['takes the way back', 'promoted', { ...command, isStandby: true }, ['continueChange', 'abandonChange']],
+  ] as const)('of a source that %s advises only what the pair allows', (_, stage, given, remedies) => {
+    const { name, clusterId } = statusOf({}).cluster;
+    const standby = { name: 'second', clusterId: 'c-second' };
+    const pairs = [{ source: { name, clusterId }, standby, sinceUnixMs: NOW, stage }];
+    expect(hintsOf(blockingChangeAdvice(statusOf({ order: { ...order, command: given }, pairs })))).toEqual(remedies);
+  });
+
   it('is continued with its own arguments', () => {
     expect(remediesOf([blockingChangeAdvice(statusOf({ order }))]).remedies?.[0]?.command).toEqual(command);
   });

@@ -4,10 +4,11 @@ import type { ReseedCommand } from '../../../contract/model/reseed-command.ts';
 import { formatZonedTime } from '../../../shared/times.ts';
 import { type Advice, advice, joinAdvice } from '../../state/failures/pure/advice.ts';
 import { committedGenerationOf } from '../../state/store/pure/generation-order.ts';
+import { type PairedCluster, successorOf } from '../../state/store/pure/pairs.ts';
 import { type ReseededCluster, unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 
-type Cluster = ReseededCluster & { readonly name: string };
+type Cluster = ReseededCluster & PairedCluster & { readonly name: string };
 
 const words: Readonly<Record<ReseedCommand['kind'], readonly [what: string, effect: string]>> = {
   restore: ['A restore', 'replaces all keys with the keys in the backup'],
@@ -37,6 +38,8 @@ export function describeUnfinishedReseed(cluster: Cluster): Advice | null {
   const [abandon, apply] = [remedy('abandonChange'), remedy('applyPlan')];
   const left = `${ofTime} did not finish`;
   const goOn = { kind: 'continueChange', cluster: cluster.name, command } as const;
+  // A cluster that was replaced meanwhile refuses a restore, because that would open a second side.
+  const successor = isStandby || kind === 'recover' ? undefined : successorOf(cluster);
   switch (stage) {
     case 'served':
       return advice(
@@ -53,6 +56,8 @@ export function describeUnfinishedReseed(cluster: Cluster): Advice | null {
       );
     default:
       if (cluster.order?.cannotBeAbandoned) return advice(`${left}. Continue it, which ${effect}.`, goOn);
+      if (successor)
+        return advice(`${left}, and cannot continue because ${successor.name} has taken over. Abandon it.`, abandon);
       return advice(
         `${left}. Continue it, which ${effect}. Or abandon it, so that the nodes start with their previous data.`,
         goOn,
