@@ -180,11 +180,12 @@ export const mayServeAfterRecovery: Cell = (situation) => {
 
 /** The stored pairs decide on the outage, so a console that lacks the other side asks too. */
 export const destroysServingSide: Cell = ({ status, statusOf }) => {
-  const { name } = status.cluster;
+  const { name, lifecycle, wasProvisioned } = status.cluster;
   const wasFrozen = (side: PairSide) => statusOf(side) !== undefined || standbyReportOf(status)?.isSourceFrozen;
-  // A restored cluster stands alone for as long as its original has not returned.
+  // A restored cluster stands alone for as long as its original has not returned. Only its nodes know that.
+  const isKnown = status.members.some(({ sample }) => sample) || (lifecycle === 'incomplete' && !wasProvisioned);
   const lost = pairsAs('standby', status.cluster, 'promoted')
-    .filter(({ isRestored, source }) => isRestored && !wasFrozen(source))
+    .filter(({ isRestored, source }) => isRestored && isKnown && !wasFrozen(source))
     .map(({ source }) => source);
   const sources = formerSourcesOf(status).filter((side) => !lost.includes(side));
   const fates = [

@@ -107,11 +107,16 @@ describe.each([
     },
   );
 
-  it('needs no outage accepted to destroy a successor whose former source is destroyed, lost or a detached etcd', () => {
+  it('needs no outage accepted to destroy a successor whose former source is destroyed or a detached etcd', () => {
     const ofEtcd = { ...pair('', 'west', 'detached'), source: { name: 'etcd1:2379', etcdClusterId: '7' } };
-    const restored = { ...pair('east', 'west', 'promoted'), isRestored: true } as const;
-    for (const last of [pair('east', 'west', 'ended'), restored, ofEtcd])
+    for (const last of [pair('east', 'west', 'ended'), ofEtcd])
       expect(judge({ kind: 'clusterDestroy' }, { pairs: [last], nodes: { west: node } }).risks).toEqual([]);
+  });
+
+  it('needs an outage accepted to destroy a restored cluster, unless its nodes know that the original is lost', () => {
+    const pairs = [{ ...pair('east', 'west', 'promoted'), isRestored: true } as const];
+    const { risks } = judge({ kind: 'clusterDestroy' }, { pairs, nodes: { west: node } });
+    expect(risks).toEqual(node === UP ? [] : ['outage']);
   });
 
   it('refuses a replaced cluster as the source of its own successor', () => {
