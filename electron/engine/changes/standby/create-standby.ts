@@ -8,7 +8,7 @@ import { applySettingsChange, describeSettingChanges } from '../../../contract/m
 import { readBackup } from '../../backups/backup-file.ts';
 import { etcdClusterIdOf } from '../../hosts/etcd/cluster-id.ts';
 import { isServing, standbyReportOf, isClosedToClients } from '../../monitoring/status/cluster-status.ts';
-import { currentRoleOf } from '../../monitoring/status/pair-status.ts';
+import { closedRoleOf, currentRoleOf } from '../../monitoring/status/pair-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice, failureAsAdvice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
@@ -157,7 +157,8 @@ async function findRoute(deps: ClusterContext, request: StandbyRequest): Promise
     const { clusterId, duties, settings } = existing;
     const status = await awaitHostReports(deps.nodes, { clusterId }, (now) => isServing(now) !== null);
     const { stage, stop } = standbyReportOf(status) ?? {};
-    const isClosed = isClosedToClients(status);
+    // Stopped nodes report no role, as after an interrupted way back.
+    const isClosed = isClosedToClients(status) || (isServing(status) === false && closedRoleOf(status) !== undefined);
     const follows =
       isStandbyStage(stage) && stop === null && duties?.standby?.etcdClusterId === facts.source.etcdClusterId;
     if (follows && unfinishedReseed(existing) === null)

@@ -33,6 +33,20 @@ describe('a pair', () => {
     expect(await stage.admitted(await stage.clientFiles(ann))).toEqual([false, false, false]);
   });
 
+  story('takes the way back without an accepted outage while its frozen side is stopped', async (ann) => {
+    const [sourceId, successorId] = [ann.clusterId, await createStandby(ann, [4])];
+    await promote(ann, successorId);
+    for (const host of [1, 2, 3]) {
+      const { nodeId } = await ann.nodeOn(host);
+      await ann.done(ann.run({ kind: 'nodeStop', clusterId: sourceId, nodeId }, ...yes(CLUSTER), { kind: 'outage' }));
+    }
+    ann.clusterId = successorId;
+    const request = standbyOf(ann, [], CLUSTER);
+    const { risks = [] } = await ann.preview(request);
+    expect(risks.map(({ kind }) => kind)).not.toContain('outage');
+    expect(await ann.done(ann.run(request, ...risks))).toMatchObject({ outcome: saying(`is a standby of ${STANDBY}`) });
+  });
+
   story('has its returned source frozen by a console, if the successor cannot reach it', async (ann, stage) => {
     const [sourceId, successorId] = [ann.clusterId, await createStandby(ann, [4])];
     stage.powerOff(1, 2, 3);
