@@ -27,7 +27,7 @@ import {
   judgeHealth,
 } from '../../../cluster-node/shared/judgement/judge.ts';
 import { sendsAlert } from '../../../electron/engine/changes/clusters/alerts/rules.ts';
-import { node as recordingOf } from '../../../electron/engine/incidents/causes/records-under-test.ts';
+import { healthyRecording } from '../../../electron/engine/incidents/causes/records-under-test.ts';
 import type { ReplayedNodeState } from '../../../electron/engine/incidents/tracking/pure/node-player.ts';
 import { recordedHealthEvidence } from '../../../electron/engine/incidents/tracking/pure/recorded-evidence.ts';
 import { clusterStatusOf } from '../../../electron/engine/monitoring/status/cluster-status.ts';
@@ -338,7 +338,7 @@ function momentOf(observation: NodeObservation, at: number): ReplayedNodeState {
   const way =
     service.state === 'stopped' || service.state === 'failed' ? service.state : answeredPid === null ? null : 'paused';
   return {
-    node: recordingOf(at + 1),
+    node: healthyRecording(at + 1),
     sample: sample && recorded(sample),
     isStill: false,
     absence: way && { way, text: '' },

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import * as z from 'zod';
 import type { RevisionAuthor } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { stringOf } from '../../../../cluster-node/shared/contract/common/string-kinds.ts';
@@ -11,7 +11,7 @@ import type { Incident } from '../../../contract/incidents/incidents.ts';
 import type { AuditEntry } from '../../../contract/state/audit.ts';
 import type { TimelineEvent } from '../../../contract/state/timeline-event.ts';
 import { explainIncident } from '../causes/explain.ts';
-import { facts, node } from '../causes/records-under-test.ts';
+import { calmDown, facts, node } from '../causes/records-under-test.ts';
 import { NO_RECORDS, redactedFacts } from './facts-under-test.ts';
 import { addressReplacer, machineNamesIn } from './pure/addresses.ts';
 import type { Declared, RedactionOptions } from './pure/redactor.ts';
@@ -27,6 +27,8 @@ function redacted(changes: Partial<BundleRecords>, options: RedactionOptions, at
 }
 const clean = (changes: Partial<BundleRecords>, options = DEFAULT) => redacted(changes, options).records;
 const shown = (part: Declared, options = DEFAULT) => redacted({}, options, [part]).attachments[0]?.content;
+
+beforeEach(calmDown);
 
 describe('a string field', () => {
   it.for([DEFAULT, WITH_KEYS, ANONYMOUS])('is withheld until its kind is declared, with %j', (options) => {

@@ -19,7 +19,7 @@ export const at = (second: number) => Date.UTC(2026, 2, 1, 14, 2, second);
 const isInTrouble = ({ atUnixMs }: RecordedSample) => atUnixMs > at(20) && atUnixMs <= at(30);
 export const slots = [1, 2, 3];
 
-function healthy(memberSlot: number): NodeRecording {
+export function healthyRecording(memberSlot: number): NodeRecording {
   const peers = slots
     .filter((slot) => slot !== memberSlot)
     .map((slot) => ({
@@ -74,12 +74,19 @@ function healthy(memberSlot: number): NodeRecording {
 
 function calmFacts(): IncidentFacts {
   const timing = { fromUnixMs: at(15), toUnixMs: at(40), heartbeatMs: 50, electionTimeoutMs: 300 };
-  return { clusterId: 'c-00000001', clusterName: 'orders', ...timing, nodes: slots.map(healthy), acts: [], faults: [] };
+  return {
+    clusterId: 'c-00000001',
+    clusterName: 'orders',
+    ...timing,
+    nodes: slots.map(healthyRecording),
+    acts: [],
+    faults: [],
+  };
 }
 
 export let facts = calmFacts();
 
-/** Call it before each test. */
+/** Call it before each test, even one that only reads `facts`, because test files share their modules. */
 export function calmDown(): void {
   facts = calmFacts();
 }
