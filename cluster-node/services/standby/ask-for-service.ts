@@ -1,7 +1,8 @@
-/** Asks each node of a Synod source for the summary of its service. */
+/** Asks each node of a Synod source for the summary of its service, and for its revocations. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { outboundErrorOf } from '../../server/net/outbound-error.ts';
 import { inspectionCalls, inspectionMethodPath } from '../../shared/contract/clients/inspection.ts';
+import type { RevokedCertificate } from '../../shared/contract/cluster/trust.ts';
 import type { DutySecrets } from '../../shared/contract/services/duties.ts';
 import { STANDBY_KEY_SECRET_NAME, type StandbySource } from '../../shared/contract/services/standby.ts';
 import type { ServiceAnswer, ServiceMonitorDeps } from './service-monitor.ts';
@@ -11,11 +12,17 @@ const ANSWER_MS = 3000;
 /** A linearizable read, so that only members of the source's quorum answer. */
 const REQUEST = { serializable: false, withUsers: false, withService: true };
 
-/** The connections stay open until the signal aborts. */
+interface AskerDeps {
+  /** The connections stay open until it aborts. */
+  readonly signal: AbortSignal;
+  /** A summary leaves revocations out, so a node must take them itself: its leader may be unable to follow. */
+  readonly revoke: (certificates: readonly RevokedCertificate[]) => void;
+}
+
 export function createServiceAsker(
   { ca, cert, clusterId }: StandbySource,
   secrets: DutySecrets,
-  signal: AbortSignal,
+  { signal, revoke }: AskerDeps,
 ): ServiceMonitorDeps['ask'] {
   const tls = { ca, cert, key: secrets[STANDBY_KEY_SECRET_NAME] };
   const connections = new Map<string, Promise<SourceConnection>>();
@@ -26,9 +33,11 @@ export function createServiceAsker(
     connections.set(endpoint, opening);
     try {
       const answer = await (await opening).unary(inspectionMethodPath('ForStandby'), request);
-      const { service } = inspectionCalls.ForStandby.answer.parse(JSON.parse(Buffer.from(answer).toString()));
+      const { service, revoked } = inspectionCalls.ForStandby.answer.parse(JSON.parse(Buffer.from(answer).toString()));
       // Both sides of a pair have the same CA, so a certificate does not tell which of them answers.
-      return service !== undefined && service.clusterId === clusterId ? service : null;
+      if (service === undefined || service.clusterId !== clusterId) return null;
+      revoke(revoked);
+      return service;
     } catch (error) {
       if (connections.get(endpoint) === opening) connections.delete(endpoint);
       opening.then((connection) => connection.close()).catch(() => undefined);

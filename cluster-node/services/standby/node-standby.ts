@@ -196,7 +196,8 @@ export class NodeStandby {
   #monitorService({ source, secrets }: NonNullable<ReturnType<typeof dutyOf>>): void {
     const end = new AbortController();
     setMaxListeners(0, end.signal);
-    const ask = createServiceAsker(source, secrets, end.signal);
+    const node = this.#deps.nodeFor(source.name);
+    const ask = createServiceAsker(source, secrets, { signal: end.signal, revoke: (revoked) => node.revoke(revoked) });
     const { endpoints, formerAddresses } = source;
     const monitor = new ServiceMonitor({ ...this.#deps.service, ...clock, endpoints, formerAddresses, ask });
     this.#service = { monitor, end };

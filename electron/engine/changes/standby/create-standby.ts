@@ -161,10 +161,13 @@ async function findRoute(deps: ClusterContext, request: StandbyRequest): Promise
     const isClosed = isClosedToClients(status) || (isServing(status) === false && closedRoleOf(status) !== undefined);
     const follows =
       isStandbyStage(stage) && stop === null && duties?.standby?.etcdClusterId === facts.source.etcdClusterId;
-    if (follows && unfinishedReseed(existing) === null)
-      return { kind: 'update', clusterId, facts, isClosed, lacked: [] };
+    const unfinished = unfinishedReseed(existing);
+    if (follows && unfinished === null) return { kind: 'update', clusterId, facts, isClosed, lacked: [] };
     refuse(await roomRefusals(deps, facts, { hostIds, quotaBytes: settings?.quotaBytes }));
-    return { kind: 'reseed', clusterId, facts, isClosed, lacked: lackedWritesWarnings(status, facts.source.name) };
+    // The interrupted attempt has given up the cluster's own data already.
+    const isGivenUp = unfinished?.stage === 'begun' || unfinished?.stage === 'served';
+    const lacked = isGivenUp ? [] : lackedWritesWarnings(status, facts.source.name);
+    return { kind: 'reseed', clusterId, facts, isClosed, lacked };
   }
   if (ofConsole) refuse(ownServiceRefusals(request, ofConsole));
   const fitted = ofConsole

@@ -1,5 +1,6 @@
 /** What a console knows of a replaced cluster and its successor, which may not reach each other. Pure. */
 import { formerSourceAt } from '../../../../cluster-node/shared/contract/clients/former-source.ts';
+import { isStandbyStage } from '../../../../cluster-node/shared/contract/clients/standby.ts';
 import type { ReplacedEvidence, SuccessorEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { pairStages } from '../../state/store/pure/pair-stages.ts';
 import {
@@ -83,7 +84,10 @@ function keepsFrozen(successor: ClusterStatus, source: ClusterStatus): boolean {
 function foundBy(successor: ClusterStatus, source: ClusterStatus) {
   const { formerSource: known, isSourceFrozen = false } = standbyReportOf(successor) ?? {};
   if (known === undefined || !isLastSource(successor, source)) return undefined;
-  const samples = source.members.flatMap(({ observation }) => observation?.sample ?? []);
+  // A node that is on the way back has the successor's revisions.
+  const samples = source.members
+    .flatMap(({ observation }) => observation?.sample ?? [])
+    .filter(({ serving }) => !isStandbyStage(serving.standby?.stage));
   const revision = Math.max(known.foundAt, ...samples.map((sample) => sample.revision));
   const found = formerSourceAt(known, revision, { wasFrozen: isSourceFrozen });
   // A source that is behind the successor's count was restored, which only the successor can judge.

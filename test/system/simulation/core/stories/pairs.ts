@@ -1,7 +1,9 @@
+import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, onTestFinished, vi } from 'vitest';
 import { ServiceMonitor } from '../../../../../cluster-node/services/standby/service-monitor.ts';
 import { runChange } from '../../../../../electron/contract/change-kinds.ts';
+import { EtcdClient } from '../../../../../electron/engine/hosts/etcd/client.ts';
 import { yes } from '../../../../simulation/fleet/accepting.ts';
 import { createStandby, promote, standbyOf } from '../../../../simulation/fleet/stories/pair.ts';
 import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
@@ -45,6 +47,23 @@ describe('a pair', () => {
     const { risks = [] } = await ann.preview(request);
     expect(risks.map(({ kind }) => kind)).not.toContain('outage');
     expect(await ann.done(ann.run(request, ...risks))).toMatchObject({ outcome: saying(`is a standby of ${STANDBY}`) });
+  });
+
+  story('learns revocations during an interrupted way back, and resumes it without a loss', async (ann, stage) => {
+    const [sourceId, successorId] = [ann.clusterId, await createStandby(ann, [4])];
+    await promote(ann, successorId);
+    await ann.view(({ health }) => health.headline.includes('Serves no clients'));
+    ann.clusterId = successorId;
+    const { endpoints, ...tls } = await stage.clientFiles(ann);
+    await new EtcdClient({ endpoint: endpoints[0] ?? '', tls }).put('only', 'at the successor');
+    const wayBack = standbyOf(ann, [], CLUSTER);
+    await ann.killedBefore('Check the hosts again', ann.run(wayBack));
+    const change = { kind: 'revokeSerial', serial: new X509Certificate(tls.cert).serialNumber } as const;
+    await ann.done(ann.run({ kind: 'trustChange', clusterId: successorId, change }, { kind: 'lockout' }));
+    await sleep(5000);
+    const halfMade = stage.nodes.running().filter(({ node }) => node.config.clusterId === sourceId);
+    expect(halfMade.map((process) => process.tlsErrorFor(tls) === null)).toEqual([false, false, false]);
+    expect(await ann.done(ann.run(wayBack))).toMatchObject({ outcome: saying(`is a standby of ${STANDBY}`) });
   });
 
   story('has its returned source frozen by a console, if the successor cannot reach it', async (ann, stage) => {
