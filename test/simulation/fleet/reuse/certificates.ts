@@ -29,10 +29,13 @@ const pairs = new Map<string, Promise<KeyPair>>();
 
 export function reuseCertificates(): void {
   swap(newId, (real) => (kind) => (kind === 'c' || kind === 'n' ? sharedId(kind) : real(kind)));
-  swap(createCertificateAuthority, (real) => (clusterId, now) => nextPair(clusterId, now, (at) => real(clusterId, at)));
+  swap(createCertificateAuthority, (real) => (clusterId, now) => {
+    // A restore tells by the dates which CA has replaced which, and that may be the CA of a pair's other side.
+    return nextPair('CA', now, { of: clusterId, make: (at) => real(clusterId, at) });
+  });
   swap(issueCertificate, (real) => (authority, leaf, now) => {
     const request = `${certificateFingerprint(authority.certificate)} ${JSON.stringify(leaf)}`;
-    return nextPair(request, now, (at) => real(authority, leaf, at));
+    return nextPair(request, now, { make: (at) => real(authority, leaf, at) });
   });
   swap(certificateExpiry, remembered);
   swap(certificateFingerprint, remembered);
@@ -53,9 +56,13 @@ function sharedId(kind: string): string {
 }
 
 /** A repeated request gets another pair, with a later date on the same day. */
-function nextPair(request: string, nowUnixMs: number, make: (atUnixMs: number) => Promise<KeyPair>): Promise<KeyPair> {
+function nextPair(
+  request: string,
+  nowUnixMs: number,
+  { of = '', make }: { of?: string; make: (atUnixMs: number) => Promise<KeyPair> },
+): Promise<KeyPair> {
   const atUnixMs = nowUnixMs - ((nowUnixMs - BEGIN_UNIX_MS) % DAY_MS) + count(request) * 1000;
-  const key = `${request} ${atUnixMs}`;
+  const key = `${request} ${of} ${atUnixMs}`;
   return currentRuntime().outside(() => {
     if (pairs.size > MOST_PAIRS) pairs.clear();
     const pair = pairs.get(key) ?? make(atUnixMs);
