@@ -63,7 +63,7 @@ const asNewOptions = {
   '--name <name>':
     'restore on the hosts of --hosts: the original name replaces a lost cluster, and another name makes a copy',
   ...newClusterOptions,
-  '--accept-loss': 'replace a lost cluster even if an unknown server responds at its endpoints',
+  '--accept-loss': 'replace a lost cluster that cannot be frozen, as without its CA key',
   ...replacingOptions,
 };
 const restoreOptions = {

@@ -131,7 +131,7 @@ async function siteIsLost({ lab }: Testbed, { place, url, login, identity, since
     const { clusterId, operationId } = await runChange(
       client,
       { kind: 'clusterRestoreAsNew', ...request },
-      { accepted: { risks: [{ kind: 'deletion', subject: 'bench' }] } },
+      { accepted: { risks: [{ kind: 'deletion', subject: 'bench' }, { kind: 'loss' }] } },
     );
     await succeeded(client, operationId);
     const { endpoints, tls } = await client.clusters.access({ clusterId });

@@ -80,7 +80,7 @@ export async function benchSiteLost(args: readonly string[]): Promise<void> {
     const listed = await second.run(`backup list --from ${store} ${login}`, { stdin: s3.secretKey });
     assert.ok(!listed.split('\n')[0]?.includes(name), 'S3 has that backup too');
     const [location] = /https:\S+/.exec(listed) ?? [];
-    const restore = `cluster restore ${location} --name orders --confirm orders --hosts host-1 --identity ${key} ${login}`;
+    const restore = `cluster restore ${location} --name orders --confirm orders --accept-loss --hosts host-1 --identity ${key} ${login}`;
     await second.run(restore, { stdin: s3.secretKey });
     assert.match(await second.run('kv get colour'), /blue/);
     await second.run('cluster destroy orders --confirm orders');

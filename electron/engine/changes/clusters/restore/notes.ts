@@ -54,15 +54,10 @@ export function describeInheritance(inheritance: Inheritance): Advice[] {
   ];
 }
 
-function describeLostNodes(inheritance: Inheritance, { known, wasDestroyed, pair }: InheritedService): string[] {
+function describeLostNodes(inheritance: Inheritance, { known }: InheritedService): string[] {
   if (known) return ['The lost nodes become former members. This console stops them if their hosts return.'];
-  if (wasDestroyed) return [];
-  if (canFreezeOriginal(inheritance))
-    return [`If the lost cluster returns with the same CA, ${inheritance.request.name} freezes it.`];
-  const why = pair === null ? 'Without its CA key' : 'The backup does not name its endpoints, so';
-  return [
-    `${why}${pair === null ? ',' : ''} the lost cluster cannot be frozen. If its hosts return, keep their nodes stopped.`,
-  ];
+  if (!canFreezeOriginal(inheritance)) return [];
+  return [`If the lost cluster returns with the same CA, ${inheritance.request.name} freezes it.`];
 }
 
 /** Whether clients can verify the new nodes with the CA file that they have. */

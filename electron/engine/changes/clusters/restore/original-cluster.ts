@@ -64,14 +64,20 @@ export async function inspectOriginal(
   }
   const sentences = [
     `This replaces the cluster ${name} (${clusterId}), and gives up all its writes after the backup.`,
-    endpoints.length === 0 && 'The backup does not say where that cluster runs, so make sure that it is off.',
     ...standbysOf(original).map(
       (one) => `Its standby ${one.name} may have those writes, so consider promoting it instead.`,
     ),
   ];
-  const risks: Risk[] = [{ kind: 'deletion', subject: name, text: sentences.filter(Boolean).join(' ') }];
+  const risks: Risk[] = [{ kind: 'deletion', subject: name, text: sentences.join(' ') }];
   if (strangers?.length) {
     const text = `A server with another CA responds at ${formatList(strangers)}. If that is ${name} with a newer CA, both clusters accept writes, and nothing freezes it.`;
+    risks.push({ kind: 'loss', text });
+  } else if (!canFreezeOriginal(inheritance)) {
+    const why =
+      endpoints.length === 0
+        ? `The backup does not say where ${name} runs`
+        : `The CA key of ${name} was not imported on this console`;
+    const text = `${why}, so nothing can freeze that cluster. If its hosts return, both clusters accept writes.`;
     risks.push({ kind: 'loss', text });
   }
   return { refusals: [], risks };

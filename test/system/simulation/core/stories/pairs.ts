@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, onTestFinished, vi } from 'vitest';
 import { ServiceMonitor } from '../../../../../cluster-node/services/standby/service-monitor.ts';
@@ -136,6 +137,35 @@ describe('a pair', () => {
     expect(await bob.failure(bob.run(request, ...yes(STANDBY)))).toMatchObject({ message: saying("source's CA") });
     await stage.put(1, 'still served');
     await bob.done(bob.run(request, ...yes(STANDBY), { kind: 'lockout' }));
+  });
+
+  story('that a restore makes needs an accepted loss, unless it can freeze the original', async (ann, stage) => {
+    const [clusterId, path, passphrase] = [ann.clusterId, join(stage.folder, 'backup'), 'a long passphrase'];
+    await ann.done(ann.calls.backups.take({ clusterId, path, force: false, why: null }));
+    const successorId = await createStandby(ann, [4]);
+    await promote(ann, successorId);
+    ann.clusterId = successorId;
+    await ann.done(ann.rotate({ authority: true, finish: true }));
+    await ann.done(ann.run(standbyOf(ann, [], CLUSTER)));
+    await ann.done(ann.run({ kind: 'standbyPromote', clusterId }));
+    ann.clusterId = clusterId;
+    const [files, { sealed }] = [
+      await stage.clientFiles(ann),
+      await ann.calls.clusters.exportKeys({ clusterId, passphrase }),
+    ];
+    ann.close();
+    stage.powerOff(1, 2, 3);
+    const bob = await stage.newConsole([5]);
+    const place = { name: CLUSTER, hostIds: [bob.hostId(5)], peerPort: null, clientPort: null };
+    const restore = () => bob.run({ kind: 'clusterRestoreAsNew', ...place, path });
+    await expect(restore()).rejects.toMatchObject({
+      data: { kind: 'lossNotAccepted', message: saying('both clusters accept writes') },
+    });
+    await bob.calls.clusters.importKeys({ sealed, passphrase });
+    await bob.done(restore());
+    stage.powerOn(1, 2, 3);
+    await sleep(10_000);
+    expect(await stage.admitted(files)).toEqual([false, false, false]);
   });
 
   story('reports two successors of one source, until one follows the other', async (ann, stage) => {
