@@ -16,6 +16,8 @@ const GENERATED = '\n## Shared options\n';
 const COLUMNS = 110;
 /** The pages that say what the notes of these commands say. */
 const EXPLAINED_IN: Readonly<Record<string, string>> = {
+  'host maintenance enter': 'Changing nodes',
+  'host reboot': 'Changing nodes',
   'cluster restore': 'Restore and recovery',
   'cluster undo-restore': 'Restore and recovery',
   'cluster recover': 'The majority is lost',
@@ -24,7 +26,11 @@ const EXPLAINED_IN: Readonly<Record<string, string>> = {
   'standby create': 'Standby clusters',
   'standby promote': 'Standby clusters',
   'standby detach': 'Standby clusters',
+  'backup configure': 'Backups',
   'backup verify': 'Backups',
+  'alert add': 'Alerts',
+  'alert silence': 'Alerts',
+  'kv undo': 'Keys, undo and leases',
   'ca import': 'Certificates',
 };
 const TIME_FORMATS = /: a relative time \(.*?\), a time of day \(14:02\), or a date and time/;
@@ -37,6 +43,9 @@ type Row = readonly [term: string, text: string];
 const rowOf = (option: Option): Row => [option.flags, help.optionDescription(option).replace(TIME_FORMATS, '')];
 const rowsOf = ({ options }: Command) => options.filter(({ hidden }) => !hidden).map(rowOf);
 const allOf = (command: Command): Command[] => [command, ...command.commands.flatMap(allOf)];
+/** A group, such as `host`, only holds its subcommands. */
+const isGroup = (command: Command) => command.commands.length > 0 && rowsOf(command).length === 0;
+const runnableOf = (command: Command) => allOf(command).filter((one) => !isGroup(one));
 const pathOf = (command: Command): string =>
   command.parent ? `${pathOf(command.parent)} ${command.name()}`.trim() : '';
 const flagOf = ([term]: Row) => term.replace(/ .*/, '');
@@ -97,7 +106,10 @@ it('docs/reference/command-line.md has the help of every command', async () => {
     'Where a command below only names an option, it is a [setting](../operating/settings.md) or one of these:',
     fenced(aligned(shared.filter((row) => !isSetting(row)))),
     '## Every command',
-    ...program.commands.flatMap((one) => [`### synod ${pathOf(one)}`, fenced([allOf(one).map(entryOf).join('\n\n')])]),
+    ...program.commands.flatMap((one) => [
+      `### synod ${pathOf(one)}`,
+      fenced([runnableOf(one).map(entryOf).join('\n\n')]),
+    ]),
     ...Object.entries(helpTopics)
       .filter(([name]) => name !== 'files')
       .flatMap(([name, text]) => [`### synod help ${name}`, fenced([text])]),
