@@ -30,18 +30,20 @@ function conditionRow(condition: HealthConditionName): string[] {
   const { health } = healthConditions[condition];
   const { incident } = documentedKindsOf(condition);
   const delayMs = problemReportDelayMs({ condition }, DEFAULT_ALERT_AFTER_MS);
-  const delay = delayMs === 0 ? 'at once' : `after ${formatDuration(delayMs)}`;
+  const delay = delayMs === 0 ? ' at once' : ` after ${formatDuration(delayMs)}`;
+  const alert = (name: string) => `\`${name}\`${delayMs === DEFAULT_ALERT_AFTER_MS ? '' : delay}`;
   return [
     `${describeCondition(condition)} (\`${condition}\`).`,
     HEALTH[health],
     incident ? `\`${incident[0]}\`` : '',
-    incident && sendsAlert(condition) ? `\`${alertNameOf(incident[0])}\` ${delay}` : '',
+    incident && sendsAlert(condition) ? alert(alertNameOf(incident[0])) : '',
   ];
 }
 
 it('docs/reference/conditions.md has every condition and cause', async () => {
   const causeRows = Object.entries(causeCatalog).map(([name, { title }]) => [title, `\`${name}\``]);
   const generated = [
+    `An alert is sent after ${formatDuration(DEFAULT_ALERT_AFTER_MS)}, unless the table gives another delay.`,
     table(['condition', 'health', 'incident kind', 'alert'], healthConditionNames.map(conditionRow)),
     '## Causes',
     'A [post-mortem](../operating/health.md#post-mortems) shows each cause with its evidence and a next step.',
