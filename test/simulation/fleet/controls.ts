@@ -21,10 +21,8 @@ import { refuseIfMajorityReturned } from '../../../electron/engine/changes/gener
 import { decideRecovery } from '../../../electron/engine/changes/generations/recover/pure/decision.ts';
 import { findSurvivingData } from '../../../electron/engine/changes/generations/recover/remains.ts';
 import { unfinishedReseedRefusals } from '../../../electron/engine/changes/generations/recover/unfinished.ts';
-import {
-  judgeRestoreCommand,
-  pendingUndoGeneration,
-} from '../../../electron/engine/changes/generations/restore/consent.ts';
+import { pendingUndoGeneration } from '../../../electron/engine/changes/generations/restore/facts.ts';
+import { judgeRerun } from '../../../electron/engine/changes/generations/steps/attempt.ts';
 import { fenceNodeData } from '../../../electron/engine/changes/generations/steps/fence.ts';
 import { settingRefusals } from '../../../electron/engine/changes/install/cluster/new-settings.ts';
 import { destroyClusterChange } from '../../../electron/engine/changes/install/cluster/removal.ts';
@@ -49,7 +47,7 @@ import { findServiceGap } from '../../../electron/engine/changes/standby/service
 import { committedGenerationOf } from '../../../electron/engine/state/store/pure/generation-order.ts';
 import { blockingChangeAdvice } from '../../../electron/engine/monitoring/status/unfinished.ts';
 import { seedRoleOf } from '../../../electron/engine/state/store/pure/pairs.ts';
-import { unfinishedReseed } from '../../../electron/engine/state/store/pure/reseed-states.ts';
+import { unfinishedAttempt } from '../../../electron/engine/state/store/pure/reseed-states.ts';
 import { yes } from './accepting.ts';
 import { exclusive } from './host/script-run.ts';
 import { simulatedScripts } from './host/scripts.ts';
@@ -92,9 +90,11 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
     swap(committedGenerationOf, () => (cluster) => cluster.beginnings?.at(-1)?.generation ?? 1),
   ],
   servedRestoreBeginsAnew: () => [
-    swap(judgeRestoreCommand, (real) => (cluster, command) => {
-      const judged = real(cluster, command);
-      return { ...judged, continues: judged.continues && unfinishedReseed(cluster)?.stage !== 'served' };
+    swap(judgeRerun, (real) => (cluster, request, evidence) => {
+      const isRestore = request !== 'abandon' && request.kind !== 'recover';
+      return isRestore && unfinishedAttempt(cluster)?.state === 'committed'
+        ? 'begins'
+        : real(cluster, request, evidence);
     }),
   ],
   emptiedHostsSeededAgain: () => [swap<typeof wipedMembers>(wipedMembers, () => () => [])],

@@ -9,7 +9,7 @@ import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { workToAbandon, unfinishedWorkOf } from '../../monitoring/status/unfinished.ts';
-import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
+import { unfinishedAttempt } from '../../state/store/pure/reseed-states.ts';
 import { type Advice, remediesOf } from '../../state/failures/pure/advice.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import type { ConsequenceDraft } from './draft.ts';
@@ -94,7 +94,7 @@ function abandonmentOf(status: ClusterStatus) {
 /** What abandoning a restore or recovery means for the nodes and their clients. */
 function takingBack(status: ClusterStatus, draft: ConsequenceDraft): ConsequenceDraft {
   const { cluster, members } = status;
-  const isBegun = unfinishedReseed(cluster)?.stage === 'begun';
+  const isBegun = unfinishedAttempt(cluster)?.hasBegun === true;
   const hasRun = isBegun && members.some(({ sample }) => sample?.generation === cluster.generation?.number);
   const silent = isBegun ? members.filter(({ fresh }) => !fresh) : [];
   const warnings = [

@@ -10,7 +10,7 @@ import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-s
 import { lacksItsData } from '../../monitoring/status/lost-quorum.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
-import { unfinishedGenerationAdvice } from '../../monitoring/status/unfinished-order.ts';
+import { isBlockedByAttempt } from '../../monitoring/status/unfinished-order.ts';
 import { hasUnrecordedMembers, describeUnmanagedMembers } from '../../monitoring/status/unmanaged.ts';
 import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import { type Advice, advice, failureAsAdvice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
@@ -62,7 +62,7 @@ export async function planExistingClusterSteps(
     return { ...member, host, answers };
   });
   // Changing members needs a quorum. An apply starts the nodes, and finishes an unfinished creation or restore.
-  const needsStart = isServing(status) !== true || unfinishedGenerationAdvice(cluster) !== null;
+  const needsStart = isServing(status) !== true || isBlockedByAttempt(cluster);
   const started = placed.filter((one) => one.standing === 'voter' && one.answers && !lacksItsData(status, one));
   const working = needsStart ? started.map(({ memberSlot }) => memberSlot) : status.working;
   const members = await planMembershipSteps(deps, { file, hosts, status, quorum: { voters: status.voters, working } });

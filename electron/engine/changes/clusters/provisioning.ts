@@ -11,7 +11,7 @@ import { hasRestarts } from '../../../contract/changes/plan.ts';
 import { describeSettingChanges, titleWithChanges } from '../../../contract/model/settings.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
-import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
+import { unfinishedAttempt } from '../../state/store/pure/reseed-states.ts';
 import { failureAsAdvice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
 import { refuseOutdatedNodeData } from '../generations/data-folders/older-copies.ts';
@@ -160,7 +160,7 @@ export function planApply(options: ClusterApplyOptions, facts: ClusterApplyFacts
       ...settingRisks(before),
     ],
     resume: { order: { kind: 'applyPlan', cluster: before.name } },
-    unfinished: unfinishedReseed(before)?.stage === 'served' ? 'ends' : undefined,
+    unfinished: unfinishedAttempt(before)?.state === 'committed' ? 'ends' : undefined,
     lock: 'byStep',
     // The cluster needs its upgrade until all nodes have stopped and have the new files.
     steps: [markProvisioning(upgrade ? before : wanted), ...steps],

@@ -10,8 +10,8 @@ import { etcdClusterIdOf } from '../../hosts/etcd/cluster-id.ts';
 import { isServing, standbyReportOf, isClosedToClients } from '../../monitoring/status/cluster-status.ts';
 import { closedRoleOf, currentRoleOf } from '../../monitoring/status/pair-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
+import { unfinishedAttempt } from '../../state/store/pure/reseed-states.ts';
 import { type Advice, advice, failureAsAdvice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
-import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { upgradeNeedOf } from '../../state/store/upgrade-need.ts';
 import { previewClusterCreation } from '../clusters/new-cluster.ts';
@@ -161,11 +161,10 @@ async function findRoute(deps: ClusterContext, request: StandbyRequest): Promise
     const isClosed = isClosedToClients(status) || (isServing(status) === false && closedRoleOf(status) !== undefined);
     const follows =
       isStandbyStage(stage) && stop === null && duties?.standby?.etcdClusterId === facts.source.etcdClusterId;
-    const unfinished = unfinishedReseed(existing);
-    if (follows && unfinished === null) return { kind: 'update', clusterId, facts, isClosed, lacked: [] };
+    if (follows && existing.order === undefined) return { kind: 'update', clusterId, facts, isClosed, lacked: [] };
     refuse(await roomRefusals(deps, facts, { hostIds, quotaBytes: settings?.quotaBytes }));
     // The interrupted attempt has given up the cluster's own data already.
-    const isGivenUp = unfinished?.stage === 'begun' || unfinished?.stage === 'served';
+    const isGivenUp = unfinishedAttempt(existing)?.hasBegun;
     const lacked = isGivenUp ? [] : lackedWritesWarnings(status, facts.source.name);
     return { kind: 'reseed', clusterId, facts, isClosed, lacked };
   }

@@ -3,15 +3,14 @@
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import { type ClusterStatus, isServing } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
-import { unfinishedGenerationAdvice } from './unfinished-order.ts';
+import { isBlockedByAttempt } from './unfinished-order.ts';
 
 /** True for a voter that was installed, but that its host no longer lists in its reports. */
 export function isMissingVoter({ cluster, hosts, vouchedFor }: ClusterStatus, member: MemberStatus): boolean {
   const { fresh, standing, memberSlot, hostId, nodeId } = member;
   const { lifecycle, wasProvisioned, beginnings } = cluster;
   // An unfinished creation, restore or recovery may not have reached the host yet.
-  const isInterrupted =
-    lifecycle === 'incomplete' && (wasProvisioned || beginnings) && unfinishedGenerationAdvice(cluster) === null;
+  const isInterrupted = lifecycle === 'incomplete' && (wasProvisioned || beginnings) && !isBlockedByAttempt(cluster);
   const wasInstalled = lifecycle === 'provisioned' || isInterrupted;
   if (fresh || standing !== 'voter' || !wasInstalled || vouchedFor.includes(memberSlot)) return false;
   return hosts.get(hostId)?.foundNodeIds?.includes(nodeId) === false;
@@ -20,7 +19,7 @@ export function isMissingVoter({ cluster, hosts, vouchedFor }: ClusterStatus, me
 /** True if an apply cannot start the node, because the node's data is missing and an apply does not restore it. */
 export function lacksItsData(status: ClusterStatus, member: MemberStatus): boolean {
   const { moving, sample, service } = member;
-  if (moving || unfinishedGenerationAdvice(status.cluster) !== null) return false;
+  if (moving || isBlockedByAttempt(status.cluster)) return false;
   return isMissingVoter(status, member) || (sample === null && service?.exitReason === 'dataRefused');
 }
 
@@ -34,7 +33,7 @@ export function hasLostMajority(status: ClusterStatus): boolean {
   if (serving === true || (serving === null && leader !== null)) return false;
   if (cluster.lifecycle === 'provisioning' || cluster.lifecycle === 'destroying') return false;
   // During a restore or recovery, the nodes are deliberately prevented from starting.
-  const isFenced = cluster.order !== undefined && unfinishedGenerationAdvice(cluster) !== null;
+  const isFenced = isBlockedByAttempt(cluster);
   const alarms = members.flatMap(({ sample }) => sample?.activeAlarms ?? []);
   const isLost = ({ memberSlot, fresh, hostId, service, sample, disabledBy }: MemberStatus) => {
     if (!fresh) return Boolean(hosts.get(hostId)?.failure);

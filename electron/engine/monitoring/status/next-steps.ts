@@ -15,8 +15,7 @@ import { freezeRemediesOf } from './freeze-remedies.ts';
 import { hasLostMajority, isMissingVoter } from './lost-quorum.ts';
 import type { MemberStatus } from './member-status.ts';
 import { isBlockingFailure } from './observed-cluster.ts';
-import { assessUnfinishedReseed, unfinishedGenerationAdvice } from './unfinished-order.ts';
-import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
+import { assessAttempt, isBlockedByAttempt } from './unfinished-order.ts';
 import { undoRemedies } from './undo-remedies.ts';
 import { insteadOfStart } from './pair-status.ts';
 
@@ -114,9 +113,9 @@ export function adviceWhileDown(
   if (exit !== 'dataRefused' && exit !== 'superseded' && ofExit !== null) return ofExit;
   // An unfinished restore or recovery takes precedence: resuming it gives the node its data, and abandoning it removes the
   // fence.
-  const isAbandoned = unfinishedReseed(status.cluster)?.stage === 'abandoned' && exit === 'superseded';
-  const isFenced = isAbandoned || unfinishedGenerationAdvice(status.cluster) !== null;
-  return (isFenced ? assessUnfinishedReseed(status)?.said : null) ?? ofExit;
+  const isAbandoned = status.cluster.order?.abandon !== undefined && exit === 'superseded';
+  const isFenced = isAbandoned || isBlockedByAttempt(status.cluster);
+  return (isFenced ? assessAttempt(status)?.said : null) ?? ofExit;
 }
 
 function namesOf(status: ClusterStatus, { name, hostId }: MemberStatus) {

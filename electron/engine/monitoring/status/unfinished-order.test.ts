@@ -6,7 +6,7 @@ import { committedGenerationOf } from '../../state/store/pure/generation-order.t
 import type { DesiredCluster } from './observed-cluster.ts';
 import { type Change, NOW, observedExample } from './observed-under-test.ts';
 import { blockingChangeAdvice } from './unfinished.ts';
-import { unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
+import { unfinishedAttempt } from '../../state/store/pure/reseed-states.ts';
 
 const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
 const command = { kind: 'restore', file: '/night.backup', sha256: 'a', revisionBump: 1 } as const;
@@ -24,14 +24,14 @@ const hintsOf = (found: ReturnType<typeof blockingChangeAdvice>) =>
 
 describe('an unfinished restore', () => {
   it.each([
-    ['stopping', { order }, ['continueChange', 'abandonChange']],
-    ['begun', { order, ...begun(false) }, ['continueChange', 'abandonChange']],
-    ['served', { order, ...begun(true) }, null],
+    ['uncommitted', { order }, ['continueChange', 'abandonChange']],
+    ['uncommitted', { order, ...begun(false) }, ['continueChange', 'abandonChange']],
+    ['committed', { order, ...begun(true) }, null],
     ['abandoning', { order: { ...order, abandon: 'abandoning' } }, ['abandonChange']],
-    ['abandoned', { order: { ...order, abandon: 'abandoned' } }, null],
-  ] as const)('at the stage %s, is in the way of every change or of none', (stage, cluster, remedies) => {
+    [undefined, { order: { ...order, abandon: 'abandoned' } }, null],
+  ] as const)('in the state %s, is in the way of every change or of none', (state, cluster, remedies) => {
     const status = statusOf(cluster);
-    expect(unfinishedReseed(status.cluster)?.stage).toBe(stage);
+    expect(unfinishedAttempt(status.cluster)?.state).toBe(state);
     expect(hintsOf(blockingChangeAdvice(status))).toEqual(remedies);
   });
 

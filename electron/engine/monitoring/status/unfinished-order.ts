@@ -4,17 +4,16 @@ import type { ReseedCommand } from '../../../contract/model/reseed-command.ts';
 import { formatZonedTime } from '../../../shared/times.ts';
 import { type Advice, advice, joinAdvice } from '../../state/failures/pure/advice.ts';
 import { committedGenerationOf } from '../../state/store/pure/generation-order.ts';
-import { type PairedCluster, successorOf } from '../../state/store/pure/pairs.ts';
-import { type ReseededCluster, unfinishedReseed } from '../../state/store/pure/reseed-states.ts';
+import { successorOf } from '../../state/store/pure/pairs.ts';
+import { type ReseededCluster, unfinishedAttempt } from '../../state/store/pure/reseed-states.ts';
 import type { ClusterStatus } from './cluster-status.ts';
-
-type Cluster = ReseededCluster & PairedCluster & { readonly name: string };
 
 const words: Readonly<Record<ReseedCommand['kind'], readonly [what: string, effect: string]>> = {
   restore: ['A restore', 'replaces all keys with the keys in the backup'],
   undoRestore: ['A rollback to earlier data', 'replaces all keys with the earlier keys'],
   recover: ['A recovery', 'lets the remaining nodes serve the recovered data'],
 };
+const STANDBY_WORDS = ['The change to a standby', "replaces all keys with the source's"];
 
 /** Why an attempt cannot be abandoned. `isCertain`: it has committed. */
 export function describeAbandonRefusal(cluster: string, isCertain: boolean): string {
@@ -26,72 +25,53 @@ export function continueInsteadAdvice(cluster: string, command: ReseedCommand): 
   return advice(text, { kind: 'continueChange', cluster, command });
 }
 
-/** The state of an unfinished restore or recovery, with its remedies. null: there is none, or it still runs. */
-export function describeUnfinishedReseed(cluster: Cluster): Advice | null {
-  const found = unfinishedReseed(cluster);
-  if (found === null || cluster.lifecycle === 'provisioning' || cluster.lifecycle === 'destroying') return null;
-  const { kind, stage, sinceUnixMs, command } = found;
-  const isStandby = command.kind === 'restore' && command.isStandby;
-  const [what, effect] = isStandby ? ['The change to a standby', "replaces all keys with the source's"] : words[kind];
-  const ofTime = `${what} (${formatZonedTime(sinceUnixMs, 'UTC')})`;
-  const remedy = (to: Remedy['kind']) => ({ kind: to, cluster: cluster.name });
-  const [abandon, apply] = [remedy('abandonChange'), remedy('applyPlan')];
-  const left = `${ofTime} did not finish`;
-  const goOn = { kind: 'continueChange', cluster: cluster.name, command } as const;
-  // A cluster that was replaced meanwhile refuses a restore, because that would open a second side.
-  const successor = isStandby || kind === 'recover' ? undefined : successorOf(cluster);
-  switch (stage) {
-    case 'served':
-      return advice(
-        `${left}, but its nodes have already served clients. Continue it or apply the plan: both options keep their writes.`,
-        goOn,
-        apply,
-      );
-    case 'abandoning':
-      return advice(`${ofTime} is partly abandoned. Abandon it again to finish.`, abandon);
-    case 'abandoned':
-      return advice(
-        `${ofTime} was abandoned while a host was not responding, so the node on that host cannot start. Abandon the change again when the host is back.`,
-        abandon,
-      );
-    default:
-      if (cluster.order?.cannotBeAbandoned) return advice(`${left}. Continue it, which ${effect}.`, goOn);
-      if (successor)
-        return advice(`${left}, and cannot continue because ${successor.name} has taken over. Abandon it.`, abandon);
-      return advice(
-        `${left}. Continue it, which ${effect}. Or abandon it, so that the nodes start with their previous data.`,
-        goOn,
-        abandon,
-      );
-  }
-}
-
 /**
- * What the status advises, and why an abandonment is refused (null: it is not). Unlike `describeUnfinishedReseed`, this
- * uses the samples, which show a write shortly before the store records it.
+ * What the status advises, and why an abandonment is refused (null: it is not). null: no restore or recovery is
+ * unfinished, or it still runs. The members' samples show a commit shortly before the store records it.
  */
-export function assessUnfinishedReseed(
+export function assessAttempt(
   status: Pick<ClusterStatus, 'cluster' | 'members'>,
 ): { said: Advice; refusal: Advice | null } | null {
   const { cluster, members } = status;
-  const [found, said] = [unfinishedReseed(cluster), describeUnfinishedReseed(cluster)];
-  if (found === null || said === null) return null;
-  const { stage, command } = found;
+  if (cluster.order === undefined || isBusy(cluster)) return null;
+  const { command, generation } = cluster.order;
+  const isStandby = command.kind === 'restore' && command.isStandby;
+  const [what, effect] = isStandby ? STANDBY_WORDS : words[command.kind];
+  const ofTime = `${what} (${formatZonedTime(generation.startedAtUnixMs, 'UTC')})`;
+  const left = `${ofTime} did not finish`;
+  const abandon = { kind: 'abandonChange', cluster: cluster.name } as const;
+  const goOn = { kind: 'continueChange', cluster: cluster.name, command } as const;
+  const offering = (text: string, ...remedies: Remedy[]) => ({ said: advice(text, ...remedies), refusal: null });
+  const refusal = (isCertain: boolean) =>
+    joinAdvice([describeAbandonRefusal(cluster.name, isCertain), continueInsteadAdvice(cluster.name, command)]);
+
+  const attempt = unfinishedAttempt(cluster);
+  if (attempt === null)
+    return offering(
+      `${ofTime} was abandoned while a host was not responding, so the node on that host cannot start. Abandon the change again when the host is back.`,
+      abandon,
+    );
+  const { state, hasBegun } = attempt;
+  if (state === 'abandoning') return offering(`${ofTime} is partly abandoned. Abandon it again to finish.`, abandon);
+  if (state === 'committed') {
+    const text = `${left}, but its nodes have already served clients. Continue it or apply the plan: both options keep their writes.`;
+    return { said: advice(text, goOn, { kind: 'applyPlan', cluster: cluster.name }), refusal: refusal(true) };
+  }
   const samples = members.flatMap(({ sample }) => sample ?? []);
-  const hasCommitted =
-    stage === 'served' || (stage === 'begun' && committedGenerationOf(cluster, samples) === cluster.generation?.number);
-  if (hasCommitted || cluster.order?.cannotBeAbandoned) {
-    const refusal = joinAdvice([
-      describeAbandonRefusal(cluster.name, hasCommitted),
-      continueInsteadAdvice(cluster.name, command),
-    ]);
-    return { said: hasCommitted && stage === 'begun' ? refusal : said, refusal };
-  }
-  if (stage === 'begun' && isHeldBack(status)) {
-    const text = `${words[found.kind][0]} did not finish, and former members have returned with data that may be newer. Abandon it, so that the nodes start with their previous data.`;
-    return { said: advice(text, { kind: 'abandonChange', cluster: cluster.name }), refusal: null };
-  }
-  return { said, refusal: null };
+  if (hasBegun && committedGenerationOf(cluster, samples) === generation.number)
+    return { said: refusal(true), refusal: refusal(true) };
+  const continuing = `${left}. Continue it, which ${effect}.`;
+  if (state === 'unknown') return { said: advice(continuing, goOn), refusal: refusal(false) };
+  if (hasBegun && isHeldBack(status))
+    return offering(
+      `${words[command.kind][0]} did not finish, and former members have returned with data that may be newer. Abandon it, so that the nodes start with their previous data.`,
+      abandon,
+    );
+  // A cluster that was replaced meanwhile refuses a restore, because that would open a second side.
+  const successor = isStandby || command.kind === 'recover' ? undefined : successorOf(cluster);
+  return successor
+    ? offering(`${left}, and cannot continue because ${successor.name} has taken over. Abandon it.`, abandon)
+    : offering(`${continuing} Or abandon it, so that the nodes start with their previous data.`, goOn, abandon);
 }
 
 /** The recovered nodes refuse writes, because the majority that was taken for lost has returned. */
@@ -103,8 +83,12 @@ export function isHeldBack({ cluster, members }: Pick<ClusterStatus, 'cluster' |
   );
 }
 
-/** Like `describeUnfinishedReseed`, but only while nodes are kept from starting on their data. */
-export function unfinishedGenerationAdvice(cluster: Cluster): Advice | null {
-  const stage = unfinishedReseed(cluster)?.stage;
-  return stage === 'served' || stage === 'abandoned' ? null : describeUnfinishedReseed(cluster);
+/** An interrupted attempt that has not committed keeps the nodes from starting on their data. */
+export function isBlockedByAttempt(cluster: ReseededCluster): boolean {
+  const attempt = unfinishedAttempt(cluster);
+  return attempt !== null && attempt.state !== 'committed' && !isBusy(cluster);
+}
+
+function isBusy({ lifecycle }: ReseededCluster): boolean {
+  return lifecycle === 'provisioning' || lifecycle === 'destroying';
 }

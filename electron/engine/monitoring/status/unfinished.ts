@@ -25,11 +25,11 @@ import { isMissingVoter } from './lost-quorum.ts';
 import type { MemberStatus } from './member-status.ts';
 import { adviceWhileMissing, nextStepsOf } from './next-steps.ts';
 import type { DesiredMember } from './observed-cluster.ts';
-import { assessUnfinishedReseed, unfinishedGenerationAdvice } from './unfinished-order.ts';
+import { assessAttempt, isBlockedByAttempt } from './unfinished-order.ts';
 import { isRunningRival } from '../../state/store/pure/generation-order.ts';
 import {
   isUnprovenGeneration,
-  unfinishedReseed,
+  unfinishedAttempt,
   nodesAwaitingDataRollback,
 } from '../../state/store/pure/reseed-states.ts';
 
@@ -161,20 +161,20 @@ const RESEEDS = { restore: 'a restore', undoRestore: 'a rollback to earlier data
 
 function reseed(status: ClusterStatus): UnfinishedWork[] {
   const { cluster, members, leaving, hosts } = status;
-  const [found, assessed] = [unfinishedReseed(cluster), assessUnfinishedReseed(status)];
-  if (found === null || assessed === null) return [];
-  const { kind, stage } = found;
+  const assessed = assessAttempt(status);
+  if (cluster.order === undefined || assessed === null) return [];
+  const { kind } = cluster.order.command;
   const { said, refusal } = assessed;
   const clause = `${RESEEDS[kind]} did not finish`;
   const work = { kind: 'reseed', clause, advice: said, stays: refusal ? [refusal] : [] } as const;
   const waiting = [...members, ...leaving].filter(({ nodeId }) => nodesAwaitingDataRollback(cluster).includes(nodeId));
-  if (stage === 'abandoned' && waiting.length > 0 && !waiting.some(({ hostId }) => hosts.get(hostId)?.agentConnected))
-    return all('waiting', clause, [said]);
+  const areAway = waiting.length > 0 && !waiting.some(({ hostId }) => hosts.get(hostId)?.agentConnected);
+  if (areAway && unfinishedAttempt(cluster) === null) return all('waiting', clause, [said]);
   return [
     {
       ...work,
       stored: storedAs(status, kind === 'recover' ? 'clusterRecover' : 'clusterRestore'),
-      isBlocking: unfinishedGenerationAdvice(cluster) !== null,
+      isBlocking: isBlockedByAttempt(cluster),
       ifAbandoned:
         'The nodes start with their previous data. If a write to the new data has been accepted by then, nothing is abandoned.',
     },
@@ -183,7 +183,7 @@ function reseed(status: ClusterStatus): UnfinishedWork[] {
 
 function apply(status: ClusterStatus): UnfinishedWork[] {
   const { name: cluster, lifecycle, lastApplied } = status.cluster;
-  if (lifecycle !== 'incomplete' || (unfinishedReseed(status.cluster)?.stage ?? 'abandoned') !== 'abandoned') return [];
+  if (lifecycle !== 'incomplete' || unfinishedAttempt(status.cluster) !== null) return [];
   const stored = storedAs(status, 'clusterCreate');
   const [clause, goOn] =
     stored?.order?.kind === 'abandonChange'

@@ -162,7 +162,7 @@ const reseedOrderSchema = z.object({
     unmanaged: z.array(memberAddressSchema).optional(),
     nodes: z.array(storedMemberSchema.omit({ clusterId: true, hostId: true })),
   }),
-  /** See `ReseedStage`. */
+  /** `abandoned`: the old data is back, except on the `fenced` nodes, whose hosts did not answer. */
   abandon: z.enum(['abandoning', 'abandoned']).optional(),
 });
 export type StoredReseedRequest = z.infer<typeof reseedOrderSchema>;

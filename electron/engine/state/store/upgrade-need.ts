@@ -1,6 +1,5 @@
 import { isUnsupportedRelease, type UpgradeNeed, upgradeNeedFor } from '../../migrations/minimum-release.ts';
 import { reseedWithoutRequest } from '../../migrations/unfinished-reseed.ts';
-import { unfinishedReseed } from './pure/reseed-states.ts';
 import type { StoredCluster } from './records.ts';
 import type { FleetStore } from './store.ts';
 
@@ -18,7 +17,7 @@ export function upgradeNeedOf(
 /** These changes can only be finished by asking the running nodes. */
 function blockingChange(store: Store, cluster: StoredCluster): string | null {
   if (cluster.lifecycle === 'destroying') return 'its destruction';
-  const reseed = unfinishedReseed(cluster)?.kind ?? reseedWithoutRequest(cluster);
+  const reseed = cluster.order?.command.kind ?? reseedWithoutRequest(cluster);
   if (reseed !== null) return reseed === 'recover' ? 'a recovery' : 'a restore';
   const isOfMembers = store.listUnfinishedChanges(cluster.clusterId).some(({ kind }) => kind === 'membersChange');
   return isOfMembers ? 'a membership change' : null;

@@ -8,7 +8,7 @@ import type { Operation } from '../../../../contract/model/model.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { describeRivalGeneration } from '../../../monitoring/status/generations.ts';
 import { committedGenerationOf } from '../../../state/store/pure/generation-order.ts';
-import { isUnprovenGeneration, unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
+import { isUnprovenGeneration, unfinishedAttempt } from '../../../state/store/pure/reseed-states.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import { generationOf, type StoredCluster } from '../../../state/store/records.ts';
 import type { ClusterRecordSyncer } from '../../sharing/adoption/follower.ts';
@@ -71,7 +71,7 @@ export class FormerMemberMonitor {
   #discardUnneededInputs(cluster: StoredCluster): void {
     const { nodes, seeds, background } = this.#deps;
     const { clusterId } = cluster;
-    if ((unfinishedReseed(cluster)?.stage ?? 'abandoned') !== 'abandoned') this.#withoutInputs.delete(clusterId);
+    if (unfinishedAttempt(cluster) !== null) this.#withoutInputs.delete(clusterId);
     else if (!this.#withoutInputs.has(clusterId) && isServing(nodes.status(clusterId)) === true) {
       this.#withoutInputs.add(clusterId);
       background.start("delete a recovery's copies", () => seeds.discardInputs(clusterId));

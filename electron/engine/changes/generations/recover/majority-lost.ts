@@ -5,13 +5,14 @@ import { pingHostScript } from '../../../hosts/port/probes.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { isHeldBack } from '../../../monitoring/status/unfinished-order.ts';
 import { committedGenerationOf } from '../../../state/store/pure/generation-order.ts';
-import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
+import { unfinishedAttempt } from '../../../state/store/pure/reseed-states.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
 import type { ClusterStepContext } from '../../install/cluster/rollout.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 import { previewAgainAdvice } from '../../runner/data-consent.ts';
+import { judgeRerun } from '../steps/attempt.ts';
 import { probeClientPorts } from './ask-ports.ts';
 
 /** A slower host is still detected by probing its client port. */
@@ -23,14 +24,14 @@ export async function refuseIfMajorityReturned(
   lost: readonly StoredMember[],
 ): Promise<void> {
   const cluster = deps.store.cluster(clusterId);
-  const stage = unfinishedReseed(cluster)?.stage;
-  const isBegun = cluster.lifecycle === 'provisioning' && stage !== 'stopping';
+  const isStopping = unfinishedAttempt(cluster)?.hasBegun === false;
+  const isBegun = cluster.lifecycle === 'provisioning' && !isStopping;
   const samples = deps.nodes.status(clusterId).members.flatMap(({ sample }) => sample ?? []);
   const hasServed = committedGenerationOf(cluster, samples) === generationOf(cluster);
   if (isBegun && hasServed) return;
   const signs = await signsOfLife(deps, cluster, { lost, signal: run.signal });
   // An attempt that has stopped some nodes must be replaced, even if the others have a quorum.
-  const isRunning = hasServed && cluster.lifecycle !== 'provisioning' && stage !== 'stopping';
+  const isRunning = hasServed && cluster.lifecycle !== 'provisioning' && !isStopping;
   if (isRunning && isServing(deps.nodes.status(clusterId)) === true) signs.push(`${cluster.name} has a quorum again`);
   if (isBegun && signs.length === 0 && isHeldBack(deps.nodes.status(clusterId)))
     signs.push('former members have returned');
@@ -39,7 +40,7 @@ export async function refuseIfMajorityReturned(
     kind: 'consentOutdated',
     message: `The recovery was accepted without ${formatList(lost.map(({ name }) => name)) || 'a quorum'}, but ${formatList(signs)}. ${isBegun ? 'The recovered data has received no writes.' : 'No data was changed.'}`,
     ...asNextStep(
-      isBegun && !cluster.order?.cannotBeAbandoned
+      isBegun && judgeRerun(cluster, 'abandon') === 'discards'
         ? abandonRecoveryAdvice(cluster.name)
         : previewAgainAdvice(cluster.name),
     ),

@@ -16,7 +16,7 @@ import { takeBackup } from '../../../backups/take-backup.ts';
 import { keepInputs } from '../data-folders/kept-inputs.ts';
 import { writeSalvagedSnapshot } from '../data-folders/salvage.ts';
 import { describeSkippedRolloutHosts } from '../steps/left-out.ts';
-import { classifyAttempt, generationsOn, hasBegunGeneration } from '../steps/attempt.ts';
+import { generationsOn } from '../steps/attempt.ts';
 import * as phases from '../steps/phases.ts';
 import { bumpSeedRevision } from '../steps/revision.ts';
 import { fenceOutdatedNode } from '../steps/fence-outdated.ts';
@@ -41,6 +41,7 @@ import type { RecoveryFacts } from './facts.ts';
 import { CHOSEN } from './pure/held-values.ts';
 import type { SurveyedNode } from '../data-folders/find-disks.ts';
 import { findSurvivingData, type SurvivingData } from './remains.ts';
+import { commitSeenByRecovery } from './unfinished.ts';
 import { isRiskAccepted, type PlannedRisk } from '../../runner/risks.ts';
 
 const READ_AGAIN = { ...CLUSTER_WIDE_STEP, step: 'Read the disks again' };
@@ -101,14 +102,11 @@ const LAST_STEPS: readonly ClusterStep[] = [
 ];
 
 function recoveryOf(facts: RecoveryFacts, survivors: readonly SurveyedNode[]): Recovery {
-  const { cluster, nodes, served } = facts;
+  const { nodes } = facts;
   const others = nodes.filter((node) => !survivors.includes(node));
-  const { kind } = classifyAttempt(cluster, nodes);
-  // An abandonment reads only the last attempt's founders.
-  const leavesFounderOut = hasBegunGeneration(cluster) && others.some(({ member }) => !member.isLeaving);
   return {
     command: { kind: 'recover', without: [...facts.without] },
-    replaces: served === 'yes' && hasBegunGeneration(cluster) ? 'committed' : leavesFounderOut ? 'unknown' : kind,
+    seen: commitSeenByRecovery(facts, others),
     above: Math.max(1, ...generationsOn(nodes).map(({ number }) => number)),
     hosts: survivors.map(({ member, host }) => ({ hostId: member.hostId, name: host })),
     nodeIds: survivors.map(({ member }) => member.nodeId),

@@ -1,21 +1,18 @@
 /** Recovers a cluster from a lost majority, with the nodes and disks that are left. */
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { RecoveryRequest, RecoveryPreview } from '../../../../contract/changes/recovery.ts';
-import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
-import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import { asNextStep } from '../../../state/failures/pure/advice.ts';
+import { FailureError } from '../../../state/failures/failure.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
 import { installRuntime } from '../data-folders/install-runtime.ts';
 import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { listDataFolders } from '../data-folders/salvage-scripts.ts';
-import { abandonReseedUnderLock, reseedPlanDefaults } from '../steps/stored-order.ts';
+import { reseedPlanDefaults } from '../steps/stored-order.ts';
 import { mapHostsInParallel } from '../../install/cluster/all-hosts.ts';
 import { startNodes } from '../../install/cluster/phases.ts';
 import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../../install/cluster/rollout.ts';
 import { staleClusterRecordAdvice } from '../../sharing/record/shared-record.ts';
 import { planChange, previewOfPlan, refusalError } from '../../runner/admission.ts';
 import type { Change } from '../../runner/change.ts';
-import { previewAgainAdvice } from '../../runner/data-consent.ts';
 import { dataLossReportOf } from './account.ts';
 import { recoveryConsentOf } from './consent.ts';
 import { describeDropped } from './dropped.ts';
@@ -91,7 +88,7 @@ export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningDeps> = {
           : [...lossRisks(facts, verdict), ...unseenCommitRisks(facts), ...ofMemory, ...head.risks],
       steps: steps.map((step) => (!continues && needsLostMajority(step) ? { ...step, checkConsent } : step)),
       outcome,
-      onFailure: async (work, error) => abandonIfReturned(work, await reseedPlanDefaults.onFailure(work, error)),
+      onFailure: reseedPlanDefaults.onFailure,
     };
   },
 };
@@ -171,21 +168,6 @@ function lossRisks({ cluster }: RecoveryFacts, { losesAll, dropped }: RecoveryVe
       ? `Bring back a disk that has the missing data, or accept the loss${losesAll ? ' and restore a backup afterwards' : ''}.`
       : "Accept the loss. The nodes' old data stays on their hosts.";
   return [{ kind: 'loss', text: [...ofAll, ...describeDropped(dropped)].join(' '), ifRefused: { nextStep } }];
-}
-
-/**
- * Abandons the recovery if the lost majority has returned, because a single write to the recovered nodes would
- * supersede that majority.
- */
-async function abandonIfReturned(work: ClusterStepContext, cause: unknown): Promise<unknown> {
-  const cluster = work.deps.store.cluster(work.cluster.clusterId);
-  const failure = failureOf(cause);
-  if (failure.kind !== 'consentOutdated' || !cluster.order || unfinishedReseed(cluster)?.stage !== 'begun')
-    return cause;
-  const outcome = await abandonReseedUnderLock(work, cluster.order).catch(() => null);
-  if (outcome === null) return cause;
-  const message = `${failure.message} ${outcome}`;
-  return new FailureError({ ...failure, message, ...asNextStep(previewAgainAdvice(cluster.name)) }, { cause });
 }
 
 /**

@@ -3,7 +3,7 @@ import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { remediesOf } from '../../../state/failures/pure/advice.ts';
 import { type DiskExample, interruptedAttempt, surveyedNodes } from '../steps/attempt-under-test.ts';
-import { unfinishedReseedRefusals, unseenCommitRisks } from './unfinished.ts';
+import { commitSeenByRecovery, unfinishedReseedRefusals, unseenCommitRisks } from './unfinished.ts';
 
 interface Situation {
   readonly order?: object;
@@ -50,4 +50,14 @@ it.for<[Record<number, DiskExample>, number]>([
   expect(unseenCommitRisks({ cluster: interruptedAttempt(), nodes: surveyedNodes(disks), served: 'no' })).toHaveLength(
     count,
   );
+});
+
+it('an attempt has not committed because one that it replaced has', () => {
+  const first = interruptedAttempt();
+  const generation = { number: 3, startedAtUnixMs: 2, nextMemberSlot: 6 };
+  const beginnings = first.beginnings?.flatMap((start) => [start, { ...start, generation: 3 }]);
+  const cluster = { ...interruptedAttempt({ generation, earlierIds: ['c-1/2/1'] }), generation, beginnings };
+  const nodes = surveyedNodes({ 1: { chosenUpTo: 41 } });
+  expect(commitSeenByRecovery({ cluster, nodes, served: 'no' })).toBe('unknown');
+  expect(commitSeenByRecovery({ cluster: first, nodes, served: 'yes' })).toBe('committed');
 });

@@ -1,45 +1,53 @@
-/** Decides what a recovery does about a restore or recovery that is unfinished. Pure. */
+/** What a recovery finds of an unfinished restore or recovery, and its objections to replacing that. Pure. */
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { isSameReseedCommand } from '../../../../contract/model/reseed-command.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
-import { assessUnfinishedReseed, isHeldBack } from '../../../monitoring/status/unfinished-order.ts';
-import { unfinishedReseed, nodesAwaitingDataRollback } from '../../../state/store/pure/reseed-states.ts';
+import { assessAttempt, isHeldBack } from '../../../monitoring/status/unfinished-order.ts';
+import {
+  type CommitState,
+  nodesAwaitingDataRollback,
+  unfinishedAttempt,
+} from '../../../state/store/pure/reseed-states.ts';
 import { type Advice, joinAdvice } from '../../../state/failures/pure/advice.ts';
 import type { PlannedRisk } from '../../runner/risks.ts';
 import type { SurveyedNode } from '../data-folders/find-disks.ts';
-import { classifyAttempt, hasBegunGeneration } from '../steps/attempt.ts';
+import { classifyAttempt, hasBegunGeneration, judgeRerun, type Rerun } from '../steps/attempt.ts';
 import type { RecoveryFacts } from './facts.ts';
 import { abandonRecoveryAdvice } from './majority-lost.ts';
 
-type Facts = Pick<RecoveryFacts, 'cluster' | 'nodes' | 'status' | 'served' | 'serving' | 'without'>;
+type Evidence = Pick<RecoveryFacts, 'cluster' | 'nodes' | 'served'>;
+type Facts = Evidence & Pick<RecoveryFacts, 'status' | 'serving' | 'without'>;
 
-/** The same recovery has committed, and its nodes serve, so only the last steps are left. */
-export function isOnlyFinishing({ cluster, status, served, without }: Facts): boolean {
-  const { command, stage } = unfinishedReseed(cluster) ?? {};
-  if (command === undefined || !isSameReseedCommand(command, { kind: 'recover', without: [...without] })) return false;
-  return (stage === 'begun' || stage === 'served') && served === 'yes' && isServing(status) === true;
+/** `leftOut`: the nodes that the new attempt does not take over. */
+export function commitSeenByRecovery(
+  { cluster, nodes, served }: Evidence,
+  leftOut: readonly SurveyedNode[] = [],
+): CommitState {
+  const isBegun = hasBegunGeneration(cluster);
+  if (isBegun && served === 'yes') return 'committed';
+  // An abandonment reads only the last attempt's founders.
+  if (isBegun && leftOut.some(({ member }) => !member.isLeaving)) return 'unknown';
+  return classifyAttempt(cluster, nodes).seen === 'uncommitted' ? 'uncommitted' : 'unknown';
 }
 
-/** A new recovery takes the place of this attempt, whether or not its nodes have a quorum. */
-export function replacesAttempt({ cluster, served }: Pick<Facts, 'cluster' | 'served'>): boolean {
-  const stage = unfinishedReseed(cluster)?.stage;
-  return stage === 'stopping' || (stage === 'begun' && served !== 'yes');
+export function recoveryRerunOf(facts: Facts): Rerun {
+  const evidence = { seen: commitSeenByRecovery(facts), lacksQuorum: isServing(facts.status) !== true };
+  return judgeRerun(facts.cluster, { kind: 'recover', without: [...facts.without] }, evidence);
 }
 
 /** Empty: the recovery may run. */
 export function unfinishedReseedRefusals(facts: Facts): Advice[] {
   const { cluster, nodes, status, serving } = facts;
-  const { kind, stage } = unfinishedReseed(cluster) ?? {};
-  const said = [assessUnfinishedReseed({ ...status, cluster })?.said ?? []].flat();
+  const said = [assessAttempt({ ...status, cluster })?.said ?? []].flat();
   const isUsable = ({ trouble, isWritable }: SurveyedNode) => trouble === null && isWritable;
   const waiting = nodes.filter(({ member }) => nodesAwaitingDataRollback(cluster).includes(member.nodeId));
-  if (stage === 'abandoning' || waiting.some(isUsable)) return said;
-  if (stage !== 'stopping' && stage !== 'begun') return [];
-  const canAbandon = classifyAttempt(cluster, nodes).kind === 'uncommitted';
-  if (kind !== 'recover') {
+  if (recoveryRerunOf(facts) === 'refused' || waiting.some(isUsable)) return said;
+  const attempt = unfinishedAttempt(cluster);
+  if (attempt === null || attempt.state === 'committed') return [];
+  const canAbandon = judgeRerun(cluster, 'abandon', classifyAttempt(cluster, nodes)) === 'discards';
+  if (attempt.command.kind !== 'recover') {
     // A restore that has lost a node may be impossible to finish.
     const isWhole = nodes.every((node) => node.member.isLeaving || (isUsable(node) && node.disks.length > 0));
-    return (stage === 'stopping' ? canAbandon : isWhole) ? said : [];
+    return (attempt.hasBegun ? isWhole : canAbandon) ? said : [];
   }
   // Abandoning does not interrupt the nodes that serve clients again.
   const isOldQuorumBack = !hasBegunGeneration(cluster) && isServing(status) === true;
@@ -51,11 +59,7 @@ export function unfinishedReseedRefusals(facts: Facts): Advice[] {
 }
 
 /** An attempt may have committed just before its console died, and only the disks of its founders can show that. */
-export function unseenCommitRisks({
-  cluster,
-  nodes,
-  served,
-}: Pick<Facts, 'cluster' | 'nodes' | 'served'>): PlannedRisk[] {
+export function unseenCommitRisks({ cluster, nodes, served }: Evidence): PlannedRisk[] {
   const founders = nodes.filter(({ member }) => !member.isLeaving);
   const isRead = ({ trouble, isEmptied }: SurveyedNode) => trouble === null && !isEmptied;
   if (served === 'yes' || !hasBegunGeneration(cluster) || founders.some(isRead)) return [];

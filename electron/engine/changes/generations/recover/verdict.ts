@@ -4,7 +4,7 @@ import { generationIdOf, parseGenerationId } from '../../../../../cluster-node/s
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { RecoveredNode } from '../../../../contract/changes/recovery.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
-import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
+import { unfinishedAttempt } from '../../../state/store/pure/reseed-states.ts';
 import { type Advice, advice, joinAdvice } from '../../../state/failures/pure/advice.ts';
 import { generationOf, sharesPort } from '../../../state/store/records.ts';
 import { settingRisks } from '../../install/cluster/new-settings.ts';
@@ -15,7 +15,7 @@ import { adviceOnDropped, type Dropped } from './dropped.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { SurveyedNode } from '../data-folders/find-disks.ts';
 import { rivalGenerationSince } from './remains.ts';
-import { isOnlyFinishing, replacesAttempt, unfinishedReseedRefusals } from './unfinished.ts';
+import { recoveryRerunOf, unfinishedReseedRefusals } from './unfinished.ts';
 
 export interface RecoveryVerdict {
   /** The run only finishes a recovery that has committed. */
@@ -31,7 +31,7 @@ export interface RecoveryVerdict {
 export function recoveryVerdictOf(facts: RecoveryFacts): RecoveryVerdict {
   const nodes = facts.nodes.map((node) => nodeOf(node, facts));
   const behind = facts.behind ? [facts.behind] : [];
-  if (isOnlyFinishing(facts)) {
+  if (recoveryRerunOf(facts) === 'continues') {
     const shown = facts.nodes.map((node) => finishedNodeOf(node, facts));
     return { continues: true, nodes: shown, refusals: behind, warnings: [], dropped: [], losesAll: false };
   }
@@ -73,7 +73,7 @@ function mayGoOn(node: SurveyedNode, facts: RecoveryFacts): boolean {
   // An attempt that has not committed has removed nobody.
   const isMember = (one: SurveyedNode) =>
     !one.member.isLeaving ||
-    (cluster.order !== undefined && replacesAttempt(facts) && wasMemberBefore(cluster.order, one));
+    (cluster.order !== undefined && recoveryRerunOf(facts) === 'replaces' && wasMemberBefore(cluster.order, one));
   // A former member may hold the only copy of some writes. It rejoins only if no member survives.
   const isNeeded = isMember(node) || nodes.every((one) => !isMember(one) || !isFit(one, without));
   return isNeeded && isFit(node, without);
@@ -123,7 +123,7 @@ function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): 
   const { cluster, status, serving, nodes } = facts;
   const { name } = cluster;
   if (cluster.lifecycle === 'destroying') return [`${name} is partly destroyed.`];
-  const isReplacing = replacesAttempt(facts);
+  const isReplacing = recoveryRerunOf(facts) === 'replaces';
   if (isServing(status) === true && !isReplacing) {
     const replace = advice('Replace the nodes that are lost.', { kind: 'replaceNode', cluster: name });
     const isWhole = status.working.length === status.voters.length;
@@ -196,8 +196,9 @@ function renewal({ cluster: { name } }: RecoveryFacts, when: 'first' | 'afterwar
 }
 
 function restoreWarnings({ cluster, generation }: RecoveryFacts): Advice[] {
-  const { kind, stage } = unfinishedReseed(cluster) ?? {};
-  if (kind === 'recover' || stage !== 'begun' || generation < generationOf(cluster)) return [];
+  const attempt = unfinishedAttempt(cluster);
+  if (!attempt?.hasBegun || attempt.state === 'committed' || attempt.command.kind === 'recover') return [];
+  if (generation < generationOf(cluster)) return [];
   const text = `This continues with the data of the interrupted restore. The earlier data on the disks is set aside, and you can roll back to it afterwards.`;
   return [advice(text, { kind: 'showSetAside', cluster: cluster.name })];
 }

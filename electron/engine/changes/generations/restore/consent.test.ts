@@ -1,65 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { consentToDataLoss } from '../../../../contract/changes/consent.ts';
-import { unfinishedGenerationAdvice } from '../../../monitoring/status/unfinished-order.ts';
-import type { StoredCluster } from '../../../state/store/records.ts';
 import { dataChangeSinceConsent } from '../../runner/data-consent.ts';
-import {
-  judgeRestoreCommand,
-  pendingUndoGeneration,
-  type RestoreCommand,
-  describeNodesKeepingOldData,
-} from './consent.ts';
-
-const generation = { number: 3, startedAtUnixMs: 1, nextMemberSlot: 4 };
-const restore = { kind: 'restore', file: '/night.backup', sha256: 'a', revisionBump: 1 } as const;
-const undo = { kind: 'undoRestore', generation: 1, revisionBump: 1 } as const;
-
-/** `hasServed` null: the generation has not begun. */
-function interrupted(command: RestoreCommand, hasServed: boolean | null): StoredCluster {
-  const beginnings = [{ kind: command.kind, hasServed, beganAtUnixMs: 1, seed: { sha256: 'a', isPlanted: false } }];
-  return {
-    name: 'orders',
-    lifecycle: 'incomplete',
-    order: { command, generation, fenced: [] },
-    ...(hasServed !== null && { generation, beginnings }),
-  } as unknown as StoredCluster;
-}
-
-function judged(cluster: StoredCluster, command: RestoreCommand): string {
-  const { continues, isAnother } = judgeRestoreCommand(cluster, command);
-  return isAnother && unfinishedGenerationAdvice(cluster) ? 'refused' : continues ? 'continues' : 'begins';
-}
-
-describe('a restore beside an unfinished one', () => {
-  const others = [{ ...restore, sha256: 'b' }, { ...restore, revisionBump: 2 }, undo];
-
-  it('continues it only with the same backup, under whatever name', () => {
-    for (const hasServed of [false, true])
-      expect(judged(interrupted(restore, hasServed), { ...restore, file: '/copy.backup' })).toBe('continues');
-    expect(judged(interrupted(restore, null), restore)).toBe('begins');
-  });
-
-  it('is refused with other arguments until the first has served', () => {
-    for (const hasServed of [null, false])
-      expect(others.map((one) => judged(interrupted(restore, hasServed), one))).toEqual(others.map(() => 'refused'));
-    expect(others.map((one) => judged(interrupted(restore, true), one))).toEqual(others.map(() => 'begins'));
-  });
-
-  it('does not continue a request that is being abandoned or was abandoned', () => {
-    const givenUp = (abandon: 'abandoning' | 'abandoned') => {
-      const cluster = interrupted(undo, false);
-      return { ...cluster, order: cluster.order && { ...cluster.order, abandon } };
-    };
-    expect(judged(givenUp('abandoning'), undo)).toBe('refused');
-    expect(pendingUndoGeneration(givenUp('abandoned'))).toBeNull();
-  });
-
-  it('rolls back to the requested generation, not to the data that the first run set aside', () => {
-    expect([pendingUndoGeneration(interrupted(undo, true)), pendingUndoGeneration(interrupted(restore, true))]).toEqual(
-      [1, null],
-    );
-  });
-});
+import { describeNodesKeepingOldData } from './consent.ts';
 
 describe('the consent to a restore', () => {
   const accepted = { generation: 1, source: 'a', nodeIds: ['n-1', 'n-2'], away: ['db3'], continues: false };

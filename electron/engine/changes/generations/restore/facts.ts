@@ -3,8 +3,8 @@
 import type { KeyChangeCounts, InPlaceRestoreRequest } from '../../../../contract/changes/restore.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { blockingReseedAdvice } from '../../../monitoring/status/unfinished.ts';
-import { describeUnfinishedReseed } from '../../../monitoring/status/unfinished-order.ts';
-import { unfinishedReseed, nodesAwaitingDataRollback } from '../../../state/store/pure/reseed-states.ts';
+import { assessAttempt } from '../../../monitoring/status/unfinished-order.ts';
+import { unfinishedAttempt, nodesAwaitingDataRollback } from '../../../state/store/pure/reseed-states.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import type { Advice } from '../../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster, type StoredHost, type StoredMember } from '../../../state/store/records.ts';
@@ -14,7 +14,7 @@ import { catchRefusal } from '../../runner/admission.ts';
 import { refuseIfUnfinished, unfinishedChangeError } from '../../runner/conflicts.ts';
 import { awaitHostReports } from '../../runner/follow.ts';
 import { nodesStoppedOnPurpose } from '../../runner/stopped-nodes.ts';
-import { judgeRestoreCommand, pendingUndoGeneration } from './consent.ts';
+import { judgeRerun } from '../steps/attempt.ts';
 import { restoreSourceFromBackup } from './from-backup.ts';
 import { restoreSourceFromOldGeneration } from './from-set-aside.ts';
 import { answeringNodes, fetchRestoreImpact, isAuthMarkedOnHosts } from './present-data.ts';
@@ -73,15 +73,15 @@ export async function observeRestore(deps: ClusterContext, order: RestoreInput):
   const [source, found] = await Promise.all([sourceOf(deps, before, order), circumstancesOf(deps, before)]);
   // Reread the cluster, because its nodes may have reported in the meantime that they are serving.
   const cluster = deps.store.cluster(order.clusterId);
-  const { continues, isAnother } = judgeRestoreCommand(cluster, source.command(order.revisionBump));
-  const other = isAnother ? blockingReseedAdvice(deps.nodes.status(cluster.clusterId)) : null;
+  const rerun = judgeRerun(cluster, source.command(order.revisionBump));
+  const other = rerun === 'refused' ? blockingReseedAdvice(deps.nodes.status(cluster.clusterId)) : null;
   const missingKey = await catchRefusal(deps.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name));
   const refusal =
     missingKey ?? (other === null ? unfinishedAbandonError(deps, cluster, found.away) : unfinishedChangeError(other));
   const [compared, behind] =
     order.isPreview && refusal === null
       ? await Promise.all([
-          continues ? NOT_COMPARED : compare(deps, cluster, source),
+          rerun === 'continues' ? NOT_COMPARED : compare(deps, cluster, source),
           staleClusterRecordAdvice(deps, cluster),
         ])
       : [NOT_COMPARED, null];
@@ -116,7 +116,8 @@ export function unfinishedAbandonError(
     .listMembers(cluster.clusterId)
     .filter(({ nodeId }) => nodesAwaitingDataRollback(cluster).includes(nodeId));
   const said =
-    waiting.some(({ hostId }) => !away.includes(hosts.get(hostId).name)) && describeUnfinishedReseed(cluster);
+    waiting.some(({ hostId }) => !away.includes(hosts.get(hostId).name)) &&
+    assessAttempt({ cluster, members: [] })?.said;
   return said ? unfinishedChangeError(said) : null;
 }
 
@@ -128,7 +129,7 @@ async function sourceOf(
   if (!('kind' in source)) return source;
   if (source.kind === 'backup') return restoreSourceFromBackup(deps, cluster, source);
   // Report an unfinished change first. Otherwise the error would only say that no data is set aside, and hide the cause.
-  if (unfinishedReseed(cluster)?.kind !== 'undoRestore') refuseIfUnfinished(await stillUnfinished(deps, cluster));
+  if (cluster.order?.command.kind !== 'undoRestore') refuseIfUnfinished(await stillUnfinished(deps, cluster));
   return restoreSourceFromOldGeneration(deps, deps.store.cluster(cluster.clusterId), {
     wanted: source.generation ?? pendingUndoGeneration(cluster),
     signal,
@@ -137,6 +138,15 @@ async function sourceOf(
     const { behind } = deps.nodes.status(cluster.clusterId);
     throw behind?.kind === 'behind' ? new FailureError(behind) : error;
   });
+}
+
+/**
+ * The generation that an unfinished undo returns to, or null. A repeated command that names no generation must use this
+ * one instead of choosing again.
+ */
+export function pendingUndoGeneration(cluster: StoredCluster): number | null {
+  const command = unfinishedAttempt(cluster)?.command;
+  return command?.kind === 'undoRestore' ? command.generation : null;
 }
 
 /** A newly started engine must wait for samples first, because the nodes may have served while it was down. */

@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { formatDuration, roundDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { BackupContent } from '../../../../contract/changes/backup.ts';
 import { describeRestorePoint } from '../../../../contract/changes/restore.ts';
-import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
+import { unfinishedAttempt } from '../../../state/store/pure/reseed-states.ts';
 import type { Advice } from '../../../state/failures/pure/advice.ts';
 import { createTransferReporter } from '../../../state/operations/transfer.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
@@ -10,6 +10,7 @@ import { readBackup } from '../../../backups/backup-file.ts';
 import { keysOfBackup } from '../../../backups/backup-keys.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 import { outdatedPreviewError } from '../../runner/data-consent.ts';
+import { judgeRerun } from '../steps/attempt.ts';
 import type { ResolvedRestoreSource } from './source.ts';
 import { formatZonedTime } from '../../../../shared/times.ts';
 
@@ -24,8 +25,9 @@ export async function restoreSourceFromBackup(
   cluster: StoredCluster,
   file: BackupFile,
 ): Promise<ResolvedRestoreSource> {
-  const { command, stage } = unfinishedReseed(cluster) ?? {};
-  if (command?.kind !== 'restore' || command.file !== (file.name ?? file.path)) return fromBackup(deps, cluster, file);
+  const { command, state } = unfinishedAttempt(cluster) ?? {};
+  const isNamed = command?.kind === 'restore' && command.file === (file.name ?? file.path);
+  if (!isNamed || judgeRerun(cluster, command) !== 'continues') return fromBackup(deps, cluster, file);
   const ordered: ResolvedRestoreSource = {
     command: (revisionBump) => ({ ...command, revisionBump }),
     ...namesOf(command, cluster),
@@ -36,11 +38,8 @@ export async function restoreSourceFromBackup(
     keys: async () => keysOfBackup(file.path, await readBackup(file.path)),
     makeSeed: () => Promise.reject(new Error('the seed of a begun generation is not made again')),
   };
-  if (stage === 'begun') return ordered;
   // Once the restored generation has served, another backup with the same name is a new request.
-  return fromBackup(deps, cluster, file).catch((error: unknown) =>
-    stage === 'served' ? ordered : Promise.reject(error),
-  );
+  return state === 'committed' ? fromBackup(deps, cluster, file).catch(() => ordered) : ordered;
 }
 
 /** Verifies the whole file. Throws FailureError `badBackup`. */

@@ -10,6 +10,7 @@ import { isAuthEnabledInSnapshot } from '../../../backups/backup-keys.ts';
 import { generationOf, type StoredMember } from '../../../state/store/records.ts';
 import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { snapshotRevisions } from '../data-folders/salvage-scripts.ts';
+import { judgeRerun } from '../steps/attempt.ts';
 import { describeSkippedRolloutHosts } from '../steps/left-out.ts';
 import * as phases from '../steps/phases.ts';
 import { bumpSeedRevision } from '../steps/revision.ts';
@@ -29,7 +30,7 @@ import { previewOfPlan } from '../../runner/admission.ts';
 import type { Change } from '../../runner/change.ts';
 import { dataChangeSinceConsent, outdatedPreviewError } from '../../runner/data-consent.ts';
 import { isRiskAccepted, refuseUnacceptedRisks } from '../../runner/risks.ts';
-import { judgeRestoreCommand, describeNodesKeepingOldData } from './consent.ts';
+import { describeNodesKeepingOldData } from './consent.ts';
 import { observeRestore, type RestoreFacts, type RestoreInput } from './facts.ts';
 import { AUTH_OFF_RISK, restoreRefusals, restoreWarnings } from './objections.ts';
 import { answeringNodes, isAuthMarkedOnHosts } from './present-data.ts';
@@ -95,7 +96,7 @@ function consentOf(
   { cluster, generation, source, members, away }: RestoreFacts,
 ): DataLossConsent {
   const command = source.command(revisionBump);
-  const { continues } = judgeRestoreCommand(cluster, command);
+  const continues = judgeRerun(cluster, command) === 'continues';
   const data = {
     away: [...away],
     continues,

@@ -1,16 +1,16 @@
 /** Where the data of a restore in place comes from: `from-backup.ts` or `from-set-aside.ts`. */
 import type { BackupContent } from '../../../../contract/changes/backup.ts';
+import type { ReseedCommand } from '../../../../contract/model/reseed-command.ts';
 import type { CommandLog } from '../../../state/audit/command-log.ts';
 import type { Advice } from '../../../state/failures/pure/advice.ts';
 import type { StepProgressReporter } from '../../../state/operations/operations.ts';
 import type { RestoredContent } from '../../../backups/backup-keys.ts';
 import type { Rollout } from '../../install/cluster/rollout.ts';
 import type { SeedFile } from '../../install/plan/desired.ts';
-import type { RestoreCommand } from './consent.ts';
 
 export interface ResolvedRestoreSource {
   /** Builds the request that restores this source. */
-  readonly command: (revisionBump: number) => RestoreCommand;
+  readonly command: (revisionBump: number) => Exclude<ReseedCommand, { kind: 'recover' }>;
   readonly title: string;
   /** For the middle of a sentence: "the backup /tmp/orders.backup". */
   readonly name: string;

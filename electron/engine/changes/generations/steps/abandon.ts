@@ -32,7 +32,7 @@ import type { HostStep } from '../../install/plan/host-plan.ts';
 import { generationInConfig } from '../../install/plan/set-aside.ts';
 import { previewStepsOf } from '../../runner/admission.ts';
 import type { Change } from '../../runner/change.ts';
-import { type AttemptState, classifyAttempt, hasBegunGeneration, nodesBeforeReseed } from './attempt.ts';
+import { classifyAttempt, type DiskEvidence, hasBegunGeneration, judgeRerun, nodesBeforeReseed } from './attempt.ts';
 import { runOnNode, revertConfigAndStopNode as stopOnHost } from './fence.ts';
 import { setClusterLifecycleStep } from './phases.ts';
 import { planGenerationRollback } from './rollback.ts';
@@ -108,7 +108,7 @@ function refuseUnlessUncommitted(title: string, order: StoredReseedRequest): Clu
           ({ hostId, isLeaving }) => deps.hosts.isReachable(hostId) || (hasBegunGeneration(cluster) && !isLeaving),
         );
       const state = classifyAttempt(cluster, await Promise.all(asked.map((one) => findNodeDisks(deps, one, search))));
-      if (state.kind === 'uncommitted') return { state: 'succeeded', detail: 'no new writes' };
+      if (judgeRerun(cluster, 'abandon', state) === 'discards') return { state: 'succeeded', detail: 'no new writes' };
       throw cannotAbandonError({ cluster, members: deps.store.listMembers(cluster.clusterId) }, order, state);
     });
   return { id: 'checkForWrites', title, effect: 'none', run };
@@ -117,12 +117,12 @@ function refuseUnlessUncommitted(title: string, order: StoredReseedRequest): Clu
 export function cannotAbandonError(
   { cluster: { name: cluster }, members }: AbandonGenerationFacts,
   { command }: StoredReseedRequest,
-  { kind, unproven }: AttemptState,
+  { seen, unproven }: DiskEvidence,
 ): FailureError {
   const away = unproven.flatMap(({ host, trouble }) => (trouble?.kind === 'away' ? host : []));
   const causes = unproven.map(({ host, trouble }) => `${host}: ${trouble?.text ?? 'its data is gone or replaced'}`);
-  const doubt = kind === 'unknown' && causes.length > 0 ? ` Not every disk can be checked (${causes.join('; ')}).` : '';
-  const message = `${describeAbandonRefusal(cluster, kind === 'committed')}${doubt} No data was changed.`;
+  const doubt = seen === 'unknown' && causes.length > 0 ? ` Not every disk can be checked (${causes.join('; ')}).` : '';
+  const message = `${describeAbandonRefusal(cluster, seen === 'committed')}${doubt} No data was changed.`;
   const canContinue = command.kind === 'recover' || isMajority(members.length - unproven.length, members.length);
   const goOn = canContinue
     ? continueInsteadAdvice(cluster, command)
@@ -131,7 +131,7 @@ export function cannotAbandonError(
     kind: 'checkHosts',
     hosts: away,
   });
-  const nextStep = kind === 'unknown' && away.length > 0 ? asNextStep(wait, goOn) : asNextStep(goOn);
+  const nextStep = seen === 'unknown' && away.length > 0 ? asNextStep(wait, goOn) : asNextStep(goOn);
   return new FailureError({ kind: 'refused', message, ...nextStep });
 }
 

@@ -6,10 +6,10 @@ import type { SurveyedNode } from '../data-folders/find-disks.ts';
 const SLOTS = [1, 2, 3, 4, 5];
 const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 6 };
 
-export function interruptedAttempt(order: object = {}, { isBegun = true } = {}): StoredCluster {
+export function interruptedAttempt(order: object = {}, { isBegun = true, hasServed = false } = {}): StoredCluster {
   const before = { nodes: SLOTS.map((slot) => ({ nodeId: `n-${slot}`, isLeaving: false })) };
   const fenced = [{ nodeId: 'n-1' }, { nodeId: 'n-2' }];
-  const beginnings = [{ kind: 'recover', generation: 2, hasServed: false, beganAtUnixMs: 1, seed: { slot: 40 } }];
+  const beginnings = [{ kind: 'recover', generation: 2, hasServed, beganAtUnixMs: 1, seed: { slot: 40 } }];
   return {
     clusterId: 'c-1',
     name: 'orders',

@@ -1,7 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import type { ReseedCommand } from '../../../../contract/model/reseed-command.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import type { FleetStore } from '../../../state/store/store.ts';
-import { type AttemptRequest, classifyAttempt, newAttemptOf } from './attempt.ts';
+import { pendingUndoGeneration } from '../restore/facts.ts';
+import { type AttemptRequest, classifyAttempt, judgeRerun, newAttemptOf } from './attempt.ts';
 import { type DiskExample, interruptedAttempt, surveyedNodes } from './attempt-under-test.ts';
 
 it.for<[string, Record<number, DiskExample>, string]>([
@@ -13,14 +15,65 @@ it.for<[string, Record<number, DiskExample>, string]>([
   ['a founder was wiped', { 2: 'wiped' }, 'unknown'],
   ["a former member is in another console's attempt", { 3: { generationId: 'c-1/2/7', chosenUpTo: 41 } }, 'unknown'],
 ])('the state of an attempt if %s', ([, disks, kind]) => {
-  expect(classifyAttempt(interruptedAttempt(), surveyedNodes(disks)).kind).toBe(kind);
+  expect(classifyAttempt(interruptedAttempt(), surveyedNodes(disks)).seen).toBe(kind);
 });
 
-it('an attempt that has only stopped nodes needs no disk as proof, unless it follows an unknown one', () => {
-  const stateOf = (order: object) =>
-    classifyAttempt(interruptedAttempt(order, { isBegun: false }), surveyedNodes({ 1: 'away', 2: 'wiped' })).kind;
-  expect([stateOf({}), stateOf({ cannotBeAbandoned: true })]).toEqual(['uncommitted', 'unknown']);
+it('an attempt that has only stopped nodes is abandoned without a disk as proof, unless it follows an unknown one', () => {
+  const rerunOf = (order: object) => {
+    const cluster = interruptedAttempt(order, { isBegun: false });
+    return judgeRerun(cluster, 'abandon', classifyAttempt(cluster, surveyedNodes({ 1: 'away', 2: 'wiped' })));
+  };
+  expect([rerunOf({}), rerunOf({ cannotBeAbandoned: true })]).toEqual(['discards', 'refused']);
 });
+
+describe('a restore beside an unfinished one', () => {
+  const restore = { kind: 'restore', file: '/night.backup', sha256: 'a', revisionBump: 1 } as const;
+  const undo = { kind: 'undoRestore', generation: 1, revisionBump: 1 } as const;
+  const others = [{ ...restore, sha256: 'b' }, { ...restore, revisionBump: 2 }, undo];
+  const stopping = (command: ReseedCommand) => interruptedAttempt({ command }, { isBegun: false });
+  const begun = (command: ReseedCommand) => interruptedAttempt({ command });
+  const committed = (command: ReseedCommand) => interruptedAttempt({ command }, { hasServed: true });
+  const rerunsOf = (command: ReseedCommand, request: ReseedCommand) =>
+    [stopping, begun, committed].map((attemptOf) => judgeRerun(attemptOf(command), request));
+
+  it('continues it with the same backup, under whatever name, once the hosts have the seed', () => {
+    expect(rerunsOf(restore, { ...restore, file: '/copy.backup' })).toEqual(['replaces', 'continues', 'continues']);
+  });
+
+  it.for(others)('is refused until the first has committed: %j', (other) => {
+    expect(rerunsOf(restore, other)).toEqual(['refused', 'refused', 'begins']);
+  });
+
+  it('may replay the same revision again, until the hosts have the seed', () => {
+    const replayed = { ...restore, revision: 7 };
+    expect(rerunsOf(replayed, { ...replayed, sha256: 'b' })).toEqual(['replaces', 'refused', 'begins']);
+  });
+
+  it('does not continue a request that is being abandoned or was abandoned', () => {
+    const givenUp = (abandon: string) => interruptedAttempt({ command: undo, abandon });
+    expect(['abandoning', 'abandoned'].map((one) => judgeRerun(givenUp(one), undo))).toEqual(['refused', 'begins']);
+    expect(pendingUndoGeneration(givenUp('abandoned'))).toBeNull();
+  });
+
+  it('rolls back to the requested generation, not to the data that the first run set aside', () => {
+    expect([undo, restore].map(committed).map(pendingUndoGeneration)).toEqual([1, null]);
+  });
+});
+
+it.for([
+  ['uncommitted', [], false, 'replaces'],
+  ['unknown', [], false, 'replaces'],
+  ['committed', [], false, 'continues'],
+  ['committed', [], true, 'begins'],
+  ['committed', ['n-2'], false, 'begins'],
+] as const)(
+  'after a recovery that is %s, one without %j, lacking a quorum: %s, %s',
+  ([seen, without, lacksQuorum, rerun]) => {
+    expect(judgeRerun(interruptedAttempt(), { kind: 'recover', without: [...without] }, { seen, lacksQuorum })).toBe(
+      rerun,
+    );
+  },
+);
 
 describe('a new attempt', () => {
   const after = (cluster: StoredCluster, request: Partial<AttemptRequest> = {}) =>
@@ -43,12 +96,12 @@ describe('a new attempt', () => {
   });
 
   it('cannot be abandoned if the one before may have committed, and neither can a later one', () => {
-    expect(after(begun, { replaces: 'unknown' }).cannotBeAbandoned).toBe(true);
+    expect(after(begun, { seen: 'unknown' }).cannotBeAbandoned).toBe(true);
     expect(after(interruptedAttempt({ cannotBeAbandoned: true })).cannotBeAbandoned).toBe(true);
   });
 
   it('builds on one that has committed', () => {
-    const { before, earlierIds, cannotBeAbandoned } = after(begun, { replaces: 'committed' });
+    const { before, earlierIds, cannotBeAbandoned } = after(begun, { seen: 'committed' });
     expect([before.generation?.number, earlierIds, cannotBeAbandoned]).toEqual([2, undefined, undefined]);
   });
 

@@ -1,18 +1,8 @@
 /**
- * What happens after a restore or recovery was interrupted. Every console decides it from the cluster's record, which
- * holds the attempt, and from the nodes' disks.
+ * What happens after a restore or recovery was interrupted. Every console decides it with `judgeRerun`, from the
+ * cluster's record, which holds the attempt, and from the nodes' disks. Pure, except for reading the store.
  *
- * | the attempt   | recovering again                                   | restoring again     | abandoning  |
- * |---------------|----------------------------------------------------|---------------------|-------------|
- * | `committed`   | finishes it, or begins anew if it has no quorum    | finishes it         | is refused  |
- * | `uncommitted` | begins anew                                        | continues it        | discards it |
- * | `unknown`     | begins anew, and can then no longer be abandoned   | continues it        | is refused  |
- *
- * A restore reads its source again only if it has not begun its generation. A recovery also reads what its console has
- * copied in earlier attempts. The record lists those values, so a console that lacks them requires consent to a loss.
- * So does a recovery that can read none of the attempt's founders.
- *
- * `phases.ts` has the steps, and `generation-order.ts` decides which of several records counts.
+ * `reseed-states.ts` has the attempt's states, and `phases.ts` has its steps.
  */
 import {
   generationIdOf,
@@ -20,9 +10,15 @@ import {
   parseGenerationId,
 } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { nodeAddressesOf } from '../../../../contract/model/host-network.ts';
-import type { ReseedCommand } from '../../../../contract/model/reseed-command.ts';
+import { isSameReseedCommand, type ReseedCommand } from '../../../../contract/model/reseed-command.ts';
 import { isAmong, lineageOf } from '../../../state/store/pure/generation-order.ts';
-import { baseGenerationOf, servedState, unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
+import {
+  baseGenerationOf,
+  type CommitState,
+  servedState,
+  type UnfinishedAttempt,
+  unfinishedAttempt,
+} from '../../../state/store/pure/reseed-states.ts';
 import {
   generationOf,
   withNewAddresses,
@@ -32,16 +28,71 @@ import {
 import type { FleetStore } from '../../../state/store/store.ts';
 import type { SurveyedNode } from '../data-folders/find-disks.ts';
 
-export interface AttemptState {
-  readonly kind: 'committed' | 'uncommitted' | 'unknown';
+/**
+ * `begins`: a new attempt starts from the current generation. `replaces`: a new attempt takes this one's place, and
+ * reads its source or the disks again. `continues`: the remaining steps run. `discards`: the old data is put back.
+ */
+export type Rerun = 'begins' | 'replaces' | 'continues' | 'discards' | 'refused';
+
+/**
+ * The rows are the states of the unfinished attempt, and the columns are requests. `same…`: the attempt's own command.
+ *
+ * A recovery never continues before its commit, because a lost host may have returned with newer data. It also reads
+ * what earlier attempts have copied, and requires consent to a loss if it lacks that, or can read none of the attempt's
+ * founders. It is refused where finishing a restore, or abandoning, is possible and loses less.
+ */
+// biome-ignore format: a table
+const RERUNS = {
+  uncommitted: { sameRestore: 'continues', restore: 'refused', sameRecovery: 'replaces',  recovery: 'replaces', abandon: 'discards' },
+  unknown:     { sameRestore: 'continues', restore: 'refused', sameRecovery: 'replaces',  recovery: 'replaces', abandon: 'refused' },
+  committed:   { sameRestore: 'continues', restore: 'begins',  sameRecovery: 'continues', recovery: 'begins',   abandon: 'refused' },
+  abandoning:  { sameRestore: 'refused',   restore: 'refused', sameRecovery: 'refused',   recovery: 'refused',  abandon: 'discards' },
+} as const;
+
+export interface RerunEvidence {
+  /** What the nodes show of the attempt. Default: the record decides. */
+  readonly seen?: CommitState | undefined;
+  /** Its nodes cannot serve, so finishing it would not help. */
+  readonly lacksQuorum?: boolean;
+}
+
+export function judgeRerun(
+  cluster: StoredCluster,
+  request: ReseedCommand | 'abandon',
+  { seen, lacksQuorum = false }: RerunEvidence = {},
+): Rerun {
+  const attempt = unfinishedAttempt(cluster, seen);
+  if (attempt === null) return 'begins';
+  const rerun = RERUNS[attempt.state][request === 'abandon' ? request : columnOf(request, attempt)];
+  if (rerun !== 'continues') return rerun;
+  // Only the seed of a begun generation is known to be on the hosts.
+  if (!attempt.hasBegun) return 'replaces';
+  return lacksQuorum ? 'begins' : rerun;
+}
+
+function columnOf(request: ReseedCommand, { command, hasBegun }: UnfinishedAttempt) {
+  const isSame = isSameReseedCommand(command, request);
+  if (request.kind === 'recover') return isSame ? 'sameRecovery' : 'recovery';
+  // Another console replays the log again, and may end in another slot of the same revision.
+  const isReplayedAgain =
+    !hasBegun && restorePointOf(request) !== null && restorePointOf(request) === restorePointOf(command);
+  return isSame || isReplayedAgain ? 'sameRestore' : 'restore';
+}
+
+function restorePointOf(command: ReseedCommand): string | null {
+  return command.kind === 'restore' && command.revision !== undefined ? command.file : null;
+}
+
+export interface DiskEvidence {
+  readonly seen: CommitState;
   /** The nodes whose disks prove nothing. */
   readonly unproven: readonly SurveyedNode[];
 }
 
-/** Classifies the unfinished attempt together with those that it has replaced. Pure. */
-export function classifyAttempt(cluster: StoredCluster, nodes: readonly SurveyedNode[]): AttemptState {
+/** What the disks show of the unfinished attempt, together with those that it has replaced. */
+export function classifyAttempt(cluster: StoredCluster, nodes: readonly SurveyedNode[]): DiskEvidence {
   const { order, beginnings = [] } = cluster;
-  if (order === undefined || order.abandon) return { kind: 'uncommitted', unproven: [] };
+  if (order === undefined) return { seen: 'uncommitted', unproven: [] };
   const [base, lineage] = [baseGenerationOf(order), lineageOf(cluster)];
   const disks = nodes.flatMap((node) => node.disks);
   const states = beginnings
@@ -61,11 +112,8 @@ export function classifyAttempt(cluster: StoredCluster, nodes: readonly Surveyed
   const isInOtherAttempt = (node: SurveyedNode) =>
     wasMemberBefore(order, node) && generationsOn([node]).some((one) => one.number > base && !isAmong(lineage, one));
   const unproven = nodes.filter((node) => isUnreadFounder(node) || isInOtherAttempt(node));
-  if (states.includes('yes')) return { kind: 'committed', unproven };
-  return {
-    kind: order.cannotBeAbandoned || states.includes('maybe') || unproven.length > 0 ? 'unknown' : 'uncommitted',
-    unproven,
-  };
+  if (states.includes('yes')) return { seen: 'committed', unproven };
+  return { seen: states.includes('maybe') || unproven.length > 0 ? 'unknown' : 'uncommitted', unproven };
 }
 
 export function wasMemberBefore({ before }: StoredReseedRequest, { member }: SurveyedNode): boolean {
@@ -81,10 +129,8 @@ export function hasBegunGeneration(cluster: StoredCluster): boolean {
   return cluster.order !== undefined && generationOf(cluster) > baseGenerationOf(cluster.order);
 }
 
-export interface AttemptRequest {
+export interface AttemptRequest extends Pick<RerunEvidence, 'seen'> {
   readonly command: ReseedCommand;
-  /** The state of the unfinished attempt. Default: it has begun no generation, or is stored as committed. */
-  readonly replaces?: AttemptState['kind'];
   /** The highest generation on the hosts' disks. Another console's attempt may have left it there. */
   readonly above?: number;
 }
@@ -93,22 +139,16 @@ export interface AttemptRequest {
 export function newAttemptOf(
   store: FleetStore,
   clusterId: string,
-  { command, replaces = 'uncommitted', above = 1, nowUnixMs }: AttemptRequest & { nowUnixMs: number },
+  { command, seen, above = 1, nowUnixMs }: AttemptRequest & { nowUnixMs: number },
 ): StoredReseedRequest {
   const [cluster, nodes] = [store.cluster(clusterId), store.listNodes(clusterId)];
   const { lifecycle, runtimeVersion, releaseVersion, founders, generation: current, unmanaged, order } = cluster;
   const next = nextGeneration(cluster, nodes, Math.max(nowUnixMs, (order?.generation.startedAtUnixMs ?? 0) + 1));
   const generation = { ...next, number: Math.max(next.number, above + 1) };
-  const stage = unfinishedReseed(cluster)?.stage;
-  if (order && (stage === 'stopping' || (stage === 'begun' && replaces !== 'committed'))) {
+  const state = unfinishedAttempt(cluster, seen)?.state;
+  if (order && (state === 'uncommitted' || state === 'unknown')) {
     const earlierIds = [...(order.earlierIds ?? []), generationIdOfOrder(cluster, order)];
-    return {
-      ...order,
-      command,
-      generation,
-      earlierIds,
-      ...(replaces !== 'uncommitted' && { cannotBeAbandoned: true }),
-    };
+    return { ...order, command, generation, earlierIds, ...(state === 'unknown' && { cannotBeAbandoned: true }) };
   }
   const before = { lifecycle, runtimeVersion, releaseVersion, founders, generation: current, unmanaged, nodes };
   return { command, generation, fenced: [], before };

@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, it, onTestFinished } from 'vitest';
 import { migrateReseedOrder } from '../../../migrations/reseed-order.ts';
-import { describeUnfinishedReseed } from '../../../monitoring/status/unfinished-order.ts';
-import { unfinishedReseed } from '../../../state/store/pure/reseed-states.ts';
+import { assessAttempt } from '../../../monitoring/status/unfinished-order.ts';
+import { unfinishedAttempt } from '../../../state/store/pure/reseed-states.ts';
 import { remediesOf } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { FleetStore } from '../../../state/store/store.ts';
@@ -43,15 +43,17 @@ function open(row = '') {
 }
 
 it.for([
-  ['restore', 'stopping', ['continueChange', 'abandonChange'], stopping],
-  ['restore', 'begun', ['continueChange', 'abandonChange'], begun],
-  ['restore', 'abandoning', ['abandonChange'], abandoning],
-  ['undoRestore', 'served', ['continueChange', 'applyPlan'], served],
-  ['recover', 'begun', ['continueChange'], recovering],
-] as const)('a stored %s at the stage %s offers the remedies %j', ([kind, stage, offers, row]) => {
+  ['restore', 'uncommitted', false, ['continueChange', 'abandonChange'], stopping],
+  ['restore', 'uncommitted', true, ['continueChange', 'abandonChange'], begun],
+  ['restore', 'abandoning', false, ['abandonChange'], abandoning],
+  ['undoRestore', 'committed', true, ['continueChange', 'applyPlan'], served],
+  ['recover', 'unknown', true, ['continueChange'], recovering],
+] as const)('a stored %s that is %s (begun: %s) offers the remedies %j', ([kind, state, hasBegun, offers, row]) => {
   const { cluster } = open(row);
-  expect(unfinishedReseed(cluster)).toMatchObject({ kind, stage });
-  expect(remediesOf([describeUnfinishedReseed(cluster)]).remedies?.map((one) => one.kind)).toEqual(offers);
+  expect(unfinishedAttempt(cluster)).toMatchObject({ command: { kind }, state, hasBegun });
+  expect(remediesOf([assessAttempt({ cluster, members: [] })?.said ?? null]).remedies?.map((one) => one.kind)).toEqual(
+    offers,
+  );
 });
 
 it('a restore that continues knows the generation for which it has fenced the nodes', () => {
@@ -102,7 +104,11 @@ it.for(rowsOf080)('cluster %# of 0.8.0 is read without losing a field', (row) =>
 it('a recovery of 0.8.0 knows the origin of its seed, and can be continued', () => {
   const { cluster } = open(rowsOf080[1]);
   expect(cluster.beginnings?.[0]?.origin).toMatchObject({ generationId: 'c-gz32pr4y', values: [{ from: 1, upTo: 4 }] });
-  expect(unfinishedReseed(cluster)).toMatchObject({ kind: 'recover', stage: 'begun' });
+  expect(unfinishedAttempt(cluster)).toMatchObject({
+    command: { kind: 'recover' },
+    state: 'uncommitted',
+    hasBegun: true,
+  });
 });
 
 it.for(captured('4997cc13a-unfinished.jsonl').trimEnd().split('\n'))(

@@ -3,9 +3,13 @@
  * removes it. After a failure it remains, to be resumed or abandoned, unless no data was touched yet.
  */
 
-import { generationOf, type StoredReseedRequest } from '../../../state/store/records.ts';
+import { FailureError, failureOf } from '../../../state/failures/failure.ts';
+import { asNextStep } from '../../../state/failures/pure/advice.ts';
+import { unfinishedAttempt } from '../../../state/store/pure/reseed-states.ts';
+import { generationOf } from '../../../state/store/records.ts';
 import type { ClusterStepContext } from '../../install/cluster/rollout.ts';
 import { DATA_REPLACEMENT_SCOPE } from '../../runner/conflicts.ts';
+import { previewAgainAdvice } from '../../runner/data-consent.ts';
 import { stepResultOf } from '../../runner/outcomes.ts';
 import { runNestedChange } from '../../runner/runner.ts';
 import { abandonGenerationChange } from './abandon.ts';
@@ -18,20 +22,24 @@ export const reseedPlanDefaults = {
   onFailure: afterFailure,
 } as const;
 
-/** Abandons the request under the lock of the change that has stored it. Returns the outcome. */
-export async function abandonReseedUnderLock(work: ClusterStepContext, order: StoredReseedRequest): Promise<string> {
-  const abandon = { clusterId: work.cluster.clusterId, order };
-  return stepResultOf(await runNestedChange(work, abandonGenerationChange, { order: abandon })).detail;
-}
-
-/** If the failure came before any generation began, abandons the request, so that the nodes restart with their existing data. */
-async function afterFailure(work: ClusterStepContext, error: unknown): Promise<unknown> {
+/** Abandons the attempt, under the failed change's lock, where that is certain to be better than leaving it. */
+async function afterFailure(work: ClusterStepContext, cause: unknown): Promise<unknown> {
   const { deps, run } = work;
-  const now = deps.store.cluster(work.cluster.clusterId);
-  if (now.lifecycle !== 'provisioning') await deps.seeds.discardAfter(now.clusterId, generationOf(now));
-  else if (now.order && !now.order.abandon && !hasBegunGeneration(now) && !run.signal.aborted)
-    await abandonReseedUnderLock(work, now.order).catch((err: unknown) =>
-      deps.log.warn({ err }, 'the stored change request was not reverted'),
-    );
-  return error;
+  const cluster = deps.store.cluster(work.cluster.clusterId);
+  const { clusterId, name, lifecycle, order } = cluster;
+  if (lifecycle !== 'provisioning') await deps.seeds.discardAfter(clusterId, generationOf(cluster));
+  const attempt = unfinishedAttempt(cluster);
+  if (order === undefined || attempt?.state !== 'uncommitted') return cause;
+  const failure = failureOf(cause);
+  const hasOnlyStoppedNodes = lifecycle === 'provisioning' && !hasBegunGeneration(cluster) && !run.signal.aborted;
+  // A single write to the recovered nodes would supersede the majority that has returned.
+  const hasMajorityReturned =
+    attempt.hasBegun && order.command.kind === 'recover' && failure.kind === 'consentOutdated';
+  if (!hasOnlyStoppedNodes && !hasMajorityReturned) return cause;
+  const abandoned = await runNestedChange(work, abandonGenerationChange, { order: { clusterId, order } }).catch(
+    (err: unknown) => void deps.log.warn({ err }, 'the stored change request was not reverted'),
+  );
+  if (abandoned === undefined || !hasMajorityReturned) return cause;
+  const message = `${failure.message} ${stepResultOf(abandoned).detail}`;
+  return new FailureError({ ...failure, message, ...asNextStep(previewAgainAdvice(name)) }, { cause });
 }

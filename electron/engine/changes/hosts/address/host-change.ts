@@ -8,7 +8,7 @@ import type { HostChange, HostChangePreview, HostChangeResult } from '../../../.
 import { hasNetworkOverrides, nodeAddressesOf } from '../../../../contract/model/host-network.ts';
 import type { Operation } from '../../../../contract/model/model.ts';
 import type { GatheredHostFacts } from '../../../hosts/registry/facts.ts';
-import { unfinishedGenerationAdvice } from '../../../monitoring/status/unfinished-order.ts';
+import { isBlockedByAttempt } from '../../../monitoring/status/unfinished-order.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { type Advice, advice, adviceText, remediesOf } from '../../../state/failures/pure/advice.ts';
 import type { OperationStepResult } from '../../../state/operations/operations.ts';
@@ -290,7 +290,7 @@ function storeMove(deps: Reader, member: StoredMember, wanted: StoredHost): void
 
 /** Contacts the cluster's other hosts, provided that the cluster can be updated now. */
 async function hostsAway({ hosts, store }: Reader, cluster: StoredCluster, move: HostMove): Promise<string[]> {
-  if (unfinishedGenerationAdvice(cluster) !== null) return [];
+  if (isBlockedByAttempt(cluster)) return [];
   const others = store.listMembers(cluster.clusterId).filter(({ hostId }) => hostId !== move.before.hostId);
   const away: string[] = [];
   await mapHostsInParallel(others, async ({ hostId }) => {

@@ -4,7 +4,7 @@ import {
   formatList,
   roundDuration,
 } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { unfinishedGenerationAdvice } from '../../../monitoring/status/unfinished-order.ts';
+import { isBlockedByAttempt } from '../../../monitoring/status/unfinished-order.ts';
 import type { NodeTlsKeys, CertificateRenewalPolicy } from '../../../state/certificates/node-keys.ts';
 import { validityOnHostClock } from '../../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
@@ -124,7 +124,7 @@ async function start(
   const { disabledBy } = memberOf(deps.nodes.status(cluster.clusterId), nodeId);
   const isStopped = disabledBy.length > 0 || nodesStoppedOnPurpose(deps, cluster.clusterId).has(nodeId);
   // Start no node during an unfinished restore or recovery, which decides on which data the node starts.
-  const isSuperseded = unfinishedGenerationAdvice(cluster) !== null;
+  const isSuperseded = isBlockedByAttempt(cluster);
   if (down.get(one) === 'failed' || isStopped || isSuperseded) {
     down.set(one, down.get(one) ?? 'leftStopped');
     return { state: 'skipped', detail: `${name} is not running, and will load the certificates when it starts` };

@@ -1,8 +1,8 @@
 /**
- * The stages of an attempt at a restore or recovery. Pure.
+ * The stored state of an attempt at a restore or recovery. Pure.
  *
- *     stopping ──▶ begun ══▶ served ──▶ (finished)
- *        └───────────┴──▶ abandoning ──▶ abandoned, or (as before)
+ *     uncommitted ══▶ committed ──▶ (finished)
+ *          └──▶ abandoning ──▶ (as before)
  *
  * The commit point (══▶) is the new generation's first log entry, which only a console can make. Before it, the attempt
  * holds no acknowledged write: a new attempt replaces it, and abandoning that one discards both.
@@ -35,27 +35,31 @@ export interface ReseededCluster extends Pick<StoredCluster, 'lifecycle'> {
     | undefined;
 }
 
-/**
- * `stopping`: nodes may be stopped and fenced, and no data was touched. `begun`: the new generation is the desired
- * state. `served`: it may have acknowledged writes, so it cannot be abandoned. `abandoning`: the old data is being put
- * back. `abandoned`: that is done, except on hosts that did not answer.
- */
-export type ReseedStage = 'stopping' | 'begun' | 'served' | 'abandoning' | 'abandoned';
+/** `unknown`: the attempt, or one that it has replaced, may have committed. */
+export type CommitState = 'uncommitted' | 'unknown' | 'committed';
 
-export interface UnfinishedReseed {
-  readonly kind: ReseedCommand['kind'];
-  readonly stage: ReseedStage;
-  readonly sinceUnixMs: number;
+export interface UnfinishedAttempt {
   readonly command: ReseedCommand;
+  readonly state: CommitState | 'abandoning';
+  /** Its generation is the desired state, and the hosts have its seed. Until then, it has only stopped nodes. */
+  readonly hasBegun: boolean;
 }
 
-export function unfinishedReseed(cluster: ReseededCluster): UnfinishedReseed | null {
-  const { order, generation, beginnings } = cluster;
-  if (order === undefined) return null;
-  const last = beginnings?.at(-1);
-  const begun = generation?.number !== order.generation.number ? 'stopping' : last?.hasServed ? 'served' : 'begun';
-  const { command, abandon } = order;
-  return { kind: command.kind, stage: abandon ?? begun, sinceUnixMs: order.generation.startedAtUnixMs, command };
+/**
+ * `seen`: what the nodes show, because a console may die between a commit and its record. null also after an
+ * abandonment that has only left out hosts (`nodesAwaitingDataRollback`).
+ */
+export function unfinishedAttempt(
+  { order, generation, beginnings }: ReseededCluster,
+  seen: CommitState = 'uncommitted',
+): UnfinishedAttempt | null {
+  if (order === undefined || order.abandon === 'abandoned') return null;
+  const { command } = order;
+  if (order.abandon) return { command, state: 'abandoning', hasBegun: false };
+  const hasBegun = generation?.number === order.generation.number;
+  if (hasBegun && (seen === 'committed' || beginnings?.at(-1)?.hasServed))
+    return { command, state: 'committed', hasBegun };
+  return { command, state: seen === 'uncommitted' && !order.cannotBeAbandoned ? seen : 'unknown', hasBegun };
 }
 
 /** The number of the generation that was current before the unfinished attempts. */
@@ -91,7 +95,7 @@ export function copiedValuesOf({ copiedValues = [], beginnings = [] }: StoredClu
   return [...copiedValues, ...beginnings.flatMap(({ origin }) => origin ?? [])];
 }
 
-/** To `stopping`, before the first node stops. */
+/** Before the first node stops. */
 export function withRequestStored(cluster: StoredCluster, order: StoredReseedRequest): StoredCluster {
   return { ...cluster, lifecycle: 'provisioning', order };
 }
@@ -102,7 +106,7 @@ export interface NextGenerationStart
   readonly isComplete?: boolean;
 }
 
-/** To `begun`. The members at that time become the founders. */
+/** Makes the attempt's generation the desired state. The members at that time become the founders. */
 export function withGenerationBegun(
   cluster: StoredCluster,
   { command: { kind }, generation: next }: StoredReseedRequest,
@@ -130,7 +134,7 @@ export function withGenerationBegun(
   };
 }
 
-/** To `served`. `isPlanted`: all first members have started from the seed. */
+/** To `committed`. `isPlanted`: all first members have started from the seed. */
 export function withGenerationServed(cluster: StoredCluster, isPlanted: boolean): StoredCluster {
   const beginnings = cluster.beginnings?.map((one, at, { length }) => {
     const { origin: _, ...start } = one;
@@ -139,7 +143,7 @@ export function withGenerationServed(cluster: StoredCluster, isPlanted: boolean)
   return { ...cluster, beginnings, copiedValues: undefined };
 }
 
-/** From `served`, once a change has brought all nodes to the desired state. */
+/** From `committed`, once a change has brought all nodes to the desired state. */
 export function withRequestFinished(cluster: StoredCluster): StoredCluster {
   return { ...cluster, order: undefined };
 }
@@ -160,7 +164,7 @@ export function withAbandonBegun(cluster: StoredCluster, order: StoredReseedRequ
   return withRequestStored({ ...before, ...kept }, { ...order, abandon: 'abandoning' });
 }
 
-/** To `abandoned`, as long as the data of the nodes in `left` is not back. */
+/** The request stays stored for the nodes in `left`, whose data is not back. */
 export function withAbandonEnded(
   cluster: StoredCluster,
   order: StoredReseedRequest,

@@ -6,9 +6,10 @@ import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { type BackupManifest, backupManifestSchema } from '../../../../../contract/changes/backup.ts';
 import type { ArchiveReplayRequest } from '../../../../../contract/changes/restore.ts';
+import { unfinishedAttempt } from '../../../../state/store/pure/reseed-states.ts';
 import type { StoredCluster } from '../../../../state/store/records.ts';
 import type { ClusterContext } from '../../../install/host/context.ts';
-import { hasBegunGeneration } from '../../steps/attempt.ts';
+import { judgeRerun } from '../../steps/attempt.ts';
 
 /** The manifest of the last replay for each cluster name. With the seed's file, it saves a second replay. */
 const LAST_REPLAY = 'lastReplay';
@@ -46,13 +47,14 @@ function unfinishedRestoreInto({ store, seeds }: Deps, name: string) {
   if (!begun) return null;
   const snapshot = seeds.pathOf(cluster.clusterId, cluster.order?.generation.number);
   const cached = manifest?.snapshotSha256 === begun.sha256 && existsSync(snapshot) ? { snapshot, manifest } : null;
-  return { ...begun, cached, isOnHosts: hasBegunGeneration(cluster) };
+  return { ...begun, cached };
 }
 
-function attemptOf({ order }: StoredCluster) {
-  if (order?.command.kind !== 'restore' || order.abandon) return null;
-  const { file, sha256, revision, request } = order.command;
-  return revision === undefined ? null : { file, sha256, revision, request };
+function attemptOf(cluster: StoredCluster) {
+  const command = unfinishedAttempt(cluster)?.command;
+  if (command?.kind !== 'restore' || command.revision === undefined) return null;
+  const rerun = judgeRerun(cluster, command);
+  return rerun === 'refused' ? null : { ...command, revision: command.revision, isOnHosts: rerun === 'continues' };
 }
 
 /** A restore as a new cluster is no attempt, so only its own console knows it. */
@@ -60,5 +62,5 @@ function creationFrom(manifest: BackupManifest, cluster: StoredCluster, seeds: D
   const seed = cluster.generation === undefined && cluster.lifecycle === 'incomplete' ? seeds.of(cluster) : null;
   const { snapshotSha256: sha256, revision, replayed } = manifest;
   if (seed?.isPlanted !== false || seed.sha256 !== sha256) return null;
-  return { file: restoreSourceNameOf(manifest), sha256, revision, request: replayed?.request };
+  return { file: restoreSourceNameOf(manifest), sha256, revision, request: replayed?.request, isOnHosts: false };
 }
