@@ -21,6 +21,13 @@ import * as phases from '../steps/phases.ts';
 import { bumpSeedRevision } from '../steps/revision.ts';
 import { fenceOutdatedNode } from '../steps/fence-outdated.ts';
 import { awaitFirstBackupStep } from '../../install/cluster/first-backup.ts';
+import {
+  awaitQuorum,
+  issueCertificates,
+  startNodes,
+  testWriteStep,
+  verifyHosts,
+} from '../../install/cluster/phases.ts';
 import { withThisBuildVersions } from '../../install/cluster/planning.ts';
 import {
   type ClusterStep,
@@ -62,10 +69,10 @@ export function memoryLossRisk({ name }: StoredMember): PlannedRisk {
   return { kind: 'loss', subject: 'memory', isPossible: true, text };
 }
 
-export function recoverySteps(facts: RecoveryFacts, survivors: readonly SurveyedNode[]): Steps {
+export function recoverySteps(facts: RecoveryFacts, survivors: readonly SurveyedNode[], continues: boolean): Steps {
   const names = formatList(survivors.map(({ member }) => member.name));
   const recovery = recoveryOf(facts, survivors);
-  const { steps, rollout } = workOn(survivors, [
+  const all: RolloutStep[] = [
     phases.aimStep(recovery),
     phases.checkStep(recovery, 'all'),
     phases.uploadStep(recovery),
@@ -77,29 +84,30 @@ export function recoverySteps(facts: RecoveryFacts, survivors: readonly Surveyed
     readAgainStep(recovery, facts),
     buildSeedStep(recovery, facts),
     phases.beginStep(recovery, facts.cluster),
-    ...phases.startGenerationSteps({
-      setAside: 'Set the current data aside on the hosts. Nothing is deleted.',
-      start: `Start ${names} as the whole cluster, with the same endpoints and certificates.`,
-      serve: `The revision increases by ${DEFAULT_REVISION_BUMP.toLocaleString('en-US')}, so that watchers resynchronize. ${describeLeases(facts)}`,
-    }),
-    ...LAST_STEPS,
-  ]);
+    phases.planAgainStep,
+    issueCertificates,
+    { ...phases.setAsideStep, says: 'Set the current data aside on the hosts. Nothing is deleted.' },
+    { ...startNodes, says: `Start ${names} as the whole cluster, with the same endpoints and certificates.` },
+    verifyHosts,
+    awaitQuorum,
+    // The commit point.
+    {
+      ...testWriteStep,
+      says: `The revision increases by ${DEFAULT_REVISION_BUMP.toLocaleString('en-US')}, so that watchers resynchronize. ${describeLeases(facts)}`,
+    },
+    phases.recordCommitStep,
+    { id: 'stopFormerMembers', title: 'Stop the former members whose hosts respond', run: stopFormer },
+    awaitFirstBackupStep,
+    phases.setClusterLifecycleStep('provisioned'),
+  ];
+  const says = 'Start the recovered nodes that do not run. All writes since the recovery are kept.';
+  const nodes = continues ? facts.nodes.filter(({ member }) => !member.isLeaving) : survivors;
+  const { steps, rollout } = createRolloutSteps(continues ? phases.continuing(all, says) : all, (work) => ({
+    cluster: withThisBuildVersions(work.deps, work.cluster),
+    members: nodes.map(({ member }) => member),
+  }));
   return { steps, outcome: () => outcomeOf(rollout(), recovery.kept) };
 }
-
-/** For a recovery that has committed. */
-export function finishingSteps({ nodes }: RecoveryFacts): Steps {
-  const members = nodes.filter(({ member }) => !member.isLeaving);
-  const says = 'Start the recovered nodes that do not run. All writes since the recovery are kept.';
-  const { steps, rollout } = workOn(members, [...phases.continueGenerationSteps(says), ...LAST_STEPS]);
-  return { steps, outcome: () => outcomeOf(rollout(), '') };
-}
-
-const LAST_STEPS: readonly ClusterStep[] = [
-  { id: 'stopFormerMembers', title: 'Stop the former members whose hosts respond', run: stopFormer },
-  awaitFirstBackupStep,
-  phases.setClusterLifecycleStep('provisioned'),
-];
 
 function recoveryOf(facts: RecoveryFacts, survivors: readonly SurveyedNode[]): Recovery {
   const { nodes } = facts;
@@ -160,14 +168,6 @@ function describeLeases({ plan, nodes }: RecoveryFacts): string {
 /** True if the node's host answers and the node may still run in this cluster. */
 function mayRun({ member: { former }, trouble }: SurveyedNode): boolean {
   return trouble?.kind !== 'away' && !former?.hasStoodDown && !former?.isRival;
-}
-
-function workOn(survivors: readonly SurveyedNode[], steps: readonly RolloutStep[]) {
-  const members = survivors.map(({ member }) => member);
-  return createRolloutSteps(steps, ({ deps, cluster }) => ({
-    cluster: withThisBuildVersions(deps, cluster),
-    members,
-  }));
 }
 
 /** Returns false if saving the node's in-memory data failed and the loss is accepted. */

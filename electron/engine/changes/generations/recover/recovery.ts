@@ -18,7 +18,7 @@ import { recoveryConsentOf } from './consent.ts';
 import { describeDropped } from './dropped.ts';
 import { findRecoveryFacts, type RecoveryFacts, refuseWithoutCaKey } from './facts.ts';
 import { refuseIfMajorityReturned } from './majority-lost.ts';
-import { memoryLossRisk, recoverySteps, finishingSteps } from './recovery-steps.ts';
+import { memoryLossRisk, recoverySteps } from './recovery-steps.ts';
 import { recoveryCandidatesOf } from './remains.ts';
 import { unseenCommitRisks } from './unfinished.ts';
 import { type RecoveryVerdict, recoveryVerdictOf } from './verdict.ts';
@@ -68,7 +68,7 @@ export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningDeps> = {
     const { continues, refusals, warnings } = verdict;
     const survivors = facts.nodes.filter((_, at) => verdict.nodes[at]?.survives);
     const lost = facts.nodes.filter(({ trouble }) => trouble?.kind === 'away').map(({ member }) => member);
-    const { steps, outcome } = continues ? finishingSteps(facts) : recoverySteps(facts, survivors);
+    const { steps, outcome } = recoverySteps(facts, survivors, continues);
     const checkConsent = (work: ClusterStepContext) => refuseIfMajorityReturned(work, lost);
     const command = { kind: 'recover' as const, without: [...facts.without] };
     const obstacle = facts.missingKey ?? (agreed && refusals.length === 0 && whatIsNotAgreed(facts, verdict, agreed));

@@ -16,7 +16,14 @@ import * as phases from '../steps/phases.ts';
 import { bumpSeedRevision } from '../steps/revision.ts';
 import { reseedPlanDefaults } from '../steps/stored-order.ts';
 import { awaitFirstBackupStep } from '../../install/cluster/first-backup.ts';
-import { readClusterRecordStep } from '../../install/cluster/phases.ts';
+import {
+  awaitQuorum,
+  issueCertificates,
+  readClusterRecordStep,
+  startNodes,
+  testWriteStep,
+  verifyHosts,
+} from '../../install/cluster/phases.ts';
 import { withThisBuildVersions } from '../../install/cluster/planning.ts';
 import {
   createRolloutSteps,
@@ -48,7 +55,7 @@ export const restoreChange: Change<RestoreInput, RestoreFacts, ProvisioningDeps>
     const { cluster, source } = facts;
     const found = consentOf(order, facts);
     const change = dataChangeSinceConsent(found, { ...found, generation: generationOf(cluster) });
-    const { steps, rollout } = found.data.continues ? continuing(facts) : beginning(order, facts, found);
+    const { steps, rollout } = restoreSteps(order, facts, found);
     return {
       kind: 'clusterRestore',
       title: source.title,
@@ -110,18 +117,12 @@ function consentOf(
   });
 }
 
-function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted: DataLossConsent) {
-  const { cluster, source, hosts } = facts;
-  const nodes = startedNodes(facts);
+function restoreSteps({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted: DataLossConsent) {
+  const { cluster, source, hosts, members, away } = facts;
+  const nodes = pluralize(members.length - away.length, 'node');
   const { storeSource } = source;
   const attempt: phases.Attempt = { command: source.command(revisionBump), hosts };
-  const stop: RolloutStep = {
-    ...phases.fenceStep(attempt),
-    says: `Stop ${nodes}.${storeSource ? '' : ' Clients get no responses until step 4.'}`,
-    // Check the consent here, because this step determines which nodes keep the old data.
-    checkConsent: (rollout) => refuseOthersLeft(rollout, accepted),
-  };
-  return createRolloutSteps([
+  const all: RolloutStep[] = [
     readClusterRecordStep,
     {
       id: 'createInitialSnapshot',
@@ -139,34 +140,39 @@ function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted
       ...phases.uploadStep(attempt),
       says: `Send ${source.name} to the hosts, while ${cluster.name} is still running.`,
     },
-    stop,
+    {
+      ...phases.fenceStep(attempt),
+      says: `Stop ${nodes}.${storeSource ? '' : ' Clients get no responses until step 4.'}`,
+      // Check the consent here, because this step determines which nodes keep the old data.
+      checkConsent: (rollout) => refuseOthersLeft(rollout, accepted),
+    },
     ...(storeSource ? [{ id: 'storeSource', title: 'Store how to reach the source', run: storeSource }] : []),
     phases.beginStep(attempt, cluster),
-    ...phases.startGenerationSteps({
-      setAside: `Set the current data aside on each host. It is not deleted${storeSource ? '' : ', and you can roll back to it'}.`,
-      start: storeSource
+    phases.planAgainStep,
+    issueCertificates,
+    {
+      ...phases.setAsideStep,
+      says: `Set the current data aside on each host. It is not deleted${storeSource ? '' : ', and you can roll back to it'}.`,
+    },
+    {
+      ...startNodes,
+      says: storeSource
         ? `Start ${nodes} as a standby.`
         : `Start ${nodes} at a revision ${revisionBump.toLocaleString('en-US')} above the highest so far, so that watchers resynchronize.`,
-    }),
-    awaitFirstBackupStep,
-    phases.setClusterLifecycleStep('provisioned'),
-  ]);
-}
-
-/** The hosts have the seed. If the restore has committed, the writes since then are kept. */
-function continuing(facts: RestoreFacts) {
-  const says = `Set the old data aside and start ${startedNodes(facts)} with ${facts.source.name}, on the hosts where this has not been done yet.`;
-  const steps = [
-    readClusterRecordStep,
-    ...phases.continueGenerationSteps(says),
+    },
+    verifyHosts,
+    awaitQuorum,
+    // The commit point.
+    testWriteStep,
+    phases.recordCommitStep,
     awaitFirstBackupStep,
     phases.setClusterLifecycleStep('provisioned'),
   ];
-  return createRolloutSteps(steps, ({ deps, cluster }) => ({ cluster: withThisBuildVersions(deps, cluster) }));
-}
-
-function startedNodes({ members, away }: RestoreFacts): string {
-  return pluralize(members.length - away.length, 'node');
+  if (!accepted.data.continues) return createRolloutSteps(all);
+  const says = `Set the old data aside and start ${nodes} with ${source.name}, on the hosts where this has not been done yet.`;
+  return createRolloutSteps([readClusterRecordStep, ...phases.continuing(all, says)], (work) => ({
+    cluster: withThisBuildVersions(work.deps, work.cluster),
+  }));
 }
 
 export async function makeRestoreSeed(

@@ -1,6 +1,6 @@
 /**
  * The steps that begin a cluster's next generation: the same nodes start again from one snapshot, the seed, and their
- * data is set aside. Restoring in place, going back and recovering are sequences of these steps.
+ * data is set aside. `restore.ts` and `recovery-steps.ts` each list them in their order.
  *
  * The attempt is recorded on the hosts before the first node stops, and each node's data is fenced as it stops. So
  * from then on no node takes a write that the seed lacks, whatever starts it. The new nodes refuse all writes but the
@@ -42,6 +42,7 @@ import { fenceNodeData, runOnNode } from './fence.ts';
 
 /** Operators' scripts wait for this step by its name. */
 const BEGIN = { ...CLUSTER_WIDE_STEP, step: 'Begin the generation' };
+const BEGIN_ID = 'beginGeneration';
 
 export type NextGeneration = Omit<NextGenerationStart, 'beganAtUnixMs' | 'membersBefore'>;
 
@@ -99,47 +100,40 @@ export const fenceStep = (attempt: Attempt): RolloutStep => ({
 
 /** Makes the new generation the desired state. */
 export const beginStep = (attempt: Attempt, { place }: StoredCluster): RolloutStep => ({
-  id: 'beginGeneration',
+  id: BEGIN_ID,
   title: 'Store and record the next generation',
   effect: 'touchesData',
-  // Includes the per-host progress rows of `startGenerationSteps`, which runs next.
+  // Includes the per-host progress rows of the steps that follow.
   rows: [BEGIN, ...stepNamesForHosts(attempt.hosts, ...hostStepTitlesOf('present', place))],
   run: (rollout) => beginGeneration(rollout, attempt),
 });
 
-/** Follows `beginStep`. `says`: the preview's lines for three of the steps. */
-export function startGenerationSteps(says: Partial<Record<'setAside' | 'start' | 'serve', string>>): RolloutStep[] {
-  const saying = (line: string | undefined, step: RolloutStep) => (line === undefined ? step : { ...step, says: line });
-  return [
-    {
-      id: 'planAgain',
-      title: 'Plan again',
-      effect: 'none',
-      run: ({ hosts }) => mapHostsInParallel(hosts, (one) => one.recheck()),
-    },
-    phase.issueCertificates,
-    saying(says.setAside, { ...phase.installHostFiles, effect: 'touchesData' }),
-    saying(says.start, phase.startNodes),
-    phase.verifyHosts,
-    phase.awaitQuorum,
-    // The commit point: the generation's first write supersedes the previous generation.
-    saying(says.serve, phase.testWriteStep),
-    { ...phase.markClusterServing, run: recordCommit },
-  ];
-}
+export const planAgainStep: RolloutStep = {
+  id: 'planAgain',
+  title: 'Plan again',
+  effect: 'none',
+  run: ({ hosts }) => mapHostsInParallel(hosts, (one) => one.recheck()),
+};
 
-async function recordCommit(rollout: Rollout): Promise<void> {
-  await phase.markClusterServing.run(rollout);
-  await rollout.claim.recordProgress();
-}
+/** Nodes that are already in the new generation keep their data. */
+export const setAsideStep: RolloutStep = { ...phase.installHostFiles, effect: 'touchesData' };
 
-/** The remaining steps of a generation that has begun. Nodes already in the new generation keep their data. */
-export function continueGenerationSteps(says?: string): RolloutStep[] {
+export const recordCommitStep: RolloutStep = {
+  ...phase.markClusterServing,
+  async run(rollout) {
+    await phase.markClusterServing.run(rollout);
+    await rollout.claim.recordProgress();
+  },
+};
+
+/** A rerun that continues an attempt checks the hosts, and then runs the attempt's steps after `beginStep`. */
+export function continuing(steps: readonly RolloutStep[], says: string): RolloutStep[] {
+  const rest = steps.slice(steps.findIndex(({ id }) => id === BEGIN_ID) + 1);
   return [
     checkHostsStep('majority'),
     skipWipedHosts,
     setClusterLifecycleStep('provisioning'),
-    ...startGenerationSteps(says === undefined ? {} : { start: says }),
+    ...rest.map((step) => ({ ...step, says: step.id === phase.startNodes.id ? says : [] })),
   ];
 }
 
