@@ -3,39 +3,25 @@
  * prove that it acknowledged no write, and that proof is final only after those nodes can no longer start.
  */
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { continueInsteadAdvice, describeAbandonRefusal } from '../../../monitoring/status/unfinished-order.ts';
-import { baseGenerationOf, isUnprovenGeneration, withAbandonBegun } from '../../../state/store/pure/reseed-states.ts';
+import { baseGenerationOf } from '../../../state/store/pure/reseed-states.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { advice, asNextStep } from '../../../state/failures/pure/advice.ts';
-import {
-  memberAddressOf,
-  hasAddressChanged,
-  type StoredReseedRequest,
-  type StoredCluster,
-  type StoredMember,
-} from '../../../state/store/records.ts';
+import type { StoredReseedRequest, StoredCluster, StoredMember } from '../../../state/store/records.ts';
 import { findNodeDisks } from '../data-folders/find-disks.ts';
-import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { mapHostsInParallel } from '../../install/cluster/all-hosts.ts';
-import { desiredHostsOf } from '../../install/cluster/planning.ts';
 import {
   type ClusterStep,
   type ClusterStepContext,
   type ProvisioningDeps,
   CLUSTER_WIDE_STEP,
 } from '../../install/cluster/rollout.ts';
-import { stepNameOnHost } from '../../install/host/host-apply.ts';
-import { inspectHost } from '../../install/host/inspect-host.ts';
-import type { HostStep } from '../../install/plan/host-plan.ts';
-import { generationInConfig } from '../../install/plan/set-aside.ts';
 import { previewStepsOf } from '../../runner/admission.ts';
 import type { Change } from '../../runner/change.ts';
-import { classifyAttempt, type DiskEvidence, hasBegunGeneration, judgeRerun, nodesBeforeReseed } from './attempt.ts';
-import { runOnNode, revertConfigAndStopNode as stopOnHost } from './fence.ts';
+import { classifyAttempt, type DiskEvidence, hasBegunGeneration, judgeRerun } from './attempt.ts';
 import { setClusterLifecycleStep } from './phases.ts';
-import { planGenerationRollback } from './rollback.ts';
+import { endAttempt, putDataBack, type Rollback, startPreviousNodes, stopForGood, storeBefore } from './rollback.ts';
 
 interface Abandon {
   readonly clusterId: string;
@@ -54,8 +40,7 @@ export const abandonGenerationChange: Change<Abandon, AbandonGenerationFacts, Pr
   observe: ({ store }, { clusterId }) => ({ cluster: store.cluster(clusterId), members: store.listMembers(clusterId) }),
   plan({ order }, { cluster, members }) {
     const isBegun = hasBegunGeneration(cluster);
-    const back = planGenerationRollback(isBegun ? withAllFenced(order, members) : order);
-    const what = order.command.kind === 'recover' ? 'recovery' : 'restore';
+    const rollback: Rollback = { order: isBegun ? withAllFenced(order, members) : order, left: [], down: [] };
     const stop: ClusterStep = {
       id: 'stopNewGeneration',
       title: 'Stop the nodes of the new generation',
@@ -75,10 +60,27 @@ export const abandonGenerationChange: Change<Abandon, AbandonGenerationFacts, Pr
       steps: [
         ...(order.abandon ? [] : [refuseUnlessUncommitted('Check for new writes', order)]),
         ...(isBegun ? [setClusterLifecycleStep('provisioning'), stop, recheck] : []),
-        ...back.steps,
+        {
+          id: 'restoreRecord',
+          title: 'Store and record the cluster from before',
+          run: (work) => storeBefore(work, rollback),
+        },
+        {
+          id: 'restorePreviousData',
+          title: 'Restore the previous data',
+          effect: 'touchesData',
+          says: 'restore the previous data',
+          run: (work) => putDataBack(work, rollback),
+        },
+        {
+          id: 'startPreviousNodes',
+          title: 'Start the nodes that were running',
+          says: 'start the nodes that were running before',
+          run: (work) => startPreviousNodes(work, rollback),
+        },
+        { id: 'endOrder', title: 'End the attempt', effect: 'none', run: (work) => endAttempt(work, rollback) },
       ],
-      outcome: (work) =>
-        `The ${what} of ${cluster.name} was abandoned. The nodes have their previous data.${back.sayLeft(work)}`,
+      outcome: (work) => outcomeOf(work, rollback),
     };
   },
 };
@@ -135,34 +137,17 @@ export function cannotAbandonError(
   return new FailureError({ kind: 'refused', message, ...nextStep });
 }
 
-/**
- * Restores the node's old configuration, with which it rejects the new generation's data. Resuming writes the new
- * configuration again.
- */
-async function stopForGood(work: ClusterStepContext, order: StoredReseedRequest, member: StoredMember): Promise<void> {
-  const { deps, cluster, claim, log } = work;
-  const reading = { signal: claim.run.signal, log };
-  // Settings that were only saved must not stay behind on the nodes that the change has reached.
-  const before = { ...withAbandonBegun(cluster, order), ...cluster.lastApplied };
-  const members = nodesBeforeReseed(deps.store, cluster, order).filter(({ isLeaving }) => !isLeaving);
-  await work.run.step({ ...stepNameOnHost(deps.hosts.get(member.hostId), 'Stop node'), verb: 'stop' }, async () => {
-    const on = await connectToNodeHost(deps, { cluster, member }, reading.signal);
-    const { config } = on.place.node(member.nodeId);
-    const desired = (await desiredHostsOf(deps, before, members)).find((one) => one.member.nodeId === member.nodeId);
-    // A former member that the recovery has brought back has no configuration to return to.
-    let configure: HostStep[] | null = null;
-    if (desired) {
-      const moved = members.filter(hasAddressChanged).map(memberAddressOf);
-      const { steps, observed } = await inspectHost(deps, { ...desired, moved }, reading);
-      if ((generationInConfig(observed.contents.get(config)) ?? 1) <= baseGenerationOf(order))
-        return { state: 'unchanged', detail: `${member.name} does not have the new data` };
-      configure = steps.filter(({ resource }) => resource.kind === 'file' && resource.path === config);
-    }
-    const { generation = { number: 1, startedAtUnixMs: cluster.createdAtUnixMs } } = before;
-    const votedIn =
-      desired && !isUnprovenGeneration(before) ? { ...generation, id: generationIdOf(before) } : undefined;
-    const input = { node: on, steps: configure, votedIn, fence: claim.fence(on.place) };
-    await runOnNode(deps, { script: stopOnHost, input }, { ...reading, on, what: `stop ${member.name}` });
-    return { state: 'succeeded', detail: `${member.name} is stopped` };
-  });
+function outcomeOf({ run, cluster: { name: cluster } }: ClusterStepContext, { order, left, down }: Rollback): string {
+  const what = order.command.kind === 'recover' ? 'recovery' : 'restore';
+  const namesOf = (members: readonly StoredMember[]) => formatList(members.map(({ name }) => name).toSorted());
+  const sentences = [`The ${what} of ${cluster} was abandoned. The nodes have their previous data.`];
+  if (left.length > 0) {
+    run.recommend([{ kind: 'abandonChange', cluster }]);
+    sentences.push(`${namesOf(left)} cannot start yet: abandon the change again when all hosts respond.`);
+  }
+  if (down.length > 0) {
+    run.recommend([{ kind: 'showStatus', cluster }]);
+    sentences.push(`${namesOf(down)} did not start: see the cluster's status.`);
+  }
+  return sentences.join(' ');
 }

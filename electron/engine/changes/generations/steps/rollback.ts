@@ -1,95 +1,78 @@
-/** Rolls back a restore or recovery whose generation has acknowledged no write. */
-import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+/** Rolls back a restore or recovery whose generation has acknowledged no write. `abandon.ts` lists these steps. */
+import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import type { OperationStepResult } from '../../../state/operations/operations.ts';
-import { baseGenerationOf, withAbandonBegun, withAbandonEnded } from '../../../state/store/pure/reseed-states.ts';
-import type { StoredReseedRequest, StoredMember } from '../../../state/store/records.ts';
+import {
+  baseGenerationOf,
+  isUnprovenGeneration,
+  withAbandonBegun,
+  withAbandonEnded,
+} from '../../../state/store/pure/reseed-states.ts';
+import {
+  hasAddressChanged,
+  memberAddressOf,
+  type StoredReseedRequest,
+  type StoredMember,
+} from '../../../state/store/records.ts';
 import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { mapHostsInParallel } from '../../install/cluster/all-hosts.ts';
 import { desiredHostsOf } from '../../install/cluster/planning.ts';
-import type { ClusterStep, ClusterStepContext } from '../../install/cluster/rollout.ts';
+import type { ClusterStepContext } from '../../install/cluster/rollout.ts';
 import { HostApplier, stepNameOnHost } from '../../install/host/host-apply.ts';
-import { runOnNode, rollBackNodeGeneration } from './fence.ts';
+import { inspectHost } from '../../install/host/inspect-host.ts';
+import type { HostStep } from '../../install/plan/host-plan.ts';
+import { generationInConfig } from '../../install/plan/set-aside.ts';
+import { revertConfigAndStopNode, rollBackNodeGeneration, runOnNode } from './fence.ts';
 import { generationIdOfOrder, nodesBeforeReseed } from './attempt.ts';
 
+/** What the steps of one abandonment share. */
+export interface Rollback {
+  readonly order: StoredReseedRequest;
+  /** The nodes whose data could not be put back. They remain in the stored request. */
+  readonly left: StoredMember[];
+  /** The nodes that did not start. */
+  readonly down: StoredMember[];
+}
+
 /**
- * Restores the previous desired state and data, and starts the nodes that were running. An unreachable host remains in
- * the stored request. `sayLeft`: describes the remaining work with a leading space, or returns "".
+ * Restores the node's old configuration, with which it rejects the new generation's data. Resuming writes the new
+ * configuration again.
  */
-export function planGenerationRollback(order: StoredReseedRequest): {
-  steps: ClusterStep[];
-  sayLeft: (work: ClusterStepContext) => string;
-} {
-  const left: StoredMember[] = [];
-  const down: string[] = [];
-  const isLeft = ({ nodeId }: { nodeId: string }) => left.some((member) => member.nodeId === nodeId);
-  const steps: ClusterStep[] = [
-    {
-      id: 'restoreRecord',
-      title: 'Store and record the cluster from before',
-      run: (work) => storeBefore(work, order),
-    },
-    {
-      id: 'restorePreviousData',
-      title: 'Restore the previous data',
-      effect: 'touchesData',
-      says: 'restore the previous data',
-      run: (work) =>
-        mapHostsInParallel(membersOf(work, order.fenced), async (member) => {
-          if (!(await putBack(work, order, member))) left.push(member);
-        }),
-    },
-    {
-      id: 'startPreviousNodes',
-      title: 'Start the nodes that were running',
-      says: 'start the nodes that were running before',
-      async run(work) {
-        const ran = order.fenced.filter((one) => one.didRun && !isLeft(one));
-        await mapHostsInParallel(membersOf(work, ran), (member) =>
-          start(work, member).catch(() => void down.push(member.name)),
-        );
-        work.run.signal.throwIfAborted();
-      },
-    },
-    {
-      id: 'endOrder',
-      title: 'End the attempt',
-      effect: 'none',
-      run({ deps: { store }, cluster: { clusterId } }) {
-        const ended = withAbandonEnded(
-          store.cluster(clusterId),
-          order,
-          left.map(({ nodeId }) => nodeId),
-        );
-        store.putUnfinishedChanges(
-          clusterId,
-          store.listUnfinishedChanges(clusterId).filter((one) => !one.order?.command),
-        );
-        store.putCluster(ended);
-      },
-    },
-  ];
-  const sayLeft = ({ run, cluster }: ClusterStepContext) => {
-    const names = left.map(({ name }) => name).toSorted();
-    if (names.length > 0) run.recommend([{ kind: 'abandonChange', cluster: cluster.name }]);
-    if (down.length > 0) run.recommend([{ kind: 'showStatus', cluster: cluster.name }]);
-    return [
-      names.length === 0
-        ? ''
-        : ` ${formatList(names)} cannot start yet: abandon the change again when all hosts respond.`,
-      down.length === 0 ? '' : ` ${formatList(down.toSorted())} did not start: see the cluster's status.`,
-    ].join('');
-  };
-  return { steps, sayLeft };
-}
-
-function membersOf({ deps }: ClusterStepContext, fenced: StoredReseedRequest['fenced']): StoredMember[] {
-  return fenced.flatMap(({ nodeId }) => deps.store.getMember(nodeId) ?? []);
-}
-
-async function storeBefore(
-  { deps: { store, seeds }, cluster: { clusterId }, claim }: ClusterStepContext,
+export async function stopForGood(
+  work: ClusterStepContext,
   order: StoredReseedRequest,
+  member: StoredMember,
+): Promise<void> {
+  const { deps, cluster, claim, log } = work;
+  const reading = { signal: claim.run.signal, log };
+  // Settings that were only saved must not stay behind on the nodes that the change has reached.
+  const before = { ...withAbandonBegun(cluster, order), ...cluster.lastApplied };
+  const members = nodesBeforeReseed(deps.store, cluster, order).filter(({ isLeaving }) => !isLeaving);
+  await work.run.step({ ...stepNameOnHost(deps.hosts.get(member.hostId), 'Stop node'), verb: 'stop' }, async () => {
+    const on = await connectToNodeHost(deps, { cluster, member }, reading.signal);
+    const { config } = on.place.node(member.nodeId);
+    const desired = (await desiredHostsOf(deps, before, members)).find((one) => one.member.nodeId === member.nodeId);
+    // A former member that the recovery has brought back has no configuration to return to.
+    let configure: HostStep[] | null = null;
+    if (desired) {
+      const moved = members.filter(hasAddressChanged).map(memberAddressOf);
+      const { steps, observed } = await inspectHost(deps, { ...desired, moved }, reading);
+      if ((generationInConfig(observed.contents.get(config)) ?? 1) <= baseGenerationOf(order))
+        return { state: 'unchanged', detail: `${member.name} does not have the new data` };
+      configure = steps.filter(({ resource }) => resource.kind === 'file' && resource.path === config);
+    }
+    const { generation = { number: 1, startedAtUnixMs: cluster.createdAtUnixMs } } = before;
+    const votedIn =
+      desired && !isUnprovenGeneration(before) ? { ...generation, id: generationIdOf(before) } : undefined;
+    const input = { node: on, steps: configure, votedIn, fence: claim.fence(on.place) };
+    await runOnNode(deps, { script: revertConfigAndStopNode, input }, { ...reading, on, what: `stop ${member.name}` });
+    return { state: 'succeeded', detail: `${member.name} is stopped` };
+  });
+}
+
+export async function storeBefore(
+  { deps: { store, seeds }, cluster: { clusterId }, claim }: ClusterStepContext,
+  { order }: Rollback,
 ) {
   if (order.abandon === undefined) {
     const cluster = store.cluster(clusterId);
@@ -102,14 +85,9 @@ async function storeBefore(
   await seeds.discardAfter(clusterId, baseGenerationOf(order));
 }
 
-/** Returns false if this node's rollback failed. The other nodes are started regardless. */
-async function putBack(
-  { deps, cluster, claim, log }: ClusterStepContext,
-  order: StoredReseedRequest,
-  member: StoredMember,
-) {
-  const { run } = claim;
-  const work = async (): Promise<OperationStepResult> => {
+/** If this fails for a node, the other nodes are started regardless. */
+export async function putDataBack({ deps, cluster, claim, run, log }: ClusterStepContext, { order, left }: Rollback) {
+  const putBack = async (member: StoredMember): Promise<OperationStepResult> => {
     const on = await connectToNodeHost(deps, { cluster, member }, run.signal);
     const input = {
       node: on,
@@ -122,19 +100,36 @@ async function putBack(
     await runOnNode(deps, { script: rollBackNodeGeneration, input }, { on, what, signal: run.signal, log });
     return { state: 'succeeded', detail: `in ${on.dataDir}` };
   };
-  const { state } = await run.step(stepNameOnHost(deps.hosts.get(member.hostId), 'Restore the previous data'), () =>
-    work().catch((error: unknown): OperationStepResult => {
-      if (run.signal.aborted || failureOf(error).kind === 'lockLost') throw error;
-      return { state: 'skipped', detail: failureOf(error).message };
-    }),
+  const members = order.fenced.flatMap(({ nodeId }) => deps.store.getMember(nodeId) ?? []);
+  await mapHostsInParallel(members, (member) =>
+    run.step(stepNameOnHost(deps.hosts.get(member.hostId), 'Restore the previous data'), () =>
+      putBack(member).catch((error: unknown): OperationStepResult => {
+        if (run.signal.aborted || failureOf(error).kind === 'lockLost') throw error;
+        left.push(member);
+        return { state: 'skipped', detail: failureOf(error).message };
+      }),
+    ),
   );
-  return state === 'succeeded';
 }
 
-async function start(
-  { deps, cluster: { clusterId }, claim, log }: ClusterStepContext,
-  member: StoredMember,
-): Promise<void> {
-  const [desired] = await desiredHostsOf(deps, deps.store.cluster(clusterId), [member]);
-  if (desired) await new HostApplier(deps, desired, { run: claim.run, log, fence: claim.fence }).startAsItIs();
+export async function startPreviousNodes(
+  { deps, cluster, claim, run, log }: ClusterStepContext,
+  { order, left, down }: Rollback,
+) {
+  const start = async (member: StoredMember) => {
+    const [desired] = await desiredHostsOf(deps, deps.store.cluster(cluster.clusterId), [member]);
+    if (desired) await new HostApplier(deps, desired, { run, log, fence: claim.fence }).startAsItIs();
+  };
+  const members = order.fenced
+    .filter(({ nodeId, didRun }) => didRun && !left.some((member) => member.nodeId === nodeId))
+    .flatMap(({ nodeId }) => deps.store.getMember(nodeId) ?? []);
+  await mapHostsInParallel(members, (member) => start(member).catch(() => void down.push(member)));
+  run.signal.throwIfAborted();
+}
+
+export function endAttempt({ deps: { store }, cluster: { clusterId } }: ClusterStepContext, { order, left }: Rollback) {
+  const others = store.listUnfinishedChanges(clusterId).filter((one) => !one.order?.command);
+  const leftIds = left.map(({ nodeId }) => nodeId);
+  store.putUnfinishedChanges(clusterId, others);
+  store.putCluster(withAbandonEnded(store.cluster(clusterId), order, leftIds));
 }
