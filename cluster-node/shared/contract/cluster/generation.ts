@@ -71,11 +71,21 @@ export function parseGenerationId(id: string): GenerationId {
   return { clusterId, number: Number(number), startedAtUnixMs: Number(startedAtUnixMs) };
 }
 
+export interface GenerationName {
+  readonly number: number;
+  /** If it is unknown, the number alone identifies the generation. */
+  readonly startedAtUnixMs?: number | undefined;
+}
+
+/** Positive if `one` is the later generation. It supersedes the other only once it has committed. */
+export function compareGenerations(one: GenerationName, other: GenerationName): number {
+  return one.number - other.number || (one.startedAtUnixMs ?? 0) - (other.startedAtUnixMs ?? 0);
+}
+
 /** Whether `other` is a later generation of the same cluster than `own`. Both are results of `generationIdOf`. */
 export function isLaterGeneration(other: string, own: string): boolean {
   const [theirs, ours] = [parseGenerationId(other), parseGenerationId(own)];
-  if (theirs.clusterId !== ours.clusterId) return false;
-  return theirs.number === ours.number ? theirs.startedAtUnixMs > ours.startedAtUnixMs : theirs.number > ours.number;
+  return theirs.clusterId === ours.clusterId && compareGenerations(theirs, ours) > 0;
 }
 
 export const seedRoleSchema = z.enum(['standby', 'successor']);

@@ -1,5 +1,6 @@
 /** Reads from the hosts which clusters of one id have served, and which nodes belong to those that are not kept. */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { GenerationName } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { NodeConfig } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { CertificateRevocation } from '../../../contract/changes/cas.ts';
@@ -9,7 +10,6 @@ import {
   areRivals,
   type ClusterHistory,
   commitEvidenceOf,
-  type GenerationName,
   isAmong,
   isRunningRival,
   lineageOf,

@@ -10,6 +10,7 @@ import {
   roundDuration,
 } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DataLossReport } from '../../../../contract/changes/recovery.ts';
+import { beginningAfter } from '../../../state/store/pure/generation-order.ts';
 import { generationOf } from '../../../state/store/records.ts';
 import { countSlots } from '../data-folders/pure/salvage-plan.ts';
 import { describeDropped } from './dropped.ts';
@@ -98,7 +99,7 @@ function knownUntil({ cluster, nodes, generation, disks, plan, status, served }:
   const kept = disks.flatMap(({ survey }) => survey.caughtUp).filter((one) => one.decidedUpTo <= plan.chosenUpTo);
   // Former members may have kept serving after a later generation began. That generation's writes are all lost, so its
   // start bounds the result.
-  const next = cluster.beginnings?.find((one) => one.generation > generation);
+  const next = beginningAfter(cluster, generation);
   const latestUnixMs = generation === generationOf(cluster) ? status.nowUnixMs : next?.beganAtUnixMs;
   if (kept.length === 0 || latestUnixMs === undefined) return null;
   return Math.min(

@@ -1,15 +1,10 @@
 /** Reads everything that is left of a cluster, and asks `decideRecovery` what to make of it. Changes nothing. */
 import { existsSync } from 'node:fs';
-import {
-  generationIdOf,
-  parseGenerationId,
-  isLaterGeneration,
-  seedReadingOf,
-} from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { generationIdOf, seedReadingOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { SalvageSurvey } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
 import { isSilentMember, type MemberStatus } from '../../../monitoring/status/member-status.ts';
-import { committedGenerationOf } from '../../../state/store/pure/generation-order.ts';
+import { committedGenerationOf, laterGenerationSince } from '../../../state/store/pure/generation-order.ts';
 import { copiedValuesOf } from '../../../state/store/pure/reseed-states.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
 import { readBackup } from '../../../backups/backup-file.ts';
@@ -77,12 +72,8 @@ export const isMemoryKnown = (member: MemberStatus) => member.fresh && !isSilent
 
 /** The time at which another console began a later generation and fenced these disks. null: no such generation is known. */
 export function rivalGenerationSince({ cluster, nodes }: Pick<SurvivingData, 'cluster' | 'nodes'>): number | null {
-  // This console's own restore or recovery also fences the disks.
-  if (cluster.order !== undefined) return null;
-  const later = nodes
-    .flatMap(({ member, supersededBy = [] }) => (member.former?.isRival ? [] : supersededBy))
-    .filter((id) => isLaterGeneration(id, generationIdOf(cluster)));
-  return later.length === 0 ? null : Math.min(...later.map((id) => parseGenerationId(id).startedAtUnixMs));
+  const fences = nodes.flatMap(({ member, supersededBy = [] }) => (member.former?.isRival ? [] : supersededBy));
+  return laterGenerationSince(cluster, fences);
 }
 
 type Survey = Pick<SurvivingData, 'cluster' | 'nodes' | 'status'>;

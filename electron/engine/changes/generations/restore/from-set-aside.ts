@@ -9,7 +9,7 @@ import {
 import type { OldGenerationData } from '../../../../contract/changes/restore.ts';
 import { keysOfSnapshot } from '../../../backups/backup-keys.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { isAmong, lineageOf } from '../../../state/store/pure/generation-order.ts';
+import { beginningAfter, isAmong, lineageOf } from '../../../state/store/pure/generation-order.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { type RemoteReadOptions, connectToNodeHost, surveyDataFolder } from '../data-folders/read-folder.ts';
 import {
@@ -126,8 +126,8 @@ function oneSideOf(
 type Generation = OldGenerationData['generations'][number];
 
 /** Warns if fewer than half of the disks can be read. Half is enough, because each acknowledged write is on a majority. */
-function doubtsAbout({ generation, copies }: Generation, { beginnings }: StoredCluster): string[] {
-  const members = beginnings?.find((one) => one.generation > generation)?.membersBefore ?? 0;
+function doubtsAbout({ generation, copies }: Generation, cluster: StoredCluster): string[] {
+  const members = beginningAfter(cluster, generation)?.membersBefore ?? 0;
   if (!isMajority(members - copies.length, members)) return [];
   return [`Only ${copies.length} of its ${members} nodes can be read, so its last writes may be missing.`];
 }

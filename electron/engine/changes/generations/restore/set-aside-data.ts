@@ -10,6 +10,7 @@ import { asNodeUser } from '../../../hosts/port/as-node-user.ts';
 import { ignoreScriptOutput, type ReadOnlyShellScript, type HostShellScript } from '../../../hosts/port/script.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
 import { progressTimeoutsMs } from '../../../state/failures/limits.ts';
+import { beginningAfter } from '../../../state/store/pure/generation-order.ts';
 import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
 import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { configuredGenerationScript } from '../steps/fence.ts';
@@ -69,7 +70,7 @@ export async function findOldGenerationData(deps: ClusterContext, cluster: Store
   const copies = answers.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
   const generations = [...Map.groupBy(copies, ({ generation }) => generation)].map(([generation, found]) => ({
     generation,
-    untilUnixMs: beginnings.find((one) => one.generation > generation)?.beganAtUnixMs ?? null,
+    untilUnixMs: beginningAfter(cluster, generation)?.beganAtUnixMs ?? null,
     hasServed: beginnings.find((one) => one.generation === generation)?.hasServed ?? true,
     copies: found.map(({ copy }) => copy),
   }));

@@ -5,14 +5,14 @@
  * a generation that has served, however often it was repeated. test/long/model/attempts.pml models this.
  */
 import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
-import { parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import {
+  compareGenerations,
+  generationIdOf,
+  type GenerationName,
+  isLaterGeneration,
+  parseGenerationId,
+} from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { GenerationStart, StoredCluster, StoredMember, StoredReseedRequest } from '../records.ts';
-
-export interface GenerationName {
-  readonly number: number;
-  /** If it is unknown, the number alone identifies the generation. */
-  readonly startedAtUnixMs?: number | undefined;
-}
 
 /** A `StoredCluster` fits. */
 export interface ClusterHistory extends Pick<StoredCluster, 'generation' | 'givenUp' | 'abandoned'> {
@@ -48,6 +48,20 @@ export function lineageOf({ generation, beginnings = [], order }: ClusterHistory
 export function isAmong(generations: readonly GenerationName[], { number, startedAtUnixMs }: GenerationName): boolean {
   const startOf = (one: GenerationName) => one.startedAtUnixMs ?? startedAtUnixMs;
   return generations.some((one) => one.number === number && startOf(one) === (startedAtUnixMs ?? startOf(one)));
+}
+
+/** How the generation after this one began. Numbers may be skipped. undefined: it is the current one. */
+export function beginningAfter({ beginnings = [] }: Pick<StoredCluster, 'beginnings'>, generation: number) {
+  return beginnings.find((one) => one.generation > generation);
+}
+
+/**
+ * When the first of these generations began that is later than the cluster's, and so another console's. null: none is.
+ * While the cluster has an attempt of its own, later ids may be that attempt's.
+ */
+export function laterGenerationSince(cluster: StoredCluster, ids: readonly string[]): number | null {
+  const later = cluster.order ? [] : ids.filter((id) => isLaterGeneration(id, generationIdOf(cluster)));
+  return later.length === 0 ? null : Math.min(...later.map((id) => parseGenerationId(id).startedAtUnixMs));
 }
 
 /**
@@ -89,8 +103,7 @@ export interface RankedRecord {
 /** Positive if `one` is the newer record. The evidence must include both records. */
 export function compareRecords(one: RankedRecord, other: RankedRecord, evidence: CommitEvidence): number {
   const [ours, theirs] = [newestCommitted(one.cluster, evidence), newestCommitted(other.cluster, evidence)];
-  if (isAmong([ours], theirs)) return one.sequence - other.sequence;
-  return ours.number - theirs.number || (ours.startedAtUnixMs ?? 0) - (theirs.startedAtUnixMs ?? 0);
+  return isAmong([ours], theirs) ? one.sequence - other.sequence : compareGenerations(ours, theirs);
 }
 
 /** Both have committed a generation that the other does not continue. Only a person can choose between them. */

@@ -1,6 +1,9 @@
 /** Selects the backup and the archived segments of one cluster that lead to a restore target. */
 
-import { parseGenerationId } from '../../../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import {
+  compareGenerations,
+  parseGenerationId,
+} from '../../../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { BackupMetadata } from '../../../../../../../cluster-node/shared/contract/services/backups.ts';
 import {
   currentHistoryIdOf,
@@ -122,9 +125,7 @@ export function generationPositionsAt(target: RestoreTarget, holdings: ArchiveCo
     .filter(([, own]) => (target.kind === 'latest' ? mayBeLatest(own) : includes(own, target)))
     .map(([id, own]) => ({ ...parseGenerationId(id), own, lastUnixMs: own.at(-1)?.atUnixMs ?? 0 }));
   // A lost majority may have kept running during its recovery, but the recovered generation supersedes it.
-  generations.sort(
-    (a, b) => a.number - b.number || a.startedAtUnixMs - b.startedAtUnixMs || a.lastUnixMs - b.lastUnixMs,
-  );
+  generations.sort((a, b) => compareGenerations(a, b) || a.lastUnixMs - b.lastUnixMs);
   return generations.at(-1)?.own ?? [];
 }
 
