@@ -12,6 +12,7 @@ import { NodeFaults } from '../server/admin/node-faults.ts';
 import { type ClientServer, createClientServer } from '../server/api/client-server.ts';
 import { clientServerLimitsOf } from '../server/api/limits/server-limits.ts';
 import { listenForMetrics } from '../server/api/services/health/metrics-listener.ts';
+import { removeStagedInputs } from '../server/startup/staged-inputs.ts';
 import { NodeClientApiBackend } from '../server/clients/client-port.ts';
 import type { PendingClientCalls } from '../server/clients/pending.ts';
 import type { ServingGate } from '../server/clients/serving-gate.ts';
@@ -252,6 +253,7 @@ export class SynodNode {
       service: { limits: () => this.#clients.sharing.limits.orders(), summary: () => serviceSummaryOf(parts) },
       selfFreeze: startSelfFreeze(parts, later.port),
       isLeaseHeld: (id) => this.#standby.holdsLease(id),
+      onServing: () => void removeStagedInputs(parts),
       metricSources: () => ({ host: parts.host, serving: this.#serving.report(), loaded }),
     });
     this.#standby = startStandby(parts, {

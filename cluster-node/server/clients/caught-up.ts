@@ -12,6 +12,7 @@ export interface CaughtUpMonitorDeps {
   /** Monotonic. */
   readonly nowMs: () => number;
   readonly nowUnixMs: () => number;
+  readonly onCaughtUp?: () => void;
 }
 
 export class CaughtUpMonitor {
@@ -30,7 +31,10 @@ export class CaughtUpMonitor {
     const began = { atMs: nowMs(), atUnixMs: nowUnixMs() };
     this.#isReading = true;
     void read(READ_WITHIN_MS)
-      .then(() => (this.#proved = began))
+      .then(() => {
+        this.#proved = began;
+        this.#deps.onCaughtUp?.();
+      })
       // A read that fails proves nothing.
       .catch(() => undefined)
       .finally(() => (this.#isReading = false));

@@ -91,6 +91,8 @@ export interface NodeApiBackendDeps {
   readonly isLeaseHeld?: (id: bigint) => boolean;
   /** Freezes a cluster that was replaced while it was down. */
   readonly selfFreeze?: { readonly isPending: boolean; poll(): void };
+  /** Called once, when the node first has every acknowledged write of a generation that has committed. */
+  readonly onServing?: () => void;
   /** What only the metrics need. */
   readonly metricSources: () => Pick<NodeMetricSources, 'host' | 'serving'> & {
     loaded: Pick<LoadedNodeConfig, 'certificates'>;
@@ -137,11 +139,17 @@ export class NodeClientApiBackend implements ClientApiBackend {
       leads: this.#leads,
       tell: (member, unixMs) => deps.links.sendCall(member, { unixMs }),
     });
+    let { onServing } = deps;
     this.#caughtUp = new CaughtUpMonitor({
       read: (timeoutMs) => deps.pending.ownRead(timeoutMs),
       hasLeader: () => this.#refusal() === null && deps.loop.status().believedLeader !== 0,
       nowMs: () => performance.now(),
       nowUnixMs: () => Date.now(),
+      onCaughtUp: () => {
+        if (!isOnlyServingGeneration(this.machine.appliedUpTo, deps.config)) return;
+        onServing?.();
+        onServing = undefined;
+      },
     });
     const { autoCompaction } = deps.config;
     this.#compactor = autoCompaction && new AutoCompactor(this, autoCompaction, deps.revisionAges);

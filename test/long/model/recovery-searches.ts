@@ -56,7 +56,7 @@ const CONTROLS: Readonly<Record<string, Control>> = {
   onlyChosenProvesServing: { search: 'once', breaks: 'acknowledgedWritesAreKept' },
   // A generation without a value of its own is ignored.
   unusedSeedCounts: { search: 'once', breaks: 'acknowledgedWritesAreKept' },
-  // The console keeps only the seed, which cannot be merged with a returned disk.
+  // Only the seed is kept, which cannot be merged with a returned disk.
   keepsCopy: { search: 'deposed', breaks: 'noNeedlessFlag' },
   // A generation's log holds its origin's values even if no source has its seed.
   originNeedsSeed: { search: 'twice', breaks: 'acknowledgedWritesAreKept' },

@@ -394,7 +394,7 @@ inline maybeAddNodes(set) {
 
 #define HAS_COPY(g) (hasOrigin[g] && !OFF_keepsCopy && !OFF_countsDroppedValues)
 
-/* The console that began generation g has its seed file and its copy. */
+/* The seed file of generation g, and the copy of its sources that the attempt's hosts hold. */
 inline maybeAddSourcesOf(g) {
   maybeAdd(reads, current >= g, 1 << DISK(g));
   maybeAdd(reads, current >= g, (1 << SEED(g)) | (HAS_COPY(g) << COPY(g)))

@@ -30,7 +30,7 @@ test("a scheduled backup has its cluster's settings, CA, revocations and destina
   });
 });
 
-test('the disks that an interrupted recovery has read are still sources', async () => {
+test('the disks that an interrupted recovery has read are still sources', () => {
   const parent = mkdtempSync(join(tmpdir(), 'sy-released-inputs-'));
   onTestFinished(() => rmSync(parent, { recursive: true }));
   const index = readFileSync(stored('recovery-sources.jsonl'), 'utf8');
@@ -38,5 +38,5 @@ test('the disks that an interrupted recovery has read are still sources', async 
   writeFileSync(join(parent, '1799522972659/sources.json'), index);
   writeFileSync(join(parent, '1799522972659/entries-0'), '');
   const written = JSON.parse(index) as { memberSlot: number; node: string; survey: object }[];
-  expect(await keptInputsIn(parent)).toMatchObject(written.map(({ node, ...disk }) => ({ ...disk, source: { node } })));
+  expect(keptInputsIn(parent)).toMatchObject(written.map(({ node, ...disk }) => ({ ...disk, source: { node } })));
 });

@@ -3,7 +3,7 @@ import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { ChangeOffer } from '../../../electron/contract/change-kinds.ts';
 import { type Backup, deleteSetAside, recover, restore, undoRestore } from './data-orders.ts';
 import { FIRST_FRESH_SEED } from './fleet-seeds.ts';
-import { interruptedRecovery } from './interrupted-recovery.ts';
+import { interruptedRecovery, onlyDiskLostMidway } from './interrupted-recovery.ts';
 import { restoreToMoments } from './moment-opening.ts';
 import { OPENINGS, type Opening } from './openings.ts';
 import type { Order, Seat } from './order.ts';
@@ -154,7 +154,9 @@ export function themeOf(seed: number, action?: string): Theme {
   if (action !== undefined) return { ...USUAL, steps: [[1, 4]], commands: [draw] };
   const other = seed % MOMENTS_EVERY === 4 ? restoreToMoments : undefined;
   const usual = seed % OPENING_EVERY === 0 ? OPENINGS.at((seed / OPENING_EVERY) % OPENINGS.length) : other;
-  const opening = interruptsRecovery(seed) ? interruptedRecovery : usual;
+  // No pinned seed has these remainders.
+  const interrupted = [5, 7].includes(seed % 8) ? onlyDiskLostMidway : interruptedRecovery;
+  const opening = interruptsRecovery(seed) ? interrupted : usual;
   return { ...(THEMES.at(seed % THEMES.length) as Theme), opening, endsWithIncident: seed % INCIDENT_EVERY === 2 };
 }
 

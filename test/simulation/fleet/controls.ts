@@ -15,6 +15,7 @@ import { isMajority } from '../../../cluster-node/shared/contract/cluster/config
 import { quorumStatusOf } from '../../../cluster-node/shared/judgement/quorum.ts';
 import { checkSupersededMarker } from '../../../cluster-node/storage/superseded.ts';
 import type { SurveyedDisk } from '../../../electron/engine/changes/generations/data-folders/salvage.ts';
+import { stageInputs } from '../../../electron/engine/changes/generations/data-folders/staged-inputs.ts';
 import { dataLossReportOf } from '../../../electron/engine/changes/generations/recover/account.ts';
 import { findNodeDisks } from '../../../electron/engine/changes/generations/data-folders/find-disks.ts';
 import { refuseIfMajorityReturned } from '../../../electron/engine/changes/generations/recover/majority-lost.ts';
@@ -122,6 +123,7 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
   interruptedRecoveryForgotten: () => [
     decideWith((real) => (question) => real({ ...question, copied: [], sources: question.sources.filter(isOnHost) })),
   ],
+  inputsNotStaged: () => [swap(stageInputs, () => async () => undefined)],
   everyRecoveryLoses: () => [decideWith((real) => (question) => ({ ...real(question), losesAll: true }))],
   recordsNotFollowed: () => [swap(syncClusterRecord, () => async () => undefined)],
   settingsUnchecked: () => [swap(settingRefusals, () => () => []), swap(findSettingLockouts, () => async () => [])],

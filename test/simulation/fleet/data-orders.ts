@@ -115,6 +115,7 @@ function recoverOnce(without: readonly string[], acceptLoss: boolean): Order {
         outage: true,
         recovery: {
           previewedAtMs,
+          survivors,
           acceptsLoss: acceptLoss && !keepsReadable,
           keepsUntilMs: isDated ? untilUnixMs - BEGIN_UNIX_MS : undefined,
         },

@@ -3,15 +3,18 @@
  * recovers again while the other hosts are still away.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { OPERATION_LOCK_TTL_SECONDS } from '../../../electron/engine/changes/sharing/record/lock-file.ts';
 import { recover } from './data-orders.ts';
 import type { Opening, Stage } from './openings.ts';
 import type { Operator } from './operator.ts';
+import { abandon } from './orders.ts';
 import { orderFor } from './remedies.ts';
 import { ABSENCES, type World } from './world.ts';
 
 /** Longer than the opening. */
 const AWAY_MS = 3_600_000;
 const NOTICED_MS = 8000;
+const LOCK_EXPIRED_MS = OPERATION_LOCK_TTL_SECONDS * 1000;
 const MAX_COMMANDS = 4;
 const FENCE = 'recover: Record the attempt, stop the nodes and fence their data';
 /** The first step after the generation is stored. A run that only finishes has it too. */
@@ -24,6 +27,7 @@ const CHANCES = {
   twice: 0.35,
   survivorsLost: 0.75,
   diskLost: 0.4,
+  abandoned: 0.3,
 };
 
 export const interruptedRecovery: Opening = {
@@ -54,6 +58,33 @@ export const interruptedRecovery: Opening = {
     await sleep(random.between(2000, 2 * NOTICED_MS));
     await recoverAgain(stage, last);
     clients.wake();
+    await sleep(NOTICED_MS);
+    world.returnAll();
+  },
+};
+
+/** One of two survivors lacks writes. The other is lost after the interruption, and a second console takes over. */
+export const onlyDiskLostMidway: Opening = {
+  size: 5,
+  async play(stage) {
+    const { world, operator } = stage;
+    const { random } = world;
+    const second = await stage.addOperator();
+    const [behind = '', ahead = '', ...former] = stage.nodes.map(({ host }) => host);
+    world.takeAway(behind, AWAY_MS, 'loses power');
+    await sleep(random.between(3000, NOTICED_MS));
+    for (const host of former) world.takeAway(host, AWAY_MS, 'loses power');
+    if (random.chance(CHANCES.diskLost)) world.loseDisk(behind);
+    await sleep(NOTICED_MS);
+    world.bringBack(behind);
+    // A running node would catch up from the other survivor.
+    world.hosts.all.find(({ name }) => name === behind)?.services.powerOff();
+    await sleep(NOTICED_MS);
+    await interruptRecovery(world, operator);
+    if (random.chance(CHANCES.abandoned)) await operator.give(abandon);
+    lose(world, ahead, { staysAway: true });
+    await sleep(LOCK_EXPIRED_MS);
+    await recoverAgain(stage, second);
     await sleep(NOTICED_MS);
     world.returnAll();
   },

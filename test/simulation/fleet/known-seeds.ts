@@ -11,6 +11,7 @@ export const KNOWN_SEEDS: Readonly<Record<string, readonly [seed: number, broken
   emptiedHostsSeededAgain: [935, 'acknowledged writes are kept'],
   everyRecoveryLoses: [1_000_000_002, 'only a loss needs consent'],
   formerSourceUnguarded: [1_000_012_315, 'one side takes writes'],
+  inputsNotStaged: [1_000_000_005, 'only a loss needs consent'],
   interruptedRecoveryForgotten: [1_000_000_011, 'acknowledged writes are kept'],
   leasesOutliveRestore: [43, 'one holder of the lock'],
   lossDatedTooLate: [3, 'acknowledged writes are kept'],
@@ -25,6 +26,6 @@ export const KNOWN_SEEDS: Readonly<Record<string, readonly [seed: number, broken
   stopsWithoutTurn: [112, 'no outage without consent'],
   supersededDataStarts: [44, 'acknowledged writes are kept'],
   undoChoosesAnew: [160, 'run again ends like one run'],
-  unservedSupersedes: [1_000_000_002, 'looking changes nothing'],
+  unservedSupersedes: [1_000_000_002, 'only a loss needs consent'],
   wayBackIgnoresWrites: [1_000_019_476, 'acknowledged writes are kept'],
 };

@@ -39,6 +39,8 @@ export interface Loss {
 export interface RecoveryTerms {
   /** When its preview began. */
   readonly previewedAtMs: number;
+  /** The ids of the nodes that are to go on. */
+  readonly survivors: readonly string[];
   /** The same command has just been refused without this consent. */
   readonly acceptsLoss: boolean;
   /** The report says that all writes that were acknowledged before this virtual time are kept. */

@@ -2,6 +2,8 @@
  * Holds each attempt at a recovery to one rule: its seed has every acknowledged write that the attempt could read,
  * unless the operator had to accept a loss for this very attempt. The evidence is the clients' record and the raw files.
  *
+ * Any console that reaches a host of an interrupted attempt must keep what that attempt kept, and needs no consent.
+ *
  * An attempt is judged when it stores a new generation, or when it starts the nodes of a stored generation.
  */
 import { isLaterGeneration, parseGenerationId } from '../../../cluster-node/shared/contract/cluster/generation.ts';
@@ -65,8 +67,8 @@ export class RecoveryChecks {
   readonly #deps: RecoveryChecksDeps;
   /** Keyed by `keyOf`. null: its seed is being read. */
   readonly #recovered = new Map<string, Recovered | null>();
-  /** Names of the consoles whose recoveries have fenced a node. */
-  readonly #fencers = new Set<string>();
+  /** The attempts that have fenced a node. */
+  readonly #fencers = new Set<RecoveryAttempt>();
 
   constructor(deps: RecoveryChecksDeps) {
     this.#deps = deps;
@@ -86,7 +88,7 @@ export class RecoveryChecks {
     const stored = attempt.isJudged ? null : attempt.console.stored(attempt.clusterId);
     if (stored === null) return;
     if (next.script === 'fenceData') {
-      this.#fencers.add(attempt.console.name);
+      this.#fencers.add(attempt);
       const isStopped = (host: string, nodeId: string) => host === next.host && attempt.nodeIds.includes(nodeId);
       const stopped = world.nodes.running().filter(({ machine, node }) => isStopped(machine.name, node.self.nodeId));
       attempt.memories.push(...stopped.map((one) => ({ ...memoryOf(one), host: one.machine.name })));
@@ -99,15 +101,37 @@ export class RecoveryChecks {
     }
   }
 
-  /** The attempt has failed for lack of consent to a loss. A first recovery from undamaged disks loses nothing that it reads. */
+  /** The attempt has failed for lack of consent to a loss. */
   async checkRefusal(attempt: RecoveryAttempt): Promise<void> {
     const { world } = this.#deps;
-    const isFirst = this.#recovered.size === 0 && [...this.#fencers].every((name) => name === attempt.console.name);
-    if (!isFirst || world.hasDamagedLog) return;
     // A run is refused before it asks a host again that did not answer the preview.
-    const holdings = await this.#readableBy({ ...attempt, fromMs: attempt.previewedAtMs });
+    const fromMs = attempt.previewedAtMs;
+    if (!this.#canKeepAll(attempt, fromMs)) return;
+    const holdings = await this.#readableBy({ ...attempt, fromMs });
     if (world.clients.acknowledged.some(({ key }) => holdings.some(({ keys }) => keys.has(key))))
-      world.story.fail('only a loss needs consent', 'a first recovery from undamaged disks is refused without it');
+      world.story.fail('only a loss needs consent', 'a recovery from undamaged disks is refused without it');
+  }
+
+  /** No log is damaged, no later generation has served, and each earlier attempt has a host that this one reaches. */
+  #canKeepAll(attempt: RecoveryAttempt, fromMs = attempt.fromMs): boolean {
+    const { nodeIds, console } = attempt;
+    const { world, served } = this.#deps;
+    served.poll();
+    if (world.hasDamagedLog || served.ids.some((id) => parseGenerationId(id).number > 1)) return false;
+    const period = { fromMs: fromMs - CONNECTS_WITHIN_MS, toMs: world.scheduler.nowMs };
+    const paths = world.hosts.all.flatMap(({ name, files }) =>
+      world.wasReachable(name, period) ? files.find('/') : [],
+    );
+    const isIntact = (nodeId: string, sinceMs: number) =>
+      nodeIds.includes(nodeId) &&
+      paths.some((path) => path.includes(nodeId)) &&
+      !world.nodesThatLostDisks.some((lost) => lost.nodeId === nodeId && lost.atMs >= sinceMs);
+    return [...this.#fencers].every(
+      (one) =>
+        one === attempt ||
+        (one.console.name === console.name && !one.isJudged) ||
+        (!one.acceptsLoss && one.survivors.some((nodeId) => isIntact(nodeId, one.fromMs))),
+    );
   }
 
   /** A recovery has served whose console never knew of another generation that has served. */
@@ -181,10 +205,14 @@ export class RecoveryChecks {
     served.poll();
     const seed = parseSnapshot(stored.readSeed());
     const writes = [...world.clients.acknowledged];
+    const interrupted = this.#canKeepAll(attempt) ? [...this.#recovered.values()].filter((one) => one !== null) : [];
     const [keys, holdings] = await Promise.all([keysInSnapshot(seed), this.#readableBy(attempt)]);
     const { clusterId, number } = parseGenerationId(id);
     const missing = writes.filter((one) => !keys.has(one.key) && !isGivenUp(one, { clusterId, number: number - 1 }));
     this.#checkKept(attempt, missing, holdings);
+    if (interrupted.length > 0) world.story.count('checks of what an interrupted recovery has left on a host');
+    if (missing.some(({ key }) => interrupted.some((one) => one.keys.has(key))))
+      world.story.fail('acknowledged writes are kept', 'a recovery lacks a write of an attempt whose host it reaches');
     const { keepsUntilMs = 0 } = attempt;
     if (keepsUntilMs > 0) world.story.count("checks of a report's date");
     const isComplete = keepsUntilMs >= attempt.previewedAtMs;

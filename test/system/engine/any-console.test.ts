@@ -3,7 +3,7 @@
  * follows the status. etcdctl is the judge. With SYNOD_KILL_EVERY_STEP=1, every step is tried, which takes ten minutes.
  */
 import { execFile } from 'node:child_process';
-import { cpSync, rmSync } from 'node:fs';
+import { cpSync, globSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -100,11 +100,12 @@ describe.skipIf(process.platform !== 'linux' || !hasEtcdctl)('a new console (nee
     );
   }
 
-  async function replaceConsole(work: readonly string[], step: string): Promise<void> {
+  async function replaceConsole(work: readonly string[], step: string, meanwhile?: () => void): Promise<void> {
     const { stateDir } = desk;
     await consoles.close(stateDir);
     await killAtStep({ stateDir, resources, work }, step);
     rmSync(stateDir, { recursive: true });
+    meanwhile?.();
     desk = await consoles.start(resources, HOSTS);
     // As after the lock's 90 s.
     for (const at of HOSTS.keys()) rmSync(consoles.pathAt(at, 'locks', `${clusterId}.json`), { force: true });
@@ -159,5 +160,18 @@ describe.skipIf(process.platform !== 'linux' || !hasEtcdctl)('a new console (nee
       expect(await keys(), step).toEqual(acknowledged.toSorted());
     }
     await put(`${what}/afterwards`);
+  });
+
+  it('keeps every write without consent to a loss, although the only disk is lost with the console', async () => {
+    const staged = () => HOSTS.map((_, at) => globSync(consoles.pathAt(at, 'nodes/*/recovery-inputs/*')).length);
+    await put('on one disk');
+    await loseTwoNodes();
+    await replaceConsole(['recover', name], 'Certificates', () => {
+      expect(staged()).toEqual([0, 1, 1]);
+      for (const data of globSync(consoles.pathAt(0, 'nodes/*/data'))) rmSync(data, { recursive: true });
+    });
+    expect(await followStatus()).toEqual(['recover: succeeded']);
+    expect(await keys()).toEqual(acknowledged.toSorted());
+    await expect.poll(staged).toEqual([0, 0, 0]);
   });
 });

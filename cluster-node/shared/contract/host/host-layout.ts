@@ -180,6 +180,11 @@ export function firstStartPathOf(
   return generation === 1 ? birth : `${stateDir}/born-${generation}.json`;
 }
 
+/** Holds a folder for each recovery that has staged data on the node's host, until the cluster serves again. */
+export function stagedInputsFolder(stateDir: string): string {
+  return `${stateDir}/recovery-inputs`;
+}
+
 /** The copy of the cluster's audit log that consoles keep with this node. */
 export function auditLogPathOf({ configDir }: Pick<NodePaths, 'configDir'>): string {
   return `${configDir}/audit.jsonl`;

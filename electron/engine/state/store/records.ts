@@ -73,8 +73,6 @@ const seedOriginSchema = z.object({
   generationId: stringOf('safe'),
   /** The slots that have a value, and the ballots of these values. A chosen value has the highest possible ballot. */
   values: z.array(z.object({ from: z.number(), upTo: z.number(), ballot: z.number() })),
-  /** User and computer of the console that has a copy of these values. */
-  copiedTo: z.string().optional(),
 });
 export type SeedOrigin = z.infer<typeof seedOriginSchema>;
 
@@ -243,8 +241,8 @@ export const storedClusterSchema = z.object({
   /** The generations of abandoned attempts. Their disks have proved that they never committed. */
   abandoned: z.array(generationNameSchema).optional(),
   /**
-   * What attempts have saved from a node's memory, and the origins of abandoned attempts. A console may have the only
-   * copy. They are listed until a new generation has served.
+   * What attempts have saved from a node's memory, and the origins of abandoned attempts. The hosts that have
+   * them may be lost, so they are listed until a new generation has served.
    */
   copiedValues: z.array(seedOriginSchema).optional(),
   order: z.preprocess(migrateReseedOrder, reseedOrderSchema).optional(),

@@ -6,6 +6,7 @@ import {
 import {
   OLD_GENERATION_PREFIX,
   oldGenerationFolder,
+  stagedInputsFolder,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
   BACKUP_METADATA_SUFFIX,
@@ -26,6 +27,7 @@ import {
   readHostFile,
   type SalvageInput,
   snapshotRevisions,
+  STAGED_INDEX_FILE,
   surveyNodeData,
 } from '../../../../electron/engine/changes/generations/data-folders/salvage-scripts.ts';
 import { checkFolderAccess } from '../../../../electron/engine/changes/install/host/folder-access.ts';
@@ -79,7 +81,7 @@ export const simulatedScripts: Readonly<Record<HostScriptName, SimulatedScript>>
   configuredDataDir: simulated(configuredDataDir, ({ files }, config) => moving.configuredIn(files, config)),
   checkRoom: moving.room,
   moveFolder: moving.move,
-  listDataFolders: simulated(listDataFolders, ({ files }, { place, dataDir, generation, withSetAside }) => {
+  listDataFolders: simulated(listDataFolders, ({ files }, { place, nodeId, dataDir, generation, withSetAside }) => {
     const all = files
       .list(dataDir)
       .flatMap((name) => (name.startsWith(OLD_GENERATION_PREFIX) ? `${dataDir}/${name}` : []));
@@ -87,8 +89,14 @@ export const simulatedScripts: Readonly<Record<HostScriptName, SimulatedScript>>
     const paths = [dataDir, `${dataDir}.moved`, ...(withSetAside ? all : own)].filter((folder) =>
       ['superblock', FORMER_SUPERBLOCK_FILE, 'log', 'snapshots'].some((name) => files.exists(`${folder}/${name}`)),
     );
+    const inputs = stagedInputsFolder(place.node(nodeId).stateDir);
+    const staged = files.list(inputs).flatMap((name) => {
+      const [path, index] = [`${inputs}/${name}`, files.text(`${inputs}/${name}/${STAGED_INDEX_FILE}`)];
+      return index === undefined ? [] : { path, names: files.list(path), index };
+    });
     return {
       paths,
+      staged,
       isWritable: true,
       closed: undefined,
       withoutRuntime: hasRuntime(files, place) ? null : { owner: observation.dataOwnerIn(files, dataDir) },

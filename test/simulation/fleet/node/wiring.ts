@@ -33,7 +33,7 @@ import { firstConfiguration } from '../../../../cluster-node/shared/contract/clu
 import { generationHasServed } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { membersInConfig } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
-import { nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { nodeLayout, stagedInputsFolder } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Certificates, Tls } from './certificates.ts';
 import { type Installed, type Recovered, stateOf } from './data-folder.ts';
 import { Links, type Peer } from './links.ts';
@@ -180,6 +180,7 @@ export class Wiring {
         propose: (operation, user) => this.port.propose(operation, PROPOSAL_MS, { user, isPatient: true }),
       }),
       isLeaseHeld: (id) => this.standby.holdsLease(id),
+      onServing: () => node.files.remove(stagedInputsFolder(posix.dirname(node.firstStartPath))),
       metricSources: () => {
         throw new Error('a simulated node has no metrics');
       },

@@ -10,6 +10,7 @@ import {
   firstStartPathOf,
   dataDirUnder,
   oldGenerationFolder,
+  stagedInputsFolder,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { findClusters } from '../../../../electron/engine/changes/sharing/adoption/found-on-host.ts';
 import { listBackups, readBackupFile } from '../../../../electron/engine/backups/place-scripts.ts';
@@ -269,10 +270,14 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       await write(stage, {
         [`${oldGenerationFolder(dataDir, 1)}.part/log/1`]: 'half',
         [`${oldGenerationFolder(dataDir, 12)}/log/1`]: 'other',
+        [`${stagedInputsFolder(paths.stateDir)}/2-5-disks/entries-0`]: 'values',
+        [`${stagedInputsFolder(paths.stateDir)}/2-5-disks/sources.json`]: '["a\\tb %s"]',
+        [`${stagedInputsFolder(paths.stateDir)}/2-6-disks/snapshot.part`]: 'interrupted',
       });
-      await run(listDataFolders, { place, dataDir, generation: 2, withSetAside: true });
-      expect(await run(listDataFolders, { place, dataDir, generation: 1, withSetAside: false })).toMatchObject({
+      await run(listDataFolders, { place, nodeId, dataDir, generation: 2, withSetAside: true });
+      expect(await run(listDataFolders, { place, nodeId, dataDir, generation: 1, withSetAside: false })).toMatchObject({
         paths: [dataDir, oldGenerationFolder(dataDir, 1), `${oldGenerationFolder(dataDir, 1)}.part`],
+        staged: [{ names: ['entries-0', 'sources.json'], index: '["a\\tb %s"]' }],
         supersededBy: generationId,
       });
       await run(removeOldGenerations, { place: place.name, dataDir, fence });
@@ -322,7 +327,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       expect(await copy(false)).toEqual(failed(LOCK_LOST_EXIT_CODE));
       await take();
       await copy(false);
-      await run(listDataFolders, { place, dataDir, generation: 1, withSetAside: false });
+      await run(listDataFolders, { place, nodeId, dataDir, generation: 1, withSetAside: false });
       expect(await run(checkFreeSpace, folders)).toEqual(failed(TARGET_EXISTS_EXIT_CODE));
       await run(moveDataFolder, { folders, fence, action: { kind: 'undo', isChosen: true } });
       await run(removeEmptyFolders, [`${home}/disk`, dataDir]);

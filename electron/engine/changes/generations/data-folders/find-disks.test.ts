@@ -12,7 +12,8 @@ it.for([
   'a node without data whose chosen folder %s exists (%s) has the trouble %s',
   async ([dataFolder, exists, trouble]) => {
     const { member, host } = nodes[0]!;
-    const read = async (script: unknown) => (script === hasFolderScript ? exists : { paths: [], isWritable: true });
+    const read = async (script: unknown) =>
+      script === hasFolderScript ? exists : { paths: [], staged: [], isWritable: true };
     const facts = { home: '/home/ops' };
     const port = { connect() {}, read, gather: async () => ({ facts }) };
     const deps = { hosts: { get: () => ({ ...host, facts }) }, port };
@@ -31,6 +32,7 @@ it('finds the data in a home folder that has moved since the console last asked'
     gather: async () => ({ facts: (facts = { home: '/srv/ops' }) }),
     read: async (_: unknown, { dataDir = '' }) => ({
       paths: dataDir.startsWith('/srv/') ? [dataDir] : [],
+      staged: [],
       withoutRuntime,
     }),
   };

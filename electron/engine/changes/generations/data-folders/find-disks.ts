@@ -16,6 +16,7 @@ import {
 } from './read-folder.ts';
 import type { SurveyedDisk } from './salvage.ts';
 import { listDataFolders } from './salvage-scripts.ts';
+import { copiesIn } from './staged-inputs.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 import { dataBelongsTo } from '../../install/plan/data-owner.ts';
 import { chownAdvice } from '../../install/plan/obstacles.ts';
@@ -34,6 +35,8 @@ export interface SurveyedNode {
   /** If the node's data is fenced, the id of the generation that supersedes it. */
   readonly supersededBy?: string | undefined;
   readonly disks: readonly SurveyedDisk[];
+  /** What recoveries have staged on the host. They say nothing about this node. */
+  readonly copies?: readonly SurveyedDisk[];
 }
 
 export interface DiskSearchOptions extends RemoteReadOptions {
@@ -56,9 +59,10 @@ export async function findNodeDisks(
   try {
     on = await connectToNodeHost(deps, { cluster, member }, signal);
     const { place, dataDir, login } = on;
-    const { paths, isWritable, supersededBy, closed, withoutRuntime } = await deps.port.read(
+    const [{ nodeId }, generation] = [member, generationOf(cluster)];
+    const { paths, staged, isWritable, supersededBy, closed, withoutRuntime } = await deps.port.read(
       listDataFolders,
-      { place, dataDir, generation: generationOf(cluster), withSetAside: since < generationOf(cluster) },
+      { place, nodeId, dataDir, generation, withSetAside: since < generation },
       { login, signal },
     );
     const unreadable = (text: string) => unreadableNode(deps, member, { kind: 'unreadable', text });
@@ -79,12 +83,14 @@ export async function findNodeDisks(
       !(await deps.port.read(hasFolderScript, dataFolder, { login, signal }))
     )
       return unreadable(`there is no directory ${dataFolder}: mount its disk, or create the directory`);
+    const copies = copiesIn(staged, on);
+    const found = { member, host: on.host.name, trouble: null, isWritable, supersededBy, copies };
     const ofOthers = `${dataDir} holds another node's data`;
     if (paths.length > 0 && withoutRuntime !== null) {
       const { owner } = withoutRuntime;
       if (owner !== null && !dataBelongsTo(owner, member)) return unreadable(ofOthers);
       const unread = { generationId: owner?.clusterId ?? null };
-      return { member, host: on.host.name, trouble: null, isWritable, supersededBy, unread, disks: [] };
+      return { ...found, unread, disks: [] };
     }
     const disks: FolderDisk[] = [];
     const aside = `${dataDir}/${OLD_GENERATION_PREFIX}`;
@@ -94,20 +100,12 @@ export async function findNodeDisks(
       disks.push({ memberSlot: member.memberSlot, source, survey: await surveyDataFolder(deps, source, search) });
     }
     if (disks.some(({ survey }) => !isOwn(survey, member))) return unreadable(ofOthers);
-    const { config } = on.place.node(member.nodeId);
+    const { config } = place.node(nodeId);
     const isEmptied =
       paths.length === 0 &&
       supersededBy !== generationIdOf(cluster) &&
       !(await deps.port.read(configuredDataDir, config, { login, signal }));
-    return {
-      member,
-      host: on.host.name,
-      trouble: null,
-      isWritable,
-      isEmptied,
-      supersededBy,
-      disks: disks.map((disk) => withGeneration(disk, disks)),
-    };
+    return { ...found, isEmptied, disks: disks.map((disk) => withGeneration(disk, disks)) };
   } catch (error) {
     signal.throwIfAborted();
     const { message, stderr } = failureOf(error);

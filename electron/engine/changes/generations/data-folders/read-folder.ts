@@ -28,6 +28,8 @@ export interface RemoteDataFolder {
   readonly path: string;
 }
 
+export type FolderContent = { readonly file: string } | { readonly slots: readonly SlotRange[] };
+
 export interface RemoteReadOptions {
   readonly signal: AbortSignal;
   readonly log?: CommandLog | undefined;
@@ -71,11 +73,7 @@ export async function surveyDataFolder(
 /** Copies a file of the folder, or values of its log, to this computer. Throws SshError. */
 export async function downloadFromDataFolder(
   deps: ClusterContext,
-  {
-    folder,
-    what,
-    to,
-  }: { folder: RemoteDataFolder; what: { file: string } | { slots: readonly SlotRange[] }; to: string },
+  { folder, what, to }: { folder: RemoteDataFolder; what: FolderContent; to: string },
   at: RemoteReadOptions & { readonly onBytes: (bytes: number) => void },
 ): Promise<void> {
   const file = createWriteStream(to, { mode: 0o600, flush: true });

@@ -31,7 +31,13 @@ function hostWith(name: string, content: Buffer) {
   });
   mkdirSync(dirname(join(home, 'data', name)), { recursive: true });
   writeFileSync(join(home, 'data', name), content);
-  const input = { place: hostPaths('home', home), dataDir: join(home, 'data'), generation: 1, withSetAside: false };
+  const input = {
+    place: hostPaths('home', home),
+    nodeId: owner.nodeId,
+    dataDir: join(home, 'data'),
+    generation: 1,
+    withSetAside: false,
+  };
   const list = (uid?: number) => {
     const script = listDataFolders.shell(input) as string;
     return listDataFolders.read(execFileSync('/bin/sh', ['-c', script], { encoding: 'utf8', cwd: '/', uid }), input);

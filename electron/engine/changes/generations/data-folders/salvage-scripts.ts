@@ -9,6 +9,7 @@ import {
   type HostPaths,
   OLD_GENERATION_PREFIX,
   oldGenerationFolder,
+  stagedInputsFolder,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
   type SalvageSurvey,
@@ -75,8 +76,17 @@ done\n`,
   read: (stdout) => stdout.split('\n').flatMap((line) => snapshotRevisionIn(Buffer.from(line, 'base64')) ?? []),
 };
 
+export const STAGED_INDEX_FILE = 'sources.json';
+
+export interface StagedFolder {
+  readonly path: string;
+  readonly names: readonly string[];
+  readonly index: string;
+}
+
 interface DataFolders {
   readonly paths: readonly string[];
+  readonly staged: readonly StagedFolder[];
   readonly isWritable: boolean;
   readonly supersededBy: string | undefined;
   /** A folder in the data's path that the SSH user cannot enter. */
@@ -91,14 +101,14 @@ interface DataFolders {
  * generations.
  */
 export const listDataFolders: ReadOnlyShellScript<
-  { readonly place: HostPaths; readonly dataDir: string; readonly generation: number; readonly withSetAside: boolean },
+  { place: HostPaths; nodeId: string; dataDir: string; generation: number; withSetAside: boolean },
   DataFolders
 > = {
   name: 'listDataFolders',
   effect: 'reads',
   // A disk that cannot list a folder within this time is considered hung.
   limits: { patienceMs: progressTimeoutsMs.doubtfulDisk },
-  shell: ({ place, dataDir, generation, withSetAside }) => `data=${shellQuote(dataDir)}
+  shell: ({ place, nodeId, dataDir, generation, withSetAside }) => `data=${shellQuote(dataDir)}
 aside=${shellQuote(oldGenerationFolder(dataDir, generation))}
 for folder in "$data" "$data.moved" ${withSetAside ? `"$data"/${OLD_GENERATION_PREFIX}*` : '"$aside" "$aside".*'}; do
   [ ! -e "$folder" ] || ls -- "$folder/" >/dev/null || exit 1
@@ -109,6 +119,9 @@ done
 for folder in "$data" "$aside" "$aside".*; do
   printf 'superseded\\t%s\\n' "$(head -n 1 "$folder/${SUPERSEDED_MARKER_FILE}" 2>/dev/null)"
 done
+for index in ${shellQuote(stagedInputsFolder(place.node(nodeId).stateDir))}/*/${STAGED_INDEX_FILE}; do
+  [ ! -f "$index" ] || printf 'staged\\t%s\\t%s\\t%s\\n' "\${index%/*}" "$(cd "\${index%/*}" && echo *)" "$(head -n 1 "$index")"
+done
 for node in ${shellQuote(place.roots[0] ?? '')}/runtime/*/node; do [ ! -x "$node" ] || break; done
 [ -x "$node" ] || { echo noRuntime; ${readSuperblockScript}; }
 while [ ! -e "$data" ]; do data=$(dirname -- "$data"); done
@@ -118,8 +131,13 @@ while [ ! -e "$data" ]; do data=$(dirname -- "$data"); done
   read: (stdout) => {
     const lines = stdout.split('\n');
     const paths = lines.flatMap((line) => /^folder\t(.+)$/.exec(line)?.[1] ?? []);
+    const staged = lines.flatMap((line) => {
+      const [kind, path = '', names = '', index = ''] = line.split('\t');
+      return kind === 'staged' ? { path, names: names.split(' '), index } : [];
+    });
     return {
       paths,
+      staged,
       isWritable: lines.includes('writable'),
       supersededBy: /^superseded\t(.+)$/m.exec(stdout)?.[1],
       closed: /^closed\t(.+)$/m.exec(stdout)?.[1],

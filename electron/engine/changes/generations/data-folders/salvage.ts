@@ -13,6 +13,7 @@ import {
   type SalvageBuildRequest,
   type SalvageSurvey,
   type SalvagedSnapshot,
+  type SlotRange,
   salvageArguments,
   salvagedSnapshotSchema,
 } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
@@ -24,63 +25,81 @@ import { loggedAddressOf, type StoredCluster } from '../../../state/store/record
 import { readBackup } from '../../../backups/backup-file.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 import type { SalvagePlan } from './pure/salvage-plan.ts';
-import { downloadFromDataFolder, type RemoteDataFolder, type RemoteReadOptions } from './read-folder.ts';
+import {
+  type ConnectedNode,
+  downloadFromDataFolder,
+  type FolderContent,
+  type RemoteDataFolder,
+  type RemoteReadOptions,
+} from './read-folder.ts';
 
 export interface SurveyedDisk {
   readonly memberSlot: number;
   readonly survey: SalvageSurvey;
-  /** A backup or a seed on this computer counts as a disk that has only a snapshot. For `copy`, see kept-inputs.ts. */
+  /** A backup or a seed on this computer counts as a disk that has only a snapshot. For `copy`, see staged-inputs.ts. */
   readonly source:
     | RemoteDataFolder
     | { readonly backup: string; readonly node: string | null }
     | { readonly seed: string; readonly reading: SeedReading }
-    | { readonly copy: ReturnType<typeof downloadedFiles>; readonly node: string | null };
+    | { readonly copy: Copy; readonly node: string | null; readonly reading?: SeedReading | undefined };
 }
+
+/** A folder on a host, or else on this computer, and a position in its index. */
+interface Copy {
+  readonly on: ConnectedNode | undefined;
+  readonly path: string;
+  readonly at: number;
+}
+
+type Wanted = 'snapshot' | readonly SlotRange[];
+
+export const copyFileName = (at: number, wanted: Wanted) => (wanted === 'snapshot' ? wanted : `entries-${at}`);
 
 /** The configuration that the current generation began with. */
 export function firstConfigurationOf({ store }: ClusterContext, { clusterId, founders }: StoredCluster): Configuration {
   return firstConfiguration(founders.length > 0 ? founders : store.listMembers(clusterId).map(loggedAddressOf));
 }
 
-/** `at`: the position of a disk in the plan's `takes`. */
-export function downloadedFiles(folder: string, at: number) {
-  return { snapshot: join(folder, 'snapshot'), entries: join(folder, `entries-${at}`) };
-}
-
 type ReportedReadOptions = RemoteReadOptions & { readonly report: StepProgressReporter };
+
+export interface InputFiles {
+  readonly folder: string;
+  readonly report: StepProgressReporter;
+  /** The path of a file with the disk's snapshot, or with at least these of its values. Nothing is downloaded twice. */
+  fetch(disk: SurveyedDisk, wanted: Wanted): Promise<string>;
+}
 
 interface SnapshotToWrite {
   readonly plan: SalvagePlan<SurveyedDisk>;
   /** This file is created atomically. */
   readonly to: string;
-  /** May move the folder with the downloaded files, which is otherwise deleted. */
-  readonly keepInputs?: (folder: string) => Promise<void>;
+  /** Runs after the build, which has verified the files. */
+  readonly useInputs?: (files: InputFiles) => Promise<void>;
 }
 
 /** Throws SshError, FailureError `notSalvaged`. */
-export async function writeSalvagedSnapshot(
+export function writeSalvagedSnapshot(
   deps: ClusterContext,
-  { plan, to, keepInputs }: SnapshotToWrite,
+  { plan: { base, takes, empty, upTo }, to, useInputs }: SnapshotToWrite,
   at: ReportedReadOptions,
 ): Promise<SalvagedSnapshot> {
-  const work = join(dirname(to), 'salvage');
-  await rm(work, { recursive: true, force: true });
-  await mkdir(work, { recursive: true, mode: 0o700 });
-  try {
-    const inputs = await fetchInputs(deps, { plan, work }, at);
-    const built = join(work, 'built');
+  return withInputFiles(deps, { ...at, folder: join(dirname(to), 'salvage') }, async (files) => {
+    const snapshot = base && (await files.fetch(base, 'snapshot'));
+    const asSeed = base && 'reading' in base.source ? base.source.reading : undefined;
+    const entries: SalvageBuildRequest['entries'][number][] = [];
+    for (const [disk, slots] of takes)
+      if (slots.length > 0) entries.push({ path: await files.fetch(disk, slots), slots });
+    const built = join(files.folder, 'built');
     const salvaged = await buildSalvagedSnapshot(
       deps,
-      { ...inputs, empty: plan.empty, upTo: plan.upTo, to: built },
+      { snapshot, ...asSeed, entries, empty, upTo, to: built },
       at.signal,
     );
+    await useInputs?.(files);
     await rename(built, to);
-    await keepInputs?.(work);
     await syncFolder(dirname(to));
     return salvaged;
-  } finally {
-    await rm(work, { recursive: true, force: true });
-  }
+  });
 }
 
 /** Gives `read` a snapshot file that is deleted afterwards. Throws like `writeSalvagedSnapshot`. */
@@ -99,38 +118,39 @@ export async function withSalvagedSnapshot<T>(
   }
 }
 
-async function fetchInputs(
+/** Downloads into `folder`, which is deleted afterwards. */
+export async function withInputFiles<T>(
   deps: ClusterContext,
-  { plan: { base, takes }, work }: { plan: SalvagePlan<SurveyedDisk>; work: string },
-  at: ReportedReadOptions,
-): Promise<Pick<SalvageBuildRequest, 'snapshot' | 'revisionBump' | 'purpose' | 'entries'>> {
-  let snapshot: string | null = null;
-  let asSeed: SeedReading | undefined;
-  const entries: SalvageBuildRequest['entries'][number][] = [];
-  const reading = (totalBytes: number | null = null) => {
-    const tell = createTransferReporter(at.report);
-    return { ...at, onBytes: (sentBytes: number) => tell({ sentBytes, totalBytes }) };
+  { folder, report, ...at }: ReportedReadOptions & { readonly folder: string },
+  use: (files: InputFiles) => Promise<T>,
+): Promise<T> {
+  const fetched = new Map<string, Promise<string>>();
+  const once = (key: readonly unknown[], write: (to: string) => Promise<void>) => {
+    const to = join(folder, `input-${fetched.size}`);
+    return fetched.getOrInsertComputed(JSON.stringify(key), () => write(to).then(() => to));
   };
-  if (base?.survey.snapshot) {
-    const { source } = base;
-    snapshot = downloadedFiles(work, 0).snapshot;
-    if ('seed' in source) [snapshot, asSeed] = [source.seed, source.reading];
-    else if ('copy' in source) snapshot = source.copy.snapshot;
-    else if ('backup' in source) await extract(source.backup, snapshot);
-    else
-      await downloadFromDataFolder(
-        deps,
-        { folder: source, what: base.survey.snapshot, to: snapshot },
-        reading(base.survey.snapshot.bytes),
-      );
+  const download = (from: RemoteDataFolder, what: FolderContent, totalBytes: number | null) =>
+    once([from.on.member.nodeId, from.path, what], (to) => {
+      const tell = createTransferReporter(report);
+      const onBytes = (sentBytes: number) => tell({ sentBytes, totalBytes });
+      return downloadFromDataFolder(deps, { folder: from, what, to }, { ...at, onBytes });
+    });
+  const fetch: InputFiles['fetch'] = async ({ source, survey: { snapshot } }, wanted) => {
+    if ('seed' in source) return source.seed;
+    if ('backup' in source) return once([source.backup], (to) => extract(source.backup, to));
+    const bytes = wanted === 'snapshot' ? (snapshot?.bytes ?? null) : null;
+    if ('on' in source)
+      return download(source, wanted === 'snapshot' ? { file: snapshot?.file ?? '' } : { slots: wanted }, bytes);
+    const [{ on, path }, file] = [source.copy, copyFileName(source.copy.at, wanted)];
+    return on ? download({ on, path }, { file }, bytes) : join(path, file);
+  };
+  await rm(folder, { recursive: true, force: true });
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  try {
+    return await use({ folder, report, fetch });
+  } finally {
+    await rm(folder, { recursive: true, force: true });
   }
-  for (const [position, [{ source }, slots]] of [...takes].entries()) {
-    if (slots.length === 0) continue;
-    const path = ('copy' in source ? source.copy : downloadedFiles(work, position)).entries;
-    if ('on' in source) await downloadFromDataFolder(deps, { folder: source, what: { slots }, to: path }, reading());
-    entries.push({ path, slots });
-  }
-  return { snapshot, ...asSeed, entries };
 }
 
 async function extract(backup: string, to: string): Promise<void> {

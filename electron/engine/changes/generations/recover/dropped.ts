@@ -13,7 +13,7 @@ const REASONS = {
   behindGap: 'an earlier write is damaged or missing on every disk that was read',
   divergentLog: 'that log differs from the log that is kept',
   otherGeneration: 'they do not belong to the generation that is kept',
-  onlyCopied: 'they are on no disk that can be read here',
+  onNoSource: 'they are on no host that can be read now',
 } as const;
 
 /** One sentence for each source. */
@@ -37,10 +37,11 @@ export function adviceOnDropped(dropped: Dropped, away: readonly string[]): Advi
 }
 
 function locationOf(held: Dropped[number]['source']): string {
-  if ('values' in held) return `that an interrupted recovery has copied to ${held.copiedTo ?? 'its console'}`;
+  if ('values' in held) return 'that an interrupted recovery has read';
   const { source } = held;
   if ('on' in source) return `of ${source.on.member.name} on ${source.on.host.name}`;
-  if ('copy' in source) return `that this console has copied from ${source.node ?? "a node's memory"}`;
+  if ('copy' in source)
+    return `that an interrupted recovery has copied to ${source.copy.on?.host.name ?? 'this console'}`;
   return 'seed' in source
     ? 'of the snapshot that the current generation began with'
     : `in the memory of ${source.node ?? 'a node'}`;

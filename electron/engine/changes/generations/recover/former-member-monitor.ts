@@ -5,10 +5,9 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Operation } from '../../../../contract/model/model.ts';
-import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { describeRivalGeneration } from '../../../monitoring/status/generations.ts';
 import { committedGenerationOf } from '../../../state/store/pure/generation-order.ts';
-import { isUnprovenGeneration, unfinishedAttempt } from '../../../state/store/pure/reseed-states.ts';
+import { isUnprovenGeneration } from '../../../state/store/pure/reseed-states.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import { generationOf, type StoredCluster } from '../../../state/store/records.ts';
 import type { ClusterRecordSyncer } from '../../sharing/adoption/follower.ts';
@@ -27,8 +26,6 @@ export class FormerMemberMonitor {
   /** Both are keyed by node id. */
   readonly #inFlight = new Map<string, Promise<void>>();
   readonly #notBeforeUnixMs = new Map<string, number>();
-  /** Ids of the clusters of which this console has no copies left from a recovery. */
-  readonly #withoutInputs = new Set<string>();
 
   constructor(deps: ProvisioningDeps, follower: ClusterRecordSyncer) {
     this.#follower = follower;
@@ -56,7 +53,6 @@ export class FormerMemberMonitor {
       const cluster = store.getCluster(clusterId);
       if (cluster === null || this.#inFlight.has(nodeId) || clock() < (this.#notBeforeUnixMs.get(nodeId) ?? 0))
         continue;
-      this.#discardUnneededInputs(cluster);
       const outdated = { cluster, member, generation: this.#servedOf(cluster) };
       if (!this.#mustStandDown(outdated)) continue;
       const work = this.#standDown(outdated).finally(() => {
@@ -64,17 +60,6 @@ export class FormerMemberMonitor {
         this.#notBeforeUnixMs.set(nodeId, clock() + AGAIN_AFTER_MS);
       });
       this.#inFlight.set(nodeId, work);
-    }
-  }
-
-  /** A recovery that was abandoned, or finished by another console, leaves its copies until the cluster serves. */
-  #discardUnneededInputs(cluster: StoredCluster): void {
-    const { nodes, seeds, background } = this.#deps;
-    const { clusterId } = cluster;
-    if (unfinishedAttempt(cluster) !== null) this.#withoutInputs.delete(clusterId);
-    else if (!this.#withoutInputs.has(clusterId) && isServing(nodes.status(clusterId)) === true) {
-      this.#withoutInputs.add(clusterId);
-      background.start("delete a recovery's copies", () => seeds.discardInputs(clusterId));
     }
   }
 

@@ -1,25 +1,27 @@
 /** The steps of a recovery. Until its test write commits it, running it again begins anew (see `attempt.ts`). */
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { SalvagedSnapshot } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { stagedInputsFolder } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { pluralize, formatBytes, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { DEFAULT_REVISION_BUMP } from '../../../../contract/changes/backup.ts';
 import { describeRivalGeneration } from '../../../monitoring/status/generations.ts';
-import { localUserAtHost } from '../../../state/audit/this-console.ts';
 import { splitPemCertificates } from '../../../state/certificates/certificates.ts';
 import type { NodeTlsKeys } from '../../../state/certificates/node-keys.ts';
 import { isSignedBy } from '../../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import type { StepProgressReporter, OperationStepResult } from '../../../state/operations/operations.ts';
+import type { OperationStepResult } from '../../../state/operations/operations.ts';
 import { generationOf, type StoredMember } from '../../../state/store/records.ts';
 import { takeBackup } from '../../../backups/take-backup.ts';
-import { keepInputs } from '../data-folders/kept-inputs.ts';
-import { writeSalvagedSnapshot } from '../data-folders/salvage.ts';
+import { connectToNodeHost } from '../data-folders/read-folder.ts';
+import { type InputFiles, type SurveyedDisk, withInputFiles, writeSalvagedSnapshot } from '../data-folders/salvage.ts';
+import { stageInputs } from '../data-folders/staged-inputs.ts';
 import { describeSkippedRolloutHosts } from '../steps/left-out.ts';
 import { generationsOn } from '../steps/attempt.ts';
 import * as phases from '../steps/phases.ts';
 import { bumpSeedRevision } from '../steps/revision.ts';
 import { fenceOutdatedNode } from '../steps/fence-outdated.ts';
+import { mapHostsInParallel } from '../../install/cluster/all-hosts.ts';
 import { awaitFirstBackupStep } from '../../install/cluster/first-backup.ts';
 import {
   awaitQuorum,
@@ -45,9 +47,9 @@ import { dataChangeSinceConsent, outdatedPreviewError } from '../../runner/data-
 import { dataLossReportOf, summarizeDataLoss } from './account.ts';
 import { recoveryConsentOf } from './consent.ts';
 import type { RecoveryFacts } from './facts.ts';
-import { CHOSEN } from './pure/held-values.ts';
+import { partsNotHeld, valuesOfSurvey } from './pure/held-values.ts';
 import type { SurveyedNode } from '../data-folders/find-disks.ts';
-import { findSurvivingData, type SurvivingData } from './remains.ts';
+import { findSurvivingData, memoryOf, type SurvivingData } from './remains.ts';
 import { commitSeenByRecovery } from './unfinished.ts';
 import { isRiskAccepted, type PlannedRisk } from '../../runner/risks.ts';
 
@@ -128,10 +130,16 @@ function recoveryOf(facts: RecoveryFacts, survivors: readonly SurveyedNode[]): R
 const saveMemoryStep = (recovery: Recovery, member: StoredMember): ClusterStep => ({
   id: 'saveMemory',
   title: 'Save the data that exists only in memory',
-  effect: 'none',
   says: `Save the state of ${member.name}, which has data in memory that is not on any disk.`,
-  run: async (work) =>
-    (recovery.isAllSaved = await rescueMemory({ ...work, cluster: recovery.remains.cluster }, member)),
+  async run(work) {
+    const { deps, cluster, run, log } = work;
+    const name = stepNameOnHost(deps.hosts.get(member.hostId), 'Save the state in memory');
+    const at = { folder: join(deps.seeds.downloadsDir, cluster.clusterId), signal: run.signal, log };
+    const { state } = await run.step(name, (report) =>
+      withInputFiles(deps, { ...at, report }, (files) => rescueMemory(work, { recovery, member }, files)),
+    );
+    return (recovery.isAllSaved = state === 'succeeded');
+  },
 });
 
 const readAgainStep = (recovery: Recovery, before: RecoveryFacts): ClusterStep => ({
@@ -146,12 +154,9 @@ const buildSeedStep = (recovery: Recovery, before: RecoveryFacts): ClusterStep =
   id: 'createInitialSnapshot',
   title: 'Create the initial snapshot from the disks',
   rows: [BUILD],
-  effect: 'none',
   async run(work) {
-    const { plan } = recovery.remains;
-    const origin = { ...recovery.remains.origin, copiedTo: localUserAtHost() };
-    const to = work.deps.seeds.pathOf(work.cluster.clusterId, phases.orderOf(recovery, work).generation.number);
-    const salvaged = await buildSeed(work, plan, to);
+    const { plan, origin } = recovery.remains;
+    const salvaged = await buildSeed(work, recovery);
     const { seed, revision } = recoverySeedOf(salvaged, before);
     // Slots and ballots cannot tell the sides of divergent logs apart.
     recovery.next = { seed, revision, isComplete: plan.isComplete, ...(!plan.isOneSide && { origin }) };
@@ -170,40 +175,62 @@ function mayRun({ member: { former }, trouble }: SurveyedNode): boolean {
   return trouble?.kind !== 'away' && !former?.hasStoodDown && !former?.isRival;
 }
 
-/** Returns false if saving the node's in-memory data failed and the loss is accepted. */
-async function rescueMemory({ deps, cluster, run, accepted }: ClusterStepContext, toRescue: StoredMember) {
-  const save = async (report: StepProgressReporter) => {
-    const routes = await deps.routes.asConsole(cluster, [toRescue]);
-    const request = { cluster, routes, path: deps.seeds.rescuedPath(cluster), nowUnixMs: deps.clock() };
-    const { slot } = await takeBackup({ ...request, force: true, isKnownOnly: true }, { signal: run.signal, report });
-    // The hosts learn of the copy together with the attempt, before the node stops.
-    const { copiedValues = [], ...stored } = deps.store.cluster(cluster.clusterId);
-    const values = [{ from: 1, upTo: slot, ballot: CHOSEN }];
-    const copy = { generationId: generationIdOf(cluster), values, copiedTo: localUserAtHost() };
-    deps.store.putCluster({ ...stored, copiedValues: [...copiedValues, copy] });
-    return slot;
-  };
-  const { state } = await run.step(
-    stepNameOnHost(deps.hosts.get(toRescue.hostId), 'Save the state in memory'),
-    (report) =>
-      save(report).then(
-        (slot): OperationStepResult => ({ state: 'succeeded', detail: `up to slot ${slot}` }),
-        (cause: unknown): OperationStepResult => {
-          run.signal.throwIfAborted();
-          const { message } = failureOf(cause);
-          if (isRiskAccepted(memoryLossRisk(toRescue), accepted)) return { state: 'skipped', detail: message };
-          throw new FailureError(
-            {
-              kind: 'lossNotAccepted',
-              message: `${toRescue.name} has writes in its memory that no disk has, and they could not be saved, so it was not stopped. ${message}`,
-              nextStep: `Fix the problem, or copy the keys from ${toRescue.name} with serializable reads. Or accept the loss, and continue with only the data on disk.`,
-            },
-            { cause },
-          );
-        },
-      ),
-  );
-  return state === 'succeeded';
+/** Skipped if the node does not give its state and that loss is accepted. */
+async function rescueMemory(
+  work: ClusterStepContext,
+  { recovery, member }: { recovery: Recovery; member: StoredMember },
+  files: InputFiles,
+): Promise<OperationStepResult> {
+  const { deps, run, accepted } = work;
+  const { cluster } = recovery.remains;
+  const request = { cluster, path: join(files.folder, 'memory.backup'), force: true, isKnownOnly: true };
+  let slot: number;
+  try {
+    const routes = await deps.routes.asConsole(cluster, [member]);
+    ({ slot } = await takeBackup(
+      { ...request, routes, nowUnixMs: deps.clock() },
+      { signal: run.signal, report: files.report },
+    ));
+  } catch (cause) {
+    run.signal.throwIfAborted();
+    const { message } = failureOf(cause);
+    if (isRiskAccepted(memoryLossRisk(member), accepted)) return { state: 'skipped', detail: message };
+    throw new FailureError(
+      {
+        kind: 'lossNotAccepted',
+        message: `${member.name} has writes in its memory that no disk has, and they could not be saved, so it was not stopped. ${message}`,
+        nextStep: `Fix the problem, or copy the keys from ${member.name} with serializable reads. Or accept the loss, and continue with only the data on disk.`,
+      },
+      { cause },
+    );
+  }
+  const base = memoryOf(recovery.remains, { nodeId: member.nodeId, slot, backup: request.path });
+  await stage(work, { recovery, plan: { base, takes: new Map([[base, []]]) }, name: 'memory' }, files);
+  // The record lists the values together with the attempt, before the node stops.
+  const { copiedValues = [], ...stored } = deps.store.cluster(cluster.clusterId);
+  const copy = { generationId: generationIdOf(cluster), values: valuesOfSurvey(base.survey) };
+  deps.store.putCluster({ ...stored, copiedValues: [...copiedValues, copy] });
+  return { state: 'succeeded', detail: `up to slot ${slot}` };
+}
+
+/** Afterwards each survivor's host has every value of the plan, so that losing the others or the console loses none. */
+async function stage(
+  work: ClusterStepContext,
+  { recovery, plan, name }: { recovery: Recovery; plan: Pick<SurvivingData['plan'], 'base' | 'takes'>; name: string },
+  files: InputFiles,
+): Promise<void> {
+  const { deps, cluster, run } = work;
+  const { number, startedAtUnixMs } = phases.orderOf(recovery, work).generation;
+  const survivors = recovery.remains.nodes.filter(({ member }) => recovery.nodeIds?.includes(member.nodeId));
+  // A log that differs holds none of the plan's values.
+  const isUsed = (disk: SurveyedDisk) => recovery.remains.plan.takes.has(disk);
+  await mapHostsInParallel(survivors, async ({ member, disks, copies = [] }) => {
+    const parts = partsNotHeld(plan, [...disks, ...copies].filter(isUsed));
+    if (parts.length === 0) return;
+    const on = await connectToNodeHost(deps, { cluster, member }, run.signal);
+    const path = `${stagedInputsFolder(on.place.node(member.nodeId).stateDir)}/${number}-${startedAtUnixMs}-${name}`;
+    await stageInputs(work, { to: { on, path }, parts }, files);
+  });
 }
 
 /** The stopped nodes accept nothing more, so this reading is final. */
@@ -232,19 +259,22 @@ async function readAgain(
   return remains;
 }
 
-async function buildSeed(work: ClusterStepContext, plan: SurvivingData['plan'], to: string): Promise<SalvagedSnapshot> {
+async function buildSeed(work: ClusterStepContext, recovery: Recovery): Promise<SalvagedSnapshot> {
   const { deps, cluster, run, log } = work;
-  const inputs = join(deps.seeds.inputsDir(cluster.clusterId), String(deps.clock()));
-  const usesCopy = [...plan.takes.keys()].some(({ source }) => 'copy' in source);
+  const { plan } = recovery.remains;
+  const to = deps.seeds.pathOf(cluster.clusterId, phases.orderOf(recovery, work).generation.number);
+  const copies = [...plan.takes.keys()].flatMap(({ source }) =>
+    'copy' in source ? `${source.copy.path} on ${source.copy.on?.host.name ?? 'this computer'}` : [],
+  );
   const { salvaged } = await run.step(BUILD, async (report) => {
     const made = await writeSalvagedSnapshot(
       deps,
-      { plan, to, keepInputs: (folder) => keepInputs(plan, folder, inputs) },
+      { plan, to, useInputs: (files) => stage(work, { recovery, plan, name: 'disks' }, files) },
       { signal: run.signal, log, report },
     ).catch((cause: unknown) => {
       const failure = failureOf(cause);
-      if (failure.kind !== 'notSalvaged' || !usesCopy) throw cause;
-      const nextStep = `If a file in ${dirname(inputs)} is damaged, move that directory away and run this again. ${failure.nextStep}`;
+      if (failure.kind !== 'notSalvaged' || copies.length === 0) throw cause;
+      const nextStep = `If a file in ${formatList([...new Set(copies)], 'or')} is damaged, move that directory away and run this again. ${failure.nextStep}`;
       throw new FailureError({ ...failure, nextStep }, { cause });
     });
     return { state: 'succeeded', detail: `up to slot ${made.slot}, ${formatBytes(made.bytes)}`, salvaged: made };

@@ -1,4 +1,7 @@
-import { describe, expect, it } from 'vitest';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { SalvageSurvey } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import type { Consent } from '../../../../contract/changes/consent.ts';
@@ -361,12 +364,14 @@ describe('the plan of a recovery', () => {
   });
 
   it('goes on without that memory only if the loss is accepted', async () => {
+    const downloadsDir = mkdtempSync(join(tmpdir(), 'synod-memory-'));
+    onTestFinished(() => rmSync(downloadsDir, { recursive: true }));
     const step: ClusterStepContext['run']['step'] = (_, action) => action({ progress: () => undefined });
     const deps = { hosts: { get: () => ({}) }, routes: { asConsole: () => Promise.reject(new Error('no answer')) } };
     const hosts = {
       resources: {},
       store: { listMembers: () => [] },
-      seeds: { of: () => null },
+      seeds: { of: () => null, downloadsDir },
       keysOf: () => ({ dir: '/nonexistent', known: () => null }),
       nodes: new ScriptedCluster({ voters: 3 }),
     };

@@ -162,9 +162,8 @@ function whatIsNotAgreed(
 function lossRisks({ cluster }: RecoveryFacts, { losesAll, dropped }: RecoveryVerdict): PlannedRisk[] {
   if (!losesAll && dropped.length === 0) return [];
   const ofAll = losesAll ? [`Nothing is left of the current data of ${cluster.name}.`] : [];
-  const nextStep = dropped.some(({ why }) => why === 'onlyCopied')
-    ? 'Run the recovery on the console that has the copy, or bring back a disk with these writes. Otherwise accept the loss.'
-    : losesAll || dropped.some(({ why }) => why === 'behindGap')
+  const nextStep =
+    losesAll || dropped.some(({ why }) => why === 'behindGap' || why === 'onNoSource')
       ? `Bring back a disk that has the missing data, or accept the loss${losesAll ? ' and restore a backup afterwards' : ''}.`
       : "Accept the loss. The nodes' old data stays on their hosts.";
   return [{ kind: 'loss', text: [...ofAll, ...describeDropped(dropped)].join(' '), ifRefused: { nextStep } }];
@@ -201,7 +200,7 @@ async function needsRuntime(
 ): Promise<boolean> {
   try {
     const { place, dataDir, login } = await connectToNodeHost(deps, { cluster, member }, signal);
-    const input = { place, dataDir, generation: generationOf(cluster), withSetAside: true };
+    const input = { place, nodeId: member.nodeId, dataDir, generation: generationOf(cluster), withSetAside: true };
     const { paths, withoutRuntime } = await deps.port.read(listDataFolders, input, { login, signal });
     return paths.length > 0 && withoutRuntime !== null;
   } catch {

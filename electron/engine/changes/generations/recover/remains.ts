@@ -86,7 +86,10 @@ async function withDecision(
 ): Promise<SurvivingData> {
   const { cluster, nodes, status } = found;
   const disks = nodes.flatMap((node) => node.disks);
-  const copies = await keptInputsIn(deps.seeds.inputsDir(cluster.clusterId));
+  const copies = [
+    ...nodes.flatMap((node) => node.copies ?? []),
+    ...keptInputsIn(deps.seeds.inputsDir(cluster.clusterId)),
+  ];
   const idsOf = (some: readonly SurveyedDisk[]) => some.flatMap(({ survey }) => survey.generationId ?? []);
   const unreadIds = nodes.flatMap(({ unread }) => unread?.generationId ?? []);
   const samples = status.members.flatMap(({ observation }) => observation?.sample ?? []);
@@ -106,7 +109,7 @@ async function withDecision(
       first: firstConfigurationOf(deps, cluster),
       without: nodes.flatMap(({ member }) => (options.without?.includes(member.nodeId) ? member.memberSlot : [])),
     });
-  const memory = options.isStopped ? [] : unsavedMemory(deps, found, decideWith([]));
+  const memory = options.isStopped ? [] : unsavedMemory(found, decideWith([]));
   const decision = decideWith(memory);
   const rescued = memory.find((one) => one === decision.plan.base);
   return {
@@ -117,7 +120,7 @@ async function withDecision(
 }
 
 /** The running nodes that have executed slots whose chosen values may be on no other source. */
-function unsavedMemory(deps: ClusterContext, found: Survey, { generation, plan }: RecoveryDecision<SurveyedDisk>) {
+function unsavedMemory(found: Survey, { generation, plan }: RecoveryDecision<SurveyedDisk>) {
   const { cluster, nodes, status } = found;
   return status.members.flatMap(({ nodeId, sample }) => {
     if (sample === null) return [];
@@ -127,7 +130,7 @@ function unsavedMemory(deps: ClusterContext, found: Survey, { generation, plan }
       isWhole && (accepted.at(-1)?.upTo ?? chosenUpTo) >= slot;
     const isInOwnLog = node?.disks.some((disk) => hasExecuted(disk.survey) && plan.takes.has(disk));
     const savedUpTo = isInOwnLog ? (plan.empty[0]?.from ?? plan.upTo + 1) - 1 : plan.chosenUpTo;
-    return generation === generationOf(cluster) && slot <= savedUpTo ? [] : memoryOf(deps, found, { node, slot });
+    return generation === generationOf(cluster) && slot <= savedUpTo ? [] : memoryOf(found, { nodeId, slot });
   });
 }
 
@@ -141,21 +144,24 @@ async function snapshotsOnThisComputer(deps: ClusterContext, found: Survey): Pro
     ...(seed
       ? [snapshotOnly(cluster, { seed: seed.path, reading: seedReadingOf(seed, cluster.generation) }, seed.slot)]
       : []),
-    ...(saved ? [memoryOf(deps, found, { node, slot: saved.slot })] : []),
+    ...(saved ? [memoryOf(found, { nodeId: node?.member.nodeId, slot: saved.slot, backup: rescued })] : []),
   ];
 }
 
-/** If logs diverge, a node's memory is on the side of its disk. Without that disk, it is taken to differ. */
-function memoryOf(
-  deps: ClusterContext,
+/**
+ * `backup` is missing until the memory is saved. If logs diverge, a node's memory is on the side of its disk. Without
+ * that disk, it is taken to differ.
+ */
+export function memoryOf(
   { cluster, nodes }: Survey,
-  { node, slot }: { node: SurveyedNode | undefined; slot: number },
+  { nodeId, slot, backup = '' }: { nodeId: string | undefined; slot: number; backup?: string },
 ): SurveyedDisk {
+  const node = nodes.find(({ member }) => member.nodeId === nodeId);
   const isCurrent = ({ survey }: SurveyedDisk) => survey.generationId === generationIdOf(cluster);
   const differs = ({ survey }: SurveyedDisk) => survey.differsAt !== undefined || survey.differsFrom?.length;
   const mayDiffer = nodes.some(({ disks }) => disks.filter(isCurrent).some(differs));
   const { differsAt, differsFrom } = node?.disks.find(isCurrent)?.survey ?? { differsAt: mayDiffer ? slot : undefined };
-  const source = { backup: deps.seeds.rescuedPath(cluster), node: node?.member.name ?? null };
+  const source = { backup, node: node?.member.name ?? null };
   const { survey } = snapshotOnly(cluster, source, slot);
   return { memberSlot: node?.member.memberSlot ?? 0, source, survey: { ...survey, differsAt, differsFrom } };
 }

@@ -38,8 +38,8 @@ export type Rerun = 'begins' | 'replaces' | 'continues' | 'discards' | 'refused'
  * The rows are the states of the unfinished attempt, and the columns are requests. `same…`: the attempt's own command.
  *
  * A recovery never continues before its commit, because a lost host may have returned with newer data. It also reads
- * what earlier attempts have copied, and requires consent to a loss if it lacks that, or can read none of the attempt's
- * founders. It is refused where finishing a restore, or abandoning, is possible and loses less.
+ * what earlier attempts have staged on the hosts, and requires consent if that is gone, or if it can read no founder.
+ * It is refused where finishing a restore, or abandoning, is possible and loses less.
  */
 // biome-ignore format: a table
 const RERUNS = {

@@ -9,6 +9,7 @@ import { dirname, join } from 'node:path';
 import pLimit from 'p-limit';
 import type { BackupContent, RestoreRequest } from '../../../../contract/changes/backup.ts';
 import { sha256OfFile } from '../../../hosts/ssh/upload.ts';
+import { CONSOLE_INPUTS_FOLDER, isConsoleInput, rescuedMemoryFileOf } from '../../../migrations/recovery-files.ts';
 import { syncFolder } from '../../../state/computer/private-files.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { withGenerationServed } from '../../../state/store/pure/reseed-states.ts';
@@ -23,7 +24,7 @@ const SEEDS = 'seed';
 export class SeedSnapshots {
   /** Restores into new clusters start one at a time, because equal plans share a cluster id, and so a seed file. */
   readonly newClusters = pLimit(1);
-  /** Holds a source's snapshot until it has become a seed. What an earlier engine has left there is deleted. */
+  /** Holds a node's snapshot until it has become a seed, or is on the hosts. What an earlier engine has left there is deleted. */
   readonly downloadsDir: string;
   readonly #store: FleetStore;
   readonly #clustersDir: string;
@@ -112,7 +113,7 @@ export class SeedSnapshots {
     if (before === null || before.isPlanted) return;
     if (cluster.beginnings === undefined) this.put(clusterId, { ...before, isPlanted: isEverywhere });
     else this.#store.putCluster(withGenerationServed(cluster, isEverywhere));
-    await this.discardInputs(clusterId);
+    await this.#discardWhere(clusterId, isConsoleInput);
     const needed = isEverywhere ? 0 : 1;
     for (let generation = generationOf(cluster) - needed; generation >= 1; generation--)
       await this.discard(clusterId, generation);
@@ -128,18 +129,12 @@ export class SeedSnapshots {
     await this.#discardWhere(clusterId, (name) => Number(/^seed-(\d+)\.snapshot/.exec(name)?.[1]) > generation);
   }
 
-  /** Holds what recoveries have built their seeds from, until a new generation has served. */
   inputsDir(clusterId: string): string {
-    return join(this.#clustersDir, clusterId, 'recovery-inputs');
+    return join(this.#clustersDir, clusterId, CONSOLE_INPUTS_FOLDER);
   }
 
-  /** A recovery saves a running node's state here before it stops the node, if the disks lack some of it. */
   rescuedPath(cluster: StoredCluster): string {
-    return join(this.#clustersDir, cluster.clusterId, `rescued-${generationOf(cluster)}.backup`);
-  }
-
-  async discardInputs(clusterId: string): Promise<void> {
-    await this.#discardWhere(clusterId, (name) => /^(recovery-inputs|rescued-\d+\.backup)$/.test(name));
+    return join(this.#clustersDir, cluster.clusterId, rescuedMemoryFileOf(generationOf(cluster)));
   }
 
   async #discardWhere(clusterId: string, isUnneeded: (name: string) => boolean): Promise<void> {

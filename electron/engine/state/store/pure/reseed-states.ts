@@ -90,7 +90,7 @@ export function nodesAwaitingDataRollback({ order }: Pick<ReseededCluster, 'orde
   return order?.abandon === undefined ? [] : order.fenced.map(({ nodeId }) => nodeId);
 }
 
-/** The values that recoveries have copied to their consoles since a generation last served for the first time. */
+/** The values that recoveries have read since a generation last served for the first time. */
 export function copiedValuesOf({ copiedValues = [], beginnings = [] }: StoredCluster): SeedOrigin[] {
   return [...copiedValues, ...beginnings.flatMap(({ origin }) => origin ?? [])];
 }

@@ -39,7 +39,7 @@ async function recoverFromStoppedNode(ann: Desk, stage: Stage, keepsUntilMs?: ()
   const preview = async (seat: Seat) => {
     const shown = await recover().preview(seat);
     reportedMs = keepsUntilMs?.() ?? shown.recovery?.keepsUntilMs;
-    return { ...shown, recovery: { previewedAtMs: 0, acceptsLoss: false, keepsUntilMs: reportedMs } };
+    return { ...shown, recovery: { previewedAtMs: 0, survivors: [], acceptsLoss: false, keepsUntilMs: reportedMs } };
   };
   assert.equal((await bob.give({ title: 'recover', preview })).state, 'succeeded');
   await until('a write to the recovered cluster', () => clients.acknowledged.at(-1)?.generation === 2);

@@ -120,7 +120,7 @@ describe('a recovered node that is lost too', () => {
       stage.powerOn(1);
       stage.host(1).services.powerOff();
       await ann.reopen();
-      expect(await preview()).toEqual([false, 3]);
+      expect(await preview()).toEqual([false, 4]);
       await ann.done(ann.recover({ acceptUnseen: true }));
       expect(await stage.get(1, 'third')).toBe('new');
     },
@@ -198,6 +198,7 @@ describe('an interrupted recovery on emptied hosts', () => {
     await interrupt(ann, stage, 'Verify');
     await ann.killedAt('Verify', ann.recover());
     await ann.done(ann.abandon());
+    await ann.view(({ nodes }) => nodes.filter(({ service }) => service?.state === 'running').length === 1);
     // The emptied nodes must not form a quorum without the data.
     for (const host of [1, 2]) await ann.failure(ann.act('nodeStart', host));
     expect((await ann.view()).generationNumber).toBe(1);

@@ -1,8 +1,7 @@
 /** A recovery is interrupted, and former members return with writes that its seed lacks. */
-import { existsSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
+import { stagedInputsFolder } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { OPERATION_LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/sharing/record/lock-file.ts';
 import { until } from '../../../../fixtures/until.ts';
 import { LOG_FILE } from '../../../../simulation/fleet/node/log-file.ts';
@@ -10,7 +9,12 @@ import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
 import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
 
-const inputsDir = ({ stateDir, clusterId }: Desk) => join(stateDir, 'clusters', clusterId, 'recovery-inputs');
+/** The names of the files that recoveries have staged on this host. */
+function stagedOn(stage: Stage, host: number): string[] {
+  const { files } = stage.host(host);
+  const folders = files.list(stage.place.nodesDir).map((id) => stagedInputsFolder(stage.place.node(id).stateDir));
+  return folders.flatMap((folder) => files.list(folder).flatMap((name) => files.list(`${folder}/${name}`)));
+}
 
 /** Node 1 is switched off with six proposals that are not chosen. The others then write "late" in one of these slots. */
 async function depose(ann: Desk, stage: Stage): Promise<void> {
@@ -102,36 +106,76 @@ story("a recovery prefers a node's memory to a deposed leader's longer log", asy
   await expectBoth(stage, 1);
 });
 
-describe('a second console requires consent to lose what only the first one has copied', () => {
-  async function expectOnlyAnnToKeep(ann: Desk, bob: Desk, stage: Stage): Promise<void> {
+/** Nodes 1 and 2 are left, and only node 2 has the write "late". */
+async function keepOnlyOnOneDisk(ann: Desk, stage: Stage): Promise<void> {
+  await leaveBehind(ann, stage);
+  stage.powerOn(2);
+  stage.host(2).services.powerOff();
+  await ann.reopen();
+}
+
+describe('a second console finds on the hosts what an interrupted recovery has read', () => {
+  async function loseConsoleAndHost(ann: Desk, bob: Desk, stage: Stage): Promise<void> {
+    ann.close();
+    stage.powerOff(2);
     await sleep(OPERATION_LOCK_TTL_SECONDS * 1000);
     await bob.reopen();
-    const refusal = { kind: 'lossNotAccepted', message: saying('that an interrupted recovery has copied to') };
-    expect(await bob.failure(bob.recover())).toMatchObject(refusal);
-    await ann.reopen();
-    await ann.done(ann.recover());
-    await expectBoth(stage, 1);
   }
 
-  for (const isAbandoned of [false, true])
-    story(`from a node's memory${isAbandoned ? ', also after an abandonment' : ''}`, async (ann, stage) => {
-      const bob = await consoleWithKeys(ann, stage);
-      await keepOnlyInMemory(ann, stage);
-      await ann.killedBefore('Read the disks again', ann.recover());
-      if (isAbandoned) await ann.done(ann.abandon());
-      await expectOnlyAnnToKeep(ann, bob, stage);
-    });
+  const sources = [
+    ["a node's memory", keepOnlyInMemory, 'Read the disks again'],
+    ['a disk that is lost since', keepOnlyOnOneDisk, 'Plan again'],
+  ] as const;
+  for (const [source, prepare, step] of sources) {
+    for (const isAbandoned of [false, true])
+      story(`from ${source}${isAbandoned ? ', also after an abandonment' : ''}`, async (ann, stage) => {
+        const bob = await consoleWithKeys(ann, stage);
+        await prepare(ann, stage);
+        await ann.killedBefore(step, ann.recover());
+        if (isAbandoned) await ann.done(ann.abandon());
+        await loseConsoleAndHost(ann, bob, stage);
+        await bob.done(bob.recover());
+        await expectBoth(stage, 1);
+        await until('the copy is deleted', () => stagedOn(stage, 1).length === 0);
+      });
 
-  story('from a disk that is lost since', async (ann, stage) => {
+    story(`and requires consent if the copy of ${source} is gone`, async (ann, stage) => {
+      const bob = await consoleWithKeys(ann, stage);
+      const { stateDir } = stage.place.node((await ann.nodeOn(1)).nodeId);
+      await prepare(ann, stage);
+      await ann.killedBefore(step, ann.recover());
+      stage.host(1).files.remove(stagedInputsFolder(stateDir));
+      await loseConsoleAndHost(ann, bob, stage);
+      const refusal = { kind: 'lossNotAccepted', message: saying('that an interrupted recovery has read') };
+      expect(await bob.failure(bob.recover())).toMatchObject(refusal);
+    });
+  }
+
+  story("from the first console's seed, if that was the only copy", async (ann, stage) => {
     const bob = await consoleWithKeys(ann, stage);
-    await leaveBehind(ann, stage);
-    stage.powerOn(2);
-    stage.host(2).services.powerOff();
+    await stage.put(1, 'early');
+    await ann.whole();
+    stage.powerOff(1);
+    await stage.put(2, 'late');
+    stage.powerOff(3);
     await ann.reopen();
     await ann.killedBefore('Plan again', ann.recover());
     stage.powerOff(2);
-    await expectOnlyAnnToKeep(ann, bob, stage);
+    stage.powerOn(1);
+    await ann.reopen();
+    await ann.killedBefore('Plan again', ann.recover({ acceptUnseen: true }));
+    await loseConsoleAndHost(ann, bob, stage);
+    await bob.done(bob.recover());
+    await expectBoth(stage, 1);
   });
+});
+
+story('a recovery stages only what a host lacks, and only once', async (ann, stage) => {
+  await keepOnlyOnOneDisk(ann, stage);
+  for (const _ of [1, 2]) {
+    await ann.killedBefore('Plan again', ann.recover());
+    expect([stagedOn(stage, 1), stagedOn(stage, 2)]).toEqual([['entries-0', 'sources.json'], []]);
+  }
 });
 
 story('a recovery requires consent if an attempt may have committed out of its sight', async (ann, stage) => {
@@ -143,15 +187,17 @@ story('a recovery requires consent if an attempt may have committed out of its s
   expect(await ann.failure(ann.recover())).toMatchObject({ kind: 'lossNotAccepted', message: saying('node-1') });
 });
 
-story("an abandoned recovery's copy is deleted only when the cluster serves", async (ann, stage) => {
-  await leaveBehind(ann, stage);
-  await ann.killedAt('Begin the generation', ann.recover());
+story('what a recovery has staged is kept until the cluster serves', async (ann, stage) => {
+  await keepOnlyOnOneDisk(ann, stage);
+  await ann.killedAt('Verify', ann.recover());
+  await sleep(20_000);
+  expect(stagedOn(stage, 1)).not.toEqual([]);
   await ann.done(ann.abandon());
-  await ann.reopen();
-  expect(existsSync(inputsDir(ann))).toBe(true);
-  stage.powerOn(2, 3);
-  await ann.whole();
-  await until('the copy is deleted', () => !existsSync(inputsDir(ann)));
+  await sleep(20_000);
+  expect(stagedOn(stage, 1)).not.toEqual([]);
+  stage.powerOn(3);
+  await until('the copy is deleted', () => stagedOn(stage, 1).length === 0);
+  await expectBoth(stage, 1);
 });
 
 describe('after the node of an interrupted recovery is lost, the next recovery', () => {
@@ -184,33 +230,19 @@ describe('after the node of an interrupted recovery is lost, the next recovery',
     await expectBoth(stage, 2);
   });
 
-  story('fills the gap of a returned log from its copy, and deletes the copy once it serves', async (ann, stage) => {
+  story('keeps the seed and names the later writes behind a gap in a returned log', async (ann, stage) => {
     const boot = await bootWithDamage(ann, stage, 2);
     await leaveBehind(ann, stage);
     await ann.killedAt('Start node', ann.recover());
     stage.powerOff(1);
     boot();
-    await ann.reopen();
-    expect(existsSync(inputsDir(ann))).toBe(true);
-    await ann.done(ann.recover({ acceptUnseen: true }));
-    await expectBoth(stage, 2);
-    expect(existsSync(inputsDir(ann))).toBe(false);
-  });
-
-  story('keeps the seed and names the later writes, if the copy is gone', async (ann, stage) => {
-    const boot = await bootWithDamage(ann, stage, 2);
-    await leaveBehind(ann, stage);
-    await ann.killedAt('Start node', ann.recover());
-    stage.powerOff(1);
-    boot();
-    rmSync(inputsDir(ann), { recursive: true });
     await ann.reopen();
     expect(await ann.failure(ann.recover())).toMatchObject({ message: saying('of node-2 on host-2 are not kept') });
     await ann.done(ann.recover({ acceptLoss: true }));
     expect(await stage.get(2, 'early')).toBe('new');
   });
 
-  story('requires the loss to be accepted at a second console, which has no copy', async (ann, stage) => {
+  story('requires the loss to be accepted at a second console, which has no seed', async (ann, stage) => {
     const boot = await bootWithDamage(ann, stage, 2);
     const bob = await consoleWithKeys(ann, stage);
     await leaveBehind(ann, stage);

@@ -60,6 +60,12 @@ export interface SalvagePlan<Disk> {
   readonly unused: readonly UnusedDisk<Disk>[];
 }
 
+export interface DiskPart<Disk> {
+  readonly disk: Disk;
+  readonly withSnapshot: boolean;
+  readonly slots: readonly SlotRange[];
+}
+
 type Accepted = SalvageSurvey['accepted'];
 
 interface SalvageOptions {

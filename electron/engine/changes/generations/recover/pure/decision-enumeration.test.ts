@@ -43,7 +43,7 @@ interface Generation extends KnownGeneration {
   readonly seedValues: readonly Value[];
   /** A run reads one of these sets of sources from each list. */
   readonly choices: readonly (readonly (readonly TrueSource[])[])[];
-  /** What the console that began this generation has copied. */
+  /** What the hosts of this generation's attempt hold of its sources. */
   readonly copies: readonly TrueSource[];
 }
 

@@ -19,7 +19,7 @@ import { type ServedState, servedState } from '../../../../state/store/pure/rese
 import { clipRanges, planSalvage, type SalvagedDisk, type SalvagePlan } from '../../data-folders/pure/salvage-plan.ts';
 import { type HeldValues, valuesNotIn, valuesOfPlan, valuesOfSurvey } from './held-values.ts';
 
-/** A disk, a node's memory, a seed, or this console's copy of what an interrupted recovery has read. */
+/** A disk, a node's memory, a seed, or a copy that an interrupted recovery has staged. */
 export interface RecoverySource extends SalvagedDisk {
   readonly survey: SalvagedDisk['survey'] & Pick<SalvageSurvey, 'generationId'>;
 }
@@ -42,7 +42,7 @@ export interface RecoveryQuestion<Source> {
   /** Oldest first. The first one has served, and the last one is the current generation. */
   readonly generations: readonly KnownGeneration[];
   readonly sources: readonly Source[];
-  /** What earlier attempts have recorded as copied to a console, which need not be this one. */
+  /** What earlier attempts have read, according to the record. */
   readonly copied?: readonly SeedOrigin[];
   /** The configuration that the current generation began with. */
   readonly first: Configuration;
@@ -54,7 +54,7 @@ export interface DroppedValues<Source> {
   /** An origin: no source has these values any more. */
   readonly source: Source | SeedOrigin;
   readonly slots: readonly SlotRange[];
-  readonly why: 'behindGap' | 'divergentLog' | 'otherGeneration' | 'onlyCopied';
+  readonly why: 'behindGap' | 'divergentLog' | 'otherGeneration' | 'onNoSource';
 }
 
 export interface RecoveryDecision<Source> {
@@ -166,7 +166,7 @@ function valuesOnNoSource<Source extends RecoverySource>(comparison: Comparison<
     const slots = valuesNotIn(held, found);
     // Repeated attempts have copied the same values.
     found.push(...held);
-    return slots.length === 0 ? [] : { source, slots, why: 'onlyCopied' as const };
+    return slots.length === 0 ? [] : { source, slots, why: 'onNoSource' as const };
   });
 }
 

@@ -1,7 +1,12 @@
 /** Describes the values that a source holds by their slots and ballots, so that sources can be compared. Pure. */
-import type { SlotRange } from '../../../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import type { SalvageSurvey, SlotRange } from '../../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import type { SeedOrigin } from '../../../../state/store/records.ts';
-import { clipRanges, type SalvagedDisk, type SalvagePlan } from '../../data-folders/pure/salvage-plan.ts';
+import {
+  clipRanges,
+  type DiskPart,
+  type SalvagedDisk,
+  type SalvagePlan,
+} from '../../data-folders/pure/salvage-plan.ts';
 
 type Values = SeedOrigin['values'];
 
@@ -40,6 +45,22 @@ export function valuesNotIn(values: readonly HeldValues[], others: readonly Held
     if (from <= upTo) missing.push({ from, upTo });
   }
   return mergeRanges(missing);
+}
+
+/** What a host with the `held` disks needs of the plan's disks, so that it alone has every value of the plan. */
+export function partsNotHeld<Disk extends SalvagedDisk & { readonly survey: Pick<SalvageSurvey, 'generationId'> }>(
+  { base, takes }: Pick<SalvagePlan<Disk>, 'base' | 'takes'>,
+  held: readonly Disk[],
+): DiskPart<Disk>[] {
+  const valuesOn = ({ survey }: Disk) =>
+    valuesOfSurvey(survey).map((one) => ({ ...one, generationId: survey.generationId }));
+  return [...takes].flatMap(([disk, taken]) => {
+    const notHeld = (slots: readonly SlotRange[]) =>
+      valuesNotIn(clipRanges(valuesOn(disk), slots), held.flatMap(valuesOn));
+    const withSnapshot = disk === base && notHeld([{ from: 1, upTo: disk.survey.snapshot?.slot ?? 0 }]).length > 0;
+    const slots = notHeld(taken);
+    return withSnapshot || slots.length > 0 ? { disk, withSnapshot, slots } : [];
+  });
 }
 
 function mergeRanges(ranges: readonly SlotRange[]): SlotRange[] {
