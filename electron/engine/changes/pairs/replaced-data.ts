@@ -16,26 +16,26 @@ interface Held {
   readonly untilUnixMs: number | null;
 }
 
-/** Whether the standby has writes that the change would lose. null: it may have. */
-type HasMore = (held: Held, source: ClusterStatus) => boolean | null;
+/** Whether the standby has writes that the change would lose. null: it may have. `held` null: it does not respond. */
+type HasMore = (held: Held | null, source: ClusterStatus) => boolean | null;
 
 /** A source that serves has all that its standby has, so its restore is meant to take writes back. */
 export const onRestore = (backupRevision: number | undefined) =>
-  describeStandbys('restore', ({ revision }, source) => {
+  describeStandbys('restore', (held, source) => {
     if (isServing(source) === true) return false;
-    return backupRevision === undefined ? null : revision > backupRevision;
+    return backupRevision === undefined || held === null ? null : held.revision > backupRevision;
   });
 
 /** `account` undefined: the disks were not read. null: they hold nothing to recover. */
 export const onRecovery = (
   account: Pick<DataLossReport, 'isComplete' | 'acceptedSlots' | 'knownUntilUnixMs'> | null | undefined,
 ) =>
-  describeStandbys('recovery', ({ revision, untilUnixMs }, source) => {
+  describeStandbys('recovery', (held, source) => {
     const kept = highestRevisionOf(source);
-    if (account === null || account?.isComplete || revision <= kept) return false;
-    if (account === undefined) return null;
+    if (account === null || account?.isComplete || (held !== null && held.revision <= kept)) return false;
+    if (account === undefined || held === null) return null;
     if (kept > 0 && account.acceptedSlots === 0 && source.members.every(({ alive }) => alive !== false)) return true;
-    return (untilUnixMs ?? Infinity) > (account.knownUntilUnixMs ?? 0) ? null : false;
+    return (held.untilUnixMs ?? Infinity) > (account.knownUntilUnixMs ?? 0) ? null : false;
   });
 
 function describeStandbys(change: 'restore' | 'recovery', hasMore: HasMore): Cell {
@@ -43,9 +43,13 @@ function describeStandbys(change: 'restore' | 'recovery', hasMore: HasMore): Cel
     warnings: standbysIn(situation).flatMap(({ name, status }) => {
       const fate = `After the ${change}, it stops following and keeps its data until you create it again.`;
       const again = { kind: 'createStandby', cluster: name } as const;
+      // Giving up later writes is the purpose of a restore.
+      const loss = (text: string): Advice => (change === 'recovery' ? { kind: 'loss', text } : text);
       if (status === undefined) {
-        const text = `The standby ${name} does not respond, so it is unknown whether it has writes that the ${change} would lose. ${fate}`;
-        return advice(text, { kind: 'showStatus', cluster: name }, again);
+        const silent = `The standby ${name} does not respond`;
+        if (hasMore(null, situation.status) === false) return advice(`${silent}. ${fate}`, again);
+        const text = `${silent}, so it is unknown whether it has writes that the ${change} would lose.`;
+        return [loss(text), advice(fate, { kind: 'showStatus', cluster: name }, again)];
       }
       const [revision, lagMs] = [highestRevisionOf(status), standbyReportOf(status)?.lagMs ?? null];
       const holds = `The standby ${name} holds the data up to revision ${revision}${lagMs === null ? '' : `, which is ${formatLag(lagMs)} old`}.`;
@@ -55,9 +59,7 @@ function describeStandbys(change: 'restore' | 'recovery', hasMore: HasMore): Cel
       );
       if (more === false) return advice(`${holds} ${fate}`, again);
       const text = `${holds} It ${more ? 'has' : 'may have'} writes that the ${change} would lose, so promote it instead.`;
-      // Giving up later writes is the purpose of a restore.
-      const fact: Advice = change === 'recovery' ? { kind: 'loss', text } : text;
-      return [fact, advice(fate, { kind: 'promoteStandby', cluster: name })];
+      return [loss(text), advice(fate, { kind: 'promoteStandby', cluster: name })];
     }),
   });
 }

@@ -175,7 +175,8 @@ describe('the table of pairs', () => {
     });
     expect(recover(followsAt(900)).remedies).toEqual(['createStandby']);
     expect(recover(followsAt(920), true).remedies).toEqual(['createStandby']);
-    expect(recover(STOPPED).text).toContain('it is unknown whether');
+    expect(recover(STOPPED)).toMatchObject({ risks: ['loss'], text: expect.stringContaining('it is unknown whether') });
+    expect(recover(STOPPED, true).risks).toEqual([]);
   });
 
   it('advises a promotion instead of restoring an older backup into a source that is down', () => {
