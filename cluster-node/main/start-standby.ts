@@ -11,14 +11,13 @@ import type { CertificateRevocations } from '../server/members/revocations.ts';
 import { type DefinitionParts, nodeDefinitionOf } from '../services/backups/node-definition.ts';
 import { storedClientArrivalSchema } from '../services/standby/client-arrival.ts';
 import { NodeStandby } from '../services/standby/node-standby.ts';
-import { freezeIdOf, SelfFreeze, takeReplacement } from '../services/standby/self-freeze.ts';
+import { freezeIdOf, freezeNoteSchema, SelfFreeze, takeReplacement } from '../services/standby/self-freeze.ts';
 import { serviceFindingsSchema } from '../services/standby/service-monitor.ts';
 import type { StandbyNodeAccess } from '../services/standby/source.ts';
 import type { MemberCall } from '../shared/contract/calls/member-call.ts';
 import { formerSourceNoteSchema } from '../shared/contract/clients/former-source.ts';
 import type { ServiceSummary } from '../shared/contract/clients/service-summary.ts';
 import { encodeAuthor } from '../shared/contract/clients/stamp.ts';
-import { replacementSchema } from '../shared/contract/clients/standby.ts';
 import { clientAddressOf } from '../shared/contract/cluster/node-addresses.ts';
 import { nodeLayout } from '../shared/contract/host/host-layout.ts';
 import { servicePartsOf } from '../shared/contract/services/service.ts';
@@ -63,11 +62,23 @@ export function serviceSummaryOf(parts: StandbyParts): ServiceSummary | null {
   };
 }
 
+async function catchUp(port: NodeClientApiBackend): Promise<void> {
+  await port.readBarrier(PROPOSAL_MS);
+  await waitUntilApplied(port, PROPOSAL_MS);
+}
+
 export function startSelfFreeze({ loaded, logger }: NodeComponents, port: () => NodeClientApiBackend): SelfFreeze {
   const noteAt = (name: string) =>
-    new StateFile(join(dirname(loaded.firstStartPath), name), jsonCodec(replacementSchema), logger);
+    new StateFile(join(dirname(loaded.firstStartPath), name), jsonCodec(freezeNoteSchema), logger);
   const notes = { given: noteAt(nodeLayout.replacement), pending: noteAt(nodeLayout.pendingFreeze) };
-  return new SelfFreeze(takeReplacement(notes), {
+  const startUnixMs = Date.now();
+  return new SelfFreeze(takeReplacement(notes, startUnixMs), {
+    async lastWriteBeforeStart() {
+      await catchUp(port());
+      const { machine } = port();
+      const found = machine.revisionAt(startUnixMs);
+      return found.kind === 'known' ? (machine.stamps.of(found.revision)?.atUnixMs ?? null) : null;
+    },
     onSettled: () => void notes.pending.write(null),
     admin: () => port().machine.admin,
     propose: (operation, user) => port().propose(operation, PROPOSAL_MS, { user, isPatient: true }),
@@ -93,10 +104,7 @@ export function startStandby(
         if (result.kind !== 'standby') throw new Error(`the log has answered with the result of a ${result.kind}`);
         return result.response.outcome;
       },
-      async catchUp() {
-        await port.readBarrier(PROPOSAL_MS);
-        await waitUntilApplied(port, PROPOSAL_MS);
-      },
+      catchUp: () => catchUp(port),
       async addSigner(signer) {
         await port.propose({ kind: 'admin', request: { verb: 'signer add', signer } }, PROPOSAL_MS);
       },

@@ -2,8 +2,7 @@ import { setImmediate as nextIteration } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { AdminState } from '../../kv/admin/admin-state.ts';
 import { NEW_STANDBY } from '../../kv/admin/standby-state.ts';
-import type { Replacement } from '../../shared/contract/clients/standby.ts';
-import { SelfFreeze, takeReplacement } from './self-freeze.ts';
+import { type FreezeNote, SelfFreeze, takeReplacement } from './self-freeze.ts';
 
 function replacedCluster() {
   const cluster = { admin: new AdminState(new Map()), hasQuorum: true };
@@ -50,24 +49,38 @@ test('a former source that has become a standby is not frozen by its start', asy
   expect(cluster.admin.freeze).toBeNull();
 });
 
-test('a node that crashes without a quorum stays closed after its restart, until the log has the freeze', async () => {
-  const noteWith = (stored: Replacement | null) => ({
+/** A console has started the node at the time 1000, and it has crashed without a quorum. */
+async function crashedNode({ lastWriteUnixMs }: { lastWriteUnixMs: number }) {
+  const noteWith = (stored: FreezeNote | null) => ({
     readSync: () => stored,
-    write: async (value: Replacement | null) => void (stored = value),
+    write: async (value: FreezeNote | null) => void (stored = value),
   });
   const notes = { given: noteWith({ successorId: 'c-standby1', isDetached: false }), pending: noteWith(null) };
   const admin = new AdminState(new Map());
   const start = () =>
-    new SelfFreeze(takeReplacement(notes), {
+    new SelfFreeze(takeReplacement(notes, 1000), {
       admin: () => admin,
       propose: async (operation) => operation.kind === 'admin' && admin.change(operation.request),
       onSettled: () => void notes.pending.write(null),
+      lastWriteBeforeStart: async () => lastWriteUnixMs,
     });
   await nextIteration(start());
+  return { notes, admin, start };
+}
+
+test('a node that crashes without a quorum stays closed after its restart, until the log has the freeze', async () => {
+  const { notes, admin, start } = await crashedNode({ lastWriteUnixMs: 900 });
   const restarted = start();
   expect([notes.given.readSync(), restarted.isPending]).toEqual([null, true]);
   await nextIteration(restarted.poll());
   expect([restarted.isPending, admin.freeze]).toEqual([false, 'replaced']);
   for (const alarm of admin.alarms) admin.change({ verb: 'alarm disarm', alarm });
   expect(start().isPending).toBe(false);
+});
+
+test('a node that was down while the others were frozen, thawed and written to does not freeze them again', async () => {
+  const { notes, admin, start } = await crashedNode({ lastWriteUnixMs: 1100 });
+  const restarted = start();
+  await nextIteration(restarted.poll());
+  expect([restarted.isPending, admin.freeze, notes.pending.readSync()]).toEqual([false, null, null]);
 });
