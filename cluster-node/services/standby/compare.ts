@@ -64,12 +64,17 @@ export async function* changesOfNextRevision({ source, node, signal }: StandbyDe
  * and a new etcd with the same peer URLs and token, and therefore the same id, has not.
  */
 export async function hasCopiedKeys({ source, node }: StandbyDeps, copiedUpTo: number): Promise<boolean> {
-  const oldest = pageOf(node.machine, ZERO, node.machine.revision)
+  const oldest = oldestCopiedKeys(node.machine, copiedUpTo);
+  const theirs = await Promise.all(oldest.map(({ key }) => source.range({ key, keysOnly: true })));
+  return oldest.some(({ createRevision }, at) => theirs[at]?.[0]?.createRevision === createRevision);
+}
+
+/** Oldest first. */
+export function oldestCopiedKeys(machine: KeyValueMachine, copiedUpTo: number): KeyValue[] {
+  return pageOf(machine, ZERO, machine.revision)
     .pairs.filter(({ createRevision }) => createRevision <= copiedUpTo)
     .toSorted((a, b) => Number(a.createRevision - b.createRevision))
     .slice(0, SAMPLED_KEYS);
-  const theirs = await Promise.all(oldest.map(({ key }) => source.range({ key, keysOnly: true })));
-  return oldest.some(({ createRevision }, at) => theirs[at]?.[0]?.createRevision === createRevision);
 }
 
 /** Like `hasCopiedKeys`, but also finds keys that were deleted here. It may cost etcd a scan of all keys. */

@@ -8,7 +8,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type FormerSource, formerSourceAt, uncountedSourceAt } from '../../shared/contract/clients/former-source.ts';
 import { AFTER_PROMOTION, freezeMemberId, parseFreezeAlarm } from '../../shared/contract/clients/standby.ts';
-import { hasCopiedKeys, hasKeysOfHistory } from './compare.ts';
+import { hasCopiedKeys, hasKeysOfHistory, oldestCopiedKeys } from './compare.ts';
 import type { StandbyDeps } from './source.ts';
 import type { StandbyEditor } from './state-editor.ts';
 
@@ -90,9 +90,14 @@ export class SourceGuard {
     if (await hasCopiedKeys(this.#deps, copiedUpTo)) return true;
     if (this.#isStillWiped) return false;
     if (await hasKeysOfHistory(this.#deps, copiedUpTo)) return true;
-    // All keys of the backup may be gone here. But an etcd that has only just appeared has compacted nothing yet.
-    const first = { key: Uint8Array.of(0), countOnly: true, revision: 1n };
-    return !isWiped && (await this.#deps.source.range(first)) === null;
+    // All keys of the backup may be gone here, so that it ends before the oldest key that is left. A new etcd has
+    // compacted nothing yet, or has passed that key's revision without having the key.
+    const { source, node } = this.#deps;
+    const hasCompacted = async (revision: bigint) =>
+      (await source.range({ key: Uint8Array.of(0), countOnly: true, revision })) === null;
+    if (isWiped || !(await hasCompacted(1n))) return false;
+    const [oldest] = oldestCopiedKeys(node.machine, copiedUpTo);
+    return oldest === undefined || !(await hasCompacted(oldest.createRevision - 1n));
   }
 
   /** etcd 3.4 and 3.5 stop refusing changes whenever NOSPACE is raised or cleared, although CORRUPT stays listed. */

@@ -43,6 +43,15 @@ describe('a successor', () => {
     expect(found()).toMatchObject({ isWiped: true, lackedWrites: 0 });
   });
 
+  it('leaves a new etcd alone that has compacted before it is first seen', async () => {
+    const { etcd, pass, write, found } = await promoted();
+    etcd.wipe();
+    write('x', 'y');
+    etcd.compactedUpTo = 3;
+    await pass(2000);
+    expect([etcd.acceptsWrites, found()?.isWiped]).toEqual([true, true]);
+  });
+
   it('freezes an etcd that first returns empty, once it is restored from an older backup', async () => {
     const { etcd, pass, found } = await promoted();
     const backup = etcd.history.slice(2, 4);
