@@ -1,4 +1,6 @@
 /** Connects the scheduled backups to a running node. */
+import { join } from 'node:path';
+import * as z from 'zod';
 import { freezeAlarmOf } from '../kv/admin/admin-state.ts';
 import type { ClientLimits } from '../server/api/limits/client-limits.ts';
 import { waitUntilApplied } from '../server/api/services/basics/wait-until-applied.ts';
@@ -12,10 +14,13 @@ import { HeldSeed } from '../services/backups/held-seed.ts';
 import type { ArchiverLogSource } from '../services/backups/node-archiving.ts';
 import { NodeBackups, type NodeBackupsDeps } from '../services/backups/node-backups.ts';
 import { createDefinitionSource } from '../services/backups/node-definition.ts';
+import { createStandbyWait } from '../services/backups/standby-wait.ts';
 import type { NodeStandby } from '../services/standby/node-standby.ts';
 import { AFTER_PROMOTION } from '../shared/contract/clients/standby.ts';
 import { generationHasServed, generationIdOf } from '../shared/contract/cluster/generation.ts';
 import { isNoSpaceError } from '../storage/errors.ts';
+import { HAS_STANDBY_FILE } from '../storage/notes.ts';
+import { jsonCodec, StateFile } from '../storage/state-file.ts';
 import type { NodeComponents } from './node-parts.ts';
 
 const READ_BARRIER_MS = 7000;
@@ -50,17 +55,26 @@ export function startBackups(parts: NodeComponents, running: Running): NodeBacku
     ...snapshotSource(port.machine, { clusterId: port.clusterId, configuration: membership.configuration }),
     checksum: port.machine.checksum,
   });
+  const hasQuorum = () => {
+    const { believedLeader, quorumConnected } = loop.status();
+    return believedLeader !== 0 && quorumConnected;
+  };
   const backups = new NodeBackups({
     ...parts,
     everyMs,
     definition: createDefinitionSource({ ...parts, limits: running.limits }),
     sourceService: () => running.standby.serviceMonitor,
     freeze: () => freezeOf(port),
+    awaitsStandby: createStandbyWait({
+      note: new StateFile(join(loaded.dataDir, HAS_STANDBY_FILE), jsonCodec(z.literal(true)), parts.logger),
+      hasStandbyCalled: () => port.outdatedStandbys.hasHeard,
+      hasQuorum,
+      nowMs: () => performance.now(),
+    }),
     log: loaded.config.recordChanges ? logSourceOf(parts, running) : null,
     standing: () => {
-      const { role, believedLeader, quorumConnected } = loop.status();
       const voters = membership.members.filter((member) => member.role === 'voter').map(({ memberSlot }) => memberSlot);
-      return { leads: role === 'leader', hasQuorum: believedLeader !== 0 && quorumConnected, voters };
+      return { leads: loop.status().role === 'leader', hasQuorum: hasQuorum(), voters };
     },
     peers: () => membership.reachable(performance.now()).filter(({ memberSlot }) => isReached(memberSlot)),
     tell: (to, verification) => links.sendCall(to, { verification }),

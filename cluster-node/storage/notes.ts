@@ -10,6 +10,8 @@ export const REVOKED_CERTIFICATES_FILE = 'revoked.json';
 export const SOURCE_SERVICE_FILE = 'source-service.json';
 /** What a successor has found out about its former source. */
 export const FORMER_SOURCE_FILE = 'former-source.json';
+/** A standby has followed this node during its last run. */
+export const HAS_STANDBY_FILE = 'has-standby.json';
 /** Whether a standby expects clients after its promotion. */
 export const CLIENT_ARRIVAL_FILE = 'client-arrival.json';
 /** Who granted the leases of the newest snapshot. */

@@ -5,6 +5,8 @@ import type { StandbyNodeNote } from '../../shared/contract/clients/service-summ
 const FORGET_AFTER_MS = 20_000;
 
 export class OutdatedStandbys {
+  /** Any standby has reported since this node's start, outdated or not. */
+  hasHeard = false;
   readonly #nowMs: () => number;
   readonly #nodes = new Map<string, { readonly cluster: string; readonly heardAtMs: number }>();
 
@@ -13,6 +15,7 @@ export class OutdatedStandbys {
   }
 
   hear({ cluster, nodeId, lacksReceivers }: StandbyNodeNote): void {
+    this.hasHeard = true;
     if (lacksReceivers) this.#nodes.set(nodeId, { cluster, heardAtMs: this.#nowMs() });
     else this.#nodes.delete(nodeId);
   }

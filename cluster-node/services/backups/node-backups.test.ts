@@ -45,6 +45,7 @@ function startNode(
     keptFrom: null as number | null,
     aheadMs: 0,
     freeze: null as ReturnType<NodeBackupsDeps['freeze']>,
+    awaitsStandby: false,
   };
   const applied = async () => ({ slot: node.slot, revision: node.slot, checksum: checksumAt(node.slot) });
   const config = { clusterId: CLUSTER, clusterName: 'test' };
@@ -56,6 +57,7 @@ function startNode(
     duties: { follow: (listener) => listener(file), loaded: Promise.resolve(), areUnknown: file === null },
     sourceService: () => source,
     freeze: () => node.freeze,
+    awaitsStandby: () => node.awaitsStandby,
     logger: pino({ enabled: false }),
     standing: () => ({ leads: true, hasQuorum: true, voters: [1] }),
     peers: () => peers,
@@ -196,6 +198,18 @@ test('a node archives the end of its log when a promotion freezes it, and nothin
   Object.assign(node, { slot: 8, freeze: 'promoting' });
   await until('the last segment', () => (backups.schedule(), archivedUpTo() === 8), 120_000);
   expect(backups.prepareStop()).toBeNull();
+});
+
+test('a source that may have been replaced keeps a new backup to itself, and sends it once its standby calls', async () => {
+  const { node, backups, files, dataDir, redefine } = await startArchiving();
+  const before = files();
+  Object.assign(node, { slot: 8, aheadMs: ARCHIVE_INTERVAL_MS, awaitsStandby: true });
+  redefine(Date.now());
+  const isTaken = () => globSync('**/*.backup', { cwd: dataDir }).length === 2 && backups.report().isSettled;
+  await until('a backup on its own disk', () => (backups.schedule(), isTaken()), 120_000);
+  expect(files()).toEqual(before);
+  node.awaitsStandby = false;
+  await until('the upload', () => (backups.schedule(), backups.report().sent?.revision === 8), 120_000);
 });
 
 test('a replaced cluster keeps its backups and its log to itself, unless a console asks for a backup', async () => {

@@ -77,6 +77,8 @@ export interface NodeBackupsDeps {
    * `promoting`: a standby has frozen it for a promotion, and has the same settings at that moment. null: not frozen.
    */
   readonly freeze: () => 'promoting' | 'replaced' | null;
+  /** The node has just started, and may be about to be frozen. */
+  readonly awaitsStandby: () => boolean;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
   readonly standing: BackupSchedulerDeps['standing'];
   /** The other members that this node is connected to. */
@@ -305,7 +307,7 @@ export class NodeBackups {
 
   /** The conditions of a standby or a frozen cluster say why, so a pause is no backup problem. */
   get #isPaused(): boolean {
-    return this.#isUnconfirmed || this.#deps.freeze() !== null;
+    return this.#isUnconfirmed || this.#deps.freeze() !== null || this.#deps.awaitsStandby();
   }
 
   get #isUnconfirmed(): boolean {
