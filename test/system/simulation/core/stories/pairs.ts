@@ -81,6 +81,7 @@ describe('a pair', () => {
     const { health } = await ann.view((successor) => successor.health.detail.includes('It is frozen now'));
     expect(health).toMatchObject({ level: 'warn', detail: saying(`${CLUSTER} has 1 write that`) });
     expect(health.remedies).toContainEqual({ kind: 'exportWrites', cluster: CLUSTER, revision: expect.any(Number) });
+    expect(JSON.stringify(await ann.calls.audit.list({ limit: 100 }))).toContain(`Freeze ${CLUSTER}`);
     ann.clusterId = sourceId;
     expect(await stage.admitted(await stage.clientFiles(ann))).toEqual([false, false, false]);
   });
