@@ -36,6 +36,8 @@ interface Consent {
   readonly givesUp?: (write: AcknowledgedWrite, generationId: string) => boolean;
   /** Nobody may serve the clients afterwards. */
   readonly endsService?: boolean;
+  /** The operator has confirmed that the nodes stop. If the command is interrupted, they stay closed until its commit. */
+  readonly pausesService?: boolean;
   /** The cluster takes the place of this source. */
   readonly replaces?: string | undefined;
 }
@@ -88,7 +90,11 @@ export class Consents {
   }
 
   get allowOutage(): boolean {
-    return this.#given.some(({ endsService }) => endsService);
+    const uncommitted = this.#world.nodes.running().filter(({ deps }) => deps.port.awaitsCommit);
+    const awaitsCommit = ({ clusterId }: Sent) => uncommitted.some(({ node }) => node.config.clusterId === clusterId);
+    return this.#given.some(
+      ({ endsService, pausesService, sent }) => endsService || (pausesService && awaitsCommit(sent)),
+    );
   }
 
   /** Leases expire after a loss, and two sides give their own locks. */
@@ -136,6 +142,7 @@ export class Consents {
     const isHeld = (write: AcknowledgedWrite) => write.atMs < nowMs || isReplaced(write.generationId);
     const acceptsLoss = accepts(sent, 'loss');
     const restore: Consent = {
+      pausesService: true,
       splits: isReplaced,
       givesUp: (write, by) => isReplaced(by) || (isHeld(write) && write.atMs >= backup.orderedAtMs),
     };
