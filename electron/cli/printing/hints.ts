@@ -170,14 +170,14 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   ],
   keepHistory: ({ cluster }) => ['To keep all history', ['cluster', 'configure', cluster, '--auto-compaction', 'off']],
   detachSource: ({ cluster }) => ['To end the watch over the former source', ['standby', 'detach', cluster]],
-  exportWrites: ({ cluster, endpoints, revision }) =>
+  exportWrites: ({ cluster, endpoints, revision, isElsewhere }) =>
     endpoints
       ? [
           'To export its keys, with your login for etcd',
           `etcdctl --endpoints ${shellQuote(endpoints.join())} get '' --prefix -w json > ${WRITES_FILE}`,
         ]
       : [
-          'To export the writes',
+          `To export the writes${isElsewhere ? ', on a console that has that cluster' : ''}`,
           ['kv', 'export', '--cluster', cluster, ...changedAfter(revision), '--out', WRITES_FILE],
         ],
   importWrites: ({ cluster, revision }) => [

@@ -103,6 +103,8 @@ export const remedySchema = z.object({
   /** The cluster that a standby is to follow. Missing: its present source. */
   source: stringOf('name').optional(),
   hosts: z.array(stringOf('name')).readonly().optional(),
+  /** This console does not have the cluster, so the remedy needs another one. */
+  isElsewhere: z.boolean().optional(),
   /** The endpoints of an etcd whose keys are to be exported. */
   endpoints: z.array(stringOf('address')).readonly().optional(),
   /** Fingerprint of a certificate authority. */

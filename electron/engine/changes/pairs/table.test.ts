@@ -202,3 +202,8 @@ describe('the status of a stopped source', () => {
     expect(JSON.stringify(viewOf(PROMOTED))).not.toMatch(/startNode|Start node/);
   });
 });
+
+it('calls a former source a standby of its successor while the way back is unfinished', () => {
+  const duties = { standby: side('west') };
+  expect(clusterView(observed('east', PROMOTED, followsAt(5), { duties })).pair?.text).toBe('Standby of west.');
+});

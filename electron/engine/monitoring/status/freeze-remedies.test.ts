@@ -10,3 +10,15 @@ test.for([
   const remedies = freezeRemediesOf('bothSidesWritable', status as unknown as ClusterStatus);
   expect(remedies.map(({ kind }) => kind)).toEqual(kinds);
 });
+
+test('the export from a former source that this console lacks names it by its id, for another console', () => {
+  const formerSource = { copiedUpTo: 4, foundAt: 6, lackedWrites: 2, mayLackMore: false, isWiped: false };
+  const exportAt = (replaced: ClusterStatus['replaced']) => {
+    const cluster = { name: 'second', duties: { standby: { name: 'first', clusterId: 'c-first001' } } };
+    const members = [{ sample: { serving: { standby: { formerSource } } } }];
+    const status = { cluster, members, leader: null, replaced };
+    return freezeRemediesOf('sourceHasWrites', status as unknown as ClusterStatus)[0];
+  };
+  expect(exportAt(undefined)).toEqual({ kind: 'exportWrites', cluster: 'c-first001', isElsewhere: true, revision: 4 });
+  expect(exportAt({ writable: [] })).toEqual({ kind: 'exportWrites', cluster: 'first', revision: 4 });
+});

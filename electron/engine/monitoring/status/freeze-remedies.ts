@@ -5,12 +5,16 @@ import type { HealthConditionName } from '../../../../cluster-node/shared/judgem
 import type { Remedy } from '../../../contract/model/remedies.ts';
 import { type ClusterStatus, leaderMember, standbyReportOf } from './cluster-status.ts';
 
-type Source = Pick<StandbySource, 'name' | 'clusterId'> & Partial<Pick<StandbySource, 'endpoints'>>;
+interface Source extends Pick<StandbySource, 'name' | 'clusterId'>, Partial<Pick<StandbySource, 'endpoints'>> {
+  /** This console lacks the cluster, and may use its name for the one that was restored in its place. */
+  readonly isElsewhere?: boolean;
+}
 
 /** Exports the writes that only the source has, and imports them. `found` undefined: nothing is known of them. */
 export function lackedWritesRemedies(found: FormerSource | undefined, source: Source, successor: string): Remedy[] {
   if (found?.lackedWrites === 0 && !found.mayLackMore) return [];
   const changed = found && !found.mayLackMore && { revision: found.copiedUpTo };
+  const where = source.isElsewhere ? { cluster: source.clusterId, isElsewhere: true } : { cluster: source.name };
   // etcdctl cannot select keys by their revision, so the import does.
   return source.clusterId === undefined
     ? [
@@ -18,7 +22,7 @@ export function lackedWritesRemedies(found: FormerSource | undefined, source: So
         { kind: 'importWrites', cluster: successor, ...changed },
       ]
     : [
-        { kind: 'exportWrites', cluster: source.name, ...changed },
+        { kind: 'exportWrites', ...where, ...changed },
         { kind: 'importWrites', cluster: successor },
       ];
 }
@@ -28,7 +32,8 @@ export function freezeRemediesOf(condition: HealthConditionName, status: Cluster
   const { name, duties } = cluster;
   const { formerSource, failure = null } = standbyReportOf(status) ?? {};
   const found = status.replaced?.frozen ?? formerSource;
-  const lacked = found && duties?.standby ? lackedWritesRemedies(found, duties.standby, name) : [];
+  const source = duties?.standby && { ...duties.standby, isElsewhere: status.replaced === undefined };
+  const lacked = found && source ? lackedWritesRemedies(found, source, name) : [];
   const detach = { kind: 'detachSource', cluster: name } as const;
   const byCondition: Partial<Record<HealthConditionName, Remedy[]>> = {
     clientsNotArrived: [{ kind: 'showAccess', cluster: name }],

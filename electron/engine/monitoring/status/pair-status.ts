@@ -90,9 +90,11 @@ export function pairViewOf(status: ClusterStatus): PairView | undefined {
   const role = currentRoleOf(status);
   if (role === undefined) return undefined;
   const source = role === 'standby' ? followedSourceOf(status) : undefined;
+  const successor = replacementOf(cluster);
   const sides = {
     source: source && { name: source.name, clusterId: source.clusterId },
-    successor: replacementOf(cluster),
+    // Until the way back has finished, the stored pairs still have the new source as the successor.
+    successor: source && successor?.clusterId === source.clusterId ? undefined : successor,
     formerSource: formerSourceOf(cluster),
     standbys: standbysOf(cluster),
   };

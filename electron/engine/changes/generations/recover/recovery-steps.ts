@@ -11,6 +11,7 @@ import type { NodeTlsKeys } from '../../../state/certificates/node-keys.ts';
 import { isSignedBy } from '../../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import type { OperationStepResult } from '../../../state/operations/operations.ts';
+import { sourceOf } from '../../../state/store/pure/pairs.ts';
 import { generationOf, type StoredMember } from '../../../state/store/records.ts';
 import { takeBackup } from '../../../backups/take-backup.ts';
 import { connectToNodeHost } from '../data-folders/read-folder.ts';
@@ -333,7 +334,8 @@ function outcomeOf(rollout: Rollout, kept: string): string {
   if (isSmall) run.recommend([{ kind: 'addNode', cluster: name }]);
   const margin = isSmall ? ' It tolerates no failure until you add nodes.' : '';
   const nodes = formatList(hosts.map(({ desired }) => desired.member.name));
-  return `${name} is serving again on ${nodes}, ${describeAccessAfterRecovery(hosts.map(({ desired }) => desired))}${kept}${margin}${former}${describeSkippedRolloutHosts(rollout)}`;
+  const state = sourceOf(store.cluster(clusterId)) ? 'is still a standby, and has a quorum again' : 'is serving again';
+  return `${name} ${state} on ${nodes}, ${describeAccessAfterRecovery(hosts.map(({ desired }) => desired))}${kept}${margin}${former}${describeSkippedRolloutHosts(rollout)}`;
 }
 
 interface Recovered {

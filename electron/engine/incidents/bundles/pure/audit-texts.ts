@@ -41,7 +41,9 @@ const OPERATION_KINDS = new Set<string>(operationSchema.shape.kind.options);
 /** These kinds name only the fleet's machines, unless they are listed above. */
 const MACHINE_KINDS = new Set([
   ...OPERATION_KINDS,
-  ...'authEnable authDisable caRequest caImport caRemove clusterAdopt clusterConfigure clusterFreeze keysExport'.split(' '),
+  ...'authEnable authDisable caRequest caImport caRemove clusterAdopt clusterConfigure clusterFreeze keysExport'.split(
+    ' ',
+  ),
   ...'keysImport hostAdd hostKeyTrust hostLabel hostRemove hostWay operationStop portsUnwatch terminal'.split(' '),
 ]);
 

@@ -6,7 +6,7 @@ import { ServiceMonitor } from '../../../../../cluster-node/services/standby/ser
 import { runChange } from '../../../../../electron/contract/change-kinds.ts';
 import { EtcdClient } from '../../../../../electron/engine/hosts/etcd/client.ts';
 import { yes } from '../../../../simulation/fleet/accepting.ts';
-import { createStandby, promote, standbyOf } from '../../../../simulation/fleet/stories/pair.ts';
+import { createStandby, idOf, promote, standbyOf } from '../../../../simulation/fleet/stories/pair.ts';
 import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
 import { CLUSTER, STANDBY } from '../../../../simulation/fleet/world.ts';
 
@@ -186,6 +186,18 @@ describe('a pair', () => {
     ]);
     await ann.done(ann.run(standbyOf(ann, [], 'third'), ...yes('third'), { kind: 'outage' }));
     await ann.whole();
+  });
+
+  story('does not call a recovered standby serving', async (ann, stage) => {
+    await ann.done(ann.run({ ...standbyOf(ann, [3, 4, 5]), peerPort: 3380, clientPort: 3379 }));
+    ann.clusterId = await idOf(ann, STANDBY);
+    stage.powerOff(4, 5);
+    await ann.reopen();
+    const { nodes, consent } = await ann.previewRecovery();
+    const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
+    const request = { kind: 'clusterRecover', clusterId: ann.clusterId, survivors } as const;
+    const { outcome } = await ann.done(runChange(ann.calls, request, { accepted: { risks: yes(STANDBY), consent } }));
+    expect(outcome).toContain(`${STANDBY} is still a standby`);
   });
 
   story('refuses a confirmed recovery that loses writes which the standby has', async (ann, stage) => {
