@@ -1,8 +1,11 @@
 /** A recovery is interrupted, and former members return with writes that its seed lacks. */
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
 import { stagedInputsFolder } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { OPERATION_LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/sharing/record/lock-file.ts';
+import { CONSOLE_INPUTS_FOLDER } from '../../../../../electron/engine/migrations/recovery-files.ts';
 import { until } from '../../../../fixtures/until.ts';
 import { LOG_FILE } from '../../../../simulation/fleet/node/log-file.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
@@ -168,6 +171,26 @@ describe('a second console finds on the hosts what an interrupted recovery has r
     await bob.done(bob.recover());
     await expectBoth(stage, 1);
   });
+});
+
+story('a recovery uses the inputs that an older console has kept, and deletes them', async (ann, stage) => {
+  const onHost = stagedInputsFolder(stage.place.node((await ann.nodeOn(1)).nodeId).stateDir);
+  const onConsole = join(ann.stateDir, 'clusters', ann.clusterId, CONSOLE_INPUTS_FOLDER);
+  await keepOnlyOnOneDisk(ann, stage);
+  await ann.killedBefore('Plan again', ann.recover());
+  await ann.done(ann.abandon());
+  const { files } = stage.host(1);
+  for (const path of files.find(onHost).filter((one) => !files.isFolder(one))) {
+    const to = join(onConsole, path.slice(onHost.length));
+    mkdirSync(dirname(to), { recursive: true });
+    writeFileSync(to, files.read(path) ?? '');
+  }
+  files.remove(onHost);
+  stage.powerOff(2);
+  await ann.reopen();
+  await ann.done(ann.recover());
+  await expectBoth(stage, 1);
+  expect(existsSync(onConsole)).toBe(false);
 });
 
 story('a recovery stages only what a host lacks, and only once', async (ann, stage) => {

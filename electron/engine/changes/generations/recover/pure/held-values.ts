@@ -14,7 +14,7 @@ type Values = SeedOrigin['values'];
 export type HeldValues = Values[number] & { readonly generationId: string | null };
 
 /** Stands for the ballot of a value that is known as chosen. It is higher than every real ballot. */
-export const CHOSEN = Number.MAX_SAFE_INTEGER;
+const CHOSEN = Number.MAX_SAFE_INTEGER;
 
 export function valuesOfSurvey({ snapshot, chosen, accepted }: SalvagedDisk['survey']): Values {
   const certain = snapshot === null ? chosen : [{ from: 1, upTo: snapshot.slot }, ...chosen];
