@@ -57,6 +57,8 @@ export class SourceGuard {
   async #watch(state: StandbyEditor['state']): Promise<'standby' | 'wiped' | 'frozen' | Error> {
     const { source, node, notes } = this.#deps;
     const facts = await source.synodFacts();
+    // A promotion after a disaster may have missed revocations, which are never undone.
+    node.revoke(facts?.revoked ?? []);
     if (facts?.isStandby) return 'standby';
     const isEtcd = facts === null;
     const before = notes.current();

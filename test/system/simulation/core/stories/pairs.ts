@@ -86,6 +86,25 @@ describe('a pair', () => {
     expect(await stage.admitted(await stage.clientFiles(ann))).toEqual([false, false, false]);
   });
 
+  story('takes a revocation that it has missed from its former source, once that returns', async (ann, stage) => {
+    const clusterId = await createStandby(ann, [4]);
+    const [bob, files] = [await stage.newConsole([4]), await stage.clientFiles(ann)];
+    await bob.adopt(null, 4);
+    stage.powerOff(4);
+    const change = { kind: 'revokeSerial', serial: new X509Certificate(files.cert).serialNumber } as const;
+    await ann.done(ann.run({ kind: 'trustChange', clusterId: ann.clusterId, change }, { kind: 'lockout' }));
+    ann.close();
+    stage.powerOff(1, 2, 3);
+    stage.powerOn(4);
+    await bob.reopen();
+    await promote(bob, clusterId, { kind: 'loss' });
+    const admits = () => stage.nodes.running().some((process) => process.tlsErrorFor(files) === null);
+    expect(admits()).toBe(true);
+    stage.powerOn(1, 2, 3);
+    await sleep(10_000);
+    expect(admits()).toBe(false);
+  });
+
   story('reports on both sides that a detached source accepts writes, until a restart', async (ann, stage) => {
     const [sourceId, successorId] = [ann.clusterId, await createStandby(ann, [4])];
     stage.powerOff(1, 2, 3);
