@@ -2,6 +2,7 @@
  * What happens after a restore or recovery was interrupted. Every console decides it with `judgeRerun`, from the
  * cluster's record, which holds the attempt, and from the nodes' disks. Pure, except for reading the store.
  *
+ * A run that fails abandons its own attempt if that has only stopped nodes, or if a recovery's lost majority has returned.
  * `reseed-states.ts` has the attempt's states, and `phases.ts` has its steps.
  */
 import {

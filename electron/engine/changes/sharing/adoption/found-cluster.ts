@@ -11,8 +11,8 @@ import { FailureError } from '../../../state/failures/failure.ts';
 import { type Advice } from '../../../state/failures/pure/advice.ts';
 import {
   type CommitEvidence,
-  compareRecords,
   type ClusterHistory,
+  newestRecordOf,
 } from '../../../state/store/pure/generation-order.ts';
 import {
   type ClusterRecord,
@@ -140,10 +140,7 @@ export interface NewestClusterRecord {
   readonly evidence: CommitEvidence;
 }
 
-/**
- * The record that ranks highest. Among equals, the most common record.
- * Throws FailureError `recordNotOurs`, and `behind` for a record from a later release.
- */
+/** Throws FailureError `recordNotOurs`, and `behind` for a record from a later release. */
 export function newestClusterRecord(
   found: readonly HostScanResult[],
   { clusterId, authorities }: { clusterId: string; authorities: readonly string[] },
@@ -163,14 +160,10 @@ export function newestClusterRecord(
       bad.push(`The record on ${host.name} cannot be trusted: ${(error as Error).message}.`);
     }
   }
-  const votes = (one: SignedClusterRecord) => valid.filter(({ signed }) => signed.digest === one.digest).length;
-  const evidence = evidenceWith(valid.map(({ signed }) => signed.record.cluster));
-  const [best] = valid.toSorted(
-    (a, b) =>
-      compareRecords(b.signed.record, a.signed.record, evidence) ||
-      votes(b.signed) - votes(a.signed) ||
-      a.signed.digest.localeCompare(b.signed.digest),
-  );
+  const signedRecords = valid.map(({ signed }) => signed);
+  const evidence = evidenceWith(signedRecords.map(({ record }) => record.cluster));
+  const newest = newestRecordOf(signedRecords, evidence);
+  const best = valid.find(({ signed }) => signed === newest);
   if (best === undefined)
     throw new FailureError({
       kind: 'recordNotOurs',

@@ -3,7 +3,7 @@ import type { ClusterRecordStatus } from '../../../../contract/changes/adoption.
 import type { Failure } from '../../../../contract/model/model.ts';
 import { tryOrNull } from '../../../state/basics/attempt.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
-import { commitEvidenceOf, compareRecords } from '../../../state/store/pure/generation-order.ts';
+import { commitEvidenceOf, newestRecordOf } from '../../../state/store/pure/generation-order.ts';
 import { verifyClusterRecord } from './cluster-record.ts';
 import { type ClusterRecordCheckContext, refuseForeignClusterRecords, type ClusterRecordOnHost } from './judge.ts';
 import type { HostRecords } from './read-host-records.ts';
@@ -54,11 +54,11 @@ function newestIn(
   { authorities, cluster, samples }: ClusterRecordCheckContext,
 ): ClusterRecordStatus['record'] {
   // `staleClusterRecordFailure` reports an invalid record.
-  const records = seen.flatMap(
-    ({ kept }) => tryOrNull(() => verifyClusterRecord(kept.recordText ?? '', authorities).record) ?? [],
+  const valid = seen.flatMap(
+    ({ kept }) => tryOrNull(() => verifyClusterRecord(kept.recordText ?? '', authorities)) ?? [],
   );
-  const evidence = commitEvidenceOf([cluster, ...records.map((one) => one.cluster)], samples);
-  const newest = records.toSorted((a, b) => compareRecords(b, a, evidence))[0];
+  const evidence = commitEvidenceOf([cluster, ...valid.map(({ record }) => record.cluster)], samples);
+  const newest = newestRecordOf(valid, evidence)?.record;
   if (newest === undefined) return null;
   const { title, who, startedAtUnixMs, result } = newest.lastOperation;
   return { sequence: newest.sequence, title, who, startedAtUnixMs, result };

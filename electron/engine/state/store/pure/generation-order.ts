@@ -106,6 +106,17 @@ export function compareRecords(one: RankedRecord, other: RankedRecord, evidence:
   return isAmong([ours], theirs) ? one.sequence - other.sequence : compareGenerations(ours, theirs);
 }
 
+/** The record that ranks highest. Among equals, the one that most hosts have. undefined: there is none. */
+export function newestRecordOf<Signed extends { readonly record: RankedRecord; readonly digest: string }>(
+  records: readonly Signed[],
+  evidence: CommitEvidence,
+): Signed | undefined {
+  const votes = ({ digest }: Signed) => records.filter((one) => one.digest === digest).length;
+  return records.toSorted(
+    (a, b) => compareRecords(b.record, a.record, evidence) || votes(b) - votes(a) || a.digest.localeCompare(b.digest),
+  )[0];
+}
+
 /** Both have committed a generation that the other does not continue. Only a person can choose between them. */
 export function areRivals(one: ClusterHistory, other: ClusterHistory, evidence: CommitEvidence): boolean {
   const continues = (cluster: ClusterHistory, earlier: ClusterHistory) =>
