@@ -9,6 +9,7 @@ import { OPENINGS, type Opening } from './openings.ts';
 import type { Order, Seat } from './order.ts';
 import * as order from './orders.ts';
 import * as setting from './setting-orders.ts';
+import { rivalRecoveries } from './two-clusters.ts';
 import type { World } from './world.ts';
 
 export interface Theme {
@@ -32,6 +33,7 @@ const OPENING_EVERY = 5;
 const INCIDENT_EVERY = 5;
 const MOMENTS_EVERY = 13;
 const INTERRUPTED_RECOVERY_EVERY = 3;
+const RIVALS_EVERY = 17 * INTERRUPTED_RECOVERY_EVERY;
 
 /** The arguments that a command may take, already drawn. */
 export interface Choice {
@@ -156,7 +158,8 @@ export function themeOf(seed: number, action?: string): Theme {
   const usual = seed % OPENING_EVERY === 0 ? OPENINGS.at((seed / OPENING_EVERY) % OPENINGS.length) : other;
   // No pinned seed has these remainders.
   const interrupted = [5, 7].includes(seed % 8) ? onlyDiskLostMidway : interruptedRecovery;
-  const opening = interruptsRecovery(seed) ? interrupted : usual;
+  const ofRecovery = seed % RIVALS_EVERY === 0 ? rivalRecoveries : interrupted;
+  const opening = interruptsRecovery(seed) ? ofRecovery : usual;
   return { ...(THEMES.at(seed % THEMES.length) as Theme), opening, endsWithIncident: seed % INCIDENT_EVERY === 2 };
 }
 

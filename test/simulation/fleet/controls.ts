@@ -23,6 +23,7 @@ import { decideRecovery } from '../../../electron/engine/changes/generations/rec
 import { findSurvivingData } from '../../../electron/engine/changes/generations/recover/remains.ts';
 import { unfinishedReseedRefusals } from '../../../electron/engine/changes/generations/recover/unfinished.ts';
 import { pendingUndoGeneration } from '../../../electron/engine/changes/generations/restore/facts.ts';
+import { saveSalvagedBackup } from '../../../electron/engine/changes/generations/restore/save-set-aside.ts';
 import { judgeRerun } from '../../../electron/engine/changes/generations/steps/attempt.ts';
 import { fenceNodeData } from '../../../electron/engine/changes/generations/steps/fence.ts';
 import { settingRefusals } from '../../../electron/engine/changes/install/cluster/new-settings.ts';
@@ -125,6 +126,9 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
   ],
   inputsNotStaged: () => [swap(stageInputs, () => async () => undefined)],
   everyRecoveryLoses: () => [decideWith((real) => (question) => ({ ...real(question), losesAll: true }))],
+  givenUpWritesUnsaved: () => [
+    swap(saveSalvagedBackup, (real) => (deps, file, at) => real(deps, { ...file, path: `${file.path}.lost` }, at)),
+  ],
   recordsNotFollowed: () => [swap(syncClusterRecord, () => async () => undefined)],
   settingsUnchecked: () => [swap(settingRefusals, () => () => []), swap(findSettingLockouts, () => async () => [])],
   progressIgnored: () => [swapProperty(NodeProgressMonitor.prototype, 'hasProgressed', () => false)],

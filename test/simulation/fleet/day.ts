@@ -13,6 +13,7 @@ import { type Mishaps, Operator, type Point, shareKey } from './operator.ts';
 import { differsBy, type Order, type Seat } from './order.ts';
 import * as order from './orders.ts';
 import { orderFor, remediesIn } from './remedies.ts';
+import { keepOneCluster } from './two-clusters.ts';
 import { watchVerdicts } from './verdicts.ts';
 import type { World } from './world.ts';
 import { CALM_MS, withShortGap } from './write-gap.ts';
@@ -70,7 +71,12 @@ export class Day {
     await this.#absent?.compare();
     this.#absent?.close();
     this.#checks.checkWrites();
-    if (this.#checks.hasTwoClusters) return this.#world.story.count('days that end with two clusters');
+    if (this.#checks.hasTwoClusters) {
+      this.#world.story.count('days that end with two clusters');
+      // The other checks take the later generation for the one that counts, but the operator may keep the earlier.
+      this.#checks.checksOutages = false;
+      return keepOneCluster(this.#world, this.#operators);
+    }
     this.#checks.checkLock();
     if (this.#operators.length === 1 && (await this.#first.look()).found === null) await this.#beginAgain();
     if (!this.#habits.endsWithIncident) return;
@@ -217,7 +223,7 @@ export class Day {
     let tried: string[] = [];
     const helped = new Set<string>();
     for (let rounds = 0; inVain < MOST_IN_VAIN && rounds < MOST_REMEDIES; rounds++) {
-      // No remedy can choose between them.
+      // `keepOneCluster` takes over.
       if (this.#checks.hasTwoClusters) return;
       await sleep(rounds === 0 && this.#world.scheduler.nowMs < 60_000 ? 0 : SETTLE_MS * (1 + rounds));
       const seat = await operator.look();

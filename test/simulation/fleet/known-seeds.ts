@@ -11,6 +11,7 @@ export const KNOWN_SEEDS: Readonly<Record<string, readonly [seed: number, broken
   emptiedHostsSeededAgain: [935, 'acknowledged writes are kept'],
   everyRecoveryLoses: [1_000_000_002, 'only a loss needs consent'],
   formerSourceUnguarded: [1_000_012_315, 'one side takes writes'],
+  givenUpWritesUnsaved: [1_000_000_044, 'acknowledged writes are kept'],
   inputsNotStaged: [1_000_000_005, 'only a loss needs consent'],
   interruptedRecoveryForgotten: [1_000_000_011, 'acknowledged writes are kept'],
   leasesOutliveRestore: [43, 'one holder of the lock'],

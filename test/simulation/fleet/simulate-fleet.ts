@@ -53,8 +53,8 @@
  *   the simulated clients, so no successor waits for their arrival.
  * - Slow links have high latency, but unlimited bandwidth.
  * - A company CA signs certificates, but its chain and name constraints are not checked.
- * - A run ends early if two consoles have each recovered the cluster, because a person must then choose between the two
- *   clusters. The writes of both clusters are checked.
+ * - If two consoles have each recovered the cluster, an operator keeps one of them, and the run ends (`two-clusters.ts`).
+ *   A run with a pair ends before that choice.
  * - A recovery may lose the writes of nodes that were never known to its console.
  * - A host that loses power keeps its files. At most one log record in a run is damaged, and no snapshot. Torn and lost
  *   writes are covered by the protocol simulations.
