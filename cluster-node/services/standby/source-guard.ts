@@ -66,7 +66,7 @@ export class SourceGuard {
     const known = before?.found ?? uncountedSourceAt(revision, { mayLackMore: state.isLossy || state.stop !== null });
     const note = (found: FormerSource) => isDeepStrictEqual(found, before?.found) || notes.update(before, found);
     const mayBeWiped = isEtcd && (known.isWiped || revision < known.foundAt) && !alarms.some(parseFreezeAlarm);
-    this.#isStillWiped = mayBeWiped && !(await this.#wasRestored(known));
+    this.#isStillWiped = mayBeWiped && !(await this.#wasRestored(known, revision));
     if (this.#isStillWiped) {
       note({ ...known, isWiped: true });
       this.#source = 'refusesClients';
@@ -88,7 +88,7 @@ export class SourceGuard {
   }
 
   /** Tells an etcd that was restored from a backup from a new one with the same id. */
-  async #wasRestored({ copiedUpTo, isWiped }: FormerSource): Promise<boolean> {
+  async #wasRestored({ copiedUpTo, isWiped }: FormerSource, sourceRevision: number): Promise<boolean> {
     if (await hasCopiedKeys(this.#deps, copiedUpTo)) return true;
     if (this.#isStillWiped) return false;
     if (await hasKeysOfHistory(this.#deps, copiedUpTo)) return true;
@@ -99,7 +99,9 @@ export class SourceGuard {
       (await source.range({ key: Uint8Array.of(0), countOnly: true, revision })) === null;
     if (isWiped || !(await hasCompacted(1n))) return false;
     const [oldest] = oldestCopiedKeys(node.machine, copiedUpTo);
-    return oldest === undefined || !(await hasCompacted(oldest.createRevision - 1n));
+    // A read of a future revision fails like that of a compacted one.
+    if (oldest === undefined || sourceRevision < oldest.createRevision) return true;
+    return !(await hasCompacted(oldest.createRevision - 1n));
   }
 
   /** etcd 3.4 and 3.5 stop refusing changes whenever NOSPACE is raised or cleared, although CORRUPT stays listed. */

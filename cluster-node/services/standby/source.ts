@@ -20,7 +20,7 @@ export interface SourceAccess {
   watch(fromRevision: number): AsyncIterable<WatchResponse>;
   /** The stamps of this revision and some later ones. null: the source reports none. */
   stamps(fromRevision: number): Promise<readonly (StoredStamp | null)[] | null>;
-  /** null: the revision is compacted. */
+  /** null: the revision is compacted, or in the future. */
   range(request: Partial<RangeRequest>): Promise<KeyValue[] | null>;
   leaseIds(): Promise<bigint[]>;
   /** `leftSeconds` is negative once the lease has expired. null: the source does not have it. */

@@ -152,7 +152,7 @@ export class StandbyWorld {
       range: ({ key = Buffer.of(), rangeEnd, revision, countOnly }) =>
         call(() => {
           const at = Number(revision ?? etcd.revision);
-          if (at < etcd.compactedUpTo) return null;
+          if (at < etcd.compactedUpTo || at > etcd.revision) return null;
           return countOnly ? [] : etcd.keysAt(at).filter((one) => rangeEnd ?? Buffer.compare(one.key, key) === 0);
         }),
       leaseIds: () => call(() => [...etcd.leases.keys()]),

@@ -3,17 +3,18 @@ import { FormerSourceNotes } from '../../../../cluster-node/services/standby/for
 import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { StandbyWorld } from '../../../simulation/standby/world.ts';
 
-/** A standby that was promoted at revision 4. */
-async function promoted() {
+/** A standby that was promoted after one write of each key. The first write has revision 2. */
+async function promoted(written = ['a', 'b', 'c']) {
   const world = new StandbyWorld(1, {});
   const pass = (ms: number) => world.runUntil(world.time.nowMs + ms, () => undefined);
   const write = (...keys: string[]) => keys.forEach((key) => world.etcd.write([[key, '']]));
   world.elect();
-  write('a', 'b', 'c');
+  write(...written);
   await pass(5000);
   void world.term?.leader.promote({ requestId: 'one', bumpIfLossy: null });
   await pass(5000);
-  expect(world.notes.current()?.found).toMatchObject({ copiedUpTo: 4, foundAt: 4, lackedWrites: 0 });
+  const revision = written.length + 1;
+  expect(world.notes.current()?.found).toMatchObject({ copiedUpTo: revision, foundAt: revision, lackedWrites: 0 });
   /** As after a recovery, or an upgrade from a release that kept no notes. */
   const loseNotes = () => {
     const admin = () => ({ standby: world.machine.admin.standby, promotedAtRevision: null });
@@ -81,6 +82,23 @@ describe('a successor', () => {
       expect([etcd.acceptsWrites, found()?.isWiped]).toEqual([false, false]);
     },
   );
+
+  it('freezes an etcd that is restored from a compacted backup which is older than all keys that are left', async () => {
+    const { world, etcd, pass, found } = await promoted(['a', 'a', 'b', 'c', 'kept']);
+    world.decide({
+      kind: 'deleteRange',
+      request: { key: Buffer.from('a'), rangeEnd: Buffer.from('d'), prevKv: false },
+    });
+    world.decide({ kind: 'put', request: PutRequest.create({ key: Buffer.from('new') }) });
+    world.decide({ kind: 'compact', request: { revision: BigInt(world.machine.revision), physical: false } });
+    while (world.machine.sweep(100));
+    const backup = etcd.history.slice(2, 4);
+    etcd.wipe();
+    etcd.history.push(...backup);
+    etcd.compactedUpTo = 3;
+    await pass(2000);
+    expect([etcd.acceptsWrites, found()?.isWiped]).toEqual([false, false]);
+  });
 
   it('counts from the present revision if it has no notes of a promotion without loss', async () => {
     const { etcd, pass, write, found, loseNotes } = await promoted();
