@@ -180,7 +180,7 @@ export function firstStartPathOf(
   return generation === 1 ? birth : `${stateDir}/born-${generation}.json`;
 }
 
-/** Holds a folder for each recovery that has staged data on the node's host, until the cluster serves again. */
+/** Holds a folder for each set of values that a recovery has staged on the node's host, until the cluster serves again. */
 export function stagedInputsFolder(stateDir: string): string {
   return `${stateDir}/recovery-inputs`;
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { FileUpload } from '../../../hosts/port/transport.ts';
@@ -15,18 +15,20 @@ const on = { place: hostPaths('system'), member: { nodeId: 'n-00000002', name: '
 const snapshot = { slot: 50, file: 'snapshots/50' };
 const disk = { memberSlot: 2, source: { on, path: '/data' }, survey: { ...survey, snapshot } };
 
-async function staged(withSnapshot: boolean) {
+async function staged(withSnapshot: boolean, surveyed: Partial<typeof disk.survey> = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'synod-staged-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   writeFileSync(join(folder, 'input'), 'values');
   const uploads: (FileUpload & { content: string })[] = [];
   const upload = (file: FileUpload) => uploads.push({ ...file, content: readFileSync(file.localPath, 'utf8') });
   const files: InputFiles = { folder, report: { progress() {} }, fetch: async () => join(folder, 'input') };
-  const parts = [{ disk, withSnapshot, slots: [{ from: 99, upTo: 101 }] }];
+  const parts = [
+    { disk: { ...disk, survey: { ...disk.survey, ...surveyed } }, withSnapshot, slots: [{ from: 99, upTo: 101 }] },
+  ];
   const work = { deps: { port: { upload } }, run: {} } as unknown as ClusterStepContext;
-  await stageInputs(work, { to: { on, path: '/staged' }, parts }, files);
+  await stageInputs(work, { on, parts }, files);
   const names = uploads.map(({ remotePath }) => basename(remotePath));
-  return { uploads, path: '/staged', names, index: uploads.at(-1)?.content ?? '' };
+  return { uploads, path: dirname(uploads[0]?.remotePath ?? ''), names, index: uploads.at(-1)?.content ?? '' };
 }
 
 it("uploads the index last, and only the node's user can read the files", async () => {
@@ -38,6 +40,18 @@ it("uploads the index last, and only the node's user can read the files", async 
       asNode: true,
       sha256: createHash('sha256').update(content).digest('hex'),
     });
+});
+
+it('a later attempt continues in the folder of an interrupted one, unless it stages other values', async () => {
+  const { path } = await staged(true);
+  expect(dirname(path)).toBe('/var/lib/synod/n-00000002/recovery-inputs');
+  expect((await staged(true, { nowUnixMs: survey.nowUnixMs + 60_000 })).path).toBe(path);
+  const others = [
+    await staged(false),
+    await staged(true, { generationId: 'c-00000001/2/5' }),
+    await staged(true, { accepted: [{ from: 101, upTo: 101, ballot: 2049 }] }),
+  ];
+  expect(others.map((other) => other.path)).not.toContain(path);
 });
 
 it('a copy claims only the values that it has, with their ballots, and is no vote', async () => {

@@ -3,16 +3,18 @@
  * them as more disks, which never count towards a quorum. A seed cannot serve for that, because it has no ballots and
  * so cannot be merged with a disk that returns. The node deletes them when its cluster serves again.
  */
+import { hash } from 'node:crypto';
 import { stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { salvageSurveySchema } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { tryParseJson } from '../../../../../cluster-node/shared/contract/common/parse-json.ts';
+import { stagedInputsFolder } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { sha256OfFile } from '../../../hosts/ssh/upload.ts';
 import { createTransferReporter } from '../../../state/operations/transfer.ts';
 import type { ClusterStepContext } from '../../install/cluster/rollout.ts';
 import { clipRanges, type DiskPart } from './pure/salvage-plan.ts';
-import type { ConnectedNode, RemoteDataFolder } from './read-folder.ts';
+import type { ConnectedNode } from './read-folder.ts';
 import { copyFileName, type InputFiles, nodeNameOf, type SurveyedDisk } from './salvage.ts';
 import { STAGED_INDEX_FILE, type StagedFolder } from './salvage-scripts.ts';
 
@@ -25,12 +27,16 @@ const indexSchema = z.array(
   }),
 );
 
+type IndexEntry = z.infer<typeof indexSchema>[number];
+
 /** The parts are durable when this resolves. The index comes last, so an interrupted upload is never read. Throws SshError. */
 export async function stageInputs(
   { deps, run: { signal }, log }: ClusterStepContext,
-  { to: { on, path }, parts }: { to: RemoteDataFolder; parts: readonly DiskPart<SurveyedDisk>[] },
+  { on, parts }: { on: ConnectedNode; parts: readonly DiskPart<SurveyedDisk>[] },
   files: InputFiles,
 ): Promise<void> {
+  const entries = parts.map(indexEntryOf);
+  const path = `${stagedInputsFolder(on.place.node(on.member.nodeId).stateDir)}/${folderNameOf(entries)}`;
   const upload = async (localPath: string, name: string) => {
     const [remotePath, sha256, { size }] = [`${path}/${name}`, await sha256OfFile(localPath), await stat(localPath)];
     const file = { localPath, remotePath, partPath: `${remotePath}.part`, sha256, bytes: size, mode: 0o600 };
@@ -42,11 +48,20 @@ export async function stageInputs(
     if (slots.length > 0) await upload(await files.fetch(disk, slots), copyFileName(at, slots));
   }
   const index = join(files.folder, `${on.member.nodeId}.json`);
-  await writeFile(index, JSON.stringify(parts.map(indexEntryOf)), { mode: 0o600 });
+  await writeFile(index, JSON.stringify(entries), { mode: 0o600 });
   await upload(index, STAGED_INDEX_FILE);
 }
 
-function indexEntryOf({ disk, withSnapshot, slots }: DiskPart<SurveyedDisk>): z.infer<typeof indexSchema>[number] {
+/** Depends only on the values, so the next attempt continues an interrupted upload, and does not fill the disk with another. */
+function folderNameOf(entries: readonly IndexEntry[]): string {
+  const values = entries.map(({ survey: { generationId, snapshot, chosen, accepted }, ...origin }) => ({
+    ...origin,
+    survey: { generationId, snapshot, chosen, accepted },
+  }));
+  return hash('sha256', JSON.stringify(values)).slice(0, 16);
+}
+
+function indexEntryOf({ disk, withSnapshot, slots }: DiskPart<SurveyedDisk>): IndexEntry {
   const { memberSlot, source, survey } = disk;
   const values = { chosen: clipRanges(survey.chosen, slots), accepted: clipRanges(survey.accepted, slots) };
   return {

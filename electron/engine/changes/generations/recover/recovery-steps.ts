@@ -2,7 +2,6 @@
 import { join } from 'node:path';
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { SalvagedSnapshot } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import { stagedInputsFolder } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { pluralize, formatBytes, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { DEFAULT_REVISION_BUMP } from '../../../../contract/changes/backup.ts';
 import { describeRivalGeneration } from '../../../monitoring/status/generations.ts';
@@ -206,7 +205,7 @@ async function rescueMemory(
     );
   }
   const base = memoryOf(recovery.remains, { nodeId: member.nodeId, slot, backup: request.path });
-  await stage(work, { recovery, plan: { base, takes: new Map([[base, []]]) }, name: 'memory' }, files);
+  await stage(work, { recovery, plan: { base, takes: new Map([[base, []]]) } }, files);
   // The record lists the values together with the attempt, before the node stops.
   const { copiedValues = [], ...stored } = deps.store.cluster(cluster.clusterId);
   const copy = { generationId: generationIdOf(cluster), values: valuesOfSurvey(base.survey) };
@@ -217,11 +216,10 @@ async function rescueMemory(
 /** Afterwards each survivor's host has every value of the plan, so that losing the others or the console loses none. */
 async function stage(
   work: ClusterStepContext,
-  { recovery, plan, name }: { recovery: Recovery; plan: Pick<SurvivingData['plan'], 'base' | 'takes'>; name: string },
+  { recovery, plan }: { recovery: Recovery; plan: Pick<SurvivingData['plan'], 'base' | 'takes'> },
   files: InputFiles,
 ): Promise<void> {
   const { deps, cluster, run } = work;
-  const { number, startedAtUnixMs } = phases.orderOf(recovery, work).generation;
   const survivors = recovery.remains.nodes.filter(({ member }) => recovery.nodeIds?.includes(member.nodeId));
   // A log that differs holds none of the plan's values.
   const isUsed = (disk: SurveyedDisk) => recovery.remains.plan.takes.has(disk);
@@ -229,8 +227,7 @@ async function stage(
     const parts = partsNotHeld(plan, [...disks, ...copies].filter(isUsed));
     if (parts.length === 0) return;
     const on = await connectToNodeHost(deps, { cluster, member }, run.signal);
-    const path = `${stagedInputsFolder(on.place.node(member.nodeId).stateDir)}/${number}-${startedAtUnixMs}-${name}`;
-    await stageInputs(work, { to: { on, path }, parts }, files);
+    await stageInputs(work, { on, parts }, files);
   });
 }
 
@@ -270,7 +267,7 @@ async function buildSeed(work: ClusterStepContext, recovery: Recovery): Promise<
   const { salvaged } = await run.step(BUILD, async (report) => {
     const made = await writeSalvagedSnapshot(
       deps,
-      { plan, to, useInputs: (files) => stage(work, { recovery, plan, name: 'disks' }, files) },
+      { plan, to, useInputs: (files) => stage(work, { recovery, plan }, files) },
       { signal: run.signal, log, report },
     ).catch((cause: unknown) => {
       const failure = failureOf(cause);
