@@ -26,7 +26,7 @@ export const onRestore = (backupRevision: number | undefined) =>
     return backupRevision === undefined || held === null ? null : held.revision > backupRevision;
   });
 
-/** `account` undefined: the disks were not read. null: they hold nothing to recover. */
+/** `account` undefined: the disks were not read. null: the recovery is refused, or has committed already. */
 export const onRecovery = (
   account: Pick<DataLossReport, 'isComplete' | 'acceptedSlots' | 'knownUntilUnixMs'> | null | undefined,
 ) =>

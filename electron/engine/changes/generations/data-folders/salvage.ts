@@ -73,7 +73,7 @@ interface SnapshotToWrite {
   readonly plan: SalvagePlan<SurveyedDisk>;
   /** This file is created atomically. */
   readonly to: string;
-  /** Runs after the build, which has verified the files. */
+  /** Runs after the build, so that an input which the build rejects is never passed on. */
   readonly useInputs?: (files: InputFiles) => Promise<void>;
 }
 

@@ -40,7 +40,7 @@ export type Rerun = 'begins' | 'replaces' | 'continues' | 'discards' | 'refused'
  *
  * A recovery never continues before its commit, because a lost host may have returned with newer data. It also reads
  * what earlier attempts have staged on the hosts, and requires consent if that is gone, or if it can read no founder.
- * It is refused where finishing a restore, or abandoning, is possible and loses less.
+ * `recover/unfinished.ts` refuses it where finishing a restore, or abandoning, is possible and loses less.
  */
 // biome-ignore format: a table
 const RERUNS = {
@@ -51,7 +51,7 @@ const RERUNS = {
 } as const;
 
 export interface RerunEvidence {
-  /** What the nodes show of the attempt. Default: the record decides. */
+  /** What the disks show (`classifyAttempt`). A restore reads no disks, so for it the record decides. */
   readonly seen?: CommitState | undefined;
   /** Its nodes cannot serve, so finishing it would not help. */
   readonly lacksQuorum?: boolean;
@@ -66,7 +66,7 @@ export function judgeRerun(
   if (attempt === null) return 'begins';
   const rerun = RERUNS[attempt.state][request === 'abandon' ? request : columnOf(request, attempt)];
   if (rerun !== 'continues') return rerun;
-  // Only the seed of a begun generation is known to be on the hosts.
+  // Only once a restore has begun its generation is its seed known to be on the hosts.
   if (!attempt.hasBegun) return 'replaces';
   return lacksQuorum ? 'begins' : rerun;
 }

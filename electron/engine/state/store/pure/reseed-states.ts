@@ -41,7 +41,7 @@ export type CommitState = 'uncommitted' | 'unknown' | 'committed';
 export interface UnfinishedAttempt {
   readonly command: ReseedCommand;
   readonly state: CommitState | 'abandoning';
-  /** Its generation is the desired state, and the hosts have its seed. Until then, it has only stopped nodes. */
+  /** Its generation is the desired state, and a restore's seed is on the hosts. Until then, it has only stopped nodes. */
   readonly hasBegun: boolean;
 }
 
