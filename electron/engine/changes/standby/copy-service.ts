@@ -41,6 +41,8 @@ export const copyServiceChange: Change<ServiceGap, Facts, ProvisioningDeps> = {
     const { standby, source, obstacle } = gap;
     const title = `Copy the ${describeServiceGap(gap)} of ${source.cluster.name} to ${facts.cluster.name}`;
     const hosts = certificateRecipientsOf(facts.nodes);
+    const ofCertificates = certificateSteps(gap, hosts);
+    const lacking = ofCertificates.length > 0 ? facts.nodes.map(({ member }) => member.nodeId) : [];
     const duties = planDuties(
       { ...facts, present: standby.duties },
       { title, edit: (present) => dutiesOf(present, gap, facts), outcome: () => 'Done.' },
@@ -49,7 +51,7 @@ export const copyServiceChange: Change<ServiceGap, Facts, ProvisioningDeps> = {
       ...duties,
       refusals: obstacle ? [obstacle] : [],
       touches: { changes: ['nodes'] },
-      steps: [storeService(gap), ...certificateSteps(gap, hosts), ...duties.steps],
+      steps: [storeService(gap, lacking), ...ofCertificates, ...duties.steps],
       outcome: async (work) => (hosts.leftOut.size > 0 ? describeSkippedNodes(hosts).join(' ') : duties.outcome(work)),
     };
   },
@@ -68,10 +70,13 @@ function dutiesOf(present: WantedDuties, { source, login }: ServiceGap, { creden
   };
 }
 
-const storeService = ({ source }: ServiceGap): ClusterStep => ({
+/** `lacking`: the nodes that need new files. */
+const storeService = ({ source }: ServiceGap, lacking: readonly string[]): ClusterStep => ({
   id: 'storeService',
   title: "Store the source's settings, client CAs and revocations",
   async run({ deps: { store, keysOf }, cluster: { clusterId } }) {
+    // From here on the console's copies are equal, so only this note shows an interrupted copy.
+    if (lacking.length > 0) await keysOf(clusterId).noteLeftOut(lacking);
     const own = store.cluster(clusterId);
     const { heartbeatMs, electionTimeoutMs } = own;
     const settings = withServiceSettings(own.settings, source.cluster.settings);

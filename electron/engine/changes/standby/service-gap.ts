@@ -11,6 +11,7 @@ import { servicePartsOf } from '../../../../cluster-node/shared/contract/service
 import { type ClusterStatus, standbyReportOf } from '../../monitoring/status/cluster-status.ts';
 import { noAuthorityKeyError } from '../../state/certificates/cluster-keys.ts';
 import { hasSameRootCa } from '../../state/certificates/issuer.ts';
+import { readTlsKeyMetadata } from '../../state/certificates/key-notes.ts';
 import { authoritiesOf, type ClusterAuthorities } from '../../state/certificates/shared-authority.ts';
 import { isDueForRenewal, isSignedBy } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -32,7 +33,7 @@ export interface ServiceGap {
   readonly standby: Side;
   /** With the settings that its nodes have or are getting. */
   readonly source: Side;
-  /** The parts that differ in this console's copies, or that the standby's nodes report as out of date. */
+  /** The parts that differ in this console's copies, or that the standby's nodes lack. */
   readonly parts: readonly ServicePart[];
   /** The standby's folder of keys is not the source's, although its nodes may trust the same CAs. */
   readonly lacksKeys: boolean;
@@ -71,7 +72,13 @@ export async function findServiceGap(deps: ClusterContext, standbyId: string): P
   const source = await sideOf(deps, withoutPendingSettings(stored));
   const standby = await sideOf(deps, cluster);
   const [wanted, own] = [partsOf(source, source.cluster), partsOf(standby, cluster.lastApplied ?? cluster)];
-  const reported = reportedOutdatedParts(status);
+  // An earlier copy may have stored what it has not delivered. Nodes that cannot reach the source do not notice that.
+  const { leftOut } = readTlsKeyMetadata(keysOf(standbyId).dir);
+  const lacksFiles = status.members.some(({ nodeId, fresh }) => fresh && leftOut.includes(nodeId));
+  const lacksDuties = status.members.some(
+    ({ sample }) => sample && sample.dutiesRevision < (cluster.duties?.revision ?? 0),
+  );
+  const reported = new Set([...reportedOutdatedParts(status), ...(lacksFiles ? ['authorities'] : [])]);
   const { trusted, signer, next } = source.authorities;
   const ageOf = (certificate = '') => trusted.findIndex((one) => certificate !== '' && isSignedBy(certificate, one));
   const login = {
@@ -84,10 +91,11 @@ export async function findServiceGap(deps: ClusterContext, standbyId: string): P
       isDueForRenewal(present.cert, clock()),
   };
   const gap = {
-    parts: servicePartSchema.options.filter((part) => wanted[part] !== own[part] || reported.includes(part)),
+    parts: servicePartSchema.options.filter((part) => wanted[part] !== own[part] || reported.has(part)),
     lacksKeys: signer !== null && !isDeepStrictEqual(source.authorities, standby.authorities),
     lacksRevocations: missingRevocations(cluster, stored).length > 0,
     lacksLogin:
+      lacksDuties ||
       login.needsCertificate ||
       present.recordSequence === undefined ||
       !isDeepStrictEqual(

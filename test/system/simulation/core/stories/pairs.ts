@@ -105,6 +105,20 @@ describe('a pair', () => {
     expect(admits()).toBe(false);
   });
 
+  story(
+    'finishes an interrupted copy of the service before a promotion, while its source is lost',
+    async (ann, stage) => {
+      const [clusterId, files] = [await createStandby(ann, [4]), await stage.clientFiles(ann)];
+      stage.cutSites();
+      const change = { kind: 'revokeSerial', serial: new X509Certificate(files.cert).serialNumber } as const;
+      const revoking = ann.run({ kind: 'trustChange', clusterId: ann.clusterId, change }, { kind: 'lockout' });
+      await ann.killedBefore('Trust as the source does', revoking);
+      stage.powerOff(1, 2, 3);
+      await promote(ann, clusterId, { kind: 'loss' });
+      expect(stage.nodes.running().map((process) => process.tlsErrorFor(files) === null)).toEqual([false]);
+    },
+  );
+
   story('reports on both sides that a detached source accepts writes, until a restart', async (ann, stage) => {
     const [sourceId, successorId] = [ann.clusterId, await createStandby(ann, [4])];
     stage.powerOff(1, 2, 3);
