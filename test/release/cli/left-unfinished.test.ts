@@ -53,6 +53,9 @@ describe.skipIf(!hasReleased())(
         await run(previous, `kv put later yes --cluster ${name}`);
         await interrupt(restore(name));
       }
+      await create('recovering', 'host-1,host-2');
+      await run(previous, 'node stop node-2 --cluster recovering --accept-outage --yes');
+      await interrupt('cluster recover recovering --confirm recovering --without node-2 --accept-loss');
     }, 900_000);
 
     afterAll(async () => {
@@ -70,6 +73,13 @@ describe.skipIf(!hasReleased())(
       expect(await read('abandoned')).toContain('later');
     });
 
+    test('a recovery is abandoned', async () => {
+      await run(today, 'cluster abandon recovering --yes');
+      await run(today, 'node start node-2 --cluster recovering');
+      await run(today, 'kv put later yes --cluster recovering');
+      expect((await read('recovering')).match(/saved|later/g)).toEqual(['later', 'saved']);
+    });
+
     test('a half-abandoned recovery that had replaced a restore is finished', async () => {
       await run(today, recover);
       expect(await read('stacked')).toContain('saved');
@@ -81,7 +91,7 @@ describe.skipIf(!hasReleased())(
       const records = onHosts('host-1/.synod/clusters/*.json').map((path): unknown =>
         JSON.parse(readFileSync(path, 'utf8')),
       );
-      expect(records.map((record) => clusterRecordSchema.safeParse(record).error)).toEqual(Array(3).fill(undefined));
+      expect(records.map((record) => clusterRecordSchema.safeParse(record).error)).toEqual(Array(4).fill(undefined));
     });
   },
 );
