@@ -94,15 +94,15 @@ export const simulatedScripts: Readonly<Record<HostScriptName, SimulatedScript>>
       const [path, index] = [`${inputs}/${name}`, files.text(`${inputs}/${name}/${STAGED_INDEX_FILE}`)];
       return index === undefined ? [] : { path, names: files.list(path), index };
     });
+    const fenceIn = (folder: string) => textAt(files, `${folder}/${SUPERSEDED_MARKER_FILE}`)?.trim() || [];
     return {
       paths,
       staged,
       isWritable: true,
       closed: undefined,
       withoutRuntime: hasRuntime(files, place) ? null : { owner: observation.dataOwnerIn(files, dataDir) },
-      supersededBy: [dataDir, ...own]
-        .map((folder) => textAt(files, `${folder}/${SUPERSEDED_MARKER_FILE}`)?.trim())
-        .find(Boolean),
+      supersededBy: [dataDir, ...own].flatMap(fenceIn)[0],
+      fences: [dataDir, ...all].flatMap(fenceIn),
     };
   }),
   surveyData: simulated(surveyNodeData, ({ files }, input) =>

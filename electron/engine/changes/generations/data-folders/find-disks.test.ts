@@ -13,7 +13,7 @@ it.for([
   async ([dataFolder, exists, trouble]) => {
     const { member, host } = nodes[0]!;
     const read = async (script: unknown) =>
-      script === hasFolderScript ? exists : { paths: [], staged: [], isWritable: true };
+      script === hasFolderScript ? exists : { paths: [], fences: [], staged: [], isWritable: true };
     const facts = { home: '/home/ops' };
     const port = { connect() {}, read, gather: async () => ({ facts }) };
     const deps = { hosts: { get: () => ({ ...host, facts }) }, port };

@@ -60,7 +60,7 @@ export async function findNodeDisks(
     on = await connectToNodeHost(deps, { cluster, member }, signal);
     const { place, dataDir, login } = on;
     const [{ nodeId }, generation] = [member, generationOf(cluster)];
-    const { paths, staged, isWritable, supersededBy, closed, withoutRuntime } = await deps.port.read(
+    const { paths, staged, isWritable, supersededBy, fences, closed, withoutRuntime } = await deps.port.read(
       listDataFolders,
       { place, nodeId, dataDir, generation, withSetAside: since < generation },
       { login, signal },
@@ -103,7 +103,7 @@ export async function findNodeDisks(
     const { config } = place.node(nodeId);
     const isEmptied =
       paths.length === 0 &&
-      supersededBy !== generationIdOf(cluster) &&
+      !fences.includes(generationIdOf(cluster)) &&
       !(await deps.port.read(configuredDataDir, config, { login, signal }));
     return { ...found, isEmptied, disks: disks.map((disk) => withGeneration(disk, disks)) };
   } catch (error) {

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { SUPERSEDED_MARKER_FILE } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { listDataFolders } from './salvage-scripts.ts';
 
@@ -46,6 +47,11 @@ function hostWith(name: string, content: Buffer) {
 }
 
 describe.skipIf(process.platform !== 'linux')('without a runtime (needs Linux)', () => {
+  it('finds the fence of data that is set aside under another generation', () => {
+    const { list } = hostWith(`generation-3/${SUPERSEDED_MARKER_FILE}`, Buffer.from('c-aaaaaaaa.4\n'));
+    expect(list()).toMatchObject({ supersededBy: undefined, fences: ['c-aaaaaaaa.4'] });
+  });
+
   it.for([
     ['superblock', 4, owner],
     ['superblock', 2, owner],

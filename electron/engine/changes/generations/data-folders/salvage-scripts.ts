@@ -89,6 +89,8 @@ interface DataFolders {
   readonly staged: readonly StagedFolder[];
   readonly isWritable: boolean;
   readonly supersededBy: string | undefined;
+  /** The generations that have fenced any of the node's data, however old. */
+  readonly fences: readonly string[];
   /** A folder in the data's path that the SSH user cannot enter. */
   readonly closed: string | undefined;
   /** null: the host has a runtime. Otherwise only the superblock can be read. */
@@ -119,6 +121,7 @@ done
 for folder in "$data" "$aside" "$aside".*; do
   printf 'superseded\\t%s\\n' "$(head -n 1 "$folder/${SUPERSEDED_MARKER_FILE}" 2>/dev/null)"
 done
+grep -hs '' "$data/${SUPERSEDED_MARKER_FILE}" "$data"/${OLD_GENERATION_PREFIX}*/${SUPERSEDED_MARKER_FILE} | sed 's/^/fence /'
 for index in ${shellQuote(stagedInputsFolder(place.node(nodeId).stateDir))}/*/${STAGED_INDEX_FILE}; do
   [ ! -f "$index" ] || printf 'staged\\t%s\\t%s\\t%s\\n' "\${index%/*}" "$(cd "\${index%/*}" && echo *)" "$(head -n 1 "$index")"
 done
@@ -140,6 +143,7 @@ while [ ! -e "$data" ]; do data=$(dirname -- "$data"); done
       staged,
       isWritable: lines.includes('writable'),
       supersededBy: /^superseded\t(.+)$/m.exec(stdout)?.[1],
+      fences: lines.flatMap((line) => /^fence (.+)$/.exec(line)?.[1] ?? []),
       closed: /^closed\t(.+)$/m.exec(stdout)?.[1],
       withoutRuntime: lines.includes('noRuntime') ? { owner: parseDataOwner(stdout) } : null,
     };
