@@ -90,6 +90,8 @@ test.for([
   ['the node of an interrupted recovery serves no client when it returns after a second recovery', 1_822_541_844],
   ['two standbys that were promoted with consent each lack the writes of the other', 1_300_000_447],
   ['a cluster that replaces one of two rival successors serves beside the other', 1_400_000_113],
+  ['a recovery that took former members back is abandoned before they have started', 1_500_000_876],
+  ['a console that was closed notices a CA that replaces a lost one, although the record is unchanged', 1_730_000_030],
 ] as const)('%s', options, async ([, seed]) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });

@@ -1,10 +1,12 @@
 /** Imports a newer record automatically, unless this console would have to trust something new. */
+import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Failure } from '../../../../contract/model/model.ts';
 import { certificateFingerprint } from '../../../state/certificates/validity.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { areRivals } from '../../../state/store/pure/generation-order.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
+import { nodeKeysDigestOf } from '../../install/cluster/certificate-hosts.ts';
 import type { ApplyContext, ClusterContext } from '../../install/host/context.ts';
 import { isNewerClusterRecord } from '../record/judge.ts';
 import { clusterRecordCheckContextOf } from '../record/read-host-records.ts';
@@ -43,6 +45,20 @@ export async function syncClusterRecord(
   if (obstacle !== null) throw behind(cluster, search, obstacle);
   if (!isKnown || hasNewRival) await importClusterRecord(deps, search, { isChanging });
   else await importUnreadNodeFiles(deps, search, { isChanging });
+}
+
+/**
+ * Whether most nodes use other certificates than this console has for them. A console that replaces a lost CA cannot
+ * sign a record until the nodes trust its new CA, so only the nodes show that change.
+ */
+export async function hasOtherCertificates({ store, nodes, keysOf }: ClusterContext, clusterId: string) {
+  const [keys, members] = [keysOf(clusterId), store.listMembers(clusterId)];
+  if ((await keys.rotation.current()) !== null) return false;
+  const differences = members.map(async (member) => {
+    const [loaded, own] = [nodes.observations.node(member.nodeId)?.sample?.certificates, await keys.known(member)];
+    return loaded !== undefined && own !== null && loaded.digest !== nodeKeysDigestOf(own);
+  });
+  return isMajority((await Promise.all(differences)).filter(Boolean).length, members.length);
 }
 
 /** Another console may have destroyed the cluster, and created a new one under its name. null: these hosts have none. */

@@ -13,7 +13,7 @@ import type { AuditLogReplicator } from '../record/audit-copies.ts';
 import { clusterRecordCheckContextOf } from '../record/read-host-records.ts';
 import { staleClusterRecordFailure } from '../record/record-view.ts';
 import { HOSTS_ANSWER_WITHIN_MS, waitForHosts } from '../record/wait-for-hosts.ts';
-import { findNamesake, syncClusterRecord } from './follow-record.ts';
+import { findNamesake, hasOtherCertificates, syncClusterRecord } from './follow-record.ts';
 import { HostRecordCache, type PendingHostRecordRead } from './host-readings.ts';
 import { runningOperationOn } from './take-record.ts';
 import { upgradeNeedOf } from '../../../state/store/upgrade-need.ts';
@@ -210,7 +210,8 @@ export class ClusterRecordSyncer {
     const canRead = (nodeId: string) => hostIds.includes(store.getMember(nodeId)?.hostId ?? '');
     const isLeft = judging.known !== null && cluster.lifecycle !== 'destroying' && readings.mayHaveMoved();
     const failure = staleClusterRecordFailure(readings.seen(), judging);
-    if (failure === null && !isLeft && !judging.known?.unread?.some(canRead)) return null;
+    const isCurrent = failure === null && !isLeft && !judging.known?.unread?.some(canRead);
+    if (isCurrent && !(await hasOtherCertificates(this.#deps, cluster.clusterId))) return null;
     const silent = store.listNodes(cluster.clusterId).flatMap(({ hostId }) => (hostIds.includes(hostId) ? [] : hostId));
     // Another console may have moved all nodes to other hosts.
     const asked = isLeft ? store.listHosts().flatMap(({ hostId }) => (silent.includes(hostId) ? [] : hostId)) : hostIds;
