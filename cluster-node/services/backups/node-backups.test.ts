@@ -204,6 +204,7 @@ test('a source that may have been replaced keeps a new backup to itself, and sen
   const { node, backups, files, dataDir, redefine } = await startArchiving();
   const before = files();
   Object.assign(node, { slot: 8, aheadMs: ARCHIVE_INTERVAL_MS, awaitsStandby: true });
+  expect(backups.prepareStop()).toBeNull();
   redefine(Date.now());
   const isTaken = () => globSync('**/*.backup', { cwd: dataDir }).length === 2 && backups.report().isSettled;
   await until('a backup on its own disk', () => (backups.schedule(), isTaken()), 120_000);

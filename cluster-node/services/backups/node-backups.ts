@@ -211,7 +211,7 @@ export class NodeBackups {
   prepareStop(): (() => Promise<void>) | null {
     const { log, logger } = this.#deps;
     if (log === null || this.#archiver === null || this.#duties?.duties.backups?.store === undefined) return null;
-    if (this.#deps.freeze() !== null && !this.#isJustFrozen) return null;
+    if (this.#isPaused && !this.#isJustFrozen) return null;
     const sendTail = prepareFinalSegment(log, this.#archiver);
     return () =>
       sendTail().catch(({ message }: Error) => logger.warn(`could not archive the end of the log: ${message}`));
