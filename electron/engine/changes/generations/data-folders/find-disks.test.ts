@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { hasFolderScript } from '../../../hosts/port/probes.ts';
 import { cluster, nodes } from '../../install/cluster/nodes-under-test.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
+import { survey } from '../recover/facts-under-test.ts';
 import { findNodeDisks, type DiskSearchOptions } from './find-disks.ts';
 
 it.for([
@@ -40,5 +41,22 @@ it('finds the data in a home folder that has moved since the console last asked'
   const search = { cluster, signal: new AbortController().signal, since: 1 } as DiskSearchOptions;
   expect((await findNodeDisks(deps, { ...member, dataFolder: null }, search)).unread).toEqual({
     generationId: member.clusterId,
+  });
+});
+
+it('finds what a recovery has staged on a host whose data disk is not mounted', async () => {
+  const { member, host } = nodes[0]!;
+  const values = { ...survey, snapshot: null, chosen: [], accepted: [] };
+  const staged = [
+    { path: '/inputs', names: [], index: JSON.stringify([{ memberSlot: 2, node: null, survey: values }]) },
+  ];
+  const facts = { home: '/home/ops' };
+  const read = async (script: unknown) => script !== hasFolderScript && { paths: [], staged };
+  const port = { connect() {}, read, gather: async () => ({ facts }) };
+  const deps = { hosts: { get: () => ({ ...host, facts }) }, port } as unknown as ClusterContext;
+  const search = { cluster, signal: new AbortController().signal, since: 1 } as DiskSearchOptions;
+  expect(await findNodeDisks(deps, { ...member, dataFolder: '/srv' }, search)).toMatchObject({
+    trouble: { kind: 'unreadable' },
+    copies: [{ memberSlot: 2 }],
   });
 });

@@ -56,6 +56,8 @@ export async function findNodeDisks(
 ): Promise<SurveyedNode> {
   const { cluster, signal, since } = search;
   let on: ConnectedNode | null = null;
+  // They are not in the data directory, so they may outlive its disk.
+  let copies: SurveyedDisk[] = [];
   try {
     on = await connectToNodeHost(deps, { cluster, member }, signal);
     const { place, dataDir, login } = on;
@@ -65,7 +67,8 @@ export async function findNodeDisks(
       { place, nodeId, dataDir, generation, withSetAside: since < generation },
       { login, signal },
     );
-    const unreadable = (text: string) => unreadableNode(deps, member, { kind: 'unreadable', text });
+    copies = copiesIn(staged, on);
+    const unreadable = (text: string) => ({ ...unreadableNode(deps, member, { kind: 'unreadable', text }), copies });
     if (closed !== undefined) {
       const { user } = on.host;
       return unreadable(`${user} cannot enter ${closed}. ${chownAdvice(user, [closed]).slice(0, -1)}`);
@@ -83,7 +86,6 @@ export async function findNodeDisks(
       !(await deps.port.read(hasFolderScript, dataFolder, { login, signal }))
     )
       return unreadable(`there is no directory ${dataFolder}: mount its disk, or create the directory`);
-    const copies = copiesIn(staged, on);
     const found = { member, host: on.host.name, trouble: null, isWritable, supersededBy, copies };
     const ofOthers = `${dataDir} holds another node's data`;
     if (paths.length > 0 && withoutRuntime !== null) {
@@ -113,7 +115,8 @@ export async function findNodeDisks(
     // The connection may have died in an outage that has since ended. Only a new connection can show that.
     if (on !== null && kind === 'away' && !search.isRepeated)
       return findNodeDisks(deps, member, { ...search, isRepeated: true });
-    return unreadableNode(deps, member, { kind, text: stderr?.trim().split('\n').at(-1) || message });
+    const node = unreadableNode(deps, member, { kind, text: stderr?.trim().split('\n').at(-1) || message });
+    return kind === 'away' ? node : { ...node, copies };
   }
 }
 

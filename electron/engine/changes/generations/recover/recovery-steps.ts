@@ -238,7 +238,8 @@ async function readAgain(
   isAllSaved: boolean,
 ): Promise<SurvivingData> {
   const { without } = before;
-  const read = new Set(before.nodes.filter(({ trouble }) => trouble === null).map(({ member }) => member.nodeId));
+  const sources = before.nodes.filter(({ trouble, copies }) => trouble === null || copies?.length);
+  const read = new Set(sources.map(({ member }) => member.nodeId));
   const scan = { signal: run.signal, log, isStopped: true, asks: ({ nodeId }: StoredMember) => read.has(nodeId) };
   const { remains } = await run.step(READ_AGAIN, async () => {
     const found = await findSurvivingData(deps, before.cluster, { ...scan, without });
