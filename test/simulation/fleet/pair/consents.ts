@@ -169,8 +169,12 @@ export class Consents {
         const losesOwn = acceptsLoss || (endsService && !isFormerSource);
         return { endsService, givesUp: (write) => losesOwn && isReplaced(write.generationId) };
       }
-      case 'clusterDestroy':
-        return { endsService: accepts(sent, 'outage') };
+      case 'clusterDestroy': {
+        // The deletion of a cluster ends its service, unless the hosts have another side.
+        const installed = this.#world.hosts.all.flatMap(({ services }) => services.nodeIdsIn('home'));
+        const own = running.filter(({ node }) => isOwn(node.generationId));
+        return { endsService: accepts(sent, 'outage') || installed.length === own.length };
+      }
       // The days without a pair check what a recovery keeps. It may also lose the entry that has opened a standby.
       case 'clusterRecover':
         return {

@@ -92,6 +92,7 @@ test.for([
   ['a cluster that replaces one of two rival successors serves beside the other', 1_400_000_113],
   ['a recovery that took former members back is abandoned before they have started', 1_500_000_876],
   ['a console that was closed notices a CA that replaces a lost one, although the record is unchanged', 1_730_000_030],
+  ['a source is destroyed before its standby has reached any host', 1_637_211_118],
 ] as const)('%s', options, async ([, seed]) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
