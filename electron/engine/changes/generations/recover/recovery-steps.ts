@@ -95,7 +95,7 @@ export function recoverySteps(facts: RecoveryFacts, survivors: readonly Surveyed
     // The commit point.
     {
       ...testWriteStep,
-      says: `The revision increases by ${DEFAULT_REVISION_BUMP.toLocaleString('en-US')}, so that watchers resynchronize. ${describeLeases(facts)}`,
+      says: `The revision increases by at least ${DEFAULT_REVISION_BUMP.toLocaleString('en-US')}, so that watchers resynchronize. ${describeLeases(facts)}`,
     },
     phases.recordCommitStep,
     { id: 'stopFormerMembers', title: 'Stop the former members whose hosts respond', run: stopFormer },
