@@ -98,6 +98,11 @@ export class ObservationStore {
     this.#nodes.set(nodeId, { ...seen, answeredPid, writesPerSecond: null });
   }
 
+  /** Like `takeAnswer`, after a script has stopped the node without its agent. */
+  takeStop(nodeId: string, atUnixMs: number): void {
+    this.takeAnswer({ nodeId, state: 'stopped', pid: null, restarts: 0, reason: null }, atUnixMs);
+  }
+
   #rates(
     nodeId: string,
     node: NodeSample | null,

@@ -66,6 +66,7 @@ export async function stopForGood(
       desired && !isUnprovenGeneration(before) ? { ...generation, id: generationIdOf(before) } : undefined;
     const input = { node: on, steps: configure, votedIn, fence: claim.fence(on.place) };
     await runOnNode(deps, { script: revertConfigAndStopNode, input }, { ...reading, on, what: `stop ${member.name}` });
+    deps.nodes.observations.takeStop(member.nodeId, deps.clock());
     return { state: 'succeeded', detail: `${member.name} is stopped` };
   });
 }

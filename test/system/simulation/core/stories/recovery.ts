@@ -198,7 +198,6 @@ describe('an interrupted recovery on emptied hosts', () => {
     await interrupt(ann, stage, 'Verify');
     await ann.killedAt('Verify', ann.recover());
     await ann.done(ann.abandon());
-    await ann.view(({ nodes }) => nodes.filter(({ service }) => service?.state === 'running').length === 1);
     // The emptied nodes must not form a quorum without the data.
     for (const host of [1, 2]) await ann.failure(ann.act('nodeStart', host));
     expect((await ann.view()).generationNumber).toBe(1);
