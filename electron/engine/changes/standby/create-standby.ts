@@ -9,6 +9,7 @@ import { readBackup } from '../../backups/backup-file.ts';
 import { etcdClusterIdOf } from '../../hosts/etcd/cluster-id.ts';
 import { isServing, standbyReportOf, isClosedToClients } from '../../monitoring/status/cluster-status.ts';
 import { closedRoleOf, currentRoleOf } from '../../monitoring/status/pair-status.ts';
+import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice, failureAsAdvice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import { unfinishedAttempt } from '../../state/store/pure/reseed-states.ts';
@@ -217,11 +218,15 @@ function ownServiceRefusals({ settings, ca, clientCas = [] }: StandbyRequest, so
 }
 
 function sourceClusterRefusals(
-  { resources }: ClusterContext,
-  { clusterId, name, releaseVersion }: StoredCluster,
+  { resources, nodes }: ClusterContext,
+  source: StoredCluster,
   existing: StoredCluster | undefined,
 ): Advice[] {
+  const { clusterId, name, releaseVersion } = source;
   if (clusterId === existing?.clusterId) return [`${name} cannot be its own standby.`];
+  // Its nodes answer reads from data that the next attempt, or an abandonment, discards.
+  const unfinished = unfinishedAttempt(source) && blockingChangeAdvice(nodes.status(clusterId));
+  if (unfinished) return [`A standby cannot copy ${name} during a restore or recovery.`, unfinished];
   if (releaseVersion !== resources.nodeBundleVersion)
     return [advice(`${name} runs Synod ${releaseVersion}. Upgrade it first.`, { kind: 'applyPlan', cluster: name })];
   return [];

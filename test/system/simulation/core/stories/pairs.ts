@@ -256,6 +256,17 @@ describe('a pair', () => {
     await ann.done(ann.recover());
   });
 
+  story('copies nothing from a source whose recovery is unfinished', async (ann, stage) => {
+    stage.powerOff(2, 3);
+    await ann.reopen();
+    await ann.killedAt('Verify', ann.recover());
+    await expect(ann.run(standbyOf(ann, [4]))).rejects.toMatchObject({
+      data: { kind: 'refused', remedies: [{ kind: 'continueChange' }, { kind: 'abandonChange' }] },
+    });
+    await ann.done(ann.recover());
+    await createStandby(ann, [4]);
+  });
+
   story('needs an accepted loss to replace a successor that has not frozen its former source', async (ann, stage) => {
     const successorId = await createStandby(ann, [4]);
     stage.powerOff(1, 2, 3);
