@@ -41,7 +41,7 @@ export const onRecovery = (
 function describeStandbys(change: 'restore' | 'recovery', hasMore: HasMore): Cell {
   return (situation) => ({
     warnings: standbysIn(situation).flatMap(({ name, status }) => {
-      const fate = `After the ${change}, it stops following and keeps its data until you create it again.`;
+      const fate = `After the ${change}, ${name} stops following and keeps its data until you create it again.`;
       const again = { kind: 'createStandby', cluster: name } as const;
       // Giving up later writes is the purpose of a restore.
       const loss = (text: string): Advice => (change === 'recovery' ? { kind: 'loss', text } : text);
