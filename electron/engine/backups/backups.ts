@@ -11,8 +11,11 @@ import {
 import type { Operation } from '../../contract/model/model.ts';
 import type { LiveFleetContext } from '../monitoring/live/context.ts';
 import { lostQuorumAdvice } from '../monitoring/status/lost-quorum.ts';
+import { assessAttempt, awaitsCommit } from '../monitoring/status/unfinished-order.ts';
 import { UNFINISHED_FILE_PATTERN } from '../state/computer/whole-file.ts';
-import { failureOf } from '../state/failures/failure.ts';
+import { FailureError, failureOf } from '../state/failures/failure.ts';
+import { progressTimeoutsMs } from '../state/failures/limits.ts';
+import { asNextStep } from '../state/failures/pure/advice.ts';
 import type { StepProgressReporter } from '../state/operations/operations.ts';
 import type { StoredCluster, StoredMember } from '../state/store/records.ts';
 import { AGE_MAGIC, encrypterFor, type RecipientsOf } from './age.ts';
@@ -96,6 +99,7 @@ async function take(
   const file = { ...order, definition: await definitionOfCluster(deps, cluster), nowUnixMs: clock() };
   const node = asKnownBy === null ? null : store.getMember(asKnownBy);
   if (generation !== null || node?.former) return fromDisks({ ...file, generation, node: node?.name ?? null }, at);
+  if (asKnownBy === null) await refuseBeforeCommit(deps, cluster, at.signal);
   const members = inOrder(deps, clusterId).filter(({ nodeId }) => asKnownBy === null || nodeId === asKnownBy);
   const request = {
     routes: await routes.asConsole(cluster, members),
@@ -103,6 +107,19 @@ async function take(
     lastResort: () => lostQuorumAdvice(nodes.status(clusterId)),
   };
   return { made: await takeBackup({ ...file, ...request }, at), doubts: [] };
+}
+
+/** The nodes of an uncommitted generation send snapshots, but the acknowledged writes are in the data that they set aside. */
+async function refuseBeforeCommit({ nodes }: BackupDeps, cluster: StoredCluster, signal: AbortSignal): Promise<void> {
+  const { clusterId, name, order } = cluster;
+  if (order === undefined) return;
+  const wait = { clusterId, timeoutMs: progressTimeoutsMs.reports, signal };
+  if (await nodes.observations.waitFor(() => (awaitsCommit(nodes.status(clusterId)) ? null : true), wait)) return;
+  throw new FailureError({
+    kind: 'unfinishedChange',
+    message: `During a restore or recovery, the nodes of ${name} may lack acknowledged writes. No file was written.`,
+    ...asNextStep(assessAttempt(nodes.status(clusterId))?.said ?? 'Run this again when that change has ended.'),
+  });
 }
 
 /** Newest first. `clusterId` null: of all clusters, also of destroyed ones. */

@@ -32,7 +32,7 @@ export function continueInsteadAdvice(cluster: string, command: ReseedCommand): 
 export function assessAttempt(
   status: Pick<ClusterStatus, 'cluster' | 'members'>,
 ): { said: Advice; refusal: Advice | null } | null {
-  const { cluster, members } = status;
+  const { cluster } = status;
   if (cluster.order === undefined || isBusy(cluster)) return null;
   const { command, generation } = cluster.order;
   const isStandby = command.kind === 'restore' && command.isStandby;
@@ -57,9 +57,7 @@ export function assessAttempt(
     const text = `${left}, but its nodes have already served clients. Continue it or apply the plan: both options keep their writes.`;
     return { said: advice(text, goOn, { kind: 'applyPlan', cluster: cluster.name }), refusal: refusal(true) };
   }
-  const samples = members.flatMap(({ sample }) => sample ?? []);
-  if (hasBegun && committedGenerationOf(cluster, samples) === generation.number)
-    return { said: refusal(true), refusal: refusal(true) };
+  if (hasBegun && !awaitsCommit(status)) return { said: refusal(true), refusal: refusal(true) };
   const continuing = `${left}. Continue it, which ${effect}.`;
   if (state === 'unknown') return { said: advice(continuing, goOn), refusal: refusal(false) };
   if (hasBegun && isHeldBack(status))
@@ -72,6 +70,13 @@ export function assessAttempt(
   return successor
     ? offering(`${left}, and cannot continue because ${successor.name} has taken over. Abandon it.`, abandon)
     : offering(`${continuing} Or abandon it, so that the nodes start with their previous data.`, goOn, abandon);
+}
+
+/** An attempt has begun its generation, and neither the store nor a sample shows a commit. */
+export function awaitsCommit({ cluster, members }: Pick<ClusterStatus, 'cluster' | 'members'>): boolean {
+  const samples = members.flatMap(({ sample }) => sample ?? []);
+  const hasBegun = unfinishedAttempt(cluster)?.hasBegun === true;
+  return hasBegun && committedGenerationOf(cluster, samples) !== cluster.generation?.number;
 }
 
 /** The recovered nodes refuse writes, because the majority that was taken for lost has returned. */

@@ -152,6 +152,17 @@ describe('a restore in place', () => {
     expect(await stage.renews(1, lease)).toBe(true);
   });
 
+  story('refuses a backup, which would lack the writes that an abandonment brings back', async (ann, stage) => {
+    await ann.killedAt('Verify', ann.restore((await backUp(ann, stage)).backup));
+    const request = { clusterId: ann.clusterId, path: join(stage.folder, 'later.backup'), force: false, why: null };
+    expect(await ann.failure(ann.calls.backups.take(request))).toMatchObject({
+      kind: 'unfinishedChange',
+      remedies: [{ kind: 'continueChange' }, { kind: 'abandonChange' }],
+    });
+    await ann.done(ann.abandon());
+    await ann.done(ann.calls.backups.take(request));
+  });
+
   story('puts the data back when it is abandoned after the data was set aside', async (ann, stage) => {
     await ann.killedAt('Start node', ann.restore((await backUp(ann, stage)).backup));
     await ann.done(ann.abandon());
