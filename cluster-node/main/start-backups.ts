@@ -71,6 +71,7 @@ export function startBackups(parts: NodeComponents, running: Running): NodeBacku
       hasQuorum,
       nowMs: () => performance.now(),
     }),
+    awaitsCommit: () => port.awaitsCommit,
     log: loaded.config.recordChanges ? logSourceOf(parts, running) : null,
     standing: () => {
       const voters = membership.members.filter((member) => member.role === 'voter').map(({ memberSlot }) => memberSlot);

@@ -46,6 +46,7 @@ function startNode(
     aheadMs: 0,
     freeze: null as ReturnType<NodeBackupsDeps['freeze']>,
     awaitsStandby: false,
+    awaitsCommit: () => false,
   };
   const applied = async () => ({ slot: node.slot, revision: node.slot, checksum: checksumAt(node.slot) });
   const config = { clusterId: CLUSTER, clusterName: 'test' };
@@ -58,6 +59,7 @@ function startNode(
     sourceService: () => source,
     freeze: () => node.freeze,
     awaitsStandby: () => node.awaitsStandby,
+    awaitsCommit: () => node.awaitsCommit(),
     logger: pino({ enabled: false }),
     standing: () => ({ leads: true, hasQuorum: true, voters: [1] }),
     peers: () => peers,
@@ -151,6 +153,17 @@ test("a generation's first backup is its seed, dated before the first write, and
   expect(first).toMatchObject({ firstSlot: 3, lastSlot: 5 });
   const [oldest = ''] = globSync(join(path, '*.backup.json')).toSorted();
   expect(JSON.parse(readFileSync(oldest, 'utf8'))).toMatchObject({ slot: 2, createdAtUnixMs: firstWriteUnixMs - 1 });
+});
+
+test('a restored or recovered cluster takes its first backup only after its commit', async () => {
+  const { node, backups, dataDir, redefine } = startNode({ duties: { revision: 1 }, secrets: {} });
+  const taken = () => globSync('**/*.backup.json', { cwd: dataDir });
+  let checks = 0;
+  node.awaitsCommit = () => ++checks > 0;
+  await until('several polls', () => (redefine(0), backups.schedule(), checks > 20), 120_000);
+  expect(taken()).toEqual([]);
+  node.awaitsCommit = () => false;
+  await until('the backup', () => (redefine(0), backups.schedule(), taken().length > 0), 120_000);
 });
 
 test('a backup that an operator asks for has the latest writes, even while the seed is held', async () => {

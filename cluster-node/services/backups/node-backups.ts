@@ -79,6 +79,8 @@ export interface NodeBackupsDeps {
   readonly freeze: () => 'promoting' | 'replaced' | null;
   /** The node has just started, and may be about to be frozen. */
   readonly awaitsStandby: () => boolean;
+  /** The restore or recovery that began this generation can still be abandoned, so its data must not become a backup. */
+  readonly awaitsCommit: () => boolean;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
   readonly standing: BackupSchedulerDeps['standing'];
   /** The other members that this node is connected to. */
@@ -123,7 +125,8 @@ export class NodeBackups {
   #copying: { readonly name: string; readonly ended: Promise<AdminResult<'copyBackup'>> } | null = null;
 
   constructor(deps: NodeBackupsDeps) {
-    const { loaded, logger, standing } = deps;
+    const { loaded, logger } = deps;
+    const standing = () => this.#standing();
     this.#deps = deps;
     this.#own = new LocalBackups(loaded.dataDir, loaded.config.clusterId, deps.stateBytes);
     this.#history = {
@@ -297,12 +300,18 @@ export class NodeBackups {
     this.#wasPaused = this.#isPaused;
     // With a destination, even a new cluster takes its first backup at once.
     const wanted =
-      verifier && this.#deps.standing().hasQuorum
+      verifier && this.#standing().hasQuorum
         ? Math.max(this.#replacedUnixMs, verifier.backupWantedAfterUnixMs, this.#archiver?.backupWantedAfter ?? 0)
         : null;
     if (wanted !== null && wanted !== this.#wantedAfterUnixMs) this.#keeper.wake();
     this.#wantedAfterUnixMs = wanted;
     void this.#keeper.tick();
+  }
+
+  /** Like a cluster without a quorum, an uncommitted generation takes no backup. */
+  #standing(): ReturnType<NodeBackupsDeps['standing']> {
+    const standing = this.#deps.standing();
+    return { ...standing, hasQuorum: standing.hasQuorum && !this.#deps.awaitsCommit() };
   }
 
   /** The conditions of a standby or a frozen cluster say why, so a pause is no backup problem. */
