@@ -54,7 +54,7 @@ describe.skipIf(!hasReleased())(
         await interrupt(restore(name));
       }
       await create('recovering', 'host-1,host-2');
-      await run(previous, 'node stop node-2 --cluster recovering --accept-outage --yes');
+      await run(previous, 'node stop node-2 --cluster recovering --yes');
       await interrupt('cluster recover recovering --confirm recovering --without node-2 --accept-loss');
     }, 900_000);
 
