@@ -131,6 +131,13 @@ describe("Synod's own work", () => {
     expect(kindsOf(left)).toEqual(['addNode', 'removeNode', 'abandonChange']);
   });
 
+  it('comes first if it is a running recovery that has not committed', () => {
+    const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
+    const order = { command: { kind: 'recover' as const, without: [] }, generation, fenced: [] };
+    const running = { cluster: { ...cluster, generation, order }, runningChange: 'Recover orders' };
+    expect(viewOf([stopped, stopped, lost], running).wayOut?.nextStep).toMatch(/^Wait until “Recover orders”/);
+  });
+
   it('comes first if it is an interrupted recovery', () => {
     const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
     const order = { command: { kind: 'recover' as const, without: [] }, generation, fenced: [] };

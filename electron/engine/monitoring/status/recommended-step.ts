@@ -11,6 +11,7 @@ import { type MemberStatus, isVotingMember } from './member-status.ts';
 import { adviceForCause, adviceForFinding, causeOfCure } from './next-steps.ts';
 import { possiblyActiveFaults } from './observed-cluster.ts';
 import { managedChangeOf } from './own-change.ts';
+import { awaitsCommit } from './unfinished-order.ts';
 import { healthVerdictOf } from './verdict.ts';
 import { adviceIfSiteLost } from './site-lost.ts';
 import { adviceIfReplaced } from './pair-status.ts';
@@ -44,7 +45,8 @@ export function recommendedStepOf(status: ClusterStatus, diagnoses: readonly Dia
       healthVerdictOf(status).level !== 'bad' &&
       diagnoses.length > 0) ||
     change?.state === 'blocking' ||
-    (change?.state === 'running' && (diagnoses.length === 0 || healthVerdictOf(status).level !== 'bad'));
+    (change?.state === 'running' &&
+      (diagnoses.length === 0 || healthVerdictOf(status).level !== 'bad' || awaitsCommit(status)));
   const repair = goesFirst ? null : firstRepair(status, diagnoses);
   const all = [repair ?? change?.advice, adviceIfSiteLost(status)].flatMap((one) => one ?? []);
   const next = all.length > 1 ? joinAdvice(all) : all[0];
