@@ -47,7 +47,7 @@ describe('the preview of a recovery', () => {
     expect(refusal({})).toBe('');
     expect(refusal({ serving: ['node-2'] })).toMatch(/not lost.*node-2 serves clients/);
     expect(refusal({ behind: 'Another console changed it.' })).toMatch(/^Another console/);
-    expect(refusal({ without: [nodeIdOf(1)] })).toMatch(/^No node of orders can be recovered/);
+    expect(refusal({ without: [nodeIdOf(1)] })).toMatch(/^No node of orders can be recovered.*Leave out fewer nodes/);
   });
 
   it('refuses if a survivor has expired certificates, or a lost node runs and cannot be asked', () => {

@@ -152,11 +152,13 @@ function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): 
     (node) =>
       `${node.member.name}: ${facts.without.includes(node.member.nodeId) ? 'left out' : describeFound(node, facts)}`,
   );
+  const problem = `No node of ${name} can be recovered (${why.join('; ')}).`;
+  if (nodes.some((node) => isFit(node, []))) return [`${problem} Leave out fewer nodes.`];
   const remedy = nodes.some(({ trouble }) => trouble?.kind === 'unreadable')
     ? 'Make the data readable, then run this again. If it is lost,'
     : 'Bring back a host with a writable disk, or';
   return [
-    advice(`No node of ${name} can be recovered (${why.join('; ')}). ${remedy} restore a backup as a new cluster.`, {
+    advice(`${problem} ${remedy} restore a backup as a new cluster.`, {
       kind: 'restoreBackup',
     }),
   ];
