@@ -221,7 +221,8 @@ const ifTooFew = {
 /** Hosts can fail at any time. Without a majority, the next phase would split the cluster or have no real effect. */
 function needMajority(course: Course, phase: keyof typeof ifTooFew): ClusterStep {
   const { all, leftOut } = course.hosts;
-  const run = () => {
+  const run = (work: ClusterStepContext) => {
+    refuseIfSuperseded(work.cluster, course.hosts);
     const reached = reachedRecipients(course.hosts).length;
     if (isMajority(reached, all.length)) return;
     const failure = failureOf([...leftOut.values()][0]);
@@ -234,6 +235,17 @@ function needMajority(course: Course, phase: keyof typeof ifTooFew): ClusterStep
     title: `${stages[phase]}: check that most nodes have it`,
     effect: 'none',
     run,
+  });
+}
+
+/** The cluster may have continued on hosts that this console cannot reach. Its nodes would refuse the clients' new files. */
+function refuseIfSuperseded({ name, order }: StoredCluster, { all, down }: CertificateRecipients): void {
+  const former = all.filter((one) => down.get(one) === 'superseded').map(({ member }) => member.name);
+  if (order !== undefined || !isMajority(former.length, all.length)) return;
+  throw new FailureError({
+    kind: 'behind',
+    message: `Another console has recovered or restored ${name} without ${formatList(former)}, so clients must keep their files.`,
+    ...asNextStep(advice('Adopt the cluster again from one of its current hosts.', { kind: 'adoptCluster' })),
   });
 }
 

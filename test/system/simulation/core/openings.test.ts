@@ -93,6 +93,7 @@ test.for([
   ['a recovery that took former members back is abandoned before they have started', 1_500_000_876],
   ['a console that was closed notices a CA that replaces a lost one, although the record is unchanged', 1_730_000_030],
   ['a source is destroyed before its standby has reached any host', 1_637_211_118],
+  ['a console that has missed a recovery does not replace the CA on its former members', 1_637_211_405],
 ] as const)('%s', options, async ([, seed]) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });

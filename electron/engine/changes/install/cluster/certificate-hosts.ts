@@ -24,8 +24,8 @@ export function nodeKeysDigestOf({ authority, peer, client, trust = '' }: NodeTl
 }
 
 export interface CertificateRecipients extends FileRecipients {
-  /** Nodes that were down when they last got files. `failed`: they could not start, and are not tried again. */
-  readonly down: Map<NodeOnHost, 'failed' | 'leftStopped'>;
+  /** Nodes that were down when they last got files. All but `leftStopped` could not start, and are not tried again. */
+  readonly down: Map<NodeOnHost, 'failed' | 'superseded' | 'leftStopped'>;
 }
 
 export function certificateRecipientsOf(all: readonly NodeOnHost[]): CertificateRecipients {
@@ -125,8 +125,9 @@ async function start(
   const isStopped = disabledBy.length > 0 || nodesStoppedOnPurpose(deps, cluster.clusterId).has(nodeId);
   // Start no node during an unfinished restore or recovery, which decides on which data the node starts.
   const isSuperseded = isBlockedByAttempt(cluster);
-  if (down.get(one) === 'failed' || isStopped || isSuperseded) {
-    down.set(one, down.get(one) ?? 'leftStopped');
+  const before = down.get(one) ?? 'leftStopped';
+  if (before !== 'leftStopped' || isStopped || isSuperseded) {
+    down.set(one, before);
     return { state: 'skipped', detail: `${name} is not running, and will load the certificates when it starts` };
   }
   try {
@@ -135,8 +136,9 @@ async function start(
     return await new HostApplier(deps, desired, { run, log, fence: claim.fence }).ask('start');
   } catch (error) {
     run.signal.throwIfAborted();
-    down.set(one, 'failed');
-    const [why] = failureOf(error).message.split('\n', 1);
+    const { message, exitReason } = failureOf(error);
+    down.set(one, exitReason === 'superseded' ? exitReason : 'failed');
+    const [why] = message.split('\n', 1);
     return { state: 'skipped', detail: `${name} received the certificate files, but cannot start: ${why}` };
   }
 }
