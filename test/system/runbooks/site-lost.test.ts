@@ -143,7 +143,7 @@ describe.runIf(hasEtcdctl)('a lost site', { timeout: 400_000 }, () => {
     await site.addHosts(NEW);
     const [backup] = globSync(join(backups, '*.backup')).toSorted((a, b) => (a.slice(-28) < b.slice(-28) ? 1 : -1));
     const restore = `synod cluster restore ${backup} --name orders --hosts db4 --confirm orders`;
-    expect(await site.run(restore)).toMatchObject({ code: 2, said: expect.stringContaining('--accept-loss') });
+    expect(await site.run(restore)).toMatchObject({ code: 1, said: expect.stringContaining('--accept-loss') });
     const { said } = await site.run(`${restore} --accept-loss`);
     const ca = readFileSync(/new\s+CA\s+file\s+(\S+pem)/.exec(said)?.[1] ?? said, 'utf8');
     const verdicts = [app, app && { ...app, ca }, leaver && { ...leaver, ca }].map(
