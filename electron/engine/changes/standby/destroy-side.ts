@@ -1,12 +1,16 @@
-/** Adds to the destruction of a cluster what its freeze needs: a standby's certificate and a former source's writes. */
+/** Adds to the destruction of a cluster what its pair needs: a standby's certificate and service, and a former source's writes. */
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import { replacementOf } from '../../monitoring/status/pair-status.ts';
-import { type Advice, adviceText, remediesOf } from '../../state/failures/pure/advice.ts';
-import { pairRoleOf } from '../../state/store/pure/pairs.ts';
-import { destroyClusterChange } from '../install/cluster/removal.ts';
+import { type Advice, advice, adviceText, remediesOf } from '../../state/failures/pure/advice.ts';
+import { pairRoleOf, sourceOf } from '../../state/store/pure/pairs.ts';
+import { type DestructionFacts, destroyClusterChange } from '../install/cluster/removal.ts';
+import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
+import type { Change } from '../runner/change.ts';
 import { awaitHostReports } from '../runner/follow.ts';
+import { describeServiceGap } from './copy-service.ts';
 import { lackedWritesWarnings } from './lacked-writes.ts';
 import { planLoginRevocation } from './revoke-login.ts';
+import { findServiceGap, type ServiceGap } from './service-gap.ts';
 
 /** Writes that nobody has counted are a loss too, unless the hosts that have them are lost anyway. */
 function lossesOf(status: ClusterStatus): Advice[] {
@@ -16,15 +20,33 @@ function lossesOf(status: ClusterStatus): Advice[] {
   return successor.found?.lackedWrites || mayDelete ? lackedWritesWarnings(status, successor.name) : [];
 }
 
-export const destroySideChange: typeof destroyClusterChange = {
-  ...destroyClusterChange,
+/** A standby is brought up to date from its source. Without that, a promotion would undo the missed changes unnoticed. */
+function outdatedStandbyRefusals(gaps: readonly (ServiceGap | null)[]): Advice[] {
+  return gaps.flatMap((gap) => {
+    if (gap === null || gap.obstacle !== null || (gap.parts.length === 0 && !gap.lacksRevocations)) return [];
+    const [standby, source] = [gap.standby.cluster.name, gap.source.cluster.name];
+    const text = `The standby ${standby} lacks changes to the ${describeServiceGap(gap)} that only ${source} has. Apply the plan of ${standby} first, or destroy it.`;
+    return [advice(text, { kind: 'applyPlan', cluster: standby }, { kind: 'destroyCluster', cluster: standby })];
+  });
+}
+
+interface Facts extends DestructionFacts {
+  readonly gaps: readonly (ServiceGap | null)[];
+}
+
+export const destroySideChange: Change<{ readonly clusterId: string }, Facts, ProvisioningDeps> = {
+  name: destroyClusterChange.name,
+  offers: destroyClusterChange.offers,
   async observe(deps, order) {
     const { store, nodes } = deps;
     const cluster = store.cluster(order.clusterId);
     const successor = pairRoleOf(cluster) === 'frozen' && store.getCluster(replacementOf(cluster)?.clusterId ?? '');
     // Only the successor knows whether it has all writes.
     if (successor) await awaitHostReports(nodes, successor, (now) => isServing(now) !== null);
-    return destroyClusterChange.observe(deps, order);
+    const standbys = store.listClusters().filter((one) => sourceOf(one)?.clusterId === cluster.clusterId);
+    const kept = standbys.filter(({ lifecycle }) => lifecycle !== 'destroying');
+    const gaps = await Promise.all(kept.map(({ clusterId }) => findServiceGap(deps, clusterId)));
+    return { ...(await destroyClusterChange.observe(deps, order)), gaps };
   },
   plan(order, facts) {
     const plan = destroyClusterChange.plan(order, facts);
@@ -34,6 +56,7 @@ export const destroySideChange: typeof destroyClusterChange = {
     const at = plan.steps.findIndex(({ effect }) => effect === 'touchesData');
     return {
       ...plan,
+      refusals: [...(plan.refusals ?? []), ...outdatedStandbyRefusals(facts.gaps)],
       warnings: [...(plan.warnings ?? []), ...lossesOf(status)],
       steps: plan.steps.toSpliced(at, 0, ...revocation.steps),
       async outcome(work) {

@@ -94,6 +94,7 @@ test.for([
   ['a console that was closed notices a CA that replaces a lost one, although the record is unchanged', 1_730_000_030],
   ['a source is destroyed before its standby has reached any host', 1_637_211_118],
   ['a console that has missed a recovery does not replace the CA on its former members', 1_637_211_405],
+  ['a source is not destroyed while its standby lacks a revocation', 1_637_211_454],
 ] as const)('%s', options, async ([, seed]) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });

@@ -46,14 +46,14 @@ export const LAST_WRITES_LOST: PlannedRisk = {
   text: 'The last writes may be missing from the archive. Unless you accept that, nothing is deleted until Synod has read them back from the backup destination.',
 };
 
-interface Facts {
+export interface DestructionFacts {
   readonly status: ClusterStatus;
   readonly before: StoredCluster;
   /** Includes removed nodes that still have files on their hosts. */
   readonly nodes: readonly NodeOnHost[];
 }
 
-export const destroyClusterChange: Change<Order, Facts, ProvisioningDeps> = {
+export const destroyClusterChange: Change<Order, DestructionFacts, ProvisioningDeps> = {
   name: 'destroy',
   offers: ({ cluster: { clusterId, name } }) => [
     {
