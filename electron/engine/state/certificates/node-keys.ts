@@ -1,4 +1,5 @@
 /** Which certificates a node has in each phase of a replacement, and who signs them. */
+import { hash } from 'node:crypto';
 import type { NodeTrustStore } from '../../../../cluster-node/shared/contract/cluster/trust.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';
 import { splitPemCertificates, issueCertificate, type KeyPair } from './certificates.ts';
@@ -16,6 +17,11 @@ export interface NodeTlsKeys {
   readonly client: KeyPair;
   /** The text of `TRUST_STORE_FILE`. Missing: the cluster has no use for it. */
   readonly trust?: string;
+}
+
+/** What a node reports once it uses these files. */
+export function nodeKeysDigestOf({ authority, peer, client, trust = '' }: NodeTlsKeys): string {
+  return hash('sha256', `${authority}${peer.certificate}${client.certificate}${trust}`);
 }
 
 /** Which of a node's certificates are issued again: those that are not valid now, or also those that end soon. */

@@ -5,7 +5,7 @@ import {
   roundDuration,
 } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { isBlockedByAttempt } from '../../../monitoring/status/unfinished-order.ts';
-import type { NodeTlsKeys, CertificateRenewalPolicy } from '../../../state/certificates/node-keys.ts';
+import { type CertificateRenewalPolicy, nodeKeysDigestOf } from '../../../state/certificates/node-keys.ts';
 import { validityOnHostClock } from '../../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { asNextStep, seeLogAdvice } from '../../../state/failures/pure/advice.ts';
@@ -17,11 +17,6 @@ import { sha256 } from '../host/inspect-host.ts';
 import { certificateResources } from '../plan/desired.ts';
 import { deliverFiles, type NodeOnHost, onEachHost, type FileRecipients } from './node-files.ts';
 import type { ClusterStep, ClusterStepContext } from './rollout.ts';
-
-/** What a node reports once it uses these files. */
-export function nodeKeysDigestOf({ authority, peer, client, trust = '' }: NodeTlsKeys): string {
-  return sha256(`${authority}${peer.certificate}${client.certificate}${trust}`);
-}
 
 export interface CertificateRecipients extends FileRecipients {
   /** Nodes that were down when they last got files. All but `leftStopped` could not start, and are not tried again. */

@@ -17,7 +17,7 @@ import type { HostApplier } from '../host/host-apply.ts';
 import { awaitNodeStarts, verifyServing, waitForQuorum } from '../host/serving.ts';
 import { type StoredPlan, storedHostPlanOf, describePlanDrift } from '../plan/plan-record.ts';
 import { mapHostsInParallel } from './all-hosts.ts';
-import { nodeKeysDigestOf } from './certificate-hosts.ts';
+import { nodeKeysDigestOf } from '../../../state/certificates/node-keys.ts';
 import { skippedHostsError } from './hosts-away.ts';
 import { type NodeRestart, runRollingRestart } from './rolling.ts';
 import { type ClusterStepContext, type Rollout, type RolloutStep, CLUSTER_WIDE_STEP } from './rollout.ts';

@@ -2,11 +2,11 @@
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Failure } from '../../../../contract/model/model.ts';
+import { nodeKeysDigestOf } from '../../../state/certificates/node-keys.ts';
 import { certificateFingerprint } from '../../../state/certificates/validity.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { areRivals } from '../../../state/store/pure/generation-order.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
-import { nodeKeysDigestOf } from '../../install/cluster/certificate-hosts.ts';
 import type { ApplyContext, ClusterContext } from '../../install/host/context.ts';
 import { isNewerClusterRecord } from '../record/judge.ts';
 import { clusterRecordCheckContextOf } from '../record/read-host-records.ts';
