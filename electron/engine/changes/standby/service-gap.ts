@@ -44,7 +44,8 @@ export interface ServiceGap {
     recordSequence: number;
     needsCertificate: boolean;
   };
-  readonly lacksLogin: boolean;
+  /** Its `login` is outdated, or a node has not received the stored duties. */
+  readonly lacksDuties: boolean;
   /** Why this console cannot close the gap. */
   readonly obstacle: FailureError | null;
 }
@@ -75,7 +76,7 @@ export async function findServiceGap(deps: ClusterContext, standbyId: string): P
   // An earlier copy may have stored what it has not delivered. Nodes that cannot reach the source do not notice that.
   const { leftOut } = readTlsKeyMetadata(keysOf(standbyId).dir);
   const lacksFiles = status.members.some(({ nodeId, fresh }) => fresh && leftOut.includes(nodeId));
-  const lacksDuties = status.members.some(
+  const hasOlderDuties = status.members.some(
     ({ sample }) => sample && sample.dutiesRevision < (cluster.duties?.revision ?? 0),
   );
   const reported = new Set([...reportedOutdatedParts(status), ...(lacksFiles ? ['authorities'] : [])]);
@@ -94,8 +95,8 @@ export async function findServiceGap(deps: ClusterContext, standbyId: string): P
     parts: servicePartSchema.options.filter((part) => wanted[part] !== own[part] || reported.has(part)),
     lacksKeys: signer !== null && !isDeepStrictEqual(source.authorities, standby.authorities),
     lacksRevocations: missingRevocations(cluster, stored).length > 0,
-    lacksLogin:
-      lacksDuties ||
+    lacksDuties:
+      hasOlderDuties ||
       login.needsCertificate ||
       present.recordSequence === undefined ||
       !isDeepStrictEqual(
@@ -103,7 +104,7 @@ export async function findServiceGap(deps: ClusterContext, standbyId: string): P
         [present.endpoints, present.formerAddresses ?? [], present.ca],
       ),
   };
-  if (gap.parts.length === 0 && !gap.lacksKeys && !gap.lacksRevocations && !gap.lacksLogin) return null;
+  if (gap.parts.length === 0 && !gap.lacksKeys && !gap.lacksRevocations && !gap.lacksDuties) return null;
   return { ...gap, standby, source, login, obstacle: obstacleTo(standby, source) };
 }
 

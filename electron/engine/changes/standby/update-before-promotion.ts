@@ -57,7 +57,7 @@ export function withServiceUpdate(
     text: `If the ${lacked} of ${source} cannot be copied first, ${effect}`,
   };
   // New credentials or endpoints may be all that the standby needs to catch up.
-  const mayCatchUp = gap.lacksLogin && stop === null;
+  const mayCatchUp = gap.lacksDuties && stop === null;
   const others = risks.map(
     (risk): PlannedRisk => (risk.kind === 'loss' && mayCatchUp ? { ...risk, isPossible: true } : risk),
   );
