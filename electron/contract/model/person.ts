@@ -1,0 +1,16 @@
+// Who uses a console, and how much they may do.
+import { z } from 'zod';
+
+/** From the least to the most: each role may do all that those before it may. */
+export const ROLES = ['viewer', 'operator', 'admin'] as const;
+export const roleSchema = z.enum(ROLES);
+export type Role = z.infer<typeof roleSchema>;
+
+export interface Person {
+  readonly name: string;
+  readonly role: Role;
+}
+
+/** Whether `role` may do what `needed` may. */
+export const hasRole = (role: Role, needed: Role): boolean =>
+  ROLES.indexOf(role) >= ROLES.indexOf(needed);
