@@ -2,15 +2,15 @@
 import { globSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { DemoWriter } from '../../../../electron/cli/demo/writer.ts';
-import { labRootFor } from '../../../../electron/engine/hosts/lab/lab-place.ts';
-import { startSynod } from '../../../fixtures/cli/synod.ts';
-import { KvClient } from '../../../fixtures/kv-client.ts';
-import { lightCommand } from '../../../fixtures/light.ts';
-import { hasReleased, PREVIOUS_VERSION } from '../../../fixtures/released-bundle.ts';
-import { filledIn } from '../../../fixtures/released/calls.ts';
-import { Synod } from '../../../fixtures/released/synod.ts';
-import { DEADLINE_MS } from '../../../fixtures/until.ts';
+import { DemoWriter } from '../../../electron/cli/demo/writer.ts';
+import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
+import { startSynod } from '../../fixtures/cli/synod.ts';
+import { KvClient } from '../../fixtures/kv-client.ts';
+import { lightCommand } from '../../fixtures/light.ts';
+import { hasReleased, PREVIOUS_VERSION } from '../../fixtures/released-bundle.ts';
+import { filledIn } from '../../fixtures/released/calls.ts';
+import { Synod } from '../../fixtures/released/synod.ts';
+import { DEADLINE_MS } from '../../fixtures/until.ts';
 import {
   contentsOf,
   etcdctlFor,
@@ -19,7 +19,7 @@ import {
   labOfRelease,
   lightRelease,
   withConsole,
-} from '../upgrade-from.ts';
+} from './upgrade-from.ts';
 
 interface Lab {
   readonly user: string;

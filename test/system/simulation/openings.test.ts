@@ -1,7 +1,7 @@
 import assert from 'node:assert';
 import { afterAll, expect, test } from 'vitest';
-import { FIRST_FRESH_SEED, startFleetSeeds } from '../../../simulation/fleet/fleet-seeds.ts';
-import { KNOWN_SEEDS } from '../../../simulation/fleet/known-seeds.ts';
+import { FIRST_FRESH_SEED, startFleetSeeds } from '../../simulation/fleet/fleet-seeds.ts';
+import { KNOWN_SEEDS } from '../../simulation/fleet/known-seeds.ts';
 
 /** Nothing here waits for real time, so this only ends a simulation that hangs. */
 const options = { timeout: 900_000 };
