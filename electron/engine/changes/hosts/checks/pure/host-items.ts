@@ -84,7 +84,7 @@ export function hostChecks(input: HostCheckInput): HostCheckResult[] {
     identityItem(input),
     ...copyItems(input),
     ...confinementChecks(probe.confinement),
-    ...systemChecks(gathered.facts, probe, { address, clientAddress, ports: [host.peerPort, host.clientPort] }),
+    ...systemChecks(gathered, probe, { address, clientAddress, ports: [host.peerPort, host.clientPort] }),
     lifetimeItem(input),
     ...hostClockChecks(input.clock, probe),
   ];

@@ -58,8 +58,8 @@ const facts: HostFacts = {
 
 const disk = (data: Partial<HostProbeResult['data']>, rest: Partial<HostProbeResult> = {}) =>
   hostDiskChecks({ ...good, ...rest, data: { ...good.data, ...data } }, { p50Ms: 1, p99Ms: 3, count: 95 }, limits);
-const system = (probe: Partial<HostProbeResult>) =>
-  systemChecks(facts, { ...good, ...probe }, { address: '192.0.2.1', ports: [2380, 2379] });
+const system = (probe: Partial<HostProbeResult>, limit: { memoryLimitBytes?: number } = {}) =>
+  systemChecks({ facts, ...limit }, { ...good, ...probe }, { address: '192.0.2.1', ports: [2380, 2379] });
 const verdictsOf = (items: readonly { check: string; verdict: string }[]) =>
   Object.fromEntries(items.filter((item) => item.verdict !== 'pass').map((item) => [item.check, item.verdict]));
 
@@ -141,6 +141,18 @@ describe('judging a system', () => {
     expect(verdictsOf(system({ memoryErrors: { corrected: 3, uncorrected: 0 } }))).toEqual({ 'memory errors': 'warn' });
     expect(verdictsOf(system({ memoryErrors: { corrected: 3, uncorrected: 1 } }))).toEqual({ 'memory errors': 'fail' });
     expect(verdictsOf(system({ memoryErrors: null }))).toEqual({ 'memory errors': 'unknown' });
+  });
+
+  it("counts only as much free memory as the login's control groups allow", () => {
+    const memoryUnder = (memoryLimitBytes: number) =>
+      system({}, { memoryLimitBytes }).find(({ check }) => check === 'memory');
+    expect(memoryUnder(GIB / 8)).toMatchObject({
+      verdict: 'fail',
+      found: '128 MiB of 16 GiB available, because a control group limits ops',
+      nextStep: expect.stringContaining('MemoryHigh'),
+    });
+    expect(memoryUnder(GIB / 2)).toMatchObject({ verdict: 'warn' });
+    expect(memoryUnder(12 * GIB)).toMatchObject({ verdict: 'pass', found: '8 GiB of 16 GiB available' });
   });
 });
 

@@ -7,6 +7,7 @@ import {
 } from '../../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostCheckResult } from '../../../../../contract/changes/checks.ts';
 import type { HostFacts } from '../../../../../contract/model/host-facts.ts';
+import type { GatheredHostFacts } from '../../../../hosts/registry/facts.ts';
 import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../../install/plan/check-item.ts';
 import type { FirewalldConfig } from '../probes/firewalld.ts';
 import type { HostProbeResult } from '../probes/probe.ts';
@@ -30,10 +31,13 @@ export interface NodePorts {
   readonly ports: readonly number[];
 }
 
-export function systemChecks(facts: HostFacts, probe: HostProbeResult, node: NodePorts): HostCheckResult[] {
+type SystemFacts = Pick<GatheredHostFacts, 'facts' | 'memoryLimitBytes'>;
+
+export function systemChecks(gathered: SystemFacts, probe: HostProbeResult, node: NodePorts): HostCheckResult[] {
+  const { facts } = gathered;
   return [
     processorItem(facts, probe),
-    memoryItem(facts, probe),
+    memoryItem(gathered, probe),
     memoryErrorsItem(probe),
     swapItem(probe),
     hugePagesItem(probe),
@@ -58,14 +62,18 @@ function processorItem({ cpuCount }: HostFacts, { load1, virtual }: HostProbeRes
   return passedCheck('processor', found);
 }
 
-function memoryItem({ memoryBytes }: HostFacts, { memoryAvailableBytes }: HostProbeResult): HostCheckResult {
-  if (memoryAvailableBytes === null) return unknownCheck('memory', 'not reported', null);
-  const of = memoryBytes === null ? '' : ` of ${formatBytes(memoryBytes)}`;
-  const [available, needed] = formatDistinctByteSizes(memoryAvailableBytes, NEEDED_MEMORY_BYTES);
-  const found = `${available}${of} available`;
-  if (memoryAvailableBytes < NEEDED_MEMORY_BYTES)
-    return failedCheck('memory', found, `A node needs ${needed}: free up memory, or use another host.`);
-  if (memoryAvailableBytes < COMFORTABLE_MEMORY_BYTES)
+function memoryItem({ facts, memoryLimitBytes = Infinity }: SystemFacts, probe: HostProbeResult): HostCheckResult {
+  if (probe.memoryAvailableBytes === null) return unknownCheck('memory', 'not reported', null);
+  const isLimited = memoryLimitBytes < probe.memoryAvailableBytes;
+  const bytes = Math.min(memoryLimitBytes, probe.memoryAvailableBytes);
+  const of = facts.memoryBytes === null ? '' : ` of ${formatBytes(facts.memoryBytes)}`;
+  const [available, needed] = formatDistinctByteSizes(bytes, NEEDED_MEMORY_BYTES);
+  const found = `${available}${of} available${isLimited ? `, because a control group limits ${facts.user}` : ''}`;
+  const remedy = isLimited
+    ? "raise MemoryHigh and MemoryMax of the user's slice, or the container's limit"
+    : 'free up memory, or use another host';
+  if (bytes < NEEDED_MEMORY_BYTES) return failedCheck('memory', found, `A node needs ${needed}: ${remedy}.`);
+  if (bytes < COMFORTABLE_MEMORY_BYTES)
     return warningCheck('memory', found, 'Enough only for a small data set: keys are kept in memory.');
   return passedCheck('memory', found);
 }
