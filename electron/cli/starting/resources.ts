@@ -51,6 +51,7 @@ function ownNode(distDir: string): string {
   if (process.versions['electron'] === undefined) return process.execPath;
   const packaged = join(distDir, 'runtime/bin', executableName('node'));
   if (existsSync(packaged)) return packaged;
+  // This one is not patched, so it needs libatomic, which this computer may lack.
   const installed = installedPackage(dirname(distDir), `node-${currentPlatformArch}`);
-  return installed === null ? (process.env[NODEJS_BINARY_VARIABLE] ?? 'node') : join(installed, 'bin/node');
+  return process.env[NODEJS_BINARY_VARIABLE] ?? (installed === null ? 'node' : join(installed, 'bin/node'));
 }
