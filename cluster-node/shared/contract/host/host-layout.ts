@@ -3,6 +3,7 @@
  *
  * `home`, below the login's home folder, with no rights beyond the login:
  *   ~/.synod/runtime/<version>/node                    the Node runtime, verified by digest
+ *   ~/.synod/runtime/<version>/node.parts.so           the library that it loads
  *   ~/.synod/releases/<version>/synod-node.cjs         the bundled node, agent and supervisor in one file
  *   ~/.synod/nodes/<nodeId>/config.json  duties.json  audit.jsonl  born.json  tls/  data/  log/node.log  run/{admin,api,supervisor}.sock
  *   ~/.config/systemd/user/synod-<nodeId>.service      only where the login's systemd keeps the node
@@ -29,8 +30,8 @@
 export const HOME_INSTALL_FOLDER = '.synod';
 
 /**
- * The name of the library beside a runtime's executable. It must be no longer than "libatomic.so.1". A console that
- * removes a runtime deletes only the executable and the files that start with "node.part".
+ * The name of the library beside a runtime's executable. It replaces "libatomic.so.1" in the executable, so it must be no
+ * longer than that. It starts with "node.part", because a console of 0.8.0 deletes no other file beside a runtime.
  */
 export const RUNTIME_LIBRARY_FILE = 'node.parts.so';
 
