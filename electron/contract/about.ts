@@ -1,6 +1,7 @@
 /** The running engine: its version, its state folder and how it was started. */
 import * as z from 'zod';
-import { baseCall } from './model/call.ts';
+import { call, ownData } from './model/call.ts';
+import { personSchema } from './model/person.ts';
 
 export const consoleInfoSchema = z.object({
   engineVersion: z.string(),
@@ -15,5 +16,7 @@ export const consoleInfoSchema = z.object({
 export type ConsoleInfo = z.infer<typeof consoleInfoSchema>;
 
 export const consoleCalls = {
-  about: baseCall.output(consoleInfoSchema),
+  about: call({ role: 'viewer', ...ownData }).output(consoleInfoSchema),
+  /** Who makes this call. */
+  me: call({ role: 'viewer', ...ownData }).output(personSchema),
 };

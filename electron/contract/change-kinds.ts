@@ -3,6 +3,7 @@
  * each kind.
  */
 import * as z from 'zod';
+import { type FaultKindName, faultKinds } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { type Action, type actionPreviewSchema, actionSchema, actionWordsSchema } from './changes/actions.ts';
 import { alertChangeSchema } from './changes/alerts.ts';
 import { type RestoredCluster, restoreRequestSchema } from './changes/backup.ts';
@@ -16,10 +17,10 @@ import { hostFixRequestSchema } from './changes/preflight.ts';
 import { type ChangePreview, changePreviewSchema } from './changes/preview.ts';
 import { type recoveryPreviewSchema, recoveryRequestSchema } from './changes/recovery.ts';
 import { deleteSetAsideSchema, restoreInPlaceSchema, type restorePreviewSchema } from './changes/restore.ts';
-import { acceptedSchema } from './changes/risks.ts';
+import { acceptedSchema, roleForRisks } from './changes/risks.ts';
 import { standbyRequestSchema } from './changes/standby.ts';
 import { accessChangeRequestSchema, type accessPreviewSchema } from './keys/users.ts';
-import { baseCall, optionalWhySchema } from './model/call.ts';
+import { call, type CallRules, optionalWhySchema, rulesFor } from './model/call.ts';
 import { certificateRotationRequestSchema } from './model/certificates.ts';
 import { clusterIdSchema, hostIdSchema } from './model/model.ts';
 import { backupSettingsChangeSchema } from './model/scheduled-backups.ts';
@@ -62,6 +63,73 @@ export type ParsedChangeRequest = z.output<typeof changeRequestSchema>;
 export type ChangeKind = ChangeRequest['kind'];
 export type ChangeRequestOf<Kind extends ChangeKind> = Extract<ChangeRequest, { kind: Kind }>;
 
+type ChangeRules<Kind extends ChangeKind> = Omit<CallRules, 'forInput'> & {
+  readonly forInput?: (request: ChangeRequestOf<Kind>) => Pick<CallRules, 'role'>;
+};
+
+/** The runner itself refuses a change while the console is behind. */
+const byOperator = { role: 'operator', whenBehind: 'answered', beforeUpgrade: 'refused' } as const;
+const byAdmin = { ...byOperator, role: 'admin' } as const;
+const adminIf = (isDangerous: boolean) => ({ role: isDangerous ? 'admin' : 'operator' }) as const;
+
+/** What the gate requires of each kind, for its preview and its run alike. */
+export const changeRules: { readonly [Kind in ChangeKind]: ChangeRules<Kind> } = {
+  ...(Object.fromEntries(faultKinds.map((kind) => [kind, byOperator])) as Record<FaultKindName, typeof byOperator>),
+  heal: byOperator,
+  healAll: byOperator,
+  failover: byOperator,
+  nodeStart: byOperator,
+  nodesStart: byOperator,
+  nodeRestart: byOperator,
+  clusterRestart: byOperator,
+  clientLimit: byOperator,
+  clientUnlimit: byOperator,
+  alertSettings: { ...byOperator, forInput: ({ changes }) => adminIf(changes.some(({ kind }) => kind !== 'silence')) },
+  hostReboot: {
+    ...byOperator,
+    beforeUpgrade: 'refusedOnItsHosts',
+    forInput: ({ command = null, allowsDegraded = false }) => adminIf(command !== null || allowsDegraded),
+  },
+  maintenanceEnter: { ...byOperator, beforeUpgrade: 'refusedOnItsHosts' },
+  maintenanceExit: { ...byOperator, beforeUpgrade: 'allowed', forInput: ({ isForced = false }) => adminIf(isForced) },
+  // Unlike a fault, a stop does not end by itself.
+  nodeStop: byAdmin,
+  nodeKill: byAdmin,
+  alarmsDisarm: byAdmin,
+  abandon: byAdmin,
+  clusterCreate: byAdmin,
+  // An apply upgrades the cluster. Its preview examines the hosts, which must be compared with the current record.
+  clusterApply: { ...byAdmin, beforeUpgrade: 'allowed', rereads: 'allHosts' },
+  clusterFileApply: byAdmin,
+  clusterDestroy: { ...byAdmin, beforeUpgrade: 'allowed' },
+  membersChange: byAdmin,
+  clusterRestore: byAdmin,
+  clusterRestoreAsNew: byAdmin,
+  clusterRecover: byAdmin,
+  clusterKeep: byAdmin,
+  standbyCreate: byAdmin,
+  standbyPromote: byAdmin,
+  standbyDetach: byAdmin,
+  setAsideDelete: byAdmin,
+  certificatesRotate: byAdmin,
+  trustChange: byAdmin,
+  usersChange: { ...byAdmin, whenBehind: 'independent' },
+  backupSettings: byAdmin,
+  hostChange: { ...byAdmin, beforeUpgrade: 'allowed', rereads: 'allHosts' },
+  hostFix: { ...byAdmin, whenBehind: 'independent', beforeUpgrade: 'allowed' },
+};
+
+/** Throws for an unknown kind. */
+export function rulesOfChange(asked: ChangeRequest): CallRules {
+  if (!Object.hasOwn(changeRules, asked.kind)) throw new TypeError('unknown kind of change');
+  return rulesFor(changeRules[asked.kind], asked);
+}
+
+function rulesOfRun({ request: asked, accepted }: ChangeRun): CallRules {
+  const rules = rulesOfChange(asked);
+  return roleForRisks(accepted?.risks) === 'admin' ? { ...rules, role: 'admin' } : rules;
+}
+
 /** The previews that have facts of their own. */
 interface Previews extends Record<Action['kind'], z.infer<typeof actionPreviewSchema>> {
   clusterCreate: z.infer<typeof clusterPlanSchema>;
@@ -101,11 +169,30 @@ export type ChangeRun = z.input<typeof runSchema>;
 
 export const changeCalls = {
   /** For menus and the command palette. */
-  offers: baseCall.input(ofCluster).output(z.array(changeOfferSchema)),
+  offers: call({ role: 'viewer', whenBehind: 'answered', beforeUpgrade: 'allowed', rereads: 'hostsWithNews' })
+    .input(ofCluster)
+    .output(z.array(changeOfferSchema)),
   /** The steps, refusals and risks of a request. Changes nothing. */
-  preview: baseCall.input(changeRequestSchema).output(changePreviewSchema.loose()),
+  preview: call({
+    role: 'operator',
+    whenBehind: 'answered',
+    beforeUpgrade: 'refused',
+    rereads: 'hostsWithNews',
+    isPreview: true,
+    forInput: rulesOfChange,
+  })
+    .input(changeRequestSchema)
+    .output(changePreviewSchema.loose()),
   /** Plans the change again, and begins it unless it is refused or has a risk that was not accepted. */
-  run: baseCall.input(runSchema).output(z.looseObject({})),
+  run: call({
+    role: 'operator',
+    whenBehind: 'answered',
+    beforeUpgrade: 'refused',
+    rereads: 'allHosts',
+    forInput: rulesOfRun,
+  })
+    .input(runSchema)
+    .output(z.looseObject({})),
 };
 
 interface ChangeClient {

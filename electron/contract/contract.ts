@@ -31,6 +31,7 @@ import { keyUndoCalls } from './keys/key-undo.ts';
 import { kvCalls } from './keys/kv.ts';
 import { labCalls } from './changes/lab.ts';
 import { leaseCalls } from './keys/leases.ts';
+import type { DeclaredCall } from './model/call.ts';
 import { operationCalls } from './state/operations.ts';
 import { preflightCalls } from './changes/preflight.ts';
 import { probeCalls } from './monitoring/probes.ts';
@@ -78,6 +79,6 @@ export const contract = {
   terminals: terminalCalls,
   nodes: nodeLogCalls,
   lab: labCalls,
-} as const;
+} as const satisfies Record<string, Record<string, DeclaredCall>>;
 
 export type Contract = typeof contract;

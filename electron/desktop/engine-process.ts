@@ -8,6 +8,7 @@ import type { WebSocket } from 'ws';
 import { createEngineLogger } from '../cli/printing/log.ts';
 import { loadEngineResources } from '../cli/starting/resources.ts';
 import { createEngine, type EngineResources } from '../engine/engine.ts';
+import { asOwner } from '../engine/state/computer/person.ts';
 import type { SecretStore } from '../engine/hosts/registry/secrets.ts';
 import { adoptLoginPath } from '../engine/state/computer/programs.ts';
 import { openEngineWebSocket, keepEngineAlive } from '../serve/engine-socket.ts';
@@ -72,7 +73,7 @@ async function openOwnEngine(options: {
   return {
     isJoined: false,
     connect: (port) => {
-      rpc.upgrade(port, { context: {} });
+      rpc.upgrade(port, { context: asOwner });
       port.start();
     },
     close: async () => {

@@ -60,11 +60,13 @@ import { ChartMarkStore } from './monitoring/telemetry/marks.ts';
 import { ObservationStore } from './monitoring/telemetry/observations.ts';
 import { TimelineRecorder } from './monitoring/telemetry/timeline.ts';
 import { withPairGate } from './pair-gate.ts';
+import { roleGate } from './role-gate.ts';
 import { fleetHandlers } from './routes.ts';
 import { AuditLog } from './state/audit/audit.ts';
 import { CaStore } from './state/certificates/ca-store.ts';
 import { CertificateDates } from './state/certificates/certificate-dates.ts';
 import { ClusterTlsKeys } from './state/certificates/cluster-keys.ts';
+import { type CallContext, currentPerson } from './state/computer/person.ts';
 import { BackgroundWork } from './state/operations/background.ts';
 import { OperationManager } from './state/operations/operations.ts';
 import { auditHandlers, operationHandlers } from './state/routes.ts';
@@ -160,11 +162,15 @@ export function composeControlPlane(outside: EngineEnvironment) {
     world: hosts.world,
     // A cluster file is planned with the calls that these changes are part of.
     calls: createRouterClient(
-      lazy<Router<ClusterFileContract, object>>(async () => ({ default: os.use(following).router(handlers) })),
+      lazy<Router<ClusterFileContract, CallContext>>(async () => ({
+        default: os.$context<CallContext>().use(gate).router(handlers),
+      })),
+      { context: { person: currentPerson } },
     ),
   };
   const forgetting = { ...shared, forgetCluster: (clusterId: string) => forgetCluster(shared, clusterId) };
-  const following = withUpgradeGate(store, follower)
+  const gate = roleGate
+    .concat(withUpgradeGate(store, follower))
     .concat(withClusterRecordSync(store, follower))
     .concat(withPairGate(shared, follower, (request): Promise<object> => previewChange(changing.calls, request)));
   const ofLogins = hostHandlers({
@@ -215,5 +221,5 @@ export function composeControlPlane(outside: EngineEnvironment) {
     await operations.close();
     fetched.clear();
   };
-  return { handlers, following, start, close, shared, data, faults, fleet, health, archives };
+  return { handlers, gate, start, close, shared, data, faults, fleet, health, archives };
 }

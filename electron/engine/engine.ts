@@ -80,7 +80,7 @@ export interface EngineOptions {
 }
 
 export interface Engine {
-  /** Implements the whole contract. Pass it to an oRPC handler. */
+  /** Implements the whole contract. Pass it to an oRPC handler, with a `CallContext`. */
   readonly router: EngineRouter;
   readonly callers: EngineCallers;
   /** Stops running operations and closes all connections. Nodes keep running. */
@@ -209,7 +209,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     nodes: nodeHandlers(shared),
     lab: labHandlers({ ...shared, root: labRoot }),
   };
-  const router = createRouter(handlers, { ...shared, following: control.following });
+  const router = createRouter(handlers, { ...shared, gate: control.gate });
   control.start(options);
   return {
     router,

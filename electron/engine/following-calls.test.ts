@@ -2,9 +2,9 @@ import { isContractProcedure } from '@orpc/contract';
 import { call, os } from '@orpc/server';
 import { expect, it } from 'vitest';
 import * as z from 'zod';
-import { changeRequestSchema } from '../contract/change-kinds.ts';
 import { contract } from '../contract/contract.ts';
-import { INDEPENDENT_CALLS, SELF_GUARDED_CALLS, withClusterRecordSync } from './following-calls.ts';
+import type { CallRules, DeclaredCall } from '../contract/model/call.ts';
+import { withClusterRecordSync } from './following-calls.ts';
 import { FailureError } from './state/failures/failure.ts';
 import type { StoredCluster, StoredMember } from './state/store/records.ts';
 
@@ -30,6 +30,9 @@ function inputsOf(schema: z.core.JSONSchema._JSONSchema): object[] {
   ];
 }
 
+const rulesAt = (path: string[]): CallRules =>
+  (path.reduce((group, name) => Reflect.get(group, name) as object, contract as object) as DeclaredCall)['~orpc'].meta;
+
 async function outcomeWhileBehind(path: string[], input: object): Promise<string> {
   let outcome = 'answers at once';
   const follow = async () => ((outcome = 'answers after a sync'), true);
@@ -39,21 +42,23 @@ async function outcomeWhileBehind(path: string[], input: object): Promise<string
   };
   const whyOutdated = () => new FailureError({ kind: 'behind', message: 'refused', nextStep: '' }).failure;
   const guard = withClusterRecordSync(store, { follow, followOnce: follow, whyOutdated });
-  const answer = os.use(guard).handler(() => outcome);
+  const answer = os
+    .$meta(rulesAt(path))
+    .use(guard)
+    .handler(() => outcome);
   return call(answer, input, { path }).catch((error: Error) => error.message);
 }
 
 const all = callsIn(contract);
 
-it('refuses each call about a cluster while the console is behind, unless it is listed with a reason', async () => {
+it('refuses each call about a cluster while the console is behind, unless it declares otherwise', async () => {
   const refused = new Set<string>();
   for (const { path, schema } of all) {
     const name = path.join('.');
-    const isIn = (listed: ReadonlySet<string>) => listed.has(name) || listed.has(path[0] ?? '');
-    const other = isIn(SELF_GUARDED_CALLS) ? 'answers after a sync' : 'refused';
+    const outcomes = { independent: 'answers at once', answered: 'answers after a sync', refused: 'refused' };
     for (const input of schema ? inputsOf(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' })) : []) {
       const outcome = await outcomeWhileBehind(path, input);
-      expect(outcome, `${name} ${JSON.stringify(input)}`).toBe(isIn(INDEPENDENT_CALLS) ? 'answers at once' : other);
+      expect(outcome, `${name} ${JSON.stringify(input)}`).toBe(outcomes[rulesAt(path).whenBehind]);
       if (outcome === 'refused') refused.add(name);
     }
   }
@@ -74,10 +79,4 @@ it.for([
 ] as const)('while the console is behind, the preview or run of %j %s', async ([request, outcome]) => {
   expect(await outcomeWhileBehind(['changes', 'preview'], request)).toBe(outcome);
   expect(await outcomeWhileBehind(['changes', 'run'], { request })).toBe(outcome);
-});
-
-it('the lists of exceptions name only calls and kinds of change that exist', () => {
-  const kinds = changeRequestSchema.options.map(({ shape }) => shape.kind.value);
-  const names = new Set([...all.flatMap(({ path }) => [path[0], path.join('.')]), ...kinds]);
-  expect([...INDEPENDENT_CALLS, ...SELF_GUARDED_CALLS].filter((name) => !names.has(name))).toEqual([]);
 });

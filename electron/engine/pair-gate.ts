@@ -18,6 +18,7 @@ import type { LiveFleetContext } from './monitoring/live/context.ts';
 import type { ClusterStatus } from './monitoring/status/cluster-status.ts';
 import type { DesiredCluster } from './monitoring/status/observed-cluster.ts';
 import { currentRoleOf } from './monitoring/status/pair-status.ts';
+import { rulesOfCall } from './role-gate.ts';
 import {
   adviceText,
   failureAsAdvice,
@@ -29,7 +30,6 @@ import { otherClusterIdsOf, sourceOf } from './state/store/pure/pairs.ts';
 
 /** A side that is away must not delay the other for long. */
 const REPORTS_WITHIN_MS = 2000;
-const PREVIEWS = new Set(['changes.preview', 'drills.check']);
 
 type Deps = Pick<LiveFleetContext, 'store' | 'nodes' | 'background'>;
 type Follower = Pick<ClusterRecordSyncer, 'followOnce'>;
@@ -46,12 +46,13 @@ export function withPairGate(deps: Deps, follower: Follower, previewOf: (request
     firstReports.getOrInsertComputed(clusterId, () => firstReportOf(deps, follower, clusterId));
   const isPaired = (clusterId: string) => store.cluster(clusterId).pairs ?? currentRoleOf(nodes.status(clusterId));
 
-  return os.middleware(async ({ next, path }, input: unknown, answer) => {
+  return os.middleware(async ({ next, path, procedure }, input: unknown, answer) => {
     const call = path.join('.');
     const subject = subjectOfCall(path, input);
     const row = rowOf(call, subject);
     if (row === undefined || isUnaffected(row)) return next();
-    const clusterIds = clusterIdsOfCall(store, path, input).filter(isPaired);
+    const rules = rulesOfCall(procedure, input);
+    const clusterIds = clusterIdsOfCall(store, subject, rules).filter(isPaired);
     if (clusterIds.length === 0) return next();
     const schema = path[0] === 'changes' ? changeRequestSchema : wantedSettingsSchema;
     const request = typeof row === 'function' ? schema.safeParse(subject) : undefined;
@@ -73,7 +74,7 @@ export function withPairGate(deps: Deps, follower: Follower, previewOf: (request
     });
     if (path[0] === 'changes' || judge().refusal) await Promise.all([...clusterIds, ...others].map(awaitFirstReport));
     const { refusal, warnings: presumed } = judge();
-    if (PREVIEWS.has(call)) {
+    if (rules.isPreview) {
       const { output } = await (async () => next())().catch((error: unknown) => Promise.reject(refusal ?? error));
       const preview = output as Partial<ChangePreview> & PreviewFacts;
       return answer(withObjections(preview, judge(preview)));

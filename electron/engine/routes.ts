@@ -5,9 +5,11 @@ import { toJsonDiffs } from '../contract/basics/json-diff.ts';
 import { type Contract, contract } from '../contract/contract.ts';
 import { fleetCalls } from '../contract/fleet.ts';
 import type { ClusterRecordSyncer } from './changes/sharing/adoption/follower.ts';
-import type { withClusterRecordSync } from './following-calls.ts';
 import type { LiveFleet } from './live-fleet.ts';
+import type { roleGate } from './role-gate.ts';
+import { type CallContext, currentPerson } from './state/computer/person.ts';
 import { failureMiddleware } from './state/failures/failed-calls.ts';
+import { requireRole } from './state/failures/role-needed.ts';
 import type { FleetStore } from './state/store/store.ts';
 import type { BackgroundWork } from './state/operations/background.ts';
 
@@ -15,11 +17,16 @@ export type EngineRouter = ReturnType<typeof createRouter>;
 
 interface RouterDeps {
   readonly background: BackgroundWork;
-  readonly following: ReturnType<typeof withClusterRecordSync>;
+  readonly gate: typeof roleGate;
 }
 
-export function createRouter(handlers: Router<Contract, object>, { background, following }: RouterDeps) {
-  return implement(contract).use(failureMiddleware).use(trackCalls(background)).use(following).router(handlers);
+export function createRouter(handlers: Router<Contract, object>, { background, gate }: RouterDeps) {
+  return implement(contract)
+    .$context<CallContext>()
+    .use(failureMiddleware)
+    .use(trackCalls(background))
+    .use(gate)
+    .router(handlers);
 }
 
 /** A call goes on when its caller has left, so the engine must wait for it. */
@@ -29,7 +36,10 @@ export function trackCalls(background: BackgroundWork) {
 
 export function consoleHandlers(about: ConsoleInfo) {
   const os = implement(consoleCalls);
-  return os.router({ about: os.about.handler(() => about) });
+  return os.router({
+    about: os.about.handler(() => about),
+    me: os.me.handler(() => requireRole(currentPerson(), 'viewer')),
+  });
 }
 
 export function fleetHandlers({

@@ -3,9 +3,10 @@ import { call, os } from '@orpc/server';
 import { expect, it } from 'vitest';
 import * as z from 'zod';
 import { contract } from '../contract/contract.ts';
+import type { DeclaredCall } from '../contract/model/call.ts';
 import type { FailureError } from './state/failures/failure.ts';
 import type { StoredCluster, StoredMember, UnfinishedChange } from './state/store/records.ts';
-import { CALLS_BEFORE_UPGRADE, withUpgradeGate } from './upgrade-gate.ts';
+import { withUpgradeGate } from './upgrade-gate.ts';
 
 const clusterId = 'c-00000001';
 const member = { clusterId } as StoredMember;
@@ -49,25 +50,32 @@ function refusalOf(name: string, input: object, { cluster: changed, unfinished =
     listUnfinishedChanges: () => unfinished as UnfinishedChange[],
   };
   const follow = async () => Boolean((cluster.releaseVersion = recorded ?? cluster.releaseVersion));
-  const answer = os.use(withUpgradeGate(store, { follow })).handler(() => null);
+  const declared = name.split('.').reduce((group, part) => Reflect.get(group, part) as object, contract as object);
+  const answer = os
+    .$meta((declared as DeclaredCall)['~orpc'].meta)
+    .use(withUpgradeGate(store, { follow }))
+    .handler(() => null);
   return call(answer, input, { path: name.split('.') }).catch((error: FailureError) => error.failure);
 }
 
 const all = callsIn(contract);
 
-it('refuses each call that names the cluster or one of its nodes, unless it is listed', async () => {
+it("refuses each call that names the cluster or one of its nodes, except those that hand it over or read this console's history", async () => {
   const answered = new Set<string>();
   for (const { name, schema } of all)
     for (const input of schema ? inputsOf(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' })) : [])
       if ((await refusalOf(name, input))?.kind !== 'upgradeNeeded') answered.add(name);
-  const isListed = (name: string) => [name, name.split('.')[0] ?? ''].some((one) => CALLS_BEFORE_UPGRADE.has(one));
-  expect([...answered].filter((name) => !isListed(name))).toEqual([]);
-  expect(answered).toContain('clusters.shared');
-});
-
-it('lists only calls that exist', () => {
-  const names = new Set(all.flatMap(({ name }) => [name, name.split('.')[0]]));
-  expect([...CALLS_BEFORE_UPGRADE].filter((name) => !names.has(name))).toEqual([]);
+  const ownHistory = /^(events|history|incidents|causes)\./;
+  expect([...answered].filter((name) => !ownHistory.test(name)).toSorted()).toEqual([
+    'backups.list',
+    'changes.offers',
+    'clusters.exportKeys',
+    'clusters.noteKeysSaved',
+    'clusters.shared',
+    'drills.reports',
+    'probes.settle',
+    'restores.lastRehearsals',
+  ]);
 });
 
 it.for([

@@ -10,6 +10,7 @@ import { RPCLink } from '@orpc/client/websocket';
 import type { ContractRouterClient } from '@orpc/contract';
 import { WebSocket } from 'ws';
 import type { Contract } from '../contract/contract.ts';
+import type { Person } from '../contract/model/person.ts';
 import type { EngineCaller } from '../engine/state/computer/caller.ts';
 import { connectPrivately } from '../engine/state/computer/private-socket.ts';
 import { FailureError } from '../engine/state/failures/failure.ts';
@@ -84,9 +85,12 @@ export async function connectToEngine(
   };
 }
 
-/** Like `connectToEngine`, but returns the open WebSocket, for a page of the console. */
-export async function openEngineWebSocket(stateDir: string): Promise<WebSocket | null> {
-  return (await dial(stateDir, consoleCaller(true)))?.socket ?? null;
+/** Like `connectToEngine`, but returns the open WebSocket, for a page of the console. Default: as the owner. */
+export async function openEngineWebSocket(stateDir: string, person?: Person): Promise<WebSocket | null> {
+  return (
+    (await dial(stateDir, { ...consoleCaller(person === undefined || person.role === 'admin'), person }))?.socket ??
+    null
+  );
 }
 
 /**

@@ -18,7 +18,7 @@ it('stops reading a stream while the client reads nothing', async () => {
     }),
   };
   const server = new WebSocketServer({ port: 0, host: '127.0.0.1' });
-  server.on('connection', (socket) => serveRpcClient(socket, createRpcHandler(router)));
+  server.on('connection', (socket) => serveRpcClient(socket, createRpcHandler(router), { person: () => null }));
   await once(server, 'listening');
   const socket = new WebSocket(`ws://127.0.0.1:${(server.address() as AddressInfo).port}`);
   await once(socket, 'open');

@@ -3,11 +3,12 @@ import { type AnyRouter, AsyncIteratorClass } from '@orpc/server';
 import { RPCHandler } from '@orpc/server/ws';
 import type { WebSocket } from 'ws';
 import { type EngineCaller, onBehalfOf } from '../engine/state/computer/caller.ts';
+import type { CallContext } from '../engine/state/computer/person.ts';
 
 /** The largest message from a client is an imported value of 10 MiB in base64. */
 export const MAX_RPC_MESSAGE_BYTES = 16 << 20;
 
-interface Connection {
+interface Connection extends CallContext {
   /** Resolves when all messages so far have been sent. */
   readonly flushed: () => Promise<void>;
 }
@@ -35,7 +36,11 @@ export function createRpcHandler(router: AnyRouter, refuse?: () => Promise<never
 }
 
 /** Closes the connection of a client that violates the protocol. */
-export function serveRpcClient(socket: WebSocket, rpc: RPCHandler<Connection>, caller?: EngineCaller): void {
+export function serveRpcClient(
+  socket: WebSocket,
+  rpc: RPCHandler<Connection>,
+  { person, caller }: CallContext & { readonly caller?: EngineCaller },
+): void {
   // Without a listener a malformed frame would end the process.
   socket.on('error', () => socket.terminate());
   let sent = Promise.resolve();
@@ -46,5 +51,5 @@ export function serveRpcClient(socket: WebSocket, rpc: RPCHandler<Connection>, c
     type: K,
     listener: (event: WebSocket.WebSocketEventMap[K]) => void,
   ) => socket.addEventListener(type, (event) => (caller ? onBehalfOf(caller, () => listener(event)) : listener(event)));
-  rpc.upgrade({ send, addEventListener }, { context: { flushed: () => sent } }).catch(() => socket.terminate());
+  rpc.upgrade({ send, addEventListener }, { context: { person, flushed: () => sent } }).catch(() => socket.terminate());
 }

@@ -16,6 +16,7 @@ import { type WebSocket, WebSocketServer } from 'ws';
 import { BUNDLE_PAGE_PARAMETER, BUNDLE_URL_PATH } from '../contract/incidents/bundle.ts';
 import type { Engine } from '../engine/engine.ts';
 import { tryOrNull } from '../engine/state/basics/attempt.ts';
+import { asOwner, type CallContext } from '../engine/state/computer/person.ts';
 import { LINK_TOKEN_PARAMETER, RPC_SUBPROTOCOL, SESSION_HEADER, SESSION_URL_PATH } from '../shared/browser-session.ts';
 import { contentSecurityPolicy } from '../shared/content-policy.ts';
 import { createRpcHandler, MAX_RPC_MESSAGE_BYTES, serveRpcClient } from './rpc-client.ts';
@@ -37,11 +38,11 @@ export interface ConsoleServer {
   readonly close: () => Promise<void>;
 }
 
-export type BrowserSocketHandler = (browser: WebSocket) => void;
+export type BrowserSocketHandler = (browser: WebSocket, person: CallContext['person']) => void;
 
 export function createBrowserSocketHandler({ router }: Engine): BrowserSocketHandler {
   const rpc = createRpcHandler(router);
-  return (browser) => serveRpcClient(browser, rpc);
+  return (browser, person) => serveRpcClient(browser, rpc, { person });
 }
 
 export interface ConsoleServerOptions {
@@ -94,7 +95,7 @@ export async function serveConsole(options: ConsoleServerOptions): Promise<Conso
       refuseUpgrade(socket as Socket);
       return;
     }
-    sockets.handleUpgrade(request, socket, head, admit);
+    sockets.handleUpgrade(request, socket, head, (browser) => admit(browser, asOwner.person));
   });
 
   const page = options.bundle ? `&${BUNDLE_PAGE_PARAMETER}` : '';

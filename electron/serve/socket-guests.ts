@@ -4,6 +4,7 @@ import type { Socket } from 'node:net';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { Engine } from '../engine/engine.ts';
 import { type EngineCaller, engineCallerSchema } from '../engine/state/computer/caller.ts';
+import { ownerPerson } from '../engine/state/computer/person.ts';
 import { failedCallError } from '../engine/state/failures/failed-calls.ts';
 import { createRpcHandler, MAX_RPC_MESSAGE_BYTES, serveRpcClient } from './rpc-client.ts';
 import {
@@ -47,10 +48,11 @@ export function createEngineSocketHandler(
     const admit = (caller: EngineCaller): void => {
       admitted.set(socket, caller);
       callers.admit(caller);
-      serveRpcClient(webSocket, rpc, caller);
+      // Only the state folder's owner can open this socket, so a guest may say for whom it calls.
+      serveRpcClient(webSocket, rpc, { caller, person: () => caller.person ?? ownerPerson(caller.user) });
     };
     if (headers[VERSION_HEADER] === OWN_VERSION) onIntroduction(webSocket, admit);
-    else serveRpcClient(webSocket, createRpcHandler(router, refuse));
+    else serveRpcClient(webSocket, createRpcHandler(router, refuse), { person: () => null });
   });
   return async (socket) => {
     if (socket.destroyed) return;

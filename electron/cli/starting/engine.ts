@@ -8,6 +8,7 @@ import { createRouterClient } from '@orpc/server';
 import type { Engine } from '../../engine/engine.ts';
 import { openSecretStore } from '../../engine/hosts/registry/keyring.ts';
 import { type EngineCaller, onBehalfOf } from '../../engine/state/computer/caller.ts';
+import { ownerPerson } from '../../engine/state/computer/person.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { retryJoinOrOpenEngine } from '../../serve/join-or-open.ts';
 import { type EngineSocket, engineSocketPath, openEngineSocket } from '../../serve/socket-server.ts';
@@ -43,7 +44,7 @@ export async function openEngine(stateDir: string, { isDemo = false, isOnDemand 
 /** A client of the engine in this process. While the command is suspended, it holds back calls and their results. */
 export function inProcessEngineClient(engine: Engine, caller?: EngineCaller): EngineClient {
   return createRouterClient(engine.router, {
-    context: {},
+    context: { person: () => ownerPerson(caller?.user) },
     interceptors: [
       async (call) => {
         const next = () => call.next();

@@ -75,7 +75,9 @@ function backingOf(stateDir: string, newUrl: () => string | null, onEnd: () => v
     async () => {
       const life = await keepEngineAlive(stateDir);
       life?.on('close', onEnd);
-      return life && { admit: (browser) => relayToEngine(browser, stateDir), close: () => life.terminate() };
+      return (
+        life && { admit: (browser, person) => relayToEngine(browser, stateDir, person), close: () => life.terminate() }
+      );
     },
     async () => {
       const engine = await openLastingEngine(stateDir);
@@ -93,7 +95,9 @@ async function runConsole(stateDir: string, port: number): Promise<RunningConsol
   const { promise: failed, reject } = Promise.withResolvers<never>();
   let backing: Backing | null = null;
   let isClosed = false;
-  const server = await serveOn(port, stateDir, (browser) => (backing ? backing.admit(browser) : browser.terminate()));
+  const server = await serveOn(port, stateDir, (browser, person) =>
+    backing ? backing.admit(browser, person) : browser.terminate(),
+  );
   const back = async (): Promise<void> => {
     backing = null;
     const onEnd = () => void (isClosed || (backed = back().catch(reject)));

@@ -9,7 +9,7 @@ import {
   webhookFormats,
 } from '../../../cluster-node/shared/contract/services/alert-settings.ts';
 import { alertDelayBounds, alertTestOutcomeSchema } from '../../../cluster-node/shared/contract/services/alerts.ts';
-import { baseCall } from '../model/call.ts';
+import { call, ownData } from '../model/call.ts';
 import { clusterIdSchema, hostIdSchema } from '../model/model.ts';
 import { newProxySchema } from '../basics/proxy.ts';
 
@@ -171,9 +171,9 @@ export type AlertRule = z.infer<typeof alertRuleSchema>;
 
 export const alertCalls = {
   /** What nodes send an alert for. */
-  rules: baseCall.output(z.array(alertRuleSchema)),
+  rules: call({ role: 'viewer', ...ownData }).output(z.array(alertRuleSchema)),
   /** Each node sends a test message to one receiver, or with null to all. */
-  test: baseCall
+  test: call({ role: 'admin', whenBehind: 'refused', beforeUpgrade: 'refused', rereads: 'allHosts' })
     .input(z.object({ clusterId: clusterIdSchema, receiver: z.string().nullable() }))
     .output(z.object({ results: z.array(testedSchema) })),
 };

@@ -1,7 +1,7 @@
 /** Backups of clusters. They are verified and restored as files on the engine's computer. */
 import * as z from 'zod';
 import { ageRecipientsSchema } from '../../../cluster-node/shared/contract/services/backups.ts';
-import { baseCall } from '../model/call.ts';
+import { call, ownData } from '../model/call.ts';
 import { newClusterRequestSchema } from './clusters.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from '../model/model.ts';
 import { operationStartedSchema } from '../state/operations.ts';
@@ -157,27 +157,49 @@ export type BeginBackupRequest = z.infer<typeof takeRequestSchema>;
 
 export const backupCalls = {
   /** Writes every acknowledged change to a file on the engine's computer, readable by its user only. */
-  take: baseCall.input(takeRequestSchema).output(operationStartedSchema),
+  take: call({ role: 'admin', whenBehind: 'answered', beforeUpgrade: 'refused', rereads: 'allHosts' })
+    .input(takeRequestSchema)
+    .output(operationStartedSchema),
   /** The newest 100 backups that this console has taken, newest first. null: of all clusters. */
-  list: baseCall.input(z.object({ clusterId: clusterIdSchema.nullable() })).output(z.array(listedBackupSchema)),
+  list: call({ role: 'operator', ...ownData })
+    .input(z.object({ clusterId: clusterIdSchema.nullable() }))
+    .output(z.array(listedBackupSchema)),
   /** Lists a folder on the engine's computer. null: the home folder of the user who runs the engine. */
-  browse: baseCall.input(z.object({ folder: localPathSchema.nullable() })).output(localFolderSchema),
+  browse: call({ role: 'admin', ...ownData })
+    .input(z.object({ folder: localPathSchema.nullable() }))
+    .output(localFolderSchema),
   /** Reads the whole file and fails if it is damaged or incomplete. */
-  verify: baseCall.input(z.object({ path: localPathSchema })).output(backupContentSchema),
+  verify: call({ role: 'admin', ...ownData })
+    .input(z.object({ path: localPathSchema }))
+    .output(backupContentSchema),
   /** Lets a node take a scheduled backup now, and send it to the destination. */
-  test: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(operationStartedSchema),
+  test: call({ role: 'operator', whenBehind: 'refused', beforeUpgrade: 'refused', rereads: 'allHosts' })
+    .input(z.object({ clusterId: clusterIdSchema }))
+    .output(operationStartedSchema),
   /** Lists the scheduled backups on the cluster's hosts and at its destination. */
-  scheduled: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(scheduledBackupsSchema),
+  scheduled: call({ role: 'operator', whenBehind: 'answered', beforeUpgrade: 'refused', rereads: 'hostsWithNews' })
+    .input(z.object({ clusterId: clusterIdSchema }))
+    .output(scheduledBackupsSchema),
   /** Lists the backups of all clusters at an S3 URL, in `HOST:/FOLDER`, or in a folder on the engine's computer. */
-  stored: baseCall
+  stored: call({ role: 'admin', ...ownData })
     .input(z.object({ location: backupFetchRequestSchema.shape.from, login: s3LoginSchema.optional() }))
     .output(scheduledBackupsSchema),
   /** Fetches and decrypts a backup if necessary. The returned path can be verified and restored for an hour. */
-  open: baseCall.input(backupFetchRequestSchema).output(z.object({ path: z.string() })),
+  open: call({ role: 'admin', ...ownData })
+    .input(backupFetchRequestSchema)
+    .output(z.object({ path: z.string() })),
   /** Deletes a file that `open` or a replay has made, before its hour is over. Ignores any other path. */
-  close: baseCall.input(z.object({ path: localPathSchema })).output(z.void()),
+  close: call({ role: 'admin', ...ownData })
+    .input(z.object({ path: localPathSchema }))
+    .output(z.void()),
   /** Copies a scheduled backup to a new file on the engine's computer. An encrypted backup keeps its keys. */
-  save: baseCall
+  save: call({
+    role: 'admin',
+    whenBehind: 'answered',
+    beforeUpgrade: 'allowed',
+    rereads: 'allHosts',
+    namesBackup: true,
+  })
     .input(
       backupFetchRequestSchema.omit({ identity: true }).extend({ to: localPathSchema, recipients: recipientsSchema }),
     )

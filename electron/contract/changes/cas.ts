@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import { revokedCertificateSchema } from '../../../cluster-node/shared/contract/cluster/trust.ts';
-import { baseCall } from '../model/call.ts';
+import { call, ownData } from '../model/call.ts';
 import { clusterIdSchema, nameSchema } from '../model/model.ts';
 import { decodeText } from '../basics/text-file.ts';
 import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
@@ -91,13 +91,21 @@ export type CaImportRequest = z.infer<typeof importSchema>;
 const clusterSchema = z.object({ clusterId: clusterIdSchema });
 
 export const caCalls = {
-  list: baseCall.output(z.array(storedCaSchema)),
+  list: call({ role: 'operator', ...ownData }).output(z.array(storedCaSchema)),
   /** Creates a local key, and returns a signing request (PKCS #10) for it. A repeated call keeps the key. */
-  request: baseCall.input(requestSchema).output(z.object({ request: z.string() })),
+  request: call({ role: 'admin', ...ownData })
+    .input(requestSchema)
+    .output(z.object({ request: z.string() })),
   /** Stores an intermediate CA, after testing a certificate signed with it. */
-  add: baseCall.input(importSchema).output(storedCaSchema),
+  add: call({ role: 'admin', ...ownData })
+    .input(importSchema)
+    .output(storedCaSchema),
   /** Deletes an intermediate CA and its key. Clusters that use it have their own copy. */
-  remove: baseCall.input(z.object({ name: nameSchema })).output(z.void()),
+  remove: call({ role: 'admin', ...ownData })
+    .input(z.object({ name: nameSchema }))
+    .output(z.void()),
   /** Reads only this computer's files, and contacts no node. */
-  ofCluster: baseCall.input(clusterSchema).output(clusterTrustSchema),
+  ofCluster: call({ role: 'operator', whenBehind: 'refused', beforeUpgrade: 'refused' })
+    .input(clusterSchema)
+    .output(clusterTrustSchema),
 };

@@ -1,6 +1,6 @@
 /** Calls that write a cluster as a file, and bring a cluster to what a file says. */
 import * as z from 'zod';
-import { baseCall } from '../model/call.ts';
+import { call, ownData } from '../model/call.ts';
 import { MAX_CLUSTER_FILE_CHARACTERS } from './cluster-file-format.ts';
 import { clusterPlanSchema } from './clusters.ts';
 import { membershipPreviewSchema } from './members.ts';
@@ -67,11 +67,15 @@ export function describeSecretFiles({ secretFiles = [] }: ClusterFilePlan): stri
 /** Calls that read a file fail with `badClusterFile`. */
 export const clusterFileCalls = {
   /** The wanted state as YAML, without secrets. Contacts no host. */
-  write: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(z.object({ text: z.string() })),
+  write: call({ role: 'admin', whenBehind: 'refused', beforeUpgrade: 'refused' })
+    .input(z.object({ clusterId: clusterIdSchema }))
+    .output(z.object({ text: z.string() })),
   /**
    * Adds the file's hosts that the fleet lacks, and trusts the keys whose fingerprints the file gives. Returns those of
    * them that wait for an answer about their key or login. A host that cannot be reached, or has another key, is not
    * added, and the call fails.
    */
-  addHosts: baseCall.input(clusterFileInputSchema).output(z.object({ waiting: z.array(hostViewSchema) })),
+  addHosts: call({ role: 'admin', ...ownData })
+    .input(clusterFileInputSchema)
+    .output(z.object({ waiting: z.array(hostViewSchema) })),
 };

@@ -8,7 +8,7 @@ import {
   encryptedCaKeySchema,
   clusterRecordStatusSchema,
 } from './adoption.ts';
-import { baseCall, optionalWhySchema } from '../model/call.ts';
+import { call, optionalWhySchema, ownData } from '../model/call.ts';
 import { certificateFilesSchema } from './cas.ts';
 import { hostNetworkSchema } from '../model/host-network.ts';
 import { clusterIdSchema, folderSchema, hostIdSchema, nameSchema, installModeSchema } from '../model/model.ts';
@@ -116,33 +116,43 @@ export const applyRequestSchema = z.object({
 
 export const clusterCalls = {
   /** Sets the desired timeouts and settings. They take effect with the next apply. */
-  configure: baseCall.input(configureRequestSchema).output(configuredSettingsSchema),
+  configure: call({ role: 'admin', whenBehind: 'answered', beforeUpgrade: 'refused', rereads: 'allHosts' })
+    .input(configureRequestSchema)
+    .output(configuredSettingsSchema),
   /** Endpoints and certificate files for etcd clients. The files are on the engine's computer. With `user`, issues a certificate in that name. */
-  access: baseCall.input(z.object({ clusterId: clusterIdSchema, user: certificateUserSchema.optional() })).output(
-    z.object({
-      endpoints: z.array(z.string()),
-      tls: z.object({ ca: z.string(), cert: z.string(), key: z.string() }).nullable(),
-    }),
-  ),
+  access: call({ role: 'admin', whenBehind: 'refused', beforeUpgrade: 'refused', rereads: 'allHosts' })
+    .input(z.object({ clusterId: clusterIdSchema, user: certificateUserSchema.optional() }))
+    .output(
+      z.object({
+        endpoints: z.array(z.string()),
+        tls: z.object({ ca: z.string(), cert: z.string(), key: z.string() }).nullable(),
+      }),
+    ),
   /** Who is changing the cluster now, and whether this console knows the last change. Changes nothing. */
-  shared: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(clusterRecordStatusSchema),
+  shared: call({ role: 'viewer', whenBehind: 'answered', beforeUpgrade: 'allowed', rereads: 'allHosts' })
+    .input(z.object({ clusterId: clusterIdSchema }))
+    .output(clusterRecordStatusSchema),
   /** Shows what `adopt` would take over. Changes nothing in this console or on the hosts. */
-  previewAdoption: baseCall.input(adoptionRequestSchema).output(clusterAdoptionSchema),
+  previewAdoption: call({ role: 'admin', whenBehind: 'answered', beforeUpgrade: 'allowed', rereads: 'allHosts' })
+    .input(adoptionRequestSchema)
+    .output(clusterAdoptionSchema),
   /**
    * Adds the cluster and its hosts to this fleet. `digest` identifies the record that was shown, and the call is
    * refused if that record has changed. Changes nothing on any host.
    */
-  adopt: baseCall.input(adoptionRequestSchema.extend({ digest: z.string() })).output(clusterAdoptionSchema),
+  adopt: call({ role: 'admin', whenBehind: 'answered', beforeUpgrade: 'allowed', rereads: 'allHosts' })
+    .input(adoptionRequestSchema.extend({ digest: z.string() }))
+    .output(clusterAdoptionSchema),
   /** The authority's private key for another console, encrypted with the passphrase. */
-  exportKeys: baseCall
+  exportKeys: call({ role: 'admin', whenBehind: 'answered', beforeUpgrade: 'allowed', rereads: 'allHosts' })
     .input(z.object({ clusterId: clusterIdSchema, passphrase: passphraseSchema }))
     .output(z.object({ sealed: encryptedCaKeySchema, authority: z.string() })),
   /** The result of `exportKeys` is in a file now, so this computer no longer has the only copy of that key. */
-  noteKeysSaved: baseCall
+  noteKeysSaved: call({ role: 'admin', whenBehind: 'answered', beforeUpgrade: 'allowed', rereads: 'allHosts' })
     .input(z.object({ clusterId: clusterIdSchema, authority: z.string().max(200) }))
     .output(z.void()),
   /** Works before and after adopting the cluster. */
-  importKeys: baseCall
+  importKeys: call({ role: 'admin', ...ownData })
     .input(z.object({ sealed: encryptedCaKeySchema, passphrase: z.string().max(1000) }))
     .output(z.object({ clusterId: clusterIdSchema, name: nameSchema, authority: z.string() })),
 };

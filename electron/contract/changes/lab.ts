@@ -1,7 +1,7 @@
 /** The lab: SSH hosts on this computer that Synod creates. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { baseCall } from '../model/call.ts';
+import { call, fromHosts, ownData } from '../model/call.ts';
 import { clusterIdSchema } from '../model/model.ts';
 import { operationStartedSchema } from '../state/operations.ts';
 
@@ -17,14 +17,20 @@ export const labStatusSchema = z.object({
 });
 
 export const labCalls = {
-  status: baseCall.output(labStatusSchema),
+  status: call({ role: 'admin', ...ownData }).output(labStatusSchema),
   /** Creates lab hosts, adds them to the fleet and creates a cluster on them. */
-  createTrialCluster: baseCall
+  createTrialCluster: call({ role: 'admin', ...ownData })
     .input(z.object({ nodes: z.number().int().min(1).max(9) }))
     .output(operationStartedSchema),
-  up: baseCall.input(z.object({ hosts: z.number().int().min(1).max(9) })).output(operationStartedSchema),
+  up: call({ role: 'admin', ...ownData })
+    .input(z.object({ hosts: z.number().int().min(1).max(9) }))
+    .output(operationStartedSchema),
   /** Writes and reads a few keys of a lab cluster until the caller cancels or the cluster is destroyed. Yields once, at the start. */
-  load: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(eventIterator(z.null())),
+  load: call({ role: 'admin', ...fromHosts })
+    .input(z.object({ clusterId: clusterIdSchema }))
+    .output(eventIterator(z.null())),
   /** Deletes the lab's hosts with their nodes and data. */
-  down: baseCall.input(z.object({ confirm: z.literal('lab') })).output(operationStartedSchema),
+  down: call({ role: 'admin', ...ownData })
+    .input(z.object({ confirm: z.literal('lab') }))
+    .output(operationStartedSchema),
 };

@@ -1,6 +1,6 @@
 /** Input for checking hosts before nodes are created on them. */
 import * as z from 'zod';
-import { baseCall } from '../model/call.ts';
+import { call, ownData } from '../model/call.ts';
 import { hostCheckResultSchema, linkCheckResultSchema } from './checks.ts';
 import { hostIdSchema, hostViewSchema } from '../model/model.ts';
 
@@ -32,14 +32,16 @@ export type HostFixRequest = z.infer<typeof hostFixRequestSchema>;
 
 /** In the contract's group `hosts`. */
 export const preflightCalls = {
-  check: baseCall
+  check: call({ role: 'operator', ...ownData })
     .input(z.object({ hostId: hostIdSchema }))
     .output(z.object({ host: hostViewSchema, items: z.array(hostCheckResultSchema) })),
   /** Checks several hosts, compares them, and tests the connections between them on a cluster's ports. */
-  preflight: baseCall.input(preflightRequestSchema).output(
-    z.object({
-      hosts: z.array(z.object({ host: hostViewSchema, items: z.array(hostCheckResultSchema) })),
-      links: z.array(linkCheckResultSchema),
-    }),
-  ),
+  preflight: call({ role: 'admin', ...ownData })
+    .input(preflightRequestSchema)
+    .output(
+      z.object({
+        hosts: z.array(z.object({ host: hostViewSchema, items: z.array(hostCheckResultSchema) })),
+        links: z.array(linkCheckResultSchema),
+      }),
+    ),
 };

@@ -11,7 +11,7 @@ import {
   revisionBumpSchema,
   DEFAULT_REVISION_BUMP,
 } from './backup.ts';
-import { baseCall } from '../model/call.ts';
+import { call, ownData } from '../model/call.ts';
 import { clusterIdSchema, nameSchema } from '../model/model.ts';
 import { changePreviewSchema } from './preview.ts';
 import { lastRehearsalsSchema, restoreRehearsalSchema } from './rehearsal.ts';
@@ -148,10 +148,18 @@ export const restoreCalls = {
    * Builds a point-in-time backup from a destination, on the engine's computer. It changes no host, and stops when its
    * caller disconnects. If `into` has an unfinished restore to this point, it returns that restore's data.
    */
-  replay: baseCall.input(replayRequestSchema).output(eventIterator(replayEventSchema)),
+  replay: call({ role: 'admin', whenBehind: 'refused', beforeUpgrade: 'refused', rereads: 'allHosts' })
+    .input(replayRequestSchema)
+    .output(eventIterator(replayEventSchema)),
   /** Replays the latest recovery point of a destination, and keeps no data. It stops when its caller leaves. */
-  rehearse: baseCall.input(rehearsalRequestSchema).output(eventIterator(rehearsalEventSchema)),
-  lastRehearsals: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(lastRehearsalsSchema),
+  rehearse: call({ role: 'admin', whenBehind: 'refused', beforeUpgrade: 'refused', rereads: 'allHosts' })
+    .input(rehearsalRequestSchema)
+    .output(eventIterator(rehearsalEventSchema)),
+  lastRehearsals: call({ role: 'viewer', ...ownData })
+    .input(z.object({ clusterId: clusterIdSchema }))
+    .output(lastRehearsalsSchema),
   /** Asks the hosts which data of earlier generations they keep. */
-  setAside: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(setAsideDataSchema),
+  setAside: call({ role: 'operator', whenBehind: 'answered', beforeUpgrade: 'refused', rereads: 'allHosts' })
+    .input(z.object({ clusterId: clusterIdSchema }))
+    .output(setAsideDataSchema),
 };

@@ -1,5 +1,6 @@
 /** What a change may cost, and what an operator has accepted. Only the engine's runner compares the two. */
 import * as z from 'zod';
+import type { Role } from '../model/person.ts';
 import { consentSchema } from './consent.ts';
 import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
@@ -32,6 +33,14 @@ export const riskSchema = z.object({
   isPossible: z.literal(true).optional(),
 });
 export type Risk = z.infer<typeof riskSchema>;
+
+/** The command line accepts these with `--yes`. Each of the others has an option of its own. */
+const ORDINARY_RISKS: ReadonlySet<Risk['kind']> = new Set(['interruption', 'consequence', 'deletion']);
+
+/** The least role that may accept all these risks. */
+export function roleForRisks(risks: readonly Pick<Risk, 'kind'>[] = []): Role {
+  return risks.every(({ kind }) => ORDINARY_RISKS.has(kind)) ? 'operator' : 'admin';
+}
 
 export const acceptedSchema = z.object({
   risks: z

@@ -1,7 +1,8 @@
 /** Drills: a sequence of faults while test clients read and write, and conditions that decide whether it passes. */
 import * as z from 'zod';
-import { baseCall } from '../model/call.ts';
+import { call, type CallRules, ownData } from '../model/call.ts';
 import { clusterIdSchema, operationIdSchema } from '../model/model.ts';
+import { roleSchema } from '../model/person.ts';
 import { operationStartedSchema } from '../state/operations.ts';
 import { objectionsSchema } from '../changes/preview.ts';
 
@@ -131,6 +132,8 @@ const drillPreviewSchema = objectionsSchema.extend({
   stopsWrites: z.string().nullable(),
   /** Says which step deletes a node, so that it needs `confirmName`. null: none does. */
   deletesData: z.string().nullable(),
+  /** The least role that may run or save this drill. */
+  role: roleSchema,
   /** The load's rate and value size, if the file sets a load. */
   load: z.string().optional(),
   /** Which steps disturb the network in the kernel, and which inside the node: a sentence for each. */
@@ -367,16 +370,21 @@ const liveDrillSchema = drillMetricsSchema.pick({ writes: true, errors: true, wr
 });
 export type LiveDrill = z.infer<typeof liveDrillSchema>;
 
+/** The engine also refuses a drill whose file needs more than the caller's role: see the preview's `role`. */
+function rulesOfDrill({ allowCommands = false, folder }: DrillRequest): Pick<CallRules, 'role'> {
+  return { role: allowCommands || folder !== undefined ? 'admin' : 'operator' };
+}
+
 const ofRun = z.object({ operationId: operationIdSchema });
 
 export const drillCalls = {
   /** The drills that come with Synod, then the saved ones. */
-  list: baseCall.output(z.array(libraryDrillSchema)),
+  list: call({ role: 'operator', ...ownData }).output(z.array(libraryDrillSchema)),
   /**
    * Saves a valid drill under the name in its text. Overwrites a saved drill only if `replace` is set, or if the saved
    * text still equals `seen`.
    */
-  save: baseCall
+  save: call({ role: 'operator', ...ownData })
     .input(
       drillInputSchema
         .pick({ text: true, source: true })
@@ -384,18 +392,34 @@ export const drillCalls = {
     )
     .output(libraryDrillSchema),
   /** Deletes a saved drill. Its reports stay. */
-  delete: baseCall.input(z.object({ name: z.string().max(500) })).output(libraryDrillSchema),
+  delete: call({ role: 'operator', ...ownData })
+    .input(z.object({ name: z.string().max(500) }))
+    .output(libraryDrillSchema),
   /** Asks the hosts which commands of `run` steps are still in effect, and adds these to the clusters' faults. */
-  findCommands: baseCall.output(z.null()),
-  grammar: baseCall.output(grammarSchema),
-  check: baseCall.input(drillInputSchema).output(drillPreviewSchema),
-  run: baseCall.input(drillRequestSchema).output(operationStartedSchema),
+  findCommands: call({ role: 'operator', ...ownData }).output(z.null()),
+  grammar: call({ role: 'operator', ...ownData }).output(grammarSchema),
+  check: call({ role: 'operator', whenBehind: 'refused', beforeUpgrade: 'refused', isPreview: true })
+    .input(drillInputSchema)
+    .output(drillPreviewSchema),
+  run: call({ role: 'operator', whenBehind: 'refused', beforeUpgrade: 'refused', forInput: rulesOfDrill })
+    .input(drillRequestSchema)
+    .output(operationStartedSchema),
   /** Runs the drill in the simulator. No host is touched. */
-  simulate: baseCall.input(simulationRequestSchema).output(drillPredictionSchema),
+  simulate: call({ role: 'operator', whenBehind: 'refused', beforeUpgrade: 'refused' })
+    .input(simulationRequestSchema)
+    .output(drillPredictionSchema),
   /** null: the drill's clients are not running. */
-  live: baseCall.input(ofRun).output(liveDrillSchema.nullable()),
+  live: call({ role: 'viewer', ...ownData })
+    .input(ofRun)
+    .output(liveDrillSchema.nullable()),
   /** Newest first. Only the last 100 are kept. */
-  reports: baseCall.input(z.object({ clusterId: clusterIdSchema.nullable() })).output(z.array(listedRunSchema)),
-  report: baseCall.input(ofRun).output(drillReportSchema),
-  page: baseCall.input(ofRun).output(drillPageSchema),
+  reports: call({ role: 'viewer', ...ownData })
+    .input(z.object({ clusterId: clusterIdSchema.nullable() }))
+    .output(z.array(listedRunSchema)),
+  report: call({ role: 'viewer', ...ownData })
+    .input(ofRun)
+    .output(drillReportSchema),
+  page: call({ role: 'viewer', ...ownData })
+    .input(ofRun)
+    .output(drillPageSchema),
 };

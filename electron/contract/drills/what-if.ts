@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { paxosTimingBounds } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { pluralize, formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { baseCall } from '../model/call.ts';
+import { call, fromHosts } from '../model/call.ts';
 import { explainIncidentRequestSchema } from '../incidents/causes.ts';
 import { drillInputSchema, MAX_SIMULATED_NODES } from './drills.ts';
 import { nameSchema } from '../model/model.ts';
@@ -163,9 +163,11 @@ export type WhatIfRequest = z.infer<typeof whatIfRequestSchema>;
 
 export const whatIfCalls = {
   /** Writes a drill from the causes of a period. Nothing is saved or run. */
-  imitate: baseCall
+  imitate: call({ role: 'operator', ...fromHosts })
     .input(z.object({ period: explainIncidentRequestSchema, incidentId: z.number().int().min(0).nullable() }))
     .output(incidentDrillSchema),
   /** Simulates the drill on the cluster as it is, and on each variant. No host is touched. */
-  whatIf: baseCall.input(whatIfRequestSchema).output(whatIfResultSchema),
+  whatIf: call({ role: 'operator', whenBehind: 'refused', beforeUpgrade: 'refused' })
+    .input(whatIfRequestSchema)
+    .output(whatIfResultSchema),
 };

@@ -1,6 +1,6 @@
 /** Calls that add, change, check and remove hosts. */
 import * as z from 'zod';
-import { baseCall } from '../model/call.ts';
+import { call, ownData } from '../model/call.ts';
 import { hostRemovalPreviewSchema, hostRemovalSchema } from './host-removal.ts';
 import { labelsChangeSchema } from '../model/labels.ts';
 import { sshConfigHostSchema, jumpHostsInputSchema, sshTransportSchema } from '../model/login.ts';
@@ -8,11 +8,15 @@ import { failureSchema, hostInputSchema, hostIdSchema, hostViewSchema } from '..
 
 export const hostCalls = {
   /** Adds the host and connects to it. If its host key is unknown, it stays `hostKeyUnknown` until `trustKey`. */
-  add: baseCall.input(hostInputSchema).output(hostViewSchema),
+  add: call({ role: 'admin', ...ownData })
+    .input(hostInputSchema)
+    .output(hostViewSchema),
   /** `fingerprint` must equal the one that the host offered. */
-  trustKey: baseCall.input(z.object({ hostId: hostIdSchema, fingerprint: z.string() })).output(hostViewSchema),
+  trustKey: call({ role: 'admin', ...ownData })
+    .input(z.object({ hostId: hostIdSchema, fingerprint: z.string() }))
+    .output(hostViewSchema),
   /** Reconnects with the new settings; omitted ones stay. `via` null: the jump hosts in the SSH configuration. */
-  setConnection: baseCall
+  setConnection: call({ role: 'admin', ...ownData })
     .input(
       z.object({
         hostId: hostIdSchema,
@@ -22,9 +26,11 @@ export const hostCalls = {
     )
     .output(hostViewSchema),
   /** Contacts no host. A node whose site has changed learns of it with its cluster's next apply. */
-  label: baseCall.input(z.object({ hostId: hostIdSchema, labels: labelsChangeSchema })).output(hostViewSchema),
+  label: call({ role: 'admin', ...ownData })
+    .input(z.object({ hostId: hostIdSchema, labels: labelsChangeSchema }))
+    .output(hostViewSchema),
   /** Password or passphrase. The engine keeps it in memory only. */
-  provideSecret: baseCall
+  provideSecret: call({ role: 'admin', ...ownData })
     .input(
       z.object({
         hostId: hostIdSchema,
@@ -36,13 +42,21 @@ export const hostCalls = {
     )
     .output(hostViewSchema),
   /** The SSH configuration's settings for this name. A name that is not in it counts as an address. */
-  resolve: baseCall.input(z.object({ alias: z.string().min(1).max(253) })).output(sshConfigHostSchema),
+  resolve: call({ role: 'admin', ...ownData })
+    .input(z.object({ alias: z.string().min(1).max(253) }))
+    .output(sshConfigHostSchema),
   /** The hosts in the SSH configuration, without patterns. */
-  listConfigured: baseCall.output(z.array(sshConfigHostSchema)),
+  listConfigured: call({ role: 'admin', ...ownData }).output(z.array(sshConfigHostSchema)),
   /** The hosts that `listConfigured` leaves out, because their entry cannot be used. */
-  listUnreadable: baseCall.output(z.array(z.object({ alias: z.string(), failure: failureSchema }))),
+  listUnreadable: call({ role: 'admin', ...ownData }).output(
+    z.array(z.object({ alias: z.string(), failure: failureSchema })),
+  ),
   /** Asks the host for its nodes. Changes nothing. */
-  previewRemoval: baseCall.input(z.object({ hostId: hostIdSchema })).output(hostRemovalPreviewSchema),
+  previewRemoval: call({ role: 'admin', whenBehind: 'answered', beforeUpgrade: 'allowed', rereads: 'allHosts' })
+    .input(z.object({ hostId: hostIdSchema }))
+    .output(hostRemovalPreviewSchema),
   /** Refused while the host carries a cluster's node, unless the host is gone for good. */
-  remove: baseCall.input(hostRemovalSchema).output(z.object({ removed: z.boolean() })),
+  remove: call({ role: 'admin', whenBehind: 'answered', beforeUpgrade: 'allowed', rereads: 'allHosts' })
+    .input(hostRemovalSchema)
+    .output(z.object({ removed: z.boolean() })),
 };

@@ -1,6 +1,6 @@
 /** Hosts in an Ansible inventory. The engine returns only their labels, addresses and SSH login, and never a password. */
 import * as z from 'zod';
-import { baseCall } from '../model/call.ts';
+import { call, ownData } from '../model/call.ts';
 import { labelKeySchema, MAX_HOST_LABELS } from '../model/labels.ts';
 import { sshConfigHostSchema, jumpHostsInputSchema } from '../model/login.ts';
 import { failureSchema, hostAddressSchema } from '../model/model.ts';
@@ -78,5 +78,7 @@ export type InventoryView = z.infer<typeof inventoryViewSchema>;
 
 export const inventoryCalls = {
   /** Runs nothing of the inventory, and contacts no host. Fails with `badInventory`. */
-  readInventory: baseCall.input(inventoryRequestSchema).output(inventoryViewSchema),
+  readInventory: call({ role: 'admin', ...ownData })
+    .input(inventoryRequestSchema)
+    .output(inventoryViewSchema),
 };

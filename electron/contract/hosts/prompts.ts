@@ -1,17 +1,17 @@
 /** Questions to the operator that a login or a command waits for. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { baseCall } from '../model/call.ts';
+import { call, ownData } from '../model/call.ts';
 import { operatorPromptSchema } from '../model/login.ts';
 
 export const promptCalls = {
   /** Open questions to the operator, now and after each change. While no client watches, the engine asks nothing. */
-  watch: baseCall.output(eventIterator(z.array(operatorPromptSchema))),
+  watch: call({ role: 'admin', ...ownData }).output(eventIterator(z.array(operatorPromptSchema))),
   /**
    * `answers`: one for each field; null: declined. `keep`: save them in the operating system's keyring, if there is
    * one.
    */
-  answer: baseCall
+  answer: call({ role: 'admin', ...ownData })
     .input(z.object({ promptId: z.string(), answers: z.array(z.string()).nullable(), keep: z.boolean() }))
     .output(z.object({ wasOpen: z.boolean() })),
 };

@@ -1,7 +1,7 @@
 /** A shell on a host, shown in the console. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { baseCall } from '../model/call.ts';
+import { call, ownData } from '../model/call.ts';
 import { failureSchema, hostIdSchema } from '../model/model.ts';
 
 const size = { columns: z.number().int().min(2).max(1000), rows: z.number().int().min(1).max(1000) };
@@ -32,9 +32,17 @@ export type TerminalAck = z.infer<typeof acknowledgementSchema>;
 
 export const terminalCalls = {
   /** Runs the login's shell while the client reads its output. The last event is `ended`. */
-  open: baseCall.input(requestSchema).output(eventIterator(eventSchema)),
-  write: baseCall.input(inputSchema).output(z.void()),
-  resize: baseCall.input(resizeSchema).output(z.void()),
+  open: call({ role: 'admin', ...ownData })
+    .input(requestSchema)
+    .output(eventIterator(eventSchema)),
+  write: call({ role: 'admin', ...ownData })
+    .input(inputSchema)
+    .output(z.void()),
+  resize: call({ role: 'admin', ...ownData })
+    .input(resizeSchema)
+    .output(z.void()),
   /** Confirms how much output was shown. Without it the engine stops sending. */
-  acknowledge: baseCall.input(acknowledgementSchema).output(z.void()),
+  acknowledge: call({ role: 'admin', ...ownData })
+    .input(acknowledgementSchema)
+    .output(z.void()),
 } as const;

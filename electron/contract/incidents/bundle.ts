@@ -5,7 +5,7 @@
 import * as z from 'zod';
 import { migrateBundle, UNTIL_FIRST_ISSUE } from '../migrations/bundle.ts';
 import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { baseCall } from '../model/call.ts';
+import { call, fromHosts } from '../model/call.ts';
 import { incidentExplanationSchema } from './causes.ts';
 import { downsample } from '../monitoring/downsample.ts';
 import { faultPeriodSchema, chartMarkSchema } from '../monitoring/history.ts';
@@ -145,5 +145,7 @@ export type BundleRequest = z.infer<typeof bundleRequestSchema>;
 
 export const bundleCalls = {
   /** Changes nothing on any host. `missing` says what it could not get. */
-  export: baseCall.input(bundleRequestSchema).output(z.object({ base64: z.string(), missing: z.array(z.string()) })),
+  export: call({ role: 'operator', ...fromHosts })
+    .input(bundleRequestSchema)
+    .output(z.object({ base64: z.string(), missing: z.array(z.string()) })),
 };

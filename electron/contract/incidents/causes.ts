@@ -10,7 +10,7 @@ import { probedPathSchema } from '../../../cluster-node/shared/contract/clients/
 import { clientTrafficSchema } from '../../../cluster-node/shared/contract/clients/traffic.ts';
 import { capacitySettingsSchema } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { alarmSchema } from '../../../cluster-node/shared/contract/common/alarms.ts';
-import { baseCall } from '../model/call.ts';
+import { call, ownData } from '../model/call.ts';
 import { clusterKeysViewSchema } from '../model/certificates.ts';
 import { faultPeriodSchema, memberTenureSchema } from '../monitoring/history.ts';
 import { incidentSchema, unixMsSchema } from './incidents.ts';
@@ -264,9 +264,11 @@ export type PostMortem = z.infer<typeof postMortemSchema>;
 
 export const incidentCauseCalls = {
   /** A closed incident's post-mortem is stored. null: the flight records cannot explain this incident. */
-  postMortem: baseCall
+  postMortem: call({ role: 'viewer', ...ownData })
     .input(z.object({ incidentId: z.number().int(), timeZone: explainIncidentRequestSchema.shape.timeZone }))
     .output(postMortemSchema.nullable()),
   /** Reads the flight recorders of the cluster's nodes, running or not. A host that does not answer is named in `notKnown`. */
-  explain: baseCall.input(explainIncidentRequestSchema).output(incidentExplanationSchema),
+  explain: call({ role: 'viewer', ...ownData })
+    .input(explainIncidentRequestSchema)
+    .output(incidentExplanationSchema),
 };

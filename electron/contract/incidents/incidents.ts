@@ -3,7 +3,7 @@ import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
 import { incidentKinds } from '../../../cluster-node/shared/contract/common/conditions.ts';
 import { auditEntrySchema } from '../state/audit.ts';
-import { optionalClusterInputSchema, baseCall } from '../model/call.ts';
+import { call, optionalClusterInputSchema, ownData } from '../model/call.ts';
 import { jsonDiffSchema } from '../basics/json-diff.ts';
 import { membershipPeriodSchema, type MemberTenure } from '../monitoring/history.ts';
 import { journalEntrySchema } from '../monitoring/journal.ts';
@@ -198,23 +198,35 @@ export function concernsCluster(
 
 export const incidentCalls = {
   /** Newest first. Before answering, searches the nodes' recordings for periods that the engine did not observe. */
-  list: baseCall.input(optionalClusterInputSchema).output(z.array(incidentSchema)),
+  list: call({ role: 'viewer', ...ownData })
+    .input(optionalClusterInputSchema)
+    .output(z.array(incidentSchema)),
   /** Newest first for each cluster. */
-  unsearched: baseCall.output(z.array(unsearchedPeriodSchema)),
+  unsearched: call({ role: 'viewer', ...ownData }).output(z.array(unsearchedPeriodSchema)),
   /** The known incidents, now and after each change. Read it with `fromJsonDiffs`. */
-  changes: baseCall.output(eventIterator(jsonDiffSchema)),
-  markRead: baseCall.input(z.object({ upToIncidentId: z.number().int() })).output(z.void()),
+  changes: call({ role: 'viewer', ...ownData }).output(eventIterator(jsonDiffSchema)),
+  markRead: call({ role: 'viewer', ...ownData })
+    .input(z.object({ upToIncidentId: z.number().int() }))
+    .output(z.void()),
   /**
    * The incidents that began or ended since any caller last asked. This way only one window shows each notification.
    */
-  takeNotifications: baseCall.output(z.array(incidentSchema)),
-  thresholds: baseCall.output(incidentThresholdsSchema),
-  setThresholds: baseCall.input(incidentThresholdsSchema).output(incidentThresholdsSchema),
-  addNote: baseCall
+  takeNotifications: call({ role: 'viewer', ...ownData }).output(z.array(incidentSchema)),
+  thresholds: call({ role: 'viewer', ...ownData }).output(incidentThresholdsSchema),
+  setThresholds: call({ role: 'admin', ...ownData })
+    .input(incidentThresholdsSchema)
+    .output(incidentThresholdsSchema),
+  addNote: call({ role: 'operator', ...ownData })
     .input(incidentNoteSchema.omit({ noteId: true, who: true }).extend({ text: z.string().trim().min(1).max(2000) }))
     .output(incidentNoteSchema),
-  removeNote: baseCall.input(incidentNoteSchema.pick({ noteId: true })).output(z.void()),
-  activity: baseCall.input(clusterPeriodSchema).output(periodActivitySchema),
+  removeNote: call({ role: 'operator', ...ownData })
+    .input(incidentNoteSchema.pick({ noteId: true }))
+    .output(z.void()),
+  activity: call({ role: 'viewer', ...ownData })
+    .input(clusterPeriodSchema)
+    .output(periodActivitySchema),
   /** The logs of the cluster's nodes and the journals of their hosts, merged on the engine's clock. */
-  journal: baseCall.input(clusterPeriodSchema).output(periodJournalSchema),
+  journal: call({ role: 'operator', ...ownData })
+    .input(clusterPeriodSchema)
+    .output(periodJournalSchema),
 };

@@ -9,7 +9,7 @@ import {
 } from '../../../cluster-node/shared/contract/clients/key-changes.ts';
 import { authorName, type RevisionStamp } from '../../../cluster-node/shared/contract/clients/stamp.ts';
 import { pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { baseCall } from '../model/call.ts';
+import { call, fromHosts } from '../model/call.ts';
 import {
   keyPatternsSchema,
   keyPrefixSchema,
@@ -56,12 +56,18 @@ const revisionTimeSchema = sourceSchema.extend({ atUnixMs: z.number().min(0).max
 export type RevisionAtTimeRequest = z.infer<typeof revisionTimeSchema>;
 
 export const keyChangeListCalls = {
-  changes: baseCall.input(changesRequestSchema).output(changeListSchema),
-  activity: baseCall.input(activityRequestSchema).output(writeActivitySchema),
+  changes: call({ role: 'operator', ...fromHosts })
+    .input(changesRequestSchema)
+    .output(changeListSchema),
+  activity: call({ role: 'operator', ...fromHosts })
+    .input(activityRequestSchema)
+    .output(writeActivitySchema),
   /** The revision that the cluster had at a time. Fails with `noSuchRevision` if that is not known. */
-  revisionAt: baseCall.input(revisionTimeSchema).output(kvReadResultSchema),
+  revisionAt: call({ role: 'operator', ...fromHosts })
+    .input(revisionTimeSchema)
+    .output(kvReadResultSchema),
   /** The progress of loading the archived log for a waiting call. null: no call is waiting. */
-  archiveProgress: baseCall
+  archiveProgress: call({ role: 'operator', ...fromHosts })
     .input(sourceSchema.pick({ clusterId: true }))
     .output(z.object({ text: z.string(), fraction: z.number().nullable() }).nullable()),
 };

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { revokeClientLeasesCall } from '../../../cluster-node/shared/contract/clients/console-writes.ts';
 import { leaseGrantorFilterSchema, inspectionCalls } from '../../../cluster-node/shared/contract/clients/inspection.ts';
-import { baseCall } from '../model/call.ts';
+import { call, fromHosts } from '../model/call.ts';
 import { keyWriteRequestSchema } from './kv.ts';
 import { clusterIdSchema } from '../model/model.ts';
 import { changePreviewSchema } from '../changes/preview.ts';
@@ -40,11 +40,15 @@ const stepSchema = keyWriteRequestSchema
 export type LeaseRevocationStep = z.infer<typeof stepSchema>;
 
 export const clientLeaseCalls = {
-  previewRevokeBy: baseCall.input(questionSchema).output(revocationPreviewSchema),
+  previewRevokeBy: call({ role: 'admin', ...fromHosts })
+    .input(questionSchema)
+    .output(revocationPreviewSchema),
   /**
    * Revokes one batch. It is safe to repeat. The last step fails with `consentOutdated` if previewed leases were kept.
    */
-  revokeBy: baseCall.input(stepSchema).output(progressSchema),
+  revokeBy: call({ role: 'admin', ...fromHosts })
+    .input(stepSchema)
+    .output(progressSchema),
 };
 
 /** Revokes batch after batch. A caller that stops iterating stops the revocation between two batches. */

@@ -1,7 +1,7 @@
 /** The calls behind export and import of keys. They carry pages; key-transfer.ts makes and reads the file. */
 import * as z from 'zod';
 import { leaseIdSchema, MAX_INSPECTION_PAGE_BYTES } from '../../../cluster-node/shared/contract/clients/inspection.ts';
-import { baseCall } from '../model/call.ts';
+import { call, fromHosts } from '../model/call.ts';
 import { keyCursorSchema } from './key-search.ts';
 import {
   keyWriteRequestSchema,
@@ -82,9 +82,15 @@ export type KeyImportResult = z.infer<typeof importResultSchema>;
 
 export const keyImportExportCalls = {
   /** Ask for later pages at the revision of the first. */
-  export: baseCall.input(exportRequestSchema).output(exportPageSchema),
+  export: call({ role: 'operator', ...fromHosts })
+    .input(exportRequestSchema)
+    .output(exportPageSchema),
   /** Changes nothing. */
-  previewImport: baseCall.input(batchSchema).output(importComparisonSchema),
+  previewImport: call({ role: 'admin', ...fromHosts })
+    .input(batchSchema)
+    .output(importComparisonSchema),
   /** Writes no lease. A failure says how far the import got. Keys that have the value already are not written again. */
-  import: baseCall.input(importBatchSchema).output(importResultSchema),
+  import: call({ role: 'admin', ...fromHosts })
+    .input(importBatchSchema)
+    .output(importResultSchema),
 };

@@ -1,7 +1,7 @@
 /** The versions of a key. */
 import * as z from 'zod';
 import { keyVersionSchema } from '../../../cluster-node/shared/contract/clients/inspection.ts';
-import { baseCall } from '../model/call.ts';
+import { call, fromHosts } from '../model/call.ts';
 import {
   archiveAccessSchema,
   keyWriteRequestSchema,
@@ -72,8 +72,14 @@ export function keyRestoreLeaseWarnings(
 }
 
 export const keyHistoryCalls = {
-  versions: baseCall.input(versionsRequestSchema).output(keyVersionsSchema),
-  diff: baseCall.input(diffRequestSchema).output(valueDiffSchema),
+  versions: call({ role: 'operator', ...fromHosts })
+    .input(versionsRequestSchema)
+    .output(keyVersionsSchema),
+  diff: call({ role: 'operator', ...fromHosts })
+    .input(diffRequestSchema)
+    .output(valueDiffSchema),
   /** Fails like `put`. The key keeps its present lease, so a deleted key comes back without one. */
-  restore: baseCall.input(keyRestoreSchema).output(keyWriteResultSchema),
+  restore: call({ role: 'admin', ...fromHosts })
+    .input(keyRestoreSchema)
+    .output(keyWriteResultSchema),
 };

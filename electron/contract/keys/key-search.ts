@@ -1,7 +1,7 @@
 /** Queries for which a node scans all keys of a prefix. */
 import * as z from 'zod';
 import { MAX_LISTED_KEY_VALUE_BYTES } from '../../../cluster-node/shared/contract/clients/inspection.ts';
-import { baseCall } from '../model/call.ts';
+import { call, fromHosts } from '../model/call.ts';
 import { keyBytes } from '../basics/key-text.ts';
 import { keyPrefixSchema, kvReadRequestSchema, kvReadResultSchema, revisionSchema } from './kv.ts';
 
@@ -52,6 +52,10 @@ export type KeySizes = z.infer<typeof keySizesSchema>;
 
 export const keySearchCalls = {
   /** One answer covers up to 100,000 keys, so it may be empty although there is a `next`. */
-  find: baseCall.input(keySearchSchema).output(keysFoundSchema),
-  sizes: baseCall.input(sizesRequestSchema).output(keySizesSchema),
+  find: call({ role: 'operator', ...fromHosts })
+    .input(keySearchSchema)
+    .output(keysFoundSchema),
+  sizes: call({ role: 'operator', ...fromHosts })
+    .input(sizesRequestSchema)
+    .output(keySizesSchema),
 };

@@ -15,7 +15,7 @@ import {
   writtenUndoOutcomes,
 } from '../../../cluster-node/shared/contract/clients/key-changes.ts';
 import { revisionSpansSchema } from '../../../cluster-node/shared/contract/clients/revision-spans.ts';
-import { baseCall } from '../model/call.ts';
+import { call, fromHosts } from '../model/call.ts';
 import { formatKeyCount } from './change-list.ts';
 import {
   archiveAccessSchema,
@@ -121,9 +121,13 @@ export type KeyUndoStep = z.infer<typeof undoStepSchema>;
 
 export const keyUndoCalls = {
   /** Fails with `noSuchRevision` if the history does not have the state before. */
-  previewUndo: baseCall.input(undoPreviewRequestSchema).output(undoPreviewSchema),
+  previewUndo: call({ role: 'admin', ...fromHosts })
+    .input(undoPreviewRequestSchema)
+    .output(undoPreviewSchema),
   /** One step, with at most one transaction. It is safe to repeat. A failure says how far the undo got. */
-  undo: baseCall.input(undoStepSchema).output(undoProgressSchema),
+  undo: call({ role: 'admin', ...fromHosts })
+    .input(undoStepSchema)
+    .output(undoProgressSchema),
 };
 
 /** Runs the steps in order. A caller that stops iterating stops the undo between two steps. */

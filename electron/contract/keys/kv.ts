@@ -6,7 +6,7 @@ import {
   keyPatternProblem,
   TOO_MANY_PATTERNS_MESSAGE,
 } from '../../../cluster-node/shared/contract/clients/key-selection.ts';
-import { baseCall } from '../model/call.ts';
+import { call, fromHosts } from '../model/call.ts';
 import { keyBytes } from '../basics/key-text.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from '../model/model.ts';
 
@@ -129,12 +129,20 @@ export type KeyDeleteRequest = z.infer<typeof keyDeleteSchema>;
 export const keyWriteResultSchema = z.object({ revision: revisionSchema });
 
 export const kvCalls = {
-  list: baseCall.input(keyListRequestSchema).output(keyListSchema),
-  get: baseCall.input(keyReadRequestSchema).output(keyReadSchema),
+  list: call({ role: 'operator', ...fromHosts })
+    .input(keyListRequestSchema)
+    .output(keyListSchema),
+  get: call({ role: 'operator', ...fromHosts })
+    .input(keyReadRequestSchema)
+    .output(keyReadSchema),
   /**
    * `put` and `delete` change a key only if it is still as the operator saw it, and fail with `changedSince` otherwise.
    * `changeUnknown`: the change may have happened. After any other failure nothing was changed.
    */
-  put: baseCall.input(keyPutSchema).output(keyWriteResultSchema),
-  delete: baseCall.input(keyDeleteSchema).output(keyWriteResultSchema),
+  put: call({ role: 'admin', ...fromHosts })
+    .input(keyPutSchema)
+    .output(keyWriteResultSchema),
+  delete: call({ role: 'admin', ...fromHosts })
+    .input(keyDeleteSchema)
+    .output(keyWriteResultSchema),
 };

@@ -9,7 +9,7 @@ import {
   MAX_LISTED_LOCK_WAITERS,
 } from '../../../cluster-node/shared/contract/clients/inspection.ts';
 import { authorName } from '../../../cluster-node/shared/contract/clients/stamp.ts';
-import { baseCall } from '../model/call.ts';
+import { call, fromHosts } from '../model/call.ts';
 import { clientLeaseCalls } from './client-leases.ts';
 import { keySearchTextSchema } from './key-search.ts';
 import { keyWriteRequestSchema, keyWriteResultSchema, kvReadRequestSchema, kvReadResultSchema } from './kv.ts';
@@ -66,14 +66,22 @@ export const grantorText = ({ grantedBy }: ListedLease): string => (grantedBy ? 
 
 export const leaseCalls = {
   /** Lists leases in the order of their grants, each with one of its keys. `text` must occur in the id or a key. */
-  list: baseCall.input(windowSchema).output(leaseListSchema),
-  get: baseCall.input(leaseRequestSchema).output(leaseReadSchema),
+  list: call({ role: 'operator', ...fromHosts })
+    .input(windowSchema)
+    .output(leaseListSchema),
+  get: call({ role: 'operator', ...fromHosts })
+    .input(leaseRequestSchema)
+    .output(leaseReadSchema),
   /**
    * Revokes a lease and deletes its keys. Fails with `consentOutdated` if the lease has gained a key since the preview.
    * After `changeUnknown`, it may have been revoked.
    */
-  revoke: baseCall.input(leaseRevokeSchema).output(keyWriteResultSchema),
+  revoke: call({ role: 'admin', ...fromHosts })
+    .input(leaseRevokeSchema)
+    .output(keyWriteResultSchema),
   ...clientLeaseCalls,
   /** Locks and elections by name. `text` is in the name. */
-  locks: baseCall.input(lockPageRequestSchema).output(lockListSchema),
+  locks: call({ role: 'operator', ...fromHosts })
+    .input(lockPageRequestSchema)
+    .output(lockListSchema),
 };

@@ -1,7 +1,7 @@
 /** Who may use a cluster: its certificates, users and roles, and whether authentication is on. */
 import * as z from 'zod';
 import { clientSchema } from '../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { baseCall } from '../model/call.ts';
+import { call, fromHosts } from '../model/call.ts';
 import { keySchema, keyPrefixSchema, kvReadRequestSchema } from './kv.ts';
 import { clusterIdSchema, nameSchema } from '../model/model.ts';
 import { changePreviewSchema } from '../changes/preview.ts';
@@ -105,7 +105,11 @@ const certificateSchema = z.object({
 export type ListedCertificate = z.infer<typeof certificateSchema>;
 
 export const userCalls = {
-  get: baseCall.input(kvReadRequestSchema.omit({ revision: true })).output(accessStateSchema),
+  get: call({ role: 'operator', ...fromHosts })
+    .input(kvReadRequestSchema.omit({ revision: true }))
+    .output(accessStateSchema),
   /** Lists the certificate files on the engine's computer. Contacts no node. */
-  certificates: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(z.array(certificateSchema)),
+  certificates: call({ role: 'admin', whenBehind: 'answered', beforeUpgrade: 'refused' })
+    .input(z.object({ clusterId: clusterIdSchema }))
+    .output(z.array(certificateSchema)),
 };

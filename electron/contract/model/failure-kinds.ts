@@ -8,6 +8,7 @@ interface KindsByArea {
   clientApi: 'notSent' | 'unavailable';
   general: 'internal' | 'badInput' | 'busy' | 'stale' | 'unknown' | 'notAsWanted' | 'notAgreed' | 'notConfirmed';
   consent: 'consentOutdated';
+  people: 'notSignedIn' | 'roleNeeded';
   release: 'downgradeNotAccepted' | 'consoleTooOld' | 'upgradeNeeded';
   shell: 'usage' | 'interrupted' | 'unknownOutcome' | 'consoleEnded' | 'engine' | 'engineSilent';
   engine: 'engineOfOtherVersion' | 'stateFolderInUse' | 'stateFolderUnusable';

@@ -25,6 +25,7 @@ import {
   managedChangeStatusSchema,
   recommendedStepSchema,
 } from './diagnoses.ts';
+import { roleSchema } from './person.ts';
 import type { FailureKind } from './failure-kinds.ts';
 import { hostFactsSchema } from './host-facts.ts';
 import { hostNetworkInputSchema, hostNetworkSchema } from './host-network.ts';
@@ -98,6 +99,8 @@ export const failureSchema = z.object({
   exitReason: exitReasonSchema.optional(),
   /** The line of a given file that is wrong, counted from 1. */
   line: z.number().int().optional(),
+  /** Set with `roleNeeded`. */
+  neededRole: roleSchema.optional(),
 });
 export type Failure = z.infer<typeof failureSchema>;
 

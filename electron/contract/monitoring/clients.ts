@@ -1,7 +1,7 @@
 /** Who calls a cluster, and for which keys. Times are on the engine's clock. */
 import * as z from 'zod';
 import { prefixSizesSchema, trafficListsSchema } from '../../../cluster-node/shared/contract/clients/traffic.ts';
-import { baseCall } from '../model/call.ts';
+import { call } from '../model/call.ts';
 import { clusterIdSchema, nodeIdSchema } from '../model/model.ts';
 
 const time = z.number().min(0);
@@ -34,7 +34,11 @@ export type PrefixSizesReport = z.infer<typeof prefixSizesReportSchema>;
 
 export const clientUsageCalls = {
   /** A node that does not answer is named in `notKnown`. */
-  traffic: baseCall.input(trafficQuerySchema).output(trafficReportSchema),
+  traffic: call({ role: 'viewer', whenBehind: 'answered', beforeUpgrade: 'refused' })
+    .input(trafficQuerySchema)
+    .output(trafficReportSchema),
   /** One node, a follower if possible, scans all its keys. */
-  sizes: baseCall.input(ofNodes).output(prefixSizesReportSchema),
+  sizes: call({ role: 'operator', whenBehind: 'answered', beforeUpgrade: 'refused' })
+    .input(ofNodes)
+    .output(prefixSizesReportSchema),
 };

@@ -1,7 +1,7 @@
 /** Queries for the stored history, and the state of its file. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { baseCall } from '../model/call.ts';
+import { call, ownData } from '../model/call.ts';
 import { seriesKeySchema } from './metrics.ts';
 import {
   clusterIdSchema,
@@ -144,17 +144,23 @@ export type HistoryCatalogue = z.infer<typeof historyCatalogueSchema>;
 
 export const historyCalls = {
   /** Everything that has a history, and its metrics. */
-  catalogue: baseCall.output(historyCatalogueSchema),
+  catalogue: call({ role: 'viewer', ...ownData }).output(historyCatalogueSchema),
   /** For each cluster: who its members were, and which parts of its history have yet to arrive. */
-  coverage: baseCall.output(z.array(coverageSchema)),
+  coverage: call({ role: 'viewer', ...ownData }).output(z.array(coverageSchema)),
   /** Any period of the last `HISTORY_RETENTION_DAYS`, in the finest resolution that is still stored. */
-  query: baseCall.input(historyQuerySchema).output(historyBatchSchema),
+  query: call({ role: 'viewer', ...ownData })
+    .input(historyQuerySchema)
+    .output(historyBatchSchema),
   /** The cluster's faults in a period, oldest first. They are kept for 31 days after their end. */
-  faults: baseCall.input(faultPeriodsQuerySchema).output(z.array(faultPeriodSchema)),
+  faults: call({ role: 'viewer', ...ownData })
+    .input(faultPeriodsQuerySchema)
+    .output(z.array(faultPeriodSchema)),
   /** The cluster's latest changes, such as restores, replacements, upgrades and reboots. */
-  marks: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(z.array(chartMarkSchema)),
+  marks: call({ role: 'viewer', ...ownData })
+    .input(z.object({ clusterId: clusterIdSchema }))
+    .output(z.array(chartMarkSchema)),
   /** First the history of the last `windowMs`, then one sample a second. */
-  live: baseCall
+  live: call({ role: 'viewer', ...ownData })
     .input(
       z.object({
         keys: z.array(seriesKeySchema).min(1).max(MAX_SERIES),
@@ -163,12 +169,12 @@ export const historyCalls = {
     )
     .output(eventIterator(seriesBatchSchema)),
   /** Everything stored for a period, as chunks of OpenMetrics text that end with "# EOF". */
-  export: baseCall
+  export: call({ role: 'viewer', ...ownData })
     .input(z.object({ fromUnixMs: z.number().int().min(0), toUnixMs: z.number().int().min(0) }))
     .output(eventIterator(z.string())),
-  status: baseCall.output(historyStatusSchema),
+  status: call({ role: 'viewer', ...ownData }).output(historyStatusSchema),
   /** Sets the Prometheus server that scrapes the nodes, after checking that it answers. null: none. */
-  setPrometheus: baseCall
+  setPrometheus: call({ role: 'admin', ...ownData })
     .input(z.object({ url: prometheusUrlSchema.nullable() }))
     .output(z.object({ version: z.string().nullable() })),
 };

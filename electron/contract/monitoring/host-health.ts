@@ -14,7 +14,7 @@ import {
 import { diskSampleSchema } from '../../../cluster-node/shared/contract/calls/sample.ts';
 import { hostReportSchema } from '../../../cluster-node/shared/contract/host/host-report.ts';
 import { formatBytes, formatPercent } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { baseCall } from '../model/call.ts';
+import { call, ownData } from '../model/call.ts';
 import { jsonDiffSchema } from '../basics/json-diff.ts';
 import { healthSchema } from '../model/diagnoses.ts';
 import { hostIdSchema, nodeIdSchema } from '../model/model.ts';
@@ -141,21 +141,25 @@ export function describeProcessUsage({ resource, amount }: NeighbourProcess): st
 
 export const hostHealthCalls = {
   /** The health of every host. */
-  list: baseCall.output(z.array(hostHealthSummarySchema)),
+  list: call({ role: 'viewer', ...ownData }).output(z.array(hostHealthSummarySchema)),
   /** The result of `list`, now and after each change, at most every two seconds. Read it with `fromJsonDiffs`. */
-  changes: baseCall.output(eventIterator(jsonDiffSchema)),
+  changes: call({ role: 'viewer', ...ownData }).output(eventIterator(jsonDiffSchema)),
   /** One host in detail, with its disks, forecasts and drives. */
-  get: baseCall.input(z.object({ hostId: hostIdSchema })).output(hostHealthSchema),
+  get: call({ role: 'viewer', ...ownData })
+    .input(z.object({ hostId: hostIdSchema }))
+    .output(hostHealthSchema),
   /** The programs that use most CPU, memory and disk, measured over a second. `unknown`: why there is no list. */
-  busiest: baseCall
+  busiest: call({ role: 'viewer', ...ownData })
     .input(z.object({ hostId: hostIdSchema }))
     .output(z.object({ programs: z.array(neighbourProcessSchema), unknown: z.string().nullable() })),
   /** Makes the drives' current values the baseline against which the console and the host's nodes report changes. */
-  acceptDrives: baseCall.input(z.object({ hostId: hostIdSchema })).output(
-    z.object({
-      drives: z.number().int(),
-      /** One sentence for each node that may still compare with the earlier values. */
-      warnings: z.array(z.string()).optional(),
-    }),
-  ),
+  acceptDrives: call({ role: 'admin', ...ownData })
+    .input(z.object({ hostId: hostIdSchema }))
+    .output(
+      z.object({
+        drives: z.number().int(),
+        /** One sentence for each node that may still compare with the earlier values. */
+        warnings: z.array(z.string()).optional(),
+      }),
+    ),
 };

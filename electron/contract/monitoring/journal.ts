@@ -2,7 +2,7 @@
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
 import { processLogEntrySchema, MAX_LOG_PAGE_LINES } from '../../../cluster-node/shared/contract/calls/log-page.ts';
-import { baseCall } from '../model/call.ts';
+import { call, fromHosts } from '../model/call.ts';
 import { clusterIdSchema, hostIdSchema, nodeIdSchema } from '../model/model.ts';
 import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
@@ -70,14 +70,18 @@ export type JournalWatchRequest = z.infer<typeof journalWatchRequestSchema>;
 
 export const journalCalls = {
   /** The newest lines, then new ones once a second. */
-  watch: baseCall.input(journalWatchRequestSchema).output(eventIterator(journalBatchSchema)),
+  watch: call({ role: 'operator', ...fromHosts })
+    .input(journalWatchRequestSchema)
+    .output(eventIterator(journalBatchSchema)),
   /** The lines before or after a position. */
-  page: baseCall.input(journalPageRequestSchema).output(journalBatchSchema),
+  page: call({ role: 'operator', ...fromHosts })
+    .input(journalPageRequestSchema)
+    .output(journalBatchSchema),
 } as const;
 
 /** The group `nodes` of the contract. */
 export const nodeLogCalls = {
-  log: baseCall
+  log: call({ role: 'operator', ...fromHosts })
     .input(z.object({ nodeId: nodeIdSchema, lines: z.number().int().min(1).max(2000) }))
     .output(z.object({ lines: z.array(z.string()) })),
 };

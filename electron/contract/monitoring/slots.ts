@@ -6,7 +6,7 @@ import {
   storedSlotValueSchema,
   slotWindowSchema,
 } from '../../../cluster-node/shared/contract/cluster/stored-slots.ts';
-import { baseCall } from '../model/call.ts';
+import { call } from '../model/call.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from '../model/model.ts';
 
 const slot = z.number().int().min(1);
@@ -98,9 +98,11 @@ export const slotCalls = {
    * What every member has on disk in these slots, and which of them are chosen. Members that do not answer are listed
    * with the reason.
    */
-  window: baseCall.input(slotQuerySchema).output(slotRowsSchema),
+  window: call({ role: 'operator', whenBehind: 'answered', beforeUpgrade: 'refused' })
+    .input(slotQuerySchema)
+    .output(slotRowsSchema),
   /** One slot with its decoded value. */
-  get: baseCall
+  get: call({ role: 'operator', whenBehind: 'answered', beforeUpgrade: 'refused' })
     .input(slotQuerySchema.pick({ clusterId: true }).extend({ slot: z.number().int().min(1) }))
     .output(slotDetailSchema),
 };

@@ -1,6 +1,6 @@
 /** The audit log: who changed what, when and why. */
 import * as z from 'zod';
-import { baseCall } from '../model/call.ts';
+import { call, ownData } from '../model/call.ts';
 import { auditSignatureSchema } from '../model/authors.ts';
 import { stepStateSchema } from '../model/model.ts';
 import { remediesSchema } from '../model/remedies.ts';
@@ -85,7 +85,9 @@ export type AuditQuery = z.input<typeof auditQuerySchema>;
 
 export const auditCalls = {
   /** Newest first. */
-  list: baseCall.input(auditQuerySchema).output(z.array(auditEntrySchema)),
+  list: call({ role: 'viewer', ...ownData })
+    .input(auditQuerySchema)
+    .output(z.array(auditEntrySchema)),
   /** The names in the log, also of clusters that no longer exist. */
-  clusters: baseCall.output(z.array(z.string())),
+  clusters: call({ role: 'viewer', ...ownData }).output(z.array(z.string())),
 };

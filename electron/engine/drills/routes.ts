@@ -1,10 +1,13 @@
 /** Routes the calls about drills and their simulation. */
 import { implement } from '@orpc/server';
-import { drillCalls } from '../../contract/drills/drills.ts';
+import { drillCalls, type DrillInput } from '../../contract/drills/drills.ts';
 import { whatIfCalls } from '../../contract/drills/what-if.ts';
 import type { HostContext } from '../hosts/registry/context.ts';
 import { type IncidentFactsDeps, gatherIncidentFacts } from '../incidents/causes/causes.ts';
 import { drillGrammar } from './file/grammar.ts';
+import { currentPerson } from '../state/computer/person.ts';
+import { requireRole } from '../state/failures/role-needed.ts';
+import { parseDrill, roleForDrill } from './file/drill-file.ts';
 import { deleteDrill, listDrills, saveDrill } from './library/drill-library.ts';
 import type { DrillService } from './library/drills.ts';
 import { clusterModelOf } from './library/simulator.ts';
@@ -13,16 +16,23 @@ import { getDrillReport, listDrillReports } from './report/reports.ts';
 import { compareWhatIfVariants } from './what-if/compare.ts';
 import { drillFromIncident } from './what-if/imitate.ts';
 
+/** Throws FailureError `drillInvalid`, `roleNeeded`. */
+function permitted<File extends Pick<DrillInput, 'text' | 'source'>>(file: File): File {
+  const what = 'A drill with commands, changes of members or probes of other addresses';
+  requireRole(currentPerson(), roleForDrill(parseDrill(file.text, file.source)), what);
+  return file;
+}
+
 export function drillHandlers({ store }: HostContext, drills: DrillService) {
   const os = implement(drillCalls);
   return os.router({
     list: os.list.handler(() => listDrills(store)),
-    save: os.save.handler(({ input }) => saveDrill(store, input)),
+    save: os.save.handler(({ input }) => saveDrill(store, permitted(input))),
     delete: os.delete.handler(({ input }) => deleteDrill(store, input.name)),
     findCommands: os.findCommands.handler(() => drills.findCommands().then(() => null)),
     grammar: os.grammar.handler(() => drillGrammar),
     check: os.check.handler(({ input }) => drills.preview(input)),
-    run: os.run.handler(({ input }) => drills.run(input)),
+    run: os.run.handler(({ input }) => drills.run(permitted(input))),
     simulate: os.simulate.handler(({ input, signal }) => drills.simulate(input, signal)),
     live: os.live.handler(({ input }) => drills.live(input.operationId)),
     reports: os.reports.handler(({ input }) => listDrillReports(store, input.clusterId)),

@@ -62,7 +62,7 @@ export function promptHandlers(prompts: PromptQueue) {
   return os.router({
     watch: os.watch.handler(({ signal }) => prompts.watch(signal)),
     answer: os.answer.handler(({ input: { promptId, answers, keep } }) => ({
-      wasOpen: prompts.answer(promptId, answers === null ? null : { answers, keep }),
+      wasOpen: prompts.answerOwn(promptId, answers === null ? null : { answers, keep }),
     })),
   });
 }

@@ -2,8 +2,10 @@
 import { implement } from '@orpc/server';
 import { auditCalls, describeUnreadAudit } from '../../contract/state/audit.ts';
 import { eventCalls } from '../../contract/state/events.ts';
-import { operationCalls } from '../../contract/state/operations.ts';
+import { operationCalls, roleToStop } from '../../contract/state/operations.ts';
 import type { AuditLog } from './audit/audit.ts';
+import { currentPerson } from './computer/person.ts';
+import { requireRole } from './failures/role-needed.ts';
 import type { OperationManager } from './operations/operations.ts';
 import type { FleetStore } from './store/store.ts';
 import { watchTimeline } from './store/timeline.ts';
@@ -18,9 +20,10 @@ export function operationHandlers(operations: OperationManager, audit: AuditLog,
       return operations.watch(input.operationId, signal);
     }),
     stop: os.stop.handler(({ input: { operationId, why } }) => {
+      const { kind, title, clusterId } = operations.get(operationId);
+      requireRole(currentPerson(), roleToStop(kind), `Stopping “${title}”`);
       const stop = () => operations.stop(operationId);
       if (!why) return stop();
-      const { title, clusterId } = operations.get(operationId);
       const cluster = clusterId === null ? undefined : store.getCluster(clusterId)?.name;
       return audit.act({ kind: 'operationStop', title: `Stop “${title}”`, why, ...(cluster && { cluster }) }, stop);
     }),

@@ -20,6 +20,7 @@ import { localSshConfigEnvironment } from '../../../electron/engine/hosts/ssh/co
 import { MetricHistory } from '../../../electron/engine/monitoring/telemetry/history.ts';
 import { trackCalls } from '../../../electron/engine/routes.ts';
 import type { EngineResources } from '../../../electron/engine/state/computer/resources.ts';
+import { asOwner, type CallContext } from '../../../electron/engine/state/computer/person.ts';
 import { failureMiddleware } from '../../../electron/engine/state/failures/failed-calls.ts';
 import { knownClusterRecord } from '../../../electron/engine/state/store/known-records.ts';
 import { FleetStore } from '../../../electron/engine/state/store/store.ts';
@@ -204,10 +205,12 @@ function startEngine({ name, world, watcher, release }: ConsoleDeps, process: Vi
   control.start();
   const calls = createRouterClient(
     os
+      .$context<CallContext>()
       .use(failureMiddleware)
       .use(trackCalls(control.shared.background))
-      .use(control.following)
+      .use(control.gate)
       .router(control.handlers),
+    { context: asOwner },
   );
   const { operations, observations, seeds } = control.shared;
   return { calls, store, seeds, fleet: control.fleet, operations, observations, close: control.close, outlived };

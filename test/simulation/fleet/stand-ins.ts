@@ -5,7 +5,7 @@ import os from 'node:os';
 import { replayArchive } from '../../../cluster-node/programs/inspect/replay/replay.ts';
 import { buildSalvagedSnapshot } from '../../../electron/engine/changes/generations/data-folders/salvage.ts';
 import { runReplay } from '../../../electron/engine/changes/generations/restore/point-in-time/replay-process.ts';
-import { localUserAtHost } from '../../../electron/engine/state/audit/this-console.ts';
+import { localUserAtHost } from '../../../electron/engine/state/computer/own-user.ts';
 import { loadX509 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { findIssuer, whyCannotSign } from '../../../electron/engine/state/certificates/issuer.ts';
 import { SourceConnection } from '../../../cluster-node/services/standby/source-connection.ts';

@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runChange } from '../../../electron/contract/change-kinds.ts';
-import { localUserAtHost } from '../../../electron/engine/state/audit/this-console.ts';
+import { localUserAtHost } from '../../../electron/engine/state/computer/own-user.ts';
 import { acceptAndRun, accepting, deletionOf, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import {
   type Client,

@@ -1,6 +1,7 @@
 /** The file of a drill (docs/operating/drills.md). It is YAML, because people write it by hand and put comments into it. */
 
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { Role } from '../../../contract/model/person.ts';
 import { type AbortCondition, abortConditionsOf, readAbortConditions } from './aborts.ts';
 import { type AppProbe, probeExpectationOf, readAppProbes } from './app-probes.ts';
 import { DrillFileSection } from './entries.ts';
@@ -74,6 +75,19 @@ export function parseDrill(text: string, source: string, pace: ClusterTiming = D
     thinkMs: meanThinkTimeMs(budgetMs, think?.toMs),
     usesLock,
   };
+}
+
+const ADMIN_VERBS = new Set(['run', 'add', 'remove', 'replace']);
+
+/**
+ * Commands and changes of members need an admin. So does a probe with an address of its own, because the engine's
+ * computer would ask it, and may reach more than its users do.
+ */
+export function roleForDrill({ steps, probes }: Drill): Role {
+  const isOrdinary =
+    steps.every(({ verb }) => !ADMIN_VERBS.has(verb)) &&
+    probes.every(({ question }) => question.kind === 'promql' && question.server === null);
+  return isOrdinary ? 'operator' : 'admin';
 }
 
 interface WrittenStep extends DrillStep {

@@ -17,7 +17,8 @@ import { beginMembershipChange } from '../../changes/members/members.ts';
 import type { ChangeOutcome } from '../../changes/runner/change.ts';
 import { conflictRefusals } from '../../changes/runner/conflicts.ts';
 import { prometheusUrl } from '../../monitoring/telemetry/history-answers.ts';
-import { consoleLockHolderId, localUserAtHost } from '../../state/audit/this-console.ts';
+import { consoleLockHolderId } from '../../state/audit/this-console.ts';
+import { currentAuthor } from '../../state/computer/person.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import { ApplicationProber } from '../application/application.ts';
@@ -255,7 +256,7 @@ export class DrillService {
       seed,
       cluster: before.cluster.name,
       clusterId,
-      who: localUserAtHost(),
+      who: currentAuthor(),
       why,
       clientWays: running.probe.routes,
       startedAtUnixMs,

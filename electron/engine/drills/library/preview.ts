@@ -22,7 +22,7 @@ import { possiblyActiveFaults } from '../../monitoring/status/observed-cluster.t
 import { undoRemedies } from '../../monitoring/status/undo-remedies.ts';
 import { type Advice, advice, joinAdvice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import type { AppProbeRequest } from '../file/app-probes.ts';
-import type { Drill } from '../file/drill-file.ts';
+import { type Drill, roleForDrill } from '../file/drill-file.ts';
 import { quotaShortfall } from '../file/load.ts';
 import { type DrilledCluster, type FleetHosts, type DrillActionOf, DrillActionGenerator } from '../file/actions.ts';
 import { equivalentFaultFor } from '../file/custom-fault.ts';
@@ -51,6 +51,7 @@ export function drillPreviewOf(drill: Drill, setting: Setting): DrillPreview {
   return {
     name: drill.name,
     about: drill.about,
+    role: roleForDrill(drill),
     steps: drill.steps.map(({ name }) => name),
     expects: drill.expect.map(({ name, wanted }) => `${name}: ${wanted}`),
     aborts: drill.aborts.map(({ text }) => text),

@@ -5,7 +5,7 @@
  */
 import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { localClientAddressOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { localUserAtHost } from '../../state/audit/this-console.ts';
+import { currentAuthor } from '../../state/computer/person.ts';
 import type { ClusterTlsKeys, ConsoleTls } from '../../state/certificates/cluster-keys.ts';
 import { endpointOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import {
@@ -140,7 +140,7 @@ export class ClientRoutes {
       endpoint: endpointOf(member),
       tls: request.tls,
       tunnel,
-      operator: localUserAtHost(),
+      operator: currentAuthor(),
       routeTaken: () => taken,
     };
   }

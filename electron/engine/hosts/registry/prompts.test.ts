@@ -1,5 +1,6 @@
 import { afterEach, expect, it } from 'vitest';
 import { type EngineCaller, onBehalfOf, connectedCallers } from '../../state/computer/caller.ts';
+import { asPerson } from '../../state/computer/person.ts';
 import { PromptQueue } from './prompts.ts';
 
 afterEach(() => connectedCallers.clear());
@@ -43,4 +44,22 @@ it('passes on the question of a command that leaves, and declines it after the l
   expect(await seenBy(prompts, other)).toEqual(['one']);
   leave(other);
   expect(await answer).toBeNull();
+});
+
+it("keeps a person's question from other admins, until that person leaves", async () => {
+  const prompts = new PromptQueue();
+  const as = <T>(name: string, work: () => T) => asPerson({ name, role: 'admin' }, work);
+  const [ofAnn, ofBob] = [
+    await as('ann', () => prompts.watch(undefined)),
+    await as('bob', () => prompts.watch(undefined)),
+  ];
+  await Promise.all([ofAnn.next(), ofBob.next()]);
+  const answer = as('ann', () => ask(prompts, 'db1'));
+  const [{ promptId }] = (await ofAnn.next()).value as [{ promptId: string }];
+  expect((await ofBob.next()).value).toEqual([]);
+  expect(await as('bob', () => prompts.answerOwn(promptId, null))).toBe(false);
+  await ofAnn.return(undefined);
+  expect((await ofBob.next()).value).toMatchObject([{ promptId }]);
+  expect(await as('bob', () => prompts.answerOwn(promptId, { answers: ['x'], keep: false }))).toBe(true);
+  expect(await answer).toMatchObject({ answers: ['x'] });
 });

@@ -9,6 +9,7 @@ import type {
   TerminalResize,
   TerminalAck,
 } from '../../../contract/hosts/terminal.ts';
+import { currentAuthor } from '../../state/computer/person.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import type { StoredHost } from '../../state/store/records.ts';
@@ -22,6 +23,8 @@ import type { HostShell } from '../ssh/host-channel.ts';
 const CHARACTERS_AHEAD = 128 * 1024;
 
 interface OpenTerminal {
+  /** Only the person who opened the terminal may use it. */
+  readonly owner: string;
   readonly shell: HostShell;
   readonly allowance: OutputFlowControl;
 }
@@ -55,7 +58,7 @@ export class Terminals {
         return connection.shell(request, { signal });
       });
       const allowance = new OutputFlowControl(signal);
-      this.#open.set(terminalId, { shell, allowance });
+      this.#open.set(terminalId, { owner: currentAuthor(), shell, allowance });
       shell.stderr.resume();
       yield { kind: 'opened', terminalId, login: `${host.user}@${host.address}` };
       for await (const text of textOf(shell)) {
@@ -83,11 +86,16 @@ export class Terminals {
 
   /** The console has shown this many characters, so the terminal may send as many more. */
   acknowledge({ terminalId, characters }: TerminalAck): void {
-    this.#open.get(terminalId)?.allowance.grant(characters);
+    this.#find(terminalId)?.allowance.grant(characters);
+  }
+
+  #find(terminalId: string): OpenTerminal | null {
+    const terminal = this.#open.get(terminalId);
+    return terminal?.owner === currentAuthor() ? terminal : null;
   }
 
   #get(terminalId: string): OpenTerminal {
-    const terminal = this.#open.get(terminalId);
+    const terminal = this.#find(terminalId);
     if (terminal) return terminal;
     throw new FailureError({ kind: 'notFound', message: 'This terminal is closed.', nextStep: 'Open a new terminal.' });
   }

@@ -6,7 +6,7 @@ import {
   type IncidentNote,
   incidentNoteSchema,
 } from '../../../contract/incidents/incidents.ts';
-import { localUserAtHost } from '../../state/audit/this-console.ts';
+import { currentAuthor } from '../../state/computer/person.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 
 const NOTE = 'note';
@@ -14,7 +14,7 @@ const NOTE = 'note';
 /** Throws FailureError `notFound`. */
 export function addIncidentNote(store: FleetStore, given: Omit<IncidentNote, 'noteId' | 'who'>): IncidentNote {
   store.cluster(given.clusterId);
-  const note = { ...given, noteId: randomUUID(), who: localUserAtHost() };
+  const note = { ...given, noteId: randomUUID(), who: currentAuthor() };
   store.putDocument(NOTE, note.noteId, note);
   return note;
 }

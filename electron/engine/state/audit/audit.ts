@@ -9,6 +9,7 @@ import { migrateAuditEntry } from '../../migrations/audit.ts';
 import type { Failure, Operation, OperationStep } from '../../../contract/model/model.ts';
 import { tryOrNull } from '../basics/attempt.ts';
 import { currentCaller } from '../computer/caller.ts';
+import { currentAuthor } from '../computer/person.ts';
 import { failureOf } from '../failures/failure.ts';
 import type { OperationBody, OperationManager } from '../operations/operations.ts';
 import { newId } from '../store/ids.ts';
@@ -17,7 +18,6 @@ import { ClusterAuditLogs } from './cluster-logs.ts';
 import { CommandLog } from './command-log.ts';
 import type { LocalAuditEntry } from './pure/shared-entry.ts';
 import { type AuditLogExchange, AuditLogSharing } from './sharing.ts';
-import { localUserAtHost } from './this-console.ts';
 
 const AUDIT = 'audit';
 const storedEntrySchema = auditEntrySchema.transform(migrateAuditEntry);
@@ -179,11 +179,13 @@ export class AuditLog {
   ): Promise<T> {
     const startedAtUnixMs = this.#clock();
     const why = about.why ?? currentCaller()?.why;
+    const who = currentAuthor();
     const log = new CommandLog({ clock: this.#clock, onChange: () => put('unknown', null) });
     const put = (result: AuditEntry['result'], outcome: string | null, failure: Failure | null = null) =>
       this.#put(about.operationId, {
         ...emptyEntry(about.operationId, about),
         ...about,
+        who,
         why: why ?? this.#whys.get(about.operationId) ?? null,
         startedAtUnixMs,
         endedAtUnixMs: result === 'unknown' ? null : this.#clock(),
@@ -306,7 +308,7 @@ function emptyEntry(operationId: string, { kind, title }: { kind: string; title:
     title,
     cluster: null,
     host: null,
-    who: localUserAtHost(currentCaller()?.user),
+    who: currentAuthor(),
     why: currentCaller()?.why ?? null,
     plan: null,
     startedAtUnixMs: 0,

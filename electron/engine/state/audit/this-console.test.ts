@@ -3,7 +3,8 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { FleetStore } from '../store/store.ts';
-import { consoleIdOf, consoleLockHolderId, localUserAtHost } from './this-console.ts';
+import { localUserAtHost } from '../computer/own-user.ts';
+import { consoleIdOf, consoleLockHolderId } from './this-console.ts';
 
 vi.mock('node:os', { spy: true });
 

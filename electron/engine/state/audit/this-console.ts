@@ -1,17 +1,10 @@
-/** Identifies this console to people and to other consoles. */
-import { hostname } from 'node:os';
+/** Identifies this console to other consoles. */
 import * as z from 'zod';
-import { currentOsUser } from '../computer/own-user.ts';
 import { newId } from '../store/ids.ts';
 import type { FleetStore } from '../store/store.ts';
 
 const CONSOLE = 'console';
 const identitySchema = z.object({ consoleId: z.string() });
-
-/** User and computer, such as "ops@laptop". */
-export function localUserAtHost(user = currentOsUser().username): string {
-  return `${user}@${hostname()}`;
-}
 
 /** The console id of this state folder. Created on first use. */
 export function consoleIdOf(store: FleetStore): string {

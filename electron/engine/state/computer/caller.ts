@@ -4,6 +4,7 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import * as z from 'zod';
+import { personSchema } from '../../../contract/model/person.ts';
 
 export const engineCallerSchema = z.object({
   /** A console sees the questions of all callers, a command only its own. */
@@ -16,6 +17,8 @@ export const engineCallerSchema = z.object({
   why: z.string().optional(),
   /** Who started a command that has become the engine's user, for the audit log. */
   user: z.string().optional(),
+  /** A console relays this person's browser. Missing: the caller is the state folder's owner. */
+  person: personSchema.optional(),
   environment: z.record(z.string(), z.string().optional()).readonly(),
 });
 export type EngineCaller = z.infer<typeof engineCallerSchema>;

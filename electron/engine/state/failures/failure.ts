@@ -39,6 +39,7 @@ function completed(facts: FailureFacts): Failure {
     ...(facts.remedies && { remedies: facts.remedies }),
     ...(facts.exitReason && { exitReason: facts.exitReason }),
     ...(facts.line !== undefined && { line: facts.line }),
+    ...(facts.neededRole && { neededRole: facts.neededRole }),
   };
 }
 

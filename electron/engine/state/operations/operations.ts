@@ -10,6 +10,7 @@ import type { Operation, OperationStep } from '../../../contract/model/model.ts'
 import { tryOrNull } from '../basics/attempt.ts';
 import { type Remedy } from '../../../contract/model/remedies.ts';
 import { streamLatestValues } from '../basics/latest.ts';
+import { asPerson, currentPerson } from '../computer/person.ts';
 import { FailureError, failureOf, isAbort } from '../failures/failure.ts';
 import { remediesOf } from '../failures/pure/advice.ts';
 import { newId } from '../store/ids.ts';
@@ -130,7 +131,8 @@ export class OperationManager {
     if (partOf && spec.clusterId) this.#running.get(partOf)?.reserves.push(spec.clusterId);
     this.#running.set(operation.operationId, entry);
     this.#tell(operation);
-    entry.done = this.#run(operation, abort.signal, body);
+    // The operation outlives its call, and keeps its author.
+    entry.done = asPerson(currentPerson(), () => this.#run(operation, abort.signal, body));
     return structuredClone(operation);
   }
 

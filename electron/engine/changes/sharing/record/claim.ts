@@ -5,7 +5,8 @@
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { HostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { CommandLog } from '../../../state/audit/command-log.ts';
-import { consoleIdOf, consoleLockHolderId, localUserAtHost } from '../../../state/audit/this-console.ts';
+import { consoleIdOf, consoleLockHolderId } from '../../../state/audit/this-console.ts';
+import { currentAuthor } from '../../../state/computer/person.ts';
 import { loadDuties } from '../../../state/certificates/duty-secrets.ts';
 import { readTlsKeyMetadata } from '../../../state/certificates/key-notes.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
@@ -313,7 +314,7 @@ export class ExclusiveClusterAccess implements ClusterLock {
       operationId: this.run.operationId,
       kind,
       title,
-      who: localUserAtHost(),
+      who: currentAuthor(),
       consoleId: consoleIdOf(store),
       startedAtUnixMs: this.#startedAtUnixMs,
       endedAtUnixMs: result === 'inProgress' ? null : clock(),

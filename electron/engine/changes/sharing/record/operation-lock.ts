@@ -1,5 +1,6 @@
 /** An operation's lock on the hosts of one cluster: whose it is, where it is held, and whether it was lost. */
-import { consoleIdOf, consoleLockHolderId, localUserAtHost } from '../../../state/audit/this-console.ts';
+import { consoleIdOf, consoleLockHolderId } from '../../../state/audit/this-console.ts';
+import { currentAuthor } from '../../../state/computer/person.ts';
 import type { FailureError } from '../../../state/failures/failure.ts';
 import type { ApplyContext } from '../../install/host/context.ts';
 import type { ClusterLockContext, ChangeSequenceLock } from '../../runner/change.ts';
@@ -23,7 +24,7 @@ export class OperationLock implements ChangeSequenceLock {
     const { operationId: token } = run;
     const holder = consoleLockHolderId(store);
     const sinceUnixMs = deps.clock();
-    const owner = { who: localUserAtHost(), consoleId: consoleIdOf(store), operationId: token, title, sinceUnixMs };
+    const owner = { who: currentAuthor(), consoleId: consoleIdOf(store), operationId: token, title, sinceUnixMs };
     const stopped = AbortSignal.any([run.signal, this.lost]);
     this.token = token;
     this.hosts = new HostLocks({
