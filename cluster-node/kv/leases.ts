@@ -52,7 +52,7 @@ export interface LeaseTableEntry extends Lease {
   attachedUpTo: number;
 }
 
-/** Heap bytes of a lease, and of an attached key besides its own bytes (measured, Node 24). */
+/** Heap bytes of a lease, and of an attached key besides its own bytes (measured). */
 const LEASE_BYTES = 500;
 const KEY_OVERHEAD_BYTES = 60;
 

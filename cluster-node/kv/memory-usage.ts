@@ -23,7 +23,7 @@ export interface StoreMemoryUsage {
   readonly totalBytes: number;
 }
 
-/** Heap that a key needs besides its own bytes (measured, Node 24). */
+/** Heap that a key needs besides its own bytes (measured). */
 const KEY_OVERHEAD_BYTES = 45;
 
 interface StoreDeps {
