@@ -2,11 +2,12 @@
 import { Command, Option } from 'commander';
 import { say } from '../../run/test-run.ts';
 import { ATTEMPTS_MODEL } from './attempts-searches.ts';
+import { LEARNERS_MODEL } from './learners-searches.ts';
 import { PAXOS_MODEL } from './paxos-searches.ts';
 import { RECOVERY_MODEL } from './recovery-searches.ts';
 import { modelObstacle, type Outcome, search } from './spin.ts';
 
-const MODELS = [PAXOS_MODEL, RECOVERY_MODEL, ATTEMPTS_MODEL];
+const MODELS = [PAXOS_MODEL, LEARNERS_MODEL, RECOVERY_MODEL, ATTEMPTS_MODEL];
 const names = MODELS.flatMap(({ file, searches, controls }) => [
   file,
   ...Object.keys(searches),
