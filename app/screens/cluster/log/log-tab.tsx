@@ -62,8 +62,8 @@ export function PaxosLogTab({ cluster, chosen }: { cluster: ClusterView; chosen:
       </Card>
       {chosen === null && (
         <p className="px-1 text-dim">
-          Select a slot (a log position) to see its value, the nodes that store it, and the quorum that chose
-          (committed) it.
+          Select a slot (a log position) to see its value, the nodes that store it, and whether they form a quorum,
+          which makes it chosen (committed).
           {shown > 0 && ' Until you select one, a recent slot is shown:'}
         </p>
       )}
