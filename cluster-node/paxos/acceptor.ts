@@ -110,7 +110,7 @@ export class Acceptor {
     const isNews = this.accept(message.ballot, taken);
     if (isNews) this.#acknowledgeNews(from);
     // Nothing new: the leader resent entries because it does not know that they are on disk here.
-    else if (message.entries.length > 0) this.#sendAccepted(from, this.durableUpTo);
+    else if (message.entries.length > 0) this.sendAccepted(from, this.durableUpTo);
     return true;
   }
 
@@ -200,7 +200,7 @@ export class Acceptor {
   #acknowledgeNews(leader: MemberSlot): void {
     if (this.receivedUpTo <= this.#acknowledgedUpTo) return;
     this.#acknowledgedUpTo = this.receivedUpTo;
-    this.#sendAccepted(leader, this.receivedUpTo);
+    this.sendAccepted(leader, this.receivedUpTo);
   }
 
   /**
@@ -215,7 +215,8 @@ export class Acceptor {
     this.#acknowledgedUpTo = 0;
   }
 
-  #sendAccepted(to: MemberSlot, durableUpTo: Slot): void {
+  /** The message leaves once it is true. Unless it answers an accept, the caller has checked `mayAcknowledge`. */
+  sendAccepted(to: MemberSlot, durableUpTo: Slot): void {
     const message = {
       kind: 'accepted',
       ballot: this.countedBallot,

@@ -8,7 +8,7 @@
  * handles the consequences (a higher ballot deposes a leader, more acceptances decide slots, a change of leader sends
  * waiting requests again).
  */
-import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
+import { type Ballot, ballotMemberSlot, type MemberSlot, type Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Configuration } from '../shared/contract/cluster/configuration.ts';
 import type {
   AcceptMessage,
@@ -16,6 +16,8 @@ import type {
   Heartbeat,
   HeartbeatReply,
   PeerMessage,
+  ReadAnswer,
+  RequestId,
 } from '../shared/contract/cluster/peer.ts';
 import { Acceptor } from './acceptor.ts';
 import { AdaptiveElectionTimeout } from './delays.ts';
@@ -42,11 +44,13 @@ import { ReplicaLog } from './replica-log.ts';
 import { PendingClientRequests } from './requests.ts';
 import { PAXOS_RULES, type PaxosRules } from './rules.ts';
 import { paxosCoreStatusOf } from './status.ts';
+import { VoteExchange } from './vote-exchange.ts';
 
 const CATCH_UP_RETRY_HEARTBEATS = 4;
 
 export class PaxosCore {
   readonly #options: PaxosCoreOptions;
+  readonly #rules: PaxosRules;
   readonly #membership: PaxosCoreMembership;
   readonly #out: EffectOutbox;
   readonly #log: ReplicaLog;
@@ -54,6 +58,7 @@ export class PaxosCore {
   readonly #peers: PeerTracker;
   readonly #acceptor: Acceptor;
   readonly #learner: Learner;
+  readonly #votes: VoteExchange;
   readonly #election: Election;
   readonly #requests: PendingClientRequests;
   readonly #reads: PendingClientReads;
@@ -72,6 +77,7 @@ export class PaxosCore {
     const { self, heartbeatMs, maxBatchBytes, maxUndecidedSlots } = options;
     const maxUndecidedBytes = options.maxUndecidedBytes ?? DEFAULT_MAX_UNDECIDED_BYTES;
     this.#options = options;
+    this.#rules = rules;
     const membership = new PaxosCoreMembership(self, options.configuration, rules);
     this.#membership = membership;
     const log = new ReplicaLog(recovered, options);
@@ -96,6 +102,8 @@ export class PaxosCore {
       retryMs: CATCH_UP_RETRY_HEARTBEATS * options.heartbeatMs,
       onDecided: (entry) => this.#onDecided(entry),
     });
+    const parts = { out, log, rules, membership, acceptor: this.#acceptor };
+    this.#votes = new VoteExchange({ ...parts, learner: this.#learner });
     const obstacle = () => this.#learner.obstacle;
     this.#lag = new LagReasonTracker({ out, log, peers, membership, election: this.#election, obstacle });
     const next = (attempt: number) => this.#election.route(this.#acceptor.promised, attempt);
@@ -103,7 +111,7 @@ export class PaxosCore {
     this.#requests = new PendingClientRequests({ out, options, route: { propose, next } });
     const register = (...read: Parameters<Proposer['registerRead']>) => this.#proposer.registerRead(...read);
     const isConnected = (member: MemberSlot) => peers.isPresent(member, out.nowMs);
-    this.#reads = new PendingClientReads({ out, options, route: { register, next, isConnected } });
+    this.#reads = new PendingClientReads({ ...parts, peers, options, route: { register, next, isConnected } });
     this.#confirmation = new ReadConfirmation({
       rules,
       peers,
@@ -114,13 +122,10 @@ export class PaxosCore {
       answer: (replyTo, reply) => (replyTo === self ? this.#reads.onReply(reply) : out.send(replyTo, reply)),
     });
     this.#proposer = new Proposer({
-      out,
-      log,
-      rules,
-      membership,
+      ...parts,
       options,
-      acceptor: this.#acceptor,
       learner: this.#learner,
+      votes: this.#votes,
       peers,
       election: this.#election,
       confirmation: this.#confirmation,
@@ -241,6 +246,7 @@ export class PaxosCore {
       case 'accept':
         return this.#onAccept(from, message);
       case 'accepted':
+        if (ballotMemberSlot(message.ballot) !== this.#options.self) return this.#votes.onVote(from, message);
         return this.#proposer.onAccepted(from, message);
       case 'nack':
         return this.#proposer.onNack(from, message);
@@ -260,6 +266,10 @@ export class PaxosCore {
         return this.#reads.onRequest(from, message);
       case 'readIndexReply':
         return this.#reads.onReply(message);
+      case 'readQuery':
+        return this.#onReadQuery(from, message.request);
+      case 'readAnswer':
+        return this.#onReadAnswer(from, message);
       case 'transferLeadership':
         return this.#proposer.onTransferredTo(message.ballot);
     }
@@ -329,6 +339,8 @@ export class PaxosCore {
     this.#acceptor.settle();
     this.#proposer.settle();
     this.#acknowledge();
+    this.#votes.settle();
+    this.#reads.settle();
     this.#confirmReads();
     if (this.#election.hasNewView || this.#confirmation.needsRound()) this.#sendHeartbeats();
   }
@@ -339,6 +351,7 @@ export class PaxosCore {
     if (!this.#acceptor.onAccept(from, message)) return;
     this.#proposer.endDeposed();
     this.#follow(from, message.ballot);
+    if (message.invitation !== undefined) this.#votes.onInvitation(message.ballot, message.invitation);
     this.#learner.onNotice(message.ballot, message.decidedUpTo);
     this.#learner.askIfStuck(from);
   }
@@ -358,7 +371,28 @@ export class PaxosCore {
     } else if (this.#election.leader === peer.member && this.#election.forget()) this.#election.hasNewView = true;
     const { decidedUpTo } = this.#log;
     const confirms = leads && leaderBallot === promised;
-    this.#out.send(peer.member, { kind: 'heartbeatReply', sequence, promised, decidedUpTo, confirms });
+    const knownUpTo = this.#rules.knownUpTo(this.#log);
+    this.#out.send(peer.member, { kind: 'heartbeatReply', sequence, promised, decidedUpTo, confirms, knownUpTo });
+  }
+
+  #onReadQuery(from: MemberSlot, request: RequestId): void {
+    const { promised } = this.#acceptor;
+    const { leadership } = this.#proposer;
+    this.#out.send(from, {
+      kind: 'readAnswer',
+      request,
+      promised,
+      chosenUpTo: leadership === null ? this.#learner.noticeUnder(promised) : this.#log.decidedUpTo,
+      knownUpTo: this.#rules.knownUpTo(this.#log),
+      bounds: leadership?.boundsOfRead(from) ?? null,
+    });
+  }
+
+  /** The answer brings the decisions that the read must see, so that the read need not wait for the leader's notice. */
+  #onReadAnswer(from: MemberSlot, answer: ReadAnswer): void {
+    const isNews = answer.chosenUpTo > this.#log.decidedUpTo && this.#proposer.leadership === null;
+    if (isNews) this.#learner.onNotice(answer.promised, answer.chosenUpTo);
+    this.#reads.onAnswer(from, answer);
   }
 
   #onHeartbeatReply(peer: PeerState, message: HeartbeatReply): void {

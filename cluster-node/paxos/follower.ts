@@ -7,7 +7,7 @@ const PATIENCE_HEARTBEATS = 2;
 const MAX_PATIENCE_DOUBLINGS = 2;
 
 export class FollowerProgress {
-  /** The last slot with a request forwarded by this member, which is notified of the decision at once. */
+  /** The last slot that a request of this member waits for. The member is notified of that decision at once. */
   awaitsUpTo: Slot = 0;
   durableUpTo: Slot = 0;
   receivedUpTo: Slot = 0;

@@ -50,6 +50,8 @@ export interface PaxosCoreOptions {
   readonly isUrgent?: (value: Uint8Array) => boolean;
   /** If a quorum is within this round-trip time, a small batch waits until the previous batch is decided. Default: disabled. */
   readonly nearMs?: number;
+  /** From this round-trip time on, nodes send extra messages to save a round trip (distance.ts). Default: never. */
+  readonly farMs?: number;
   /** Byte limit on the values in one accept, promise page or catch-up page. */
   readonly maxBatchBytes: number;
   /** Decided and applied slots kept in memory for peers that are a little behind; 4096 when left out. */

@@ -10,10 +10,18 @@ import { reportInvariantViolation } from '../shared/basics/invariant.ts';
 import { NumberMap } from '../shared/basics/number-map.ts';
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import { type Configuration, encodeConfiguration } from '../shared/contract/cluster/configuration.ts';
-import type { AcceptMessage, AcceptedMessage, PaxosEntry, RequestId } from '../shared/contract/cluster/peer.ts';
+import type {
+  AcceptMessage,
+  AcceptedMessage,
+  PaxosEntry,
+  ReadBounds,
+  RequestId,
+} from '../shared/contract/cluster/peer.ts';
 import type { Acceptor } from './acceptor.ts';
 import { FollowerProgress } from './follower.ts';
+import type { VoterHealthComparison } from './health-comparison.ts';
 import { type PaxosCoreOptions, TICKS_PER_HEARTBEAT } from './interface.ts';
+import { LeaderInvitations } from './invitations.ts';
 import type { Learner } from './learner.ts';
 import type { PaxosCoreMembership } from './membership.ts';
 import type { EffectOutbox } from './outbox.ts';
@@ -25,6 +33,7 @@ import type { PaxosRules } from './rules.ts';
 import { MESSAGE_OVERHEAD_BYTES } from './send-window.ts';
 import { LeaderTakeover } from './takeover.ts';
 import { exceedsUndecidedLimit } from './undecided-limits.ts';
+import type { VoteExchange } from './vote-exchange.ts';
 
 /** Maximum number of slots in one accept, whatever their size. */
 const MAX_BATCH_SLOTS = 2048;
@@ -36,6 +45,8 @@ interface Deps {
   readonly log: ReplicaLog;
   readonly acceptor: Acceptor;
   readonly learner: Learner;
+  readonly votes: VoteExchange;
+  readonly health: VoterHealthComparison;
   readonly peers: PeerTracker;
   readonly membership: PaxosCoreMembership;
   readonly rules: PaxosRules;
@@ -77,12 +88,14 @@ export class Leadership {
   #known = new NumberMap<true>();
   #gatheredBytes = 0;
   #followers = new Map<MemberSlot, FollowerProgress>();
+  readonly #invitations: LeaderInvitations;
   #deps: Deps;
 
   constructor(deps: Deps, ballot: Ballot, recovered: readonly PaxosEntry[]) {
     this.#deps = deps;
     this.ballot = ballot;
     this.reservations = new SlotReservations(deps.out);
+    this.#invitations = new LeaderInvitations(deps);
     this.configId = deps.membership.configId;
     this.#quorums = deps.membership.quorums;
     this.#proposedUpTo = deps.log.decidedUpTo;
@@ -164,11 +177,24 @@ export class Leadership {
     return rules.ownCount(acceptor.durableUpTo, acceptor.receivedUpTo);
   }
 
+  /** What a read that has come through `member` must see; null if this leader cannot know. */
+  boundsOfRead(member: MemberSlot): ReadBounds | null {
+    const { rules, log } = this.#deps;
+    if (!rules.mayAnswerReads(this.takeover.endsWithStop)) return null;
+    const invitees = this.#invitations.open;
+    const follower = this.#followers.get(member);
+    if (follower !== undefined)
+      for (const { upTo } of invitees) follower.awaitsUpTo = Math.max(follower.awaitsUpTo, upTo);
+    return { configId: this.configId, readSlot: rules.readSlot(log.decidedUpTo, this.takeover.upTo), invitees };
+  }
+
   /** Proposes the next batch, unless a batch is in flight or more proposals are imminent. True if it sent anything. */
   flush(): boolean {
     if (this.isPaused || this.#deps.out.isGathering || this.#isBatchInFlight()) return false;
-    const entries = this.takeover.unproposedSlots > 0 ? this.#takeFromTakeover() : this.#takeBatch();
+    const isNew = this.takeover.unproposedSlots === 0;
+    const entries = isNew ? this.#takeBatch() : this.#takeFromTakeover();
     if (entries.length === 0) return false;
+    if (this.#deps.rules.mayInvite({ isNew, hasStop: this.#isStopped })) this.#invite(entries.length);
     this.#sendBatch(entries);
     return true;
   }
@@ -295,9 +321,7 @@ export class Leadership {
   #isWorthWaiting(): boolean {
     const { out, peers, options } = this.#deps;
     if (this.#gathered.length === 0 || this.#gatheredBytes >= SMALL_BATCH_BYTES) return false;
-    return this.#quorums.phase2(
-      (member) => peers.isPresent(member, out.nowMs) && (peers.get(member)?.latencyMs ?? 0) < (options.nearMs ?? 0),
-    );
+    return peers.hasQuorumWithin(options.nearMs ?? 0, out.nowMs);
   }
 
   /**
@@ -327,8 +351,13 @@ export class Leadership {
     return entries;
   }
 
+  #invite(batchSlots: number): void {
+    const before = this.#proposedUpTo;
+    this.#invitations.extend(before + batchSlots, (member) => (this.#followers.get(member)?.awaitsUpTo ?? 0) > before);
+  }
+
   #sendBatch(entries: readonly PaxosEntry[]): void {
-    const { acceptor, out, peers } = this.#deps;
+    const { acceptor, out, peers, votes } = this.#deps;
     const before = this.#proposedUpTo;
     const slot = entries[0]?.slot ?? 0;
     if (slot !== before + 1)
@@ -340,6 +369,7 @@ export class Leadership {
     this.#owesNotice = false;
     // One message for all followers, so that it is encoded only once.
     const message = this.#acceptOf(entries);
+    if (message.invitation !== undefined) votes.onInvitation(this.ballot, message.invitation);
     const bytes = bytesOf(entries);
     for (const peer of peers.all) {
       const follower = this.#followers.get(peer.member);
@@ -356,7 +386,10 @@ export class Leadership {
   }
 
   #acceptOf(entries: readonly PaxosEntry[]): AcceptMessage {
-    return { kind: 'accept', ballot: this.ballot, entries, decidedUpTo: this.#deps.log.decidedUpTo };
+    const accept = { kind: 'accept', ballot: this.ballot, entries, decidedUpTo: this.#deps.log.decidedUpTo } as const;
+    const invitees = this.#invitations.open;
+    if (invitees.length === 0 || entries.length === 0) return accept;
+    return { ...accept, invitation: { configId: this.configId, invitees } };
   }
 }
 

@@ -76,7 +76,7 @@ export class Learner {
     this.#decidedAtLastRound = deps.log.decidedUpTo;
   }
 
-  /** The leader of `ballot` says that everything up to `upTo` is decided. */
+  /** The leader of `ballot` says that everything up to `upTo` is decided, or the votes under that ballot show it. */
   onNotice(ballot: Ballot, upTo: Slot): void {
     if (ballot < this.#noticeBallot) return;
     // Answers may have been refused because their sender did not follow the previous leader.
@@ -84,6 +84,11 @@ export class Learner {
     this.#noticeUpTo = ballot > this.#noticeBallot ? upTo : Math.max(this.#noticeUpTo, upTo);
     this.#noticeBallot = ballot;
     this.advance();
+  }
+
+  /** The last notice under this ballot; 0: none. */
+  noticeUnder(ballot: Ballot): Slot {
+    return ballot === this.#noticeBallot ? this.#noticeUpTo : 0;
   }
 
   /** Decides the local entries that the last notice proves to be chosen. */

@@ -32,7 +32,11 @@ export interface PeerState {
   /** The highest heartbeat sequence that the peer answered while it had promised our leader ballot `repliedUnder`. */
   repliedSequence: number;
   repliedUnder: Ballot;
+  /** From the reply with that sequence. Undefined if the peer's release reports none. */
+  knownUpTo: Slot | undefined;
   health: NodeHealth;
+  /** Whether the peer's release, as of its last reply, takes invitations and answers read queries. */
+  isPollable: boolean;
   /** True unless the peer has reported that it has no watchers and no serializable reads. */
   hasLocalReaders: boolean;
   /** As the peer claims; not verified. */
@@ -157,13 +161,16 @@ export class PeerTracker {
     const sinceMs = nowMs - (peer.repliedAtMs ?? Number.NEGATIVE_INFINITY);
     peer.latencyMs = Math.min(peer.roundTripMs, peer.latencyMs + sinceMs * LATENCY_RISE);
     peer.repliedAtMs = nowMs;
+    peer.isPollable = message.knownUpTo !== undefined;
     peer.decidedUpTo = Math.max(peer.decidedUpTo, message.decidedUpTo);
     if (!this.#deps.rules.replyConfirms(message)) return;
     if (message.promised !== peer.repliedUnder) {
       peer.repliedUnder = message.promised;
       peer.repliedSequence = 0;
     }
-    peer.repliedSequence = Math.max(peer.repliedSequence, message.sequence);
+    if (message.sequence < peer.repliedSequence) return;
+    peer.repliedSequence = message.sequence;
+    peer.knownUpTo = message.knownUpTo;
   }
 
   /** Subtracts `ms` from the time for which each peer has been silent. */
@@ -191,6 +198,17 @@ export class PeerTracker {
   /** Like `isQuorumConnected`, but only for phase 2, which is all that a leader needs. */
   canDecide(nowMs: number): boolean {
     return this.#deps.membership.quorums.phase2UpTo((member) => Number(this.isPresent(member, nowMs))) === 1;
+  }
+
+  /** Whether the connected voters whose round trip takes less than `ms` are a phase 2 quorum. */
+  hasQuorumWithin(ms: number, nowMs: number): boolean {
+    const isNear = (member: MemberSlot) => this.isPresent(member, nowMs) && (this.get(member)?.latencyMs ?? 0) < ms;
+    return this.#deps.membership.quorums.phase2(isNear);
+  }
+
+  /** Whether the peer is a voter that would answer a read query. No other is invited, because reads could not ask it. */
+  mayBePolled(peer: PeerState, nowMs: number): boolean {
+    return peer.isPollable && this.#deps.membership.isVoter(peer.member) && this.isConnected(peer, nowMs);
   }
 
   /** Whether `member` is this node or is connected to it. */
@@ -261,6 +279,8 @@ function unheard(member: MemberSlot): PeerState {
     latencyMs: 0,
     repliedSequence: 0,
     repliedUnder: 0,
+    knownUpTo: undefined,
+    isPollable: false,
     health: { syncMs: 0, loopLagMs: 0, isDiskFull: false },
     hasLocalReaders: true,
     decidedUpTo: 0,

@@ -24,6 +24,7 @@ import { planReconfiguration } from './reconfiguration.ts';
 import type { ReplicaLog } from './replica-log.ts';
 import type { PaxosRules } from './rules.ts';
 import { LeadershipTransfer } from './transfer.ts';
+import type { VoteExchange } from './vote-exchange.ts';
 
 interface Deps {
   readonly out: EffectOutbox;
@@ -33,6 +34,7 @@ interface Deps {
   readonly options: PaxosCoreOptions;
   readonly acceptor: Acceptor;
   readonly learner: Learner;
+  readonly votes: VoteExchange;
   readonly peers: PeerTracker;
   readonly election: Election;
   readonly confirmation: ReadConfirmation;
@@ -222,10 +224,9 @@ export class Proposer {
   }
 
   registerRead(request: RequestId, replyTo: MemberSlot): boolean {
-    const { rules, log, confirmation } = this.#deps;
-    if (this.leadership === null || !rules.mayAnswerReads(this.leadership.takeover.endsWithStop)) return false;
-    const readSlot = rules.readSlot(log.decidedUpTo, this.leadership.takeover.upTo);
-    confirmation.add(request, replyTo, readSlot);
+    const bounds = this.leadership?.boundsOfRead(replyTo);
+    if (!bounds) return false;
+    this.#deps.confirmation.add(request, replyTo, bounds);
     return true;
   }
 
@@ -278,7 +279,7 @@ export class Proposer {
   }
 
   #tryToLead(): void {
-    const { out, log, rules, learner, election, membership, options, acceptor, peers } = this.#deps;
+    const { out, log, rules, learner, election, membership, options, acceptor, peers, votes, health } = this.#deps;
     const candidacy = this.#candidacy;
     if (candidacy === null || !candidacy.hasQuorum()) return;
     const ahead = candidacy.aheadOfUs();
@@ -289,7 +290,7 @@ export class Proposer {
     const proposals = candidacy.proposals();
     this.#candidacy = null;
     out.event({ kind: 'becameLeader', ballot, fromSlot: log.decidedUpTo + 1 });
-    const parts = { out, log, rules, acceptor, learner, peers, membership, options };
+    const parts = { out, log, rules, acceptor, learner, votes, health, peers, membership, options };
     this.leadership = new Leadership(parts, ballot, proposals);
     this.leadership.sendNotice();
     election.follow(options.self, ballot);

@@ -2,26 +2,35 @@
  * Linearizable reads by read-index. The leader notes how far it has decided, then proves that it still led at that
  * time: a quorum must answer a heartbeat sent later while still promised to its ballot. No other leader can have had a
  * quorum of promises then, so no write that this leader lacks can have been acknowledged. Reads that come while a round
- * is under way share the next round.
+ * is under way share the next round. The replies also say what the leader's invitees have decided before it.
+ *
+ * A follower first tries to do this counting itself (`read-poll.ts`), which saves a round trip.
  */
 
 import { NumberMap } from '../shared/basics/number-map.ts';
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
-import type { ReadIndexReply, ReadIndexRequest, RequestId } from '../shared/contract/cluster/peer.ts';
-import type { PaxosCoreOptions } from './interface.ts';
-import type { EffectOutbox } from './outbox.ts';
+import type {
+  ReadAnswer,
+  ReadBounds,
+  ReadIndexReply,
+  ReadIndexRequest,
+  RequestId,
+} from '../shared/contract/cluster/peer.ts';
 import { noLeaderTimeoutMs } from './patience.ts';
 import type { PeerTracker } from './peers.ts';
 import type { QuorumSystem } from './quorum.ts';
+import { membersToPoll, ReadPoll, type ReadPollDeps, readSlotOf } from './read-poll.ts';
 import type { PaxosRules } from './rules.ts';
 import { MESSAGE_OVERHEAD_BYTES, type InFlightMessage, SendWindow } from './send-window.ts';
 
 const MAX_HOPS = 2;
+/** A poll that is this late may lack a voter that only the leader reaches, so the leader is asked to confirm the read. */
+const POLL_PATIENCE_HEARTBEATS = 2;
 
 interface Unconfirmed {
   readonly request: RequestId;
   readonly replyTo: MemberSlot;
-  readonly readSlot: Slot;
+  readonly bounds: ReadBounds;
   /** The first heartbeat round that began after the read came. */
   readonly round: number;
 }
@@ -43,9 +52,9 @@ export class ReadConfirmation {
     this.#deps = deps;
   }
 
-  add(request: RequestId, replyTo: MemberSlot, readSlot: Slot): void {
+  add(request: RequestId, replyTo: MemberSlot, bounds: ReadBounds): void {
     const { peers, rules } = this.#deps;
-    this.#waiting.push({ request, replyTo, readSlot, round: rules.confirmingRound(peers.sequence) });
+    this.#waiting.push({ request, replyTo, bounds, round: rules.confirmingRound(peers.sequence) });
   }
 
   /** Whether reads are waiting for a new heartbeat round, and no earlier round is in progress. */
@@ -60,18 +69,23 @@ export class ReadConfirmation {
    */
   confirm(ballot: Ballot, decidedUpTo: Slot): void {
     if (this.#waiting.length === 0) return;
-    const { quorums, peers, self } = this.#deps;
-    const confirmed = quorums.phase2UpTo((member) => {
+    const { rules, quorums, peers, self } = this.#deps;
+    const roundOf = (member: MemberSlot) => {
       if (member === self) return peers.sequence;
       const peer = peers.get(member);
       // Only replies under this exact ballot count. A reply from before a restart may have the same sequence, but not
       // the new ballot.
       return peer?.repliedUnder === ballot ? peer.repliedSequence : 0;
-    });
+    };
+    const confirmed = quorums.phase2UpTo(roundOf);
     let count = 0;
     for (const read of this.#waiting) {
-      if (read.round > confirmed || read.readSlot > decidedUpTo) break;
-      this.#deps.answer(read.replyTo, { kind: 'readIndexReply', request: read.request, readSlot: read.readSlot });
+      if (read.round > confirmed) break;
+      const readSlot = readSlotOf(rules, read.bounds, (member) =>
+        roundOf(member) >= read.round ? peers.get(member)?.knownUpTo : undefined,
+      );
+      if (readSlot > decidedUpTo) break;
+      this.#deps.answer(read.replyTo, { kind: 'readIndexReply', request: read.request, readSlot });
       count += 1;
     }
     if (count > 0) this.#waiting = this.#waiting.slice(count);
@@ -103,11 +117,11 @@ interface PendingRead {
   retryAtMs: number;
   /** The read's share of the send window to the leader, held until it is answered. */
   parcel: InFlightMessage | null;
+  /** Only the first attempt is a poll. Its answers stay valid during later attempts. */
+  poll: ReadPoll | null;
 }
 
-interface OriginDeps {
-  readonly out: EffectOutbox;
-  readonly options: PaxosCoreOptions;
+interface OriginDeps extends ReadPollDeps {
   readonly route: ReadRoute;
 }
 
@@ -119,6 +133,8 @@ export class PendingClientReads {
    * the new leader in place.
    */
   #questions: SendWindow;
+  /** The decided slot when the polls were last checked. */
+  #checkedUpTo: Slot = 0;
   #deps: OriginDeps;
 
   constructor(deps: OriginDeps) {
@@ -136,9 +152,9 @@ export class PendingClientReads {
       out.emit({ kind: 'refuse', request, reason: 'busy' });
       return;
     }
-    const pending = { request, routedAtMs: out.nowMs, attempts: 0, retryAtMs: 0, parcel: null };
+    const pending = { request, routedAtMs: out.nowMs, attempts: 0, retryAtMs: 0, parcel: null, poll: null };
     this.#bySequence.set(request.sequence, pending);
-    this.#dispatch(pending);
+    if (!this.#startPoll(pending)) this.#dispatch(pending);
   }
 
   abandon(request: RequestId): void {
@@ -181,8 +197,47 @@ export class PendingClientReads {
       pending.retryAtMs = Math.min(pending.retryAtMs, out.nowMs + options.heartbeatMs);
       return;
     }
+    this.#finish(request, readSlot);
+  }
+
+  onAnswer(from: MemberSlot, answer: ReadAnswer): void {
+    const pending = this.#bySequence.get(answer.request.sequence);
+    if (pending?.request.boot !== answer.request.boot) return;
+    pending.poll?.onAnswer(from, answer);
+    this.#checkPoll(pending);
+  }
+
+  /** Runs after each input, because a poll may wait for a decision. */
+  settle(): void {
+    const { decidedUpTo } = this.#deps.log;
+    if (this.#bySequence.size === 0 || decidedUpTo === this.#checkedUpTo) return;
+    this.#checkedUpTo = decidedUpTo;
+    for (const pending of this.#bySequence.values()) this.#checkPoll(pending);
+  }
+
+  /** Returns false if the read must go to the leader instead. */
+  #startPoll(pending: PendingRead): boolean {
+    const { out, options, peers, route } = this.#deps;
+    const leader = peers.get(route.next(0));
+    if (leader === undefined || this.#questions.roomBytes === 0) return false;
+    const polled = membersToPoll(this.#deps, leader, this.count > 1);
+    if (polled.length === 0) return false;
+    pending.poll = new ReadPoll(this.#deps);
+    pending.parcel = this.#questions.send(MESSAGE_OVERHEAD_BYTES, out.nowMs);
+    pending.retryAtMs = out.nowMs + (leader.roundTripMs ?? 0) + POLL_PATIENCE_HEARTBEATS * options.heartbeatMs;
+    const query = { kind: 'readQuery', request: pending.request } as const;
+    for (const { member } of polled) out.send(member, query);
+    return true;
+  }
+
+  #checkPoll({ request, poll }: PendingRead): void {
+    const readSlot = poll?.readSlot() ?? null;
+    if (readSlot !== null) this.#finish(request, readSlot);
+  }
+
+  #finish(request: RequestId, readSlot: Slot): void {
     this.#remove(request.sequence);
-    out.emit({ kind: 'readReady', request, readSlot });
+    this.#deps.out.emit({ kind: 'readReady', request, readSlot });
   }
 
   #dispatch(pending: PendingRead): void {

@@ -26,6 +26,8 @@ export class ReplicaLog {
   appliedUpTo: Slot;
   /** The highest slot with an accepted value; at least `decidedUpTo`. */
   acceptedUpTo: Slot;
+  /** The highest slot in which an earlier process had accepted a value, even if the disk has lost it. */
+  readonly acceptedAtStart: Slot;
   /** Decided entries below this slot have left memory. */
   startSlot: Slot;
   /** The highest ballot of this generation's decided barriers; 0: there is none. */
@@ -54,6 +56,7 @@ export class ReplicaLog {
       const bound = ballot ?? promised;
       if (slot > decidedUpTo && (this.get(slot)?.ballot ?? 0) < bound) this.#lost.set(slot, bound);
     }
+    this.acceptedAtStart = faulty.reduce((highest, { slot }) => Math.max(highest, slot), this.acceptedUpTo);
   }
 
   get lostSlots(): number {

@@ -1,7 +1,7 @@
 /**
  * The rules on which safety rests, pure and in one place, so that they can be read beside their sources and broken one at a
  * time by the simulator's negative controls. First those of the paper (Lamport, "Paxos Made Simple", section 2.2), then what
- * a log of many slots, disks that lose things, and reads add to them.
+ * a log of many slots, disks that lose things, reads and invitations add to them.
  *
  * Elections, batching, resending and routing are not here: they are about progress alone.
  */
@@ -112,6 +112,31 @@ export interface PaxosRules {
    * before that leader restarted.
    */
   replyConfirms(reply: HeartbeatReply): boolean;
+  /**
+   * Whether a member that has promised this much after a read began confirms the leader of `ballot`. If a phase 2 quorum
+   * does, no higher ballot had finished phase 1.
+   */
+  confirmsLeader(promised: Ballot, ballot: Ballot): boolean;
+  /** A follower counts votes or confirmations only in the leader's configuration, because others have other quorums. */
+  sharesQuorums(leaderConfigId: number, inForce: number): boolean;
+
+  /**
+   * A leader invites only to new values, and not to a stop entry. So it is the first to decide its takeover, and it stops
+   * leading in the step in which its configuration ends.
+   */
+  mayInvite(batch: { readonly isNew: boolean; readonly hasStop: boolean }): boolean;
+  /**
+   * How far an invitee decides by counting votes. Votes are cumulative and may reach beyond the invitation, where no read
+   * would look for a decision. The invitee's own copy must be durable, for `knownUpTo`.
+   */
+  learnedUpTo(slots: { readonly chosenUpTo: Slot; readonly invitedUpTo: Slot; readonly ownUpTo: Slot }): Slot;
+  /** A node has never decided a later slot by counting votes. A restart may lose the decided slot, but not the entries. */
+  knownUpTo(log: { readonly decidedUpTo: Slot; readonly acceptedAtStart: Slot }): Slot;
+  /**
+   * The slot that a read must see because of one invitation. `knownUpTo` is the invitee's report from after the read
+   * began. Without one, the invitee may have acknowledged every write that it was invited to.
+   */
+  mayHaveLearned(invitedUpTo: Slot, knownUpTo: Slot | undefined): Slot;
 }
 
 const AFTER_DISK: ReadonlySet<PeerMessage['kind']> = new Set(['prepare', 'promise', 'accepted']);
@@ -149,4 +174,11 @@ export const PAXOS_RULES: PaxosRules = {
   readSlot: (decidedUpTo, recoveredUpTo) => Math.max(decidedUpTo, recoveredUpTo),
   confirmingRound: (sequence) => sequence + 1,
   replyConfirms: (reply) => reply.confirms,
+  confirmsLeader: (promised, ballot) => promised <= ballot,
+  sharesQuorums: (leaderConfigId, inForce) => leaderConfigId === inForce,
+
+  mayInvite: ({ isNew, hasStop }) => isNew && !hasStop,
+  learnedUpTo: ({ chosenUpTo, invitedUpTo, ownUpTo }) => Math.min(chosenUpTo, invitedUpTo, ownUpTo),
+  knownUpTo: ({ decidedUpTo, acceptedAtStart }) => Math.max(decidedUpTo, acceptedAtStart),
+  mayHaveLearned: (invitedUpTo, knownUpTo) => Math.min(invitedUpTo, knownUpTo ?? invitedUpTo),
 };

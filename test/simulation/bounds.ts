@@ -15,6 +15,7 @@ export function boundsOf(
     maxUndecidedBytes: isUnbounded ? Number.MAX_SAFE_INTEGER : mix.maxUndecidedBytes,
     maxBatchBytes: sendsAll ? Number.MAX_SAFE_INTEGER : mix.maxBatchBytes,
     nearMs: mix.nearMs,
+    farMs: mix.nearMs / 2,
     memorySlots: mix.memorySlots,
   };
 }

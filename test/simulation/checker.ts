@@ -3,10 +3,17 @@
  * reaches the disks, so that it does not trust any node's arithmetic: a value is chosen when a quorum of the configuration in
  * force at its slot has it durably under one ballot, and nothing may be decided that is not chosen.
  */
-import type { Ballot, MemberSlot, Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import {
+  type Ballot,
+  ballotMemberSlot,
+  type MemberSlot,
+  type Slot,
+} from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import { isBarrier } from '../../cluster-node/shared/contract/cluster/barrier.ts';
 import {
   type Configuration,
   encodeConfiguration,
+  isConfigurationValue,
   quorumSizesOf,
   votersOf,
 } from '../../cluster-node/shared/contract/cluster/configuration.ts';
@@ -143,8 +150,14 @@ export class Checker {
       throw new Violation('delivery in order', `member ${member} delivered ${entry.slot} after ${previous}`);
     if (!this.votes.isChosen(entry))
       throw new Violation('decided is chosen', `member ${member}, slot ${entry.slot}, ballot ${entry.ballot}`);
-    if (entry.slot > this.deliveredUpTo) this.leftovers?.onDecided(entry);
-    this.deliveredUpTo = Math.max(this.deliveredUpTo, entry.slot);
+    if (entry.slot <= this.deliveredUpTo) return;
+    if (member !== ballotMemberSlot(entry.ballot) && (isBarrier(entry.value) || isConfigurationValue(entry.value)))
+      throw new Violation(
+        'a leader decides its barrier and its stop entry first',
+        `member ${member}, slot ${entry.slot}`,
+      );
+    this.leftovers?.onDecided(entry);
+    this.deliveredUpTo = entry.slot;
   }
 
   /** A leader's ballot is promised on the disks of a phase 1 quorum of the configuration of its first slot. */

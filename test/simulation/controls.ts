@@ -17,6 +17,8 @@ export interface Control extends MachineRules {
   readonly rules: PaxosRules;
   /** The runtime answers reads from whatever it has applied. */
   readonly readsBeforeApplied: boolean;
+  /** An invitee counts the leader's accept as the leader's vote. */
+  readonly takesAcceptAsVote: boolean;
   /** The runtime makes the value of a reservation when it asks for the slot. */
   readonly checksBeforeReserving: boolean;
   /** The core does not hear that a client has gone. */
@@ -55,6 +57,7 @@ export interface Control extends MachineRules {
 export const CORRECT: Control = {
   rules: PAXOS_RULES,
   readsBeforeApplied: false,
+  takesAcceptAsVote: false,
   checksBeforeReserving: false,
   ignoresDepartures: false,
   retriedRequests: 'ignored',
@@ -77,7 +80,11 @@ export const CORRECT: Control = {
 };
 
 /** The rules of releases up to 0.5.0. */
-export const WITHOUT_BARRIERS: Partial<PaxosRules> = { needsBarrier: () => false, isLeftover: () => false };
+export const WITHOUT_BARRIERS: Partial<PaxosRules> = {
+  needsBarrier: () => false,
+  isLeftover: () => false,
+  mayInvite: () => false,
+};
 
 function rule(change: Partial<PaxosRules>): Control {
   return { ...CORRECT, rules: { ...PAXOS_RULES, ...change } };
@@ -174,6 +181,15 @@ export const CONTROLS = {
   'reads past what earlier leaders decided': rule({ readSlot: (decidedUpTo) => decidedUpTo }),
   'reads without a round': rule({ confirmingRound: () => 0 }),
   'reads on the strength of an earlier round': rule({ confirmingRound: (sequence) => sequence }),
+
+  // Invitations.
+  "takes an accept for the leader's vote": runtime({ takesAcceptAsVote: true }),
+  'reads past what an invitee has decided': rule({ mayHaveLearned: () => 0 }),
+  'takes a silent invitee for one that has decided nothing': rule({
+    mayHaveLearned: (invitedUpTo, knownUpTo) => Math.min(invitedUpTo, knownUpTo ?? 0),
+  }),
+  'invites to its takeover': rule({ mayInvite: ({ hasStop }) => !hasStop }),
+  'invites to a stop entry': rule({ mayInvite: ({ isNew }) => isNew }),
 
   // Leases of clients, and the locks on them.
   'ends a lease that was renewed since': runtime({ endsRenewedLeases: true }),

@@ -9,6 +9,7 @@ import {
   type PeerMessage,
   type RequestId,
 } from '../../cluster-node/shared/contract/cluster/peer.ts';
+import { messageForRelease, OWN_PEER_RELEASE } from '../../cluster-node/shared/contract/cluster/peer-release.ts';
 import { PaxosCore } from '../../cluster-node/paxos/core.ts';
 import type { PaxosCoreEffect, PaxosCoreInput, RecoveredPaxosState } from '../../cluster-node/paxos/interface.ts';
 import { SIMULATED_APPLY_MS, SimulatedRuntime } from '../../cluster-node/programs/simulator/runtime.ts';
@@ -49,6 +50,8 @@ export class SeededNode extends SimulatedRuntime {
   #crashAfterEffects: number | null = null;
   #downForMs = 0;
   #hasLostDisk = false;
+  /** A core that neither hears nor says anything new behaves as one of the earlier release. */
+  #peerRelease = OWN_PEER_RELEASE;
   #decidedApart = 0;
   /** Its decided slot or its configuration has changed since the checker saw its status. */
   #isUnchecked = false;
@@ -104,7 +107,17 @@ export class SeededNode extends SimulatedRuntime {
     const own = { self: this.member, configuration, seed: this.random.integer(0, 0x7fffffff) };
     const options = { ...own, ...timing, ...boundsOf(mix, control), barrier: this.machine.barrier };
     this.#isUnchecked = true;
+    this.#peerRelease = this.#world.peerReleaseOfNextStart();
     this.run(new PaxosCore(options, isFirst ? null : recovered, this.#world.rulesOfNextStart()));
+  }
+
+  override receive(from: MemberSlot, sent: PeerMessage): void {
+    const message = messageForRelease(sent, this.#peerRelease);
+    if (message === null) return;
+    super.receive(from, message);
+    if (!this.#world.control.takesAcceptAsVote || message.kind !== 'accept') return;
+    const upTo = message.entries.at(-1)?.slot ?? 0;
+    super.receive(from, { kind: 'accepted', ballot: message.ballot, durableUpTo: upTo, receivedUpTo: upTo });
   }
 
   crashAfter(effects: number, downForMs: number): void {
@@ -208,8 +221,10 @@ export class SeededNode extends SimulatedRuntime {
   }
 
   protected override reportHealth(): void {
-    const { mix, isCalm } = this.#world;
+    const { mix, isCalm, habits } = this.#world;
     const status = this.status();
+    if (!habits.hasWatchers)
+      for (const { member } of status?.peers ?? []) this.give({ kind: 'localReaders', member, hasLocalReaders: false });
     if (status !== null) this.#bounds.check(status, this.held.count, mix.maxUndecidedSlots);
     // A leader outside the stable core may have a hanging disk.
     if (mix.tellsHealth || isCalm) super.reportHealth();
@@ -302,8 +317,11 @@ export class SeededNode extends SimulatedRuntime {
     if (this.#world.isCalm) this.#world.after(RESTART_MS, () => this.start());
   }
 
-  protected send(to: MemberSlot, message: PeerMessage): void {
+  protected send(to: MemberSlot, wanted: PeerMessage): void {
     const { checker, network, control } = this.#world;
+    const message = messageForRelease(wanted, this.#peerRelease);
+    if (message === null) return;
+    if (message.kind === 'readQuery') this.#world.count('readQuery');
     if (control.reportsAll && message.kind === 'promise' && message.page === MORE_PROMISE_PAGES_MARKER)
       return this.#reportAll(to, message);
     checker.onSend(this.member, message);
@@ -340,6 +358,8 @@ export class SeededNode extends SimulatedRuntime {
   }
 
   #deliver(effect: Extract<PaxosCoreEffect, { kind: 'deliver' }>): void {
+    const isFirst = effect.entry.slot > this.#world.checker.deliveredUpTo;
+    if (isFirst && ballotMemberSlot(effect.entry.ballot) !== this.member) this.#world.count('decidedBeforeLeader');
     this.#world.checker.onDeliver(this.member, effect.entry, this.decidedUpTo);
     this.#isUnchecked = true;
     this.#delivered.push(effect);

@@ -33,6 +33,8 @@ const CATCH_UP_MS_PER_SLOT = 5;
 const LEVEL_BOUND_MS = 60 * ELECTION_TIMEOUT_MS;
 
 const SEEDS_PER_MIXED_RELEASES = 7;
+const SEEDS_PER_MIXED_PEER_RELEASES = 5;
+const OLD_PEER_RATIO = 0.35;
 const SEED_STREAM = 0;
 const FAULT_STREAM = 2;
 const CLIENT_STREAM = 3;
@@ -59,7 +61,7 @@ export interface SimulationOptions {
   readonly only?: readonly number[] | null;
   /** Receives descriptions of protocol events and faults. */
   readonly listener?: ((line: string) => void) | null;
-  /** Keeps the history of a seed that was pinned without election storms, hints and habits (see SeededWorld). */
+  /** Keeps the history of a seed that was pinned without election storms, hints, habits, invitations and polls (see SeededWorld). */
   readonly isPlain?: boolean;
 }
 
@@ -97,6 +99,8 @@ class Simulation {
     this.#world.hasHints = !isPlain;
     if (!isPlain) this.#world.habits = drawHabits(this.#world.stream(HABIT_STREAM));
     if (seed % SEEDS_PER_MIXED_RELEASES === 0) this.#world.mixReleases();
+    if (seed % SEEDS_PER_MIXED_PEER_RELEASES === 0) this.#world.oldPeerRatio = OLD_PEER_RATIO;
+    if (isPlain) this.#world.oldPeerRatio = 1;
     this.#chance = this.#world.stream(CLIENT_STREAM);
     const { members } = this.#world.firstConfiguration;
     this.#nodes = new Map(members.map(({ memberSlot }) => [memberSlot, new SeededNode(this.#world, memberSlot)]));

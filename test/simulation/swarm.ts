@@ -55,12 +55,18 @@ export interface Habits {
   readonly reservesSlots: boolean;
   /** Clients give up after this long in the safety phase. */
   readonly patienceMs: number;
+  /** Otherwise a leader invites only the members that have forwarded a request. */
+  readonly hasWatchers: boolean;
 }
 
-export const PLAIN_HABITS: Habits = { reservesSlots: false, patienceMs: 3000 };
+export const PLAIN_HABITS: Habits = { reservesSlots: false, patienceMs: 3000, hasWatchers: true };
 
 export function drawHabits(random: Random): Habits {
-  return { reservesSlots: random.chance(0.25), patienceMs: random.chance(0.2) ? random.pick([50, 300]) : 3000 };
+  return {
+    reservesSlots: random.chance(0.25),
+    patienceMs: random.chance(0.2) ? random.pick([50, 300]) : 3000,
+    hasWatchers: random.chance(0.6),
+  };
 }
 
 /** Much is written and may stay undecided: then sizes matter. */

@@ -7,6 +7,7 @@ import {
 } from '../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { LeaseRenewalAges } from '../../cluster-node/shared/contract/calls/member-call.ts';
 import type { PeerMessage } from '../../cluster-node/shared/contract/cluster/peer.ts';
+import { OWN_PEER_RELEASE, type PeerRelease } from '../../cluster-node/shared/contract/cluster/peer-release.ts';
 import { majorityQuorums } from '../../cluster-node/paxos/quorum.ts';
 import type { Random } from '../../cluster-node/shared/basics/random.ts';
 import type { PaxosRules } from '../../cluster-node/paxos/rules.ts';
@@ -32,6 +33,9 @@ interface Receiver {
 
 const NETWORK_STREAM = 1;
 const RELEASE_STREAM = 5;
+const PEER_RELEASE_STREAM = 6;
+/** What the nodes of 0.8.0 speak. */
+const OLD_PEER_RELEASE: PeerRelease = 8;
 
 export class SeededWorld extends VirtualTimeScheduler {
   readonly mix: Mix;
@@ -52,6 +56,9 @@ export class SeededWorld extends VirtualTimeScheduler {
   /** Runtimes give the core its optional hints: that more proposals follow, and who has the log after a snapshot. */
   hasHints = true;
   habits = PLAIN_HABITS;
+  /** The share of the starts after which a node speaks `OLD_PEER_RELEASE`. */
+  oldPeerRatio = 0;
+  readonly #peerReleases = this.stream(PEER_RELEASE_STREAM);
 
   /** Draws the release of each process that starts; null: all run the current release. */
   #releases: Random | null = null;
@@ -86,6 +93,12 @@ export class SeededWorld extends VirtualTimeScheduler {
     this.#releases = this.stream(RELEASE_STREAM);
     this.checker.leftovers = null;
     this.count('mixedReleases');
+  }
+
+  peerReleaseOfNextStart(): PeerRelease {
+    if (!this.#peerReleases.chance(this.oldPeerRatio)) return OWN_PEER_RELEASE;
+    this.count('oldPeerRelease');
+    return OLD_PEER_RELEASE;
   }
 
   /** The rules for a core that starts now, including the one that the control breaks. */

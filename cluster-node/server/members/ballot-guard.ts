@@ -48,6 +48,7 @@ function highestIn(message: PeerMessage): Ballot {
     case 'heartbeat':
       return Math.max(message.promised, message.leaderBallot);
     case 'heartbeatReply':
+    case 'readAnswer':
       return message.promised;
     case 'catchUpEntries':
       return message.entries.reduce((highest, { ballot }) => Math.max(highest, ballot), 0);

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import type { PaxosEntry, FaultySlot, PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
+import type { PaxosEntry, FaultySlot, Invitation, PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
+import { messageForRelease } from '../../shared/contract/cluster/peer-release.ts';
 import { FrameError } from './byte-cursor.ts';
 import { decodePeerFrame, encodePeerFrame, FRAME_LENGTH_BYTES, type PeerFrame, MAX_PEER_FRAME_BYTES } from './codec.ts';
 import { FrameSplitter } from './frame-splitter.ts';
@@ -47,6 +48,10 @@ class Draw {
       const ballot = this.integer();
       return { slot: this.integer(), ballot: ballot === 0 ? null : ballot };
     });
+  }
+  invitation(): Invitation {
+    const invitees = Array.from({ length: this.below(5) }, () => ({ member: this.below(1024), upTo: this.integer() }));
+    return { configId: this.integer(), invitees };
   }
   request(): RequestId {
     return { origin: this.below(1024), boot: this.integer(), sequence: this.integer() };
@@ -105,6 +110,15 @@ const messages: ((draw: Draw) => PeerMessage)[] = [
   (d) => ({ kind: 'readIndexRequest', request: d.request(), hops: d.below(256) }),
   (d) => ({ kind: 'readIndexReply', request: d.request(), readSlot: d.flag() ? d.integer() : null }),
   (d) => ({ kind: 'transferLeadership', ballot: d.integer() }),
+  (d) => ({ kind: 'readQuery', request: d.request() }),
+  (d) => ({
+    kind: 'readAnswer',
+    request: d.request(),
+    promised: d.integer(),
+    chosenUpTo: d.integer(),
+    knownUpTo: d.integer(),
+    bounds: d.flag() ? { ...d.invitation(), readSlot: d.integer() } : null,
+  }),
 ];
 
 const bodyOf = (frame: PeerFrame) => encodePeerFrame(frame).subarray(FRAME_LENGTH_BYTES);
@@ -242,6 +256,21 @@ test.each<[PeerFrame, string]>([
 ])('a $kind has the bytes of earlier releases, and their field for read leases is skipped', (frame, hex) => {
   expect(bodyOf(frame).toString('hex')).toBe(`${hex}0000000000000000`);
   expect(decodePeerFrame(Buffer.from(`${hex}2c01000000000000`, 'hex'))).toEqual(frame);
+});
+
+test.each<[PeerMessage, object]>([
+  [{ kind: 'accept', ballot: 2051, entries: [], decidedUpTo: 6 }, { invitation: new Draw(3).invitation() }],
+  [{ kind: 'heartbeatReply', sequence: 9, promised: 2051, decidedUpTo: 6, confirms: true }, { knownUpTo: 0 }],
+])('a $kind keeps its optional field, except for a node of 0.8.0', (plain, optional) => {
+  const message = { ...plain, ...optional };
+  expect(decodePeerFrame(bodyOf(messageForRelease(message, 10) as PeerMessage))).toEqual(message);
+  expect(bodyOf(messageForRelease(message, 8) as PeerMessage)).toEqual(bodyOf(plain));
+});
+
+test('a node of 0.8.0 gets only the 20 types of frames that it knows', () => {
+  const sent = messages.flatMap((make) => messageForRelease(make(new Draw(1)), 8) ?? []);
+  expect(sent).toHaveLength(14);
+  expect(sent.filter((message) => bodyOf(message).readUInt8(0) >= 20)).toEqual([]);
 });
 
 test('a digest has the bytes that 0.8.0 sends, and a digest of something else is refused', () => {

@@ -1,11 +1,20 @@
 /**
  * Messages between nodes as bytes. A frame is a length (u32, of what follows), a type (u8) and the fields of the
  * message in the order of contract/cluster/peer.ts, little-endian; ballots, slots and sequences take eight bytes. Written by
- * hand, because it is the hottest code on the wire and each field needs a deliberate bound.
+ * hand, because it is the hottest code on the wire and each field needs a deliberate bound. An optional field comes
+ * last, and is left out for a peer whose release does not know it (`messageForRelease`).
  */
 import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
-import type { PaxosEntry, FaultySlot, NodeHealth, PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
+import type {
+  PaxosEntry,
+  FaultySlot,
+  Invitation,
+  Invitee,
+  NodeHealth,
+  PeerMessage,
+  RequestId,
+} from '../../shared/contract/cluster/peer.ts';
 import { allocateLogValue } from '../../shared/basics/value-memory.ts';
 import { ByteReader, ByteWriter, FrameError } from './byte-cursor.ts';
 
@@ -15,8 +24,9 @@ export const FRAME_LENGTH_BYTES = 4;
 export const MAX_PEER_FRAME_BYTES = 16 * 1024 * 1024;
 const ENTRY_HEADER_BYTES = 24;
 const FAULTY_SLOT_BYTES = 16;
+const INVITEE_BYTES = 10;
 const MAX_MEMBER_SLOT = 1023;
-/** The last field of a prepare and of a heartbeat's reply. It is reserved, and must be sent as 0. */
+/** A field of a prepare and of a heartbeat's reply. It is reserved, and must be sent as 0. */
 const UNUSED = 0;
 
 /** First frame of both sides. */
@@ -112,6 +122,8 @@ const types = [
   'transferLeadership',
   'stateDigest',
   'memberCall',
+  'readQuery',
+  'readAnswer',
 ] as const satisfies readonly PeerFrame['kind'][];
 const typeOf = new Map<PeerFrame['kind'], number>(types.map((kind, index) => [kind, index]));
 const refusals = ['notLeader', 'busy'] as const;
@@ -178,6 +190,7 @@ function writeFields(writer: ByteWriter, frame: PeerFrame): void {
       writer.integer(frame.ballot);
       writeEntries(writer, frame.entries);
       writer.integer(frame.decidedUpTo);
+      if (frame.invitation !== undefined) writeInvitation(writer, frame.invitation);
       return;
     case 'accepted':
       writer.integer(frame.ballot).integer(frame.durableUpTo).integer(frame.receivedUpTo);
@@ -194,6 +207,7 @@ function writeFields(writer: ByteWriter, frame: PeerFrame): void {
     case 'heartbeatReply':
       writer.integer(frame.sequence).integer(frame.promised).integer(frame.decidedUpTo);
       writer.u8(Number(frame.confirms)).integer(UNUSED);
+      if (frame.knownUpTo !== undefined) writer.integer(frame.knownUpTo);
       return;
     case 'catchUpRequest':
       writer.integer(frame.fromSlot);
@@ -215,6 +229,14 @@ function writeFields(writer: ByteWriter, frame: PeerFrame): void {
     case 'readIndexReply':
       writeRequest(writer, frame.request).u8(Number(frame.readSlot !== null));
       writer.integer(frame.readSlot ?? 0);
+      return;
+    case 'readQuery':
+      writeRequest(writer, frame.request);
+      return;
+    case 'readAnswer':
+      writeRequest(writer, frame.request).integer(frame.promised).integer(frame.chosenUpTo).integer(frame.knownUpTo);
+      writer.u8(Number(frame.bounds !== null));
+      if (frame.bounds !== null) writeInvitation(writer.integer(frame.bounds.readSlot), frame.bounds);
       return;
     case 'transferLeadership':
       writer.integer(frame.ballot);
@@ -266,7 +288,7 @@ function readFields(reader: ByteReader, kind: PeerFrame['kind']): PeerFrame {
         decidedUpTo: reader.integer(),
       };
     case 'accept':
-      return { kind, ballot: reader.integer(), entries: readEntries(reader), decidedUpTo: reader.integer() };
+      return readAccept(reader);
     case 'accepted':
       return { kind, ballot: reader.integer(), durableUpTo: reader.integer(), receivedUpTo: reader.integer() };
     case 'nack':
@@ -285,13 +307,7 @@ function readFields(reader: ByteReader, kind: PeerFrame['kind']): PeerFrame {
         health: readHealth(reader),
       };
     case 'heartbeatReply':
-      return skipUnused(reader, {
-        kind,
-        sequence: reader.integer(),
-        promised: reader.integer(),
-        decidedUpTo: reader.integer(),
-        confirms: reader.flag(),
-      });
+      return readHeartbeatReply(reader);
     case 'catchUpRequest':
       return { kind, fromSlot: reader.integer() };
     case 'catchUpEntries':
@@ -310,14 +326,58 @@ function readFields(reader: ByteReader, kind: PeerFrame['kind']): PeerFrame {
       return { kind, request: readRequest(reader), hops: reader.u8() };
     case 'readIndexReply':
       return { kind, request: readRequest(reader), readSlot: readSlot(reader) };
+    case 'readQuery':
+      return { kind, request: readRequest(reader) };
+    case 'readAnswer':
+      return {
+        kind,
+        request: readRequest(reader),
+        promised: reader.integer(),
+        chosenUpTo: reader.integer(),
+        knownUpTo: reader.integer(),
+        bounds: reader.flag() ? { readSlot: reader.integer(), ...readInvitation(reader) } : null,
+      };
     case 'transferLeadership':
       return { kind, ballot: reader.integer() };
   }
 }
 
-function skipUnused(reader: ByteReader, frame: PeerFrame): PeerFrame {
+function readAccept(reader: ByteReader): PeerFrame {
+  const accept = {
+    kind: 'accept',
+    ballot: reader.integer(),
+    entries: readEntries(reader),
+    decidedUpTo: reader.integer(),
+  } as const;
+  return reader.remaining === 0 ? accept : { ...accept, invitation: readInvitation(reader) };
+}
+
+function readHeartbeatReply(reader: ByteReader): PeerFrame {
+  const kind = 'heartbeatReply';
+  const sequence = reader.integer();
+  const promised = reader.integer();
+  const decidedUpTo = reader.integer();
+  const confirms = skipUnused(reader, reader.flag());
+  if (reader.remaining === 0) return { kind, sequence, promised, decidedUpTo, confirms };
+  return { kind, sequence, promised, decidedUpTo, confirms, knownUpTo: reader.integer() };
+}
+
+function writeInvitation(writer: ByteWriter, { configId, invitees }: Invitation): void {
+  writer.integer(configId).u32(invitees.length);
+  for (const invitee of invitees) writer.u16(invitee.member).integer(invitee.upTo);
+}
+
+function readInvitation(reader: ByteReader): Invitation {
+  const configId = reader.integer();
+  const invitees: Invitee[] = [];
+  for (let left = reader.count(INVITEE_BYTES); left > 0; left--)
+    invitees.push({ member: member(reader.u16()), upTo: reader.integer() });
+  return { configId, invitees };
+}
+
+function skipUnused<T>(reader: ByteReader, before: T): T {
   reader.integer();
-  return frame;
+  return before;
 }
 
 function writeEntries(writer: ByteWriter, entries: readonly PaxosEntry[]): void {

@@ -79,6 +79,8 @@ export class OutboundLink {
   foreignCa: string | undefined;
   /** The peer ended the last connection, and its host refuses new ones. Most firewalls make a link fall silent instead. */
   isPortClosed = false;
+  /** The release that the last connection agreed on. */
+  release: PeerRelease = 0;
   #wasEndedByPeer = false;
   #attemptRefusal: LinkProblem | null = null;
   readonly #options: OutboundLinkOptions;
@@ -256,8 +258,10 @@ export class OutboundLink {
     this.#options.onHello?.(frame);
     const mismatch = helloMismatch(frame, { ...this.#options.hello, ...pick(this.#options.peer) });
     if (mismatch !== null) return this.#tellFlaw('identity', mismatch);
-    const flaw = this.#options.flawOf(frame, negotiatedRelease(socket));
+    const release = negotiatedRelease(socket);
+    const flaw = this.#options.flawOf(frame, release);
     if (flaw !== null) return this.#tellFlaw('data', flaw);
+    this.release = release ?? 0;
     this.#flawDueAtMs = 0;
     this.#isUp = true;
     this.refusal = null;

@@ -26,7 +26,7 @@ import type { PeerTls } from './identity.ts';
 import { InboundPeerServer, type InboundPeerServerOptions } from './inbound-server.ts';
 import type { LinkFaultFilter } from './link-filter.ts';
 import { OutboundLink, type PeerAddress } from './outbound-link.ts';
-import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import { messageForRelease, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import { type LocalLogLength, ReportedLogLength } from './reported-log-length.ts';
 import type { SystemError } from '../../shared/contract/common/system-error.ts';
 
@@ -175,9 +175,11 @@ export class PeerTransport {
     // start.
     if (this.#forgetful.has(to) && message.kind !== 'memberCall') return;
     const isEssential = message.kind !== 'heartbeat' && message.kind !== 'heartbeatReply';
-    const frame = this.#frameOf(message);
-    if (message.kind !== 'stateDigest' && message.kind !== 'memberCall' && !link.page.admits(message, frame.length))
-      return;
+    const isPaxos = message.kind !== 'stateDigest' && message.kind !== 'memberCall';
+    const understood = isPaxos ? messageForRelease(message, link.release) : message;
+    if (understood === null) return;
+    const frame = this.#frameOf(understood);
+    if (isPaxos && !link.page.admits(message, frame.length)) return;
     if (totals) totals.sentBytes += frame.length;
     const request = message.kind === 'forward' ? message.request : undefined;
     if (this.#options.filter.delaysTo(to)) this.#sendLater(to, frame, isEssential, request);

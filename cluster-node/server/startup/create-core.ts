@@ -10,6 +10,8 @@ export const PAXOS_CORE_LIMITS = {
   maxUndecidedSlots: 4096,
   /** The round-trip time between hosts in one building. */
   nearMs: 3,
+  /** Below this round-trip time, a message costs about as much as the trip that it saves. */
+  farMs: 1.5,
   /** Applies separately to the leader's proposals and to the requests of this node's clients. */
   maxUndecidedBytes: 64 * 1024 * 1024,
   maxBatchBytes: 1024 * 1024,

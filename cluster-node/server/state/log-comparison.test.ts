@@ -68,6 +68,27 @@ describe('a read slot of a leader that this node does not follow', () => {
   });
 });
 
+describe('a peer that was not compared', () => {
+  const accepted = { kind: 'accepted', durableUpTo: 9, receivedUpTo: 9 } as const;
+  const request = { origin: 1, boot: 1, sequence: 1 };
+  const answer = { kind: 'readAnswer', request, promised: ballotOf(1, 2), chosenUpTo: 9, knownUpTo: 9 } as const;
+
+  it.for([
+    ['a vote for an invitee', { ...accepted, ballot: ballotOf(1, 3) }],
+    ["a follower's answer for a read", { ...answer, bounds: null }],
+    ["a leader's answer for a read", { ...answer, bounds: { configId: 1, readSlot: 9, invitees: [] } }],
+  ] as const)('does not count with %s', ([, message]) => {
+    const { logs, hear } = connectedNode();
+    expect(logs.admits(2, message)).toBe(false);
+    hear(2, 5);
+    expect(logs.admits(2, message)).toBe(true);
+  });
+
+  it('still counts at the leader', () => {
+    expect(connectedNode().logs.admits(2, { ...accepted, ballot: ballotOf(1, 1) })).toBe(true);
+  });
+});
+
 describe('a peer that has decided another value than this node accepted', () => {
   it('is excluded at once, and puts this node in doubt', () => {
     const { logs, hear } = connectedNode();

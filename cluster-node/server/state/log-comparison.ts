@@ -108,7 +108,7 @@ export class LogComparison {
     if (peer !== undefined) peer.wasHeard = true;
   }
 
-  /** Whether the core may have this message. Entries and read slots are taken only from a node that was compared. */
+  /** Whether the core may have this message. Entries, read slots and an invitee's votes are taken only from a node that was compared. */
   admits(from: MemberSlot, message: PeerMessage): boolean {
     const peer = this.#peers.get(from);
     if (peer === undefined) return false;
@@ -118,6 +118,9 @@ export class LogComparison {
     // Take a read slot only from a compared peer, because a slot of a diverged log is meaningless here. The origin retries
     // the read.
     if (message.kind === 'readIndexReply') return message.readSlot === null || this.#mayGiveReadSlot(peer);
+    if (message.kind === 'readAnswer') return message.bounds === null ? peer.isCompared : this.#mayGiveReadSlot(peer);
+    // Without the vote, an invitee waits for the leader's notice.
+    if (message.kind === 'accepted') return peer.isCompared || ballotMemberSlot(message.ballot) === this.#deps.self;
     return peer.isCompared || !('entries' in message) || (message.kind === 'accept' && message.entries.length === 0);
   }
 

@@ -36,6 +36,11 @@ export const SENTENCES: readonly Sentence[] = [
     run: (cluster, at) => cluster.node(at).read(),
   },
   {
+    usage: 'unwatched 2,3                    these nodes report that they have no watchers',
+    pattern: /^unwatched ([\d,]+)$/,
+    run: (cluster, who) => cluster.reportUnwatched(who.split(',').map(Number)),
+  },
+  {
     usage: 'hold all | hold 1->2             messages wait from now on',
     pattern: /^hold (all|\d+->\d+)$/,
     run: (cluster, link) => cluster.wires.hold(link),
@@ -149,21 +154,24 @@ export interface ClusterLine {
   readonly seed: number;
   /** Decided slots kept in memory. */
   readonly memorySlots: number;
+  /** The nodes behave as if they were far apart. */
+  readonly isFar: boolean;
 }
 
 /** The first input line of every scenario. */
-export const CLUSTER_USAGE = 'cluster 3 [led by 1] [seed 7] [memory 2]     nodes 1 to 3 start, all voters';
+export const CLUSTER_USAGE = 'cluster 3 [led by 1] [seed 7] [memory 2] [far]     nodes 1 to 3 start, all voters';
 
 /** null: the line is another sentence. */
 export function parseCluster(line: string): ClusterLine | null {
-  const found = /^cluster (\d+)(?: led by (\d+))?(?: seed (\d+))?(?: memory (\d+))?$/.exec(line);
+  const found = /^cluster (\d+)(?: led by (\d+))?(?: seed (\d+))?(?: memory (\d+))?( far)?$/.exec(line);
   if (found === null) return null;
-  const [, size, leader = 0, seed = 1, memorySlots = 4096] = found;
+  const [, size, leader = 0, seed = 1, memorySlots = 4096, far] = found;
   return {
     size: Number(size),
     leader: Number(leader),
     seed: Number(seed),
     memorySlots: Number(memorySlots),
+    isFar: far !== undefined,
   };
 }
 

@@ -9,8 +9,10 @@ import {
 import type {
   PaxosEntry,
   FaultySlot,
+  Invitation,
   PeerMessage,
   PromiseMessage,
+  ReadAnswer,
 } from '../../../cluster-node/shared/contract/cluster/peer.ts';
 import type {
   PaxosCoreEvent,
@@ -84,7 +86,7 @@ export function messageWords(message: PeerMessage): string {
     case 'accept': {
       const decided = `decided ${message.decidedUpTo}`;
       if (message.entries.length === 0) return `notice ${formatBallot(message.ballot)}: ${decided}`;
-      return `accept ${formatBallot(message.ballot)}: ${message.entries.map(entryWords).join(', ')}; ${decided}`;
+      return `accept ${formatBallot(message.ballot)}: ${message.entries.map(entryWords).join(', ')}; ${decided}${inviteeWords(message.invitation)}`;
     }
     case 'accepted':
       return `accepted ${formatBallot(message.ballot)} up to ${message.durableUpTo}`;
@@ -110,9 +112,23 @@ export function messageWords(message: PeerMessage): string {
       return `which slot must a read see?${message.hops === 0 ? '' : ` hop ${message.hops}`}`;
     case 'readIndexReply':
       return message.readSlot === null ? 'read: not the leader' : `read: slot ${message.readSlot}`;
+    case 'readQuery':
+      return 'what do you know for a read?';
+    case 'readAnswer':
+      return answerWords(message);
     case 'transferLeadership':
       return `take over from ${formatBallot(message.ballot)}`;
   }
+}
+
+function inviteeWords(invitation: Invitation | undefined): string {
+  const parts = invitation?.invitees.map(({ member, upTo }) => `${member} up to ${upTo}`) ?? [];
+  return parts.length === 0 ? '' : `; invites ${parts.join(', ')}`;
+}
+
+function answerWords({ promised, knownUpTo, bounds }: ReadAnswer): string {
+  if (bounds === null) return `read: promised ${formatBallot(promised)}, decided ${knownUpTo} at most`;
+  return `read: leads under ${formatBallot(promised)}, slot ${bounds.readSlot}${inviteeWords(bounds)}`;
 }
 
 function reportWords({ entries, faulty, decidedUpTo, last, page }: PromiseMessage): string {

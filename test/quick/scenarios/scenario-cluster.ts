@@ -29,9 +29,9 @@ export class ScenarioCluster extends SteppedCluster {
   #story = new Story();
   #chosen = new Map<Slot, string>();
 
-  constructor({ size, leader, seed, memorySlots }: ClusterLine, rules: PaxosRules) {
+  constructor({ size, leader, seed, memorySlots, isFar }: ClusterLine, rules: PaxosRules) {
     const members = Array.from({ length: size }, (_, at) => at + 1);
-    super(members, { seed, memorySlots, maxBatchBytes: 4096 }, rules);
+    super(members, { seed, memorySlots, maxBatchBytes: 4096, ...(isFar && { farMs: 0 }) }, rules);
     for (const member of members) this.#nodes.set(member, new ScenarioNode(this, member));
     for (const node of this.#nodes.values()) node.start();
     if (leader === 0) return;
@@ -61,6 +61,11 @@ export class ScenarioCluster extends SteppedCluster {
   /** `text` follows the member's number: " writes …", "->2 accept …". */
   say(member: MemberSlot, text: string): void {
     this.#story.add(member, text, this.nowMs);
+  }
+
+  reportUnwatched(members: readonly MemberSlot[]): void {
+    for (const node of this.#nodes.values())
+      for (const member of members) node.give({ kind: 'localReaders', member, hasLocalReaders: false });
   }
 
   setVerbose(isVerbose: boolean): void {

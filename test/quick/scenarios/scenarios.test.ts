@@ -46,6 +46,9 @@ describe('a scenario', () => {
       'corrupt-record.txt': { mayHide: () => false },
       'reconfiguration-remove.txt': { isLast: () => false },
       'read-index.txt': { confirmingRound: () => 0 },
+      'read-poll.txt': { confirmsLeader: () => true },
+      'invitation.txt': { ownCount: (_, receivedUpTo) => receivedUpTo },
+      'invitation-and-reads.txt': { mayHaveLearned: () => 0 },
       'leftovers.txt': { isLeftover: () => false },
       'duel.txt': { mayAccept: () => true },
     };

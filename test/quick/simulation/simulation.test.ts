@@ -28,6 +28,8 @@ function expectSafe([first, last]: [number, number]): Record<string, number> {
   }
   expect(seen['readsAnswered']).toBeGreaterThan(GROUP * 20);
   expect(seen['acknowledged']).toBeGreaterThan(GROUP * 20);
+  for (const kind of ['readQuery', 'decidedBeforeLeader', 'oldPeerRelease'])
+    expect(seen[kind], kind).toBeGreaterThan(0);
   return seen;
 }
 
@@ -86,7 +88,7 @@ describe('the simulator', () => {
     ['does not write down what it learned', 1, 'a decided value is in the log', 'durable before sent'],
     [
       'counts what is decided for a leader that it has left',
-      47,
+      27,
       'a node proposes and votes only under its promised ballot',
       'accepted is of this ballot',
     ],

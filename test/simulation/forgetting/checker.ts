@@ -26,6 +26,11 @@ export class Checker {
       throw new Violation('logs that differ never mix', `member ${to.member} learns from ${from.member}`);
   }
 
+  onVote({ from, to, comparableFrom }: Link): void {
+    if (comparableFrom > to.applied.length)
+      throw new Violation('only compared nodes vote for an invitee', `member ${to.member} counts ${from.member}`);
+  }
+
   /** Call this often. */
   look(): void {
     for (const node of this.#nodes.filter(({ isUp }) => isUp)) {

@@ -29,6 +29,9 @@ export class Link {
   isUp = false;
   /** The logs differed when the connection was made. Only the checker knows this. */
   differedAtHello = false;
+  /** The lowest slot whose checksum has arrived on this connection. Only the checker knows this. */
+  comparableFrom = Number.POSITIVE_INFINITY;
+  connectedAtMs = 0;
   freeAtMs = 0;
   length: ReportedLogLength;
 
@@ -81,6 +84,8 @@ export class Network {
         link.reliedOn = votedUpTo;
         return link.to.receive(from, message);
       }
+      if (this.#time.nowMs < link.connectedAtMs + this.#control.losesReportsMs) return;
+      link.comparableFrom = Math.min(link.comparableFrom, message.slot, message.echo?.slot ?? Infinity);
       link.to.comparison.onReport(from, this.#control.hears(message));
     });
   }
@@ -96,7 +101,8 @@ export class Network {
       const told = this.#control.tellsLengthAtStart ? link.length.now : from.votedUpTo;
       link.isRefused = told < link.known;
       if (link.isRefused) return this.#connect(link, number, RETRY_MS);
-      Object.assign(link, { known: told, isUp: true, differedAtHello: from.differsFrom(to) });
+      Object.assign(link, { known: told, isUp: true, differedAtHello: from.differsFrom(to), comparableFrom: Infinity });
+      link.connectedAtMs = this.#time.nowMs;
       link.length.onWelcome();
       to.comparison.onConnected(from.member);
       from.comparison.onConnected(to.member);

@@ -1,8 +1,9 @@
 /** A node with the product's core, machine, comparison of logs and gate for clients, on a disk that may forget. */
-import type { MemberSlot, Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import { ballotMemberSlot, type MemberSlot, type Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { Configuration } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { LogChecksumReport } from '../../../cluster-node/shared/contract/cluster/log-report.ts';
 import type { PaxosEntry, PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
+import { messageForRelease } from '../../../cluster-node/shared/contract/cluster/peer-release.ts';
 import { PutRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { encodeCommand } from '../../../cluster-node/kv/command.ts';
 import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
@@ -32,6 +33,8 @@ export interface NodeWorld {
   /** It has acknowledged a write or answered a linearizable read. */
   readonly onAnswer: (node: ComparedNode) => void;
   readonly onLearns: (node: ComparedNode, from: MemberSlot) => void;
+  /** It is about to count a vote as an invitee. */
+  readonly onVote: (node: ComparedNode, from: MemberSlot) => void;
   readonly onContradicted: (node: ComparedNode) => void;
 }
 
@@ -119,8 +122,10 @@ export class ComparedNode extends SimulatedRuntime {
   }
 
   override receive(from: MemberSlot, message: PeerMessage): void {
-    const { control, onLearns } = this.#world;
-    if (!this.comparison.admits(from, message) && !control.admitsAll) return;
+    const { control, onLearns, onVote } = this.#world;
+    const isVote = message.kind === 'accepted' && ballotMemberSlot(message.ballot) !== this.member;
+    if (!this.comparison.admits(from, message) && !control.admitsAll && !(isVote && control.admitsVotes)) return;
+    if (isVote) onVote(this, from);
     if (message.kind === 'catchUpEntries' && message.entries.length > 0) onLearns(this, from);
     super.receive(from, message);
   }
@@ -146,7 +151,8 @@ export class ComparedNode extends SimulatedRuntime {
   }
 
   protected send(to: MemberSlot, message: PeerMessage): void {
-    this.#world.send(this.member, to, message);
+    const understood = messageForRelease(message, this.#world.control.peerRelease);
+    if (understood !== null) this.#world.send(this.member, to, understood);
   }
 
   protected nextBatch() {

@@ -64,6 +64,7 @@ class Story {
       onStart: (node: ComparedNode) => network.onStart(node),
       onAnswer: (node: ComparedNode) => this.#checker.onServes(node),
       onLearns: (node: ComparedNode, from: number) => this.#checker.onLearns(network.link(from, node.member)),
+      onVote: (node: ComparedNode, from: number) => this.#checker.onVote(network.link(from, node.member)),
       onContradicted: (node: ComparedNode) => {
         this.#contradicted.add(node);
         this.seen.contradicted += 1;

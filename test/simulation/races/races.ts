@@ -1,11 +1,13 @@
 /** Scripted races that random faults rarely produce. Each is safe only because of one rule of rules.ts. */
 import { Random } from '../../../cluster-node/shared/basics/random.ts';
 import { isBarrier } from '../../../cluster-node/shared/contract/cluster/barrier.ts';
+import type { QuorumSizes } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { PaxosRules } from '../../../cluster-node/paxos/rules.ts';
 import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
 import { type Control, WITHOUT_BARRIERS } from '../controls.ts';
 import type { SeededNode } from '../node.ts';
-import type { Hold, Stage } from './stage.ts';
+import type { Mix } from '../swarm.ts';
+import type { Hold, Parcel, Stage } from './stage.ts';
 
 export interface Race {
   /** The negative control. */
@@ -16,6 +18,8 @@ export interface Race {
   readonly weakened?: Partial<PaxosRules>;
   /** The invariant that the control breaks. */
   readonly invariant: string;
+  /** What the story needs to be fixed. It has three members by default. */
+  readonly mix?: Partial<Mix>;
   readonly play: (stage: Stage) => void;
 }
 
@@ -53,6 +57,8 @@ export const RACES: Readonly<Record<string, Race>> = {
   },
   'proposes new values before its barrier is decided': {
     broken: { mayProposeNew: () => true },
+    // Otherwise an invitee decides the barrier first, which another check reports.
+    weakened: { mayInvite: () => false },
     invariant: 'leftovers stay out',
     play: lostBarrier,
   },
@@ -61,6 +67,40 @@ export const RACES: Readonly<Record<string, Race>> = {
     runtime: { snapshot: (snapshot) => ({ ...snapshot, machine: { ...snapshot.machine, barrier: null } }) },
     invariant: 'leftovers stay out',
     play: barrierInSnapshot,
+  },
+  'counts a higher promise for a read': {
+    broken: { confirmsLeader: () => true },
+    invariant: 'a read waits for all that was decided',
+    mix: { memberCount: 5 },
+    play: pollOfDeposedLeader,
+  },
+  'counts by the quorums of another configuration': {
+    broken: { sharesQuorums: () => true },
+    invariant: 'a read waits for all that was decided',
+    mix: { memberCount: 5 },
+    play: pollInOldConfiguration,
+  },
+  'decides beyond its invitation': {
+    broken: { learnedUpTo: ({ chosenUpTo, ownUpTo }) => Math.min(chosenUpTo, ownUpTo) },
+    invariant: 'a read waits for all that was decided',
+    play: voteBeyondInvitation,
+  },
+  'decides by votes before its own copy is durable': {
+    broken: { learnedUpTo: ({ chosenUpTo, invitedUpTo }) => Math.min(chosenUpTo, invitedUpTo) },
+    invariant: 'a read waits for all that was decided',
+    // The product's log may keep a record that was not synced.
+    mix: { memberCount: 5, hasRealLog: false },
+    play: (stage) => restartedInvitee(stage, { hasFullDisk: true }),
+  },
+  'reports only its decided slot after a restart': {
+    broken: { knownUpTo: ({ decidedUpTo }) => decidedUpTo },
+    invariant: 'a read waits for all that was decided',
+    play: restartedInvitee,
+  },
+  'trusts a downgraded invitee that reports nothing': {
+    broken: { mayHaveLearned: (invitedUpTo, knownUpTo) => Math.min(invitedUpTo, knownUpTo ?? 0) },
+    invariant: 'a read waits for all that was decided',
+    play: (stage) => restartedInvitee(stage, { isDowngraded: true }),
   },
 };
 
@@ -188,6 +228,78 @@ function barrierInSnapshot(stage: Stage): void {
   while (third.replica.snapshots.newest === null) stage.write(second);
   restart(stage, third);
   recoverLeftovers(stage, isolation);
+}
+
+/** Nodes 1 and 3 miss an election. Then all but the new leader answer a query of node 3. */
+function pollOfDeposedLeader(stage: Stage): void {
+  readBehindPartition(
+    stage,
+    ({ to, message }) => (message.kind === 'readQuery' && to !== 2) || message.kind === 'readAnswer',
+  );
+}
+
+/** Node 3 stays in a configuration in which it forms a phase 2 quorum with the leader. Then both miss an election. */
+function pollInOldConfiguration(stage: Stage): void {
+  const [leader, , laggard] = stage.nodes;
+  const setQuorums = (quorumSizes: QuorumSizes) => {
+    leader.reconfigure({ kind: 'setQuorums', quorumSizes });
+    stage.pass(200);
+  };
+  setQuorums({ phase1: 4, phase2: 3 });
+  setQuorums({ phase1: 4, phase2: 2 });
+  stage.hold(({ to, message }) => to === laggard.member && 'entries' in message && message.entries.length > 0);
+  setQuorums({ phase1: 4, phase2: 3 });
+  setQuorums({ phase1: 3, phase2: 3 });
+  readBehindPartition(stage, () => false);
+}
+
+/** Nodes 2, 4 and 5 elect node 2, which acknowledges a write. Then node 3, which still follows node 1, reads. */
+function readBehindPartition(stage: Stage, crosses: (parcel: Parcel) => boolean): void {
+  const [first, second, third] = stage.nodes;
+  const isBehind = (member: number) => member === first.member || member === third.member;
+  stage.hold((parcel) => isBehind(parcel.from) !== isBehind(parcel.to) && !crosses(parcel));
+  stage.elect(second);
+  stage.write(second);
+  third.read(1);
+  stage.pass(50);
+}
+
+/** Node 2 is invited to its own write only. The leader's first vote to arrive covers the next write too. */
+function voteBeyondInvitation(stage: Stage): void {
+  const [leader, invitee] = stage.nodes;
+  stage.world.habits = { ...stage.world.habits, hasWatchers: false };
+  stage.pass(300);
+  const { decidedUpTo } = leader;
+  stage.hold(({ message }) => message.kind === 'accepted');
+  invitee.write(1, 0);
+  stage.pass(10);
+  leader.write(1, 0);
+  stage.pass(10);
+  const [ballot, upTo] = [leader.leaderBallot, decidedUpTo + 2];
+  // The vote is true. With more voters, one that receives both writes at once sends such a vote.
+  invitee.receive(leader.member, { kind: 'accepted', ballot, durableUpTo: upTo, receivedUpTo: upTo });
+  stage.pass(10);
+  invitee.read(1);
+  stage.pass(20);
+}
+
+/** Node 2 decides a write before the leader does, and forgets that in a crash. Then the leader is asked for a read. */
+function restartedInvitee(stage: Stage, { hasFullDisk = false, isDowngraded = false } = {}): void {
+  const [leader, invitee] = stage.nodes;
+  const toOthers = ({ to, message }: Parcel) => to !== invitee.member && message.kind === 'accepted';
+  stage.world.habits = { ...stage.world.habits, hasWatchers: false };
+  stage.pass(300);
+  stage.hold((parcel) => toOthers(parcel) || parcel.message.kind === 'catchUpEntries');
+  if (hasFullDisk) invitee.strain.fillDisk(20);
+  invitee.write(1, 0);
+  stage.pass(10);
+  stage.hold(({ message }) => message.kind === 'accept');
+  stage.world.oldPeerRatio = Number(isDowngraded);
+  restart(stage, invitee);
+  // Its reply must be among those that confirm the read.
+  stage.hold(({ from, message }) => from > invitee.member && from % 2 === 1 && message.kind === 'heartbeatReply');
+  leader.read(1);
+  stage.pass(50);
 }
 
 /** Node 1 is cut off, and proposes this many writes. */

@@ -12,12 +12,16 @@ import { Stage } from './stage.ts';
 export function simulateRaces(seed: number, control?: Race): StoryOutcome {
   const previous = control && setInvariantHandler(() => undefined);
   try {
-    for (const { weakened, play } of control ? [control] : Object.values(RACES)) {
-      const stage = new Stage(seed, {
-        ...CORRECT,
-        ...control?.runtime,
-        rules: { ...PAXOS_RULES, ...weakened, ...control?.broken },
-      });
+    for (const { weakened, mix, play } of control ? [control] : Object.values(RACES)) {
+      const stage = new Stage(
+        seed,
+        {
+          ...CORRECT,
+          ...control?.runtime,
+          rules: { ...PAXOS_RULES, ...weakened, ...control?.broken },
+        },
+        mix,
+      );
       play(stage);
       assertLinearizableHistory(stage.world.history);
     }

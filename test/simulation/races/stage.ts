@@ -1,4 +1,4 @@
-/** Three simulated nodes without faults or clients of their own. A story moves them, and the usual checkers watch. */
+/** Three or more simulated nodes without faults or clients of their own. A story moves them, and the usual checkers watch. */
 import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
 import { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
@@ -10,7 +10,6 @@ import { SeededWorld } from '../world.ts';
 /** A story whose next step takes longer no longer fits the protocol. */
 const STEP_MS = 10_000;
 const QUIET: Partial<Mix> = {
-  memberCount: 3,
   delayMsMean: 0.2,
   syncMsMean: 0.2,
   maxBatchBytes: 65_536,
@@ -26,7 +25,7 @@ const QUIET: Partial<Mix> = {
   pace: null,
 };
 
-interface Parcel {
+export interface Parcel {
   readonly from: MemberSlot;
   readonly to: MemberSlot;
   readonly message: PeerMessage;
@@ -41,13 +40,19 @@ export interface Hold {
 
 export class Stage {
   readonly world: SeededWorld;
-  readonly nodes: readonly [SeededNode, SeededNode, SeededNode];
+  readonly nodes: readonly [SeededNode, SeededNode, SeededNode, ...SeededNode[]];
   readonly #holds = new Map<(parcel: Parcel) => boolean, Parcel[]>();
 
   /** Node 1 leads, and has acknowledged a write. */
-  constructor(seed: number, control: Control) {
-    this.world = new SeededWorld(seed, { ...drawMix(new VirtualTimeScheduler(seed).stream(0)), ...QUIET }, control);
-    this.nodes = [this.#start(1), this.#start(2), this.#start(3)];
+  constructor(seed: number, control: Control, own: Partial<Mix> = {}) {
+    const { memberCount = 3 } = own;
+    this.world = new SeededWorld(
+      seed,
+      { ...drawMix(new VirtualTimeScheduler(seed).stream(0)), ...QUIET, ...own, memberCount },
+      control,
+    );
+    const others = () => Array.from({ length: memberCount - 3 }, (_, at) => this.#start(at + 4));
+    this.nodes = [this.#start(1), this.#start(2), this.#start(3), ...others()];
     this.elect(this.nodes[0]);
     this.write(this.nodes[0]);
     this.pass(100);

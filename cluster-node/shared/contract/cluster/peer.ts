@@ -41,6 +41,8 @@ export type PeerMessage =
   | ForwardRefused
   | ReadIndexRequest
   | ReadIndexReply
+  | ReadQuery
+  | ReadAnswer
   | TransferLeadership;
 
 /** Phase 1a over the whole log suffix from `fromSlot` (inclusive). */
@@ -93,11 +95,25 @@ export interface AcceptMessage {
   readonly ballot: Ballot;
   readonly entries: readonly PaxosEntry[];
   readonly decidedUpTo: Slot;
+  readonly invitation?: Invitation;
+}
+
+/** Asks the voters to send their votes to these members too. */
+export interface Invitation {
+  /** The leader's configuration. */
+  readonly configId: number;
+  readonly invitees: readonly Invitee[];
+}
+
+/** A member that may count the votes itself, up to this slot. */
+export interface Invitee {
+  readonly member: MemberSlot;
+  readonly upTo: Slot;
 }
 
 /**
  * Phase 2b, cumulative: under `ballot` this acceptor durably accepted every slot the leader proposed from the first slot of
- * that ballot up to and including `durableUpTo`.
+ * that ballot up to and including `durableUpTo`. It goes to the leader, and to invitees.
  */
 export interface AcceptedMessage {
   readonly kind: 'accepted';
@@ -155,6 +171,8 @@ export interface HeartbeatReply {
   readonly decidedUpTo: Slot;
   /** Whether this reply answers a heartbeat of the leader of the ballot `promised`. */
   readonly confirms: boolean;
+  /** The sender has never decided a later slot by counting votes. Absent: its release knows no invitations or read queries. */
+  readonly knownUpTo?: Slot;
 }
 
 /** Asks any peer for decided entries from `fromSlot` (inclusive). */
@@ -201,6 +219,29 @@ export interface ReadIndexReply {
   readonly request: RequestId;
   /** null when the asked node does not lead (or lost its quorum while it was asking). */
   readonly readSlot: Slot | null;
+}
+
+/** A follower asks the leader and other voters about a linearizable read. It is never relayed. */
+export interface ReadQuery {
+  readonly kind: 'readQuery';
+  readonly request: RequestId;
+}
+
+export interface ReadAnswer {
+  readonly kind: 'readAnswer';
+  readonly request: RequestId;
+  readonly promised: Ballot;
+  /** A decision notice under the ballot `promised`. */
+  readonly chosenUpTo: Slot;
+  /** As in a heartbeat's reply. */
+  readonly knownUpTo: Slot;
+  /** null unless the sender leads under `promised`, and may answer reads. */
+  readonly bounds: ReadBounds | null;
+}
+
+/** What a read must see, if this leader has not been deposed: `readSlot`, and whatever the invitees have decided. */
+export interface ReadBounds extends Invitation {
+  readonly readSlot: Slot;
 }
 
 /** A leader that has stopped proposing sends this to its successor, which takes over at once with a higher ballot. */

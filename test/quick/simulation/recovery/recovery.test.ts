@@ -4,8 +4,11 @@ import { RECOVERY_CONTROLS } from '../../../simulation/recovery/controls.ts';
 import { simulateRecovery } from '../../../simulation/recovery/simulate-recovery.ts';
 
 const SEEDS = 20;
-/** This bug shows only in a race. `npm run sim -- --recovery --controls` says where, if a change moves it. */
-const FIRST_SEEDS: Partial<Record<string, number>> = { 'recovers the value of the lowest ballot': 9 };
+/** These bugs show only in a race. `npm run sim -- --recovery --controls` says where, if a change moves them. */
+const FIRST_SEEDS: Partial<Record<string, number>> = {
+  'recovers the value of the lowest ballot': 9,
+  'only stops a former member of an earlier release': 30,
+};
 
 describe('a simulated recovery', () => {
   it(`keeps its promises in ${SEEDS} seeds, in some of which former members serve beside it until they are told`, async () => {

@@ -5,6 +5,7 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { DemoWriter } from '../../../../electron/cli/demo/writer.ts';
 import { nodeBundle } from '../../../fixtures/built.ts';
 import { hasReleased, PREVIOUS_RELEASE, releasedBundle } from '../../../fixtures/released-bundle.ts';
+import { delayLinksFrom } from '../../../fixtures/slow-links.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
 import { until } from '../../../fixtures/until.ts';
 import { writeLog } from '../../../fixtures/written-log.ts';
@@ -95,35 +96,44 @@ it.runIf(hasReleased())('each node leads while those of the previous release are
   }
 });
 
-it.runIf(hasReleased())('the previous release is upgraded and downgraded again under load', async () => {
-  const snapshotRule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
-  const mixed = await createTestCluster(3, { snapshotRule, recordChanges: true });
-  cluster = mixed;
-  const previous = releasedBundle(PREVIOUS_RELEASE);
-  for (const node of mixed.nodes) node.start(node.configPath, previous);
-  await mixed.level();
-  const clients = mixed.clients();
-  const writer = new DemoWriter(clients).start(24);
-  try {
-    for (const bundle of [nodeBundle, previous]) {
-      // Each release starts from a snapshot that the other has written.
-      const slot = Math.max(...(await Promise.all(mixed.nodes.map(async (node) => (await node.ready()).appliedUpTo))));
-      for (const node of mixed.nodes)
-        await until('a snapshot', async () => (await node.sample()).snapshotSlot > slot, 60_000);
-      for (const node of mixed.nodes) {
-        await node.kill();
-        node.start(node.configPath, bundle);
-        await node.ready();
-        await writer.progress(100, 60_000);
+// Only distant nodes invite each other to count votes.
+it.runIf(hasReleased()).for([0, 10])(
+  'the previous release is upgraded and downgraded again under load, %i ms apart',
+  async (delayMs) => {
+    const snapshotRule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
+    const mixed = await createTestCluster(3, { snapshotRule, recordChanges: true });
+    cluster = mixed;
+    const previous = releasedBundle(PREVIOUS_RELEASE);
+    for (const node of mixed.nodes) node.start(node.configPath, previous);
+    await mixed.level();
+    const keepApart = (node: TestNode) => delayMs > 0 && delayLinksFrom(mixed, node, delayMs);
+    for (const node of mixed.nodes) await keepApart(node);
+    const clients = mixed.clients();
+    const writer = new DemoWriter(clients).start(24);
+    try {
+      for (const bundle of [nodeBundle, previous]) {
+        // Each release starts from a snapshot that the other has written.
+        const slot = Math.max(
+          ...(await Promise.all(mixed.nodes.map(async (node) => (await node.ready()).appliedUpTo))),
+        );
+        for (const node of mixed.nodes)
+          await until('a snapshot', async () => (await node.sample()).snapshotSlot > slot, 60_000);
+        for (const node of mixed.nodes) {
+          await node.kill();
+          node.start(node.configPath, bundle);
+          await node.ready();
+          await keepApart(node);
+          await writer.progress(100, 60_000);
+        }
       }
+    } finally {
+      await writer.stop();
+      for (const client of clients) client.close();
     }
-  } finally {
-    await writer.stop();
-    for (const client of clients) client.close();
-  }
-  expect((await mixed.level()).flatMap(({ activeAlarms }) => activeAlarms)).toEqual([]);
-  for (const node of mixed.nodes) {
-    expect(node.log).not.toMatch(/differs|diverged|older copy/i);
-    expect(await mixed.missingWrites(node, writer.acknowledged)).toEqual([]);
-  }
-});
+    expect((await mixed.level()).flatMap(({ activeAlarms }) => activeAlarms)).toEqual([]);
+    for (const node of mixed.nodes) {
+      expect(node.log).not.toMatch(/differs|diverged|older copy|frame type|behind the message/i);
+      expect(await mixed.missingWrites(node, writer.acknowledged)).toEqual([]);
+    }
+  },
+);
