@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """A cable of user space with delay, jitter, loss and the like, for kernels without netem: two TAP devices with frames relayed.
 
-cable.py DEVICE PORT QUALITY makes DEVICE in the network namespace of the caller and PORT in that of process 1, writes `ready` and
+cable.py DEVICE PORT QUALITY [PID] makes DEVICE in the network namespace of the caller and PORT in that of PID (1), writes `ready` and
 relays until its parent ends. The file QUALITY holds one JSON object, re-read when it changes, with an object for each direction,
 "out" (from the host) and "in": delayMs jitterMs lossRatio duplicateRatio corruptRatio kbitPerSecond reorders(bool: jitter may
 change the order; else a frame waits for the one before it) queueFrames.
@@ -98,10 +98,7 @@ class Cable:
                 pass  # The other end is down.
 
     def relay(self):
-        poll = select.epoll()
         by_source = {way.source: way for way in self.directions.values()}
-        for source in by_source:
-            poll.register(source, select.EPOLLIN)
         look_at = 0.0
         while True:
             now = time.monotonic()
@@ -110,7 +107,8 @@ class Cable:
                 look_at = now + LOOK_EVERY_S
             self.deliver(now)
             patience = min(LOOK_EVERY_S, max(0.0, self.queue[0][0] - now)) if self.queue else LOOK_EVERY_S
-            for source, _ in poll.poll(patience):
+            # epoll would round the wait up to whole milliseconds.
+            for source in select.select(by_source, [], [], patience)[0]:
                 self.drain(by_source[source])
 
     def drain(self, way):
@@ -124,7 +122,7 @@ class Cable:
 
 libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
 host_end = tap(sys.argv[1])
-enter_network_of(1)
+enter_network_of(sys.argv[4] if len(sys.argv) > 4 else 1)
 switch_end = tap(sys.argv[2])
 print("ready", flush=True)
 os.close(1)
