@@ -3,7 +3,8 @@
  *
  *   limits     the times that Synod promises: writes during restarts, failovers and partitions
  *   etcd       three nodes beside three of etcd: the table of docs/reference/performance.md
- *   floor      the quiet rows of that table on three minimal Node.js processes
+ *   network    single requests beside etcd, with a delay between the nodes; needs root
+ *   floor      the quiet rows of the suite `etcd` on three minimal Node.js processes
  *   previous   ordinary work beside the previous release; it fails for a regression
  *   neighbours  what a quiet client sees beside floods and leaks of another, beside etcd
  *   logins     a quiet client's put beside a flood of wrong passwords
@@ -44,6 +45,7 @@ const suites: Readonly<Record<string, Suite>> = {
   ...trials,
   limits: { load: async () => (await import('./limits.ts')).benchLimits, file: 'limits.ts' },
   etcd: { load: async () => (await import('./etcd/suite.ts')).benchEtcd, file: 'etcd/suite.ts' },
+  network: { load: async () => (await import('./network/suite.ts')).benchNetwork, file: 'network/suite.ts' },
   floor: { load: async () => (await import('./floor/suite.ts')).benchFloor, file: 'floor/suite.ts' },
   previous: { load: async () => (await import('./previous/suite.ts')).benchPrevious, file: 'previous/suite.ts' },
   neighbours: {

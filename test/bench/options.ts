@@ -5,16 +5,23 @@ export function parseCount(option: string, text: string): number {
   return Number(text);
 }
 
-export function parseScale(text: string): number {
-  if (!(Number(text) > 0)) throw new Error(`--scale ${text}: a number above zero is expected`);
+export function parsePositive(option: string, text: string): number {
+  if (!(Number(text) > 0)) throw new Error(`--${option} ${text}: a number above zero is expected`);
   return Number(text);
 }
 
-/** Applies `--only`, and keeps the order of `rows`. */
-export function selectRows<Row extends { readonly name: string }>(rows: readonly Row[], only?: string): Row[] {
+export const parseScale = (text: string): number => parsePositive('scale', text);
+
+/** Applies `--only` or a similar option, and keeps the order of `rows`. */
+export function selectRows<Row extends { readonly name: string }>(
+  rows: readonly Row[],
+  only?: string,
+  option = 'only',
+): Row[] {
   const names = rows.map(({ name }) => name);
   const selected = only?.split(',') ?? names;
   const unknown = selected.find((name) => !names.includes(name));
-  if (unknown !== undefined) throw new Error(`--only ${unknown}: the rows are ${names.join(', ')}`);
+  if (unknown !== undefined)
+    throw new Error(`--${option} ${unknown}: the ${option === 'only' ? 'rows' : option} are ${names.join(', ')}`);
   return rows.filter(({ name }) => selected.includes(name));
 }

@@ -1,5 +1,7 @@
 /** The saved results of a comparison, and their table for docs/reference/performance.md. */
+import { cpus, release, totalmem } from 'node:os';
 import * as z from 'zod';
+import { HOST_RUNTIME_VERSION } from '../../../electron/engine/state/computer/host-runtime.ts';
 import { figuresSchema } from '../load/measure.ts';
 import { median, short } from '../node/figures.ts';
 import { formatRatio, type PairedRatio, ratioOf, summariseRatios } from '../paired.ts';
@@ -87,4 +89,15 @@ function cellOf(values: readonly number[], rounds: number): string {
   if (values.length === 0) return UNKNOWN;
   const shown = Number(short(median(values))).toLocaleString('en-US');
   return values.length < rounds ? `${shown} (${values.length} of ${rounds} rounds)` : shown;
+}
+
+export function describeMachine(): string {
+  const hardware = `${cpus().length} cores (${cpus()[0]?.model}), ${Math.round(totalmem() / 2 ** 30)} GiB`;
+  return `${hardware}, Linux ${release()}, Node.js ${HOST_RUNTIME_VERSION}`;
+}
+
+export function progressOf({ round, contestant, rows, seconds, figures, error }: Measurement): string {
+  const values = Object.entries(figures).map(([name, value]) => `${name} ${short(value)}`);
+  const result = error === undefined ? values.join(', ') : `failed: ${error}`;
+  return `round ${round}, ${contestant}, ${rows[0]} (${short(seconds)} s): ${result}\n`;
 }

@@ -1,22 +1,16 @@
 /** One round: every contestant gets a new cluster, and each row is measured on all of them before the next row begins. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { measureLoad } from '../load/measure.ts';
-import { atRest, type BenchCluster, leaderOf } from '../node/clusters.ts';
+import { atRest, type BenchCluster, leaderOf, warmedUp } from '../node/clusters.ts';
 import { rotated } from '../paired.ts';
+import type { Contestant } from './contestants.ts';
 import type { Measurement } from './results.ts';
 import { INITIAL_OBJECTS, quietScaleOf, type Row, type Workload } from './rows.ts';
 
 const START_DEADLINE_MS = 90_000;
-/** A Synod node begins its warm-up within `beginsMs` after its start, and ends it within `endsMs`. */
-const WARM_UP = { beginsMs: 6000, endsMs: 30_000 };
 /** Idle rows are measured at least this long after a cluster's start. */
 const IDLE_AFTER_MS = 45_000;
 const REST_DEADLINE_MS = 90_000;
-
-export interface Contestant {
-  readonly title: string;
-  readonly start: () => Promise<BenchCluster>;
-}
 
 interface RoundOptions {
   readonly round: number;
@@ -58,10 +52,7 @@ async function prepare(cluster: BenchCluster, scale: number): Promise<number> {
   for (const node of cluster.nodes) node.start();
   await leaderOf(cluster, START_DEADLINE_MS);
   const startedAtMs = performance.now();
-  if (cluster.name === 'synod') {
-    await sleep(WARM_UP.beginsMs * quietScaleOf(scale));
-    await atRest(cluster.nodes, (WARM_UP.endsMs - WARM_UP.beginsMs) * quietScaleOf(scale));
-  }
+  await warmedUp(cluster, quietScaleOf(scale));
   return startedAtMs;
 }
 

@@ -15,25 +15,17 @@
  *   --continue         adds the rounds to those that the file has
  *   --show FILE        prints the table of such a file, and measures nothing
  */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { cpus, release, totalmem } from 'node:os';
-import { basename, join, relative, resolve } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import * as z from 'zod';
-import { HOST_RUNTIME_VERSION } from '../../../electron/engine/state/computer/host-runtime.ts';
-import { nodeBundle, root } from '../../fixtures/built.ts';
-import { COMMIT_OF, releasedCommand } from '../../fixtures/released-bundle.ts';
+import { root } from '../../fixtures/built.ts';
 import { buildLoad } from '../load/program.ts';
-import { startEtcdCluster, startSynodCluster } from '../node/clusters.ts';
-import { short } from '../node/figures.ts';
 import { parseCount, parseScale, selectRows } from '../options.ts';
-import { peerName } from '../peer-etcd.ts';
-import { markdownOf, type Measurement, type Results, resultsSchema } from './results.ts';
-import { type Contestant, measureRound } from './round.ts';
+import { contestantsOf } from './contestants.ts';
+import { InterruptibleRound } from './interruptible-round.ts';
+import { describeMachine, markdownOf, progressOf, type Results, resultsSchema } from './results.ts';
+import { measureRound } from './round.ts';
 import { rows as allRows } from './rows.ts';
-
-const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
-const CLUSTER = { hasClientTls: true, hasOwnSessions: true };
 
 type Options = ReturnType<typeof parseOptions>;
 
@@ -56,7 +48,9 @@ export async function compareClusters(options: Options): Promise<Results> {
   const done = Math.max(0, ...results.measurements.map(({ round }) => round));
   await buildLoad();
   for (let round = done + 1; round <= done + options.rounds; round++) {
-    await using running = new InterruptibleRound(options.out);
+    await using running = new InterruptibleRound(
+      `To print the results so far: npm run bench -- etcd --show ${options.out}`,
+    );
     for await (const measurement of measureRound(contestants, { ...options, round, cleanup: running.cleanup })) {
       await running.exit;
       results.measurements.push(measurement);
@@ -65,61 +59,6 @@ export async function compareClusters(options: Options): Promise<Results> {
     }
   }
   return results;
-}
-
-/** Closes a round's clusters at its end or after a signal, even if the signal arrives while they are being closed. */
-class InterruptibleRound {
-  readonly cleanup = new AsyncDisposableStack();
-  /** After a signal, this ends the process. */
-  exit: Promise<void> | undefined;
-  readonly #interrupt: () => void;
-  #closing: Promise<void> | undefined;
-
-  constructor(out: string) {
-    this.#interrupt = () => {
-      process.stderr.write(`Interrupted. To print the results so far: npm run bench -- etcd --show ${out}\n`);
-      this.exit ??= this.#close().finally(() => process.exit(130));
-    };
-    for (const signal of SIGNALS) process.on(signal, this.#interrupt);
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#close();
-    await this.exit;
-    for (const signal of SIGNALS) process.off(signal, this.#interrupt);
-  }
-
-  #close(): Promise<void> {
-    return (this.#closing ??= this.cleanup.disposeAsync());
-  }
-}
-
-function contestantsOf({ alone, beside = [] }: Options): [Contestant, ...Contestant[]] {
-  const { version } = z.object({ version: z.string() }).parse(readJson(join(root, 'package.json')));
-  const etcd = () => ({ title: peerName(), start: () => startEtcdCluster(3, CLUSTER) });
-  const others = beside.map((other) => {
-    const commit = new Map(Object.entries(COMMIT_OF)).get(other);
-    if (commit === undefined) return synodIn(other, basename(resolve(other)));
-    return synodIn(join(releasedCommand(commit), '../../..'), `Synod ${other}`);
-  });
-  return [synodIn(root, `Synod ${version}`), ...(alone ? [] : [etcd()]), ...others];
-}
-
-function synodIn(checkout: string, title: string): Contestant {
-  const bundle = resolve(checkout, relative(root, nodeBundle));
-  if (!existsSync(bundle)) throw new Error(`${bundle} is missing. Run "npm run build" in ${checkout}.`);
-  return { title, start: () => startSynodCluster(3, { ...CLUSTER, isRecording: true, bundle }) };
-}
-
-function describeMachine(): string {
-  const hardware = `${cpus().length} cores (${cpus()[0]?.model}), ${Math.round(totalmem() / 2 ** 30)} GiB`;
-  return `${hardware}, Linux ${release()}, Node.js ${HOST_RUNTIME_VERSION}`;
-}
-
-function progressOf({ round, contestant, rows, seconds, figures, error }: Measurement): string {
-  const values = Object.entries(figures).map(([name, value]) => `${name} ${short(value)}`);
-  const result = error === undefined ? values.join(', ') : `failed: ${error}`;
-  return `round ${round}, ${contestant}, ${rows[0]} (${short(seconds)} s): ${result}\n`;
 }
 
 function readJson(path: string): unknown {
@@ -141,5 +80,10 @@ function parseOptions(args: readonly string[]) {
     },
   });
   const scale = parseScale(values.scale);
-  return { ...values, scale, rows: selectRows(allRows, values.only), rounds: parseCount('rounds', values.rounds) };
+  return {
+    ...values,
+    scale,
+    rows: selectRows(allRows, values.only),
+    rounds: parseCount('rounds', values.rounds),
+  };
 }

@@ -54,6 +54,7 @@ async function startFloorCluster(): Promise<BenchCluster> {
     return {
       name: `floor-${index + 1}`,
       dir,
+      address: '127.0.0.1',
       clientPort: ports[2 * index + 1] as number,
       clientFiles,
       pid: () => child.pid ?? 0,

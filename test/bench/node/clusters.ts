@@ -1,5 +1,5 @@
 /**
- * The two clusters that are compared: three processes each on loopback, all data in one folder (so on one file system), every
+ * The two clusters that are compared: by default three processes each on loopback, all data in one folder (so on one file system), every
  * write synced before it is answered (neither program is told otherwise), mutual TLS between nodes with certificates of the
  * same authority, clients in the clear unless asked otherwise, and each program's own defaults for everything else. etcd gets a larger quota,
  * since a benchmark writes more than its 2 GiB, and the snapshot interval of version 3.6.
@@ -20,7 +20,7 @@ import {
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
-import { createTestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
+import { createTestCluster, LOOPBACK, type TestHost, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
 import { peerEtcd } from '../peer-etcd.ts';
 import type { ClientFiles } from '../load/program.ts';
@@ -35,10 +35,13 @@ const ETCD_QUOTA_BYTES = 16 * 2 ** 30;
 const REST = { coreShare: 0.08, intervalMs: 200 };
 /** Synod may begin a snapshot after a pause of 500 ms. Once one node has written a snapshot, the next may wait for its turn. */
 const QUIET_MS = { usual: 600, afterSnapshot: 1600 };
+/** A Synod node begins its warm-up within `beginsMs` after its start, and ends it within `endsMs`. */
+const WARM_UP = { beginsMs: 6000, endsMs: 30_000 };
 
 export interface BenchNode {
   readonly name: string;
   readonly dir: string;
+  readonly address: string;
   readonly clientPort: number;
   /** What a client needs for the port; null: it is in the clear. */
   readonly clientFiles: ClientFiles | null;
@@ -65,6 +68,8 @@ interface ClusterOptions {
   readonly hasClientTls?: boolean;
   /** Each node gets its own session, and so its own share of the CPUs, as a service does. */
   readonly hasOwnSessions?: boolean;
+  /** One for each node. Absent: loopback. */
+  readonly hosts?: readonly TestHost[];
 }
 
 interface SynodOptions extends ClusterOptions {
@@ -75,12 +80,12 @@ interface SynodOptions extends ClusterOptions {
 /** Rejects when the data would not be on a disk. */
 export async function startSynodCluster(
   size = SIZE,
-  { hasClientTls, hasOwnSessions, bundle, isRecording }: SynodOptions = {},
+  { hasClientTls, hasOwnSessions, hosts, bundle, isRecording }: SynodOptions = {},
 ): Promise<BenchCluster> {
-  const cluster = await createTestCluster(size);
+  const cluster = await createTestCluster(size, {}, hosts);
   refuseMemory(cluster.root);
   for (const node of cluster.nodes) {
-    if (hasOwnSessions) node.startsWith = ['setsid'];
+    if (hasOwnSessions) node.startsWith = ['setsid', ...node.startsWith];
     node.editConfig((config) => {
       if (!hasClientTls) (config['tls'] as { client: unknown }).client = null;
       if (isRecording) config['recordChanges'] = true;
@@ -121,6 +126,7 @@ function synodNode(node: TestNode, clientFiles: ClientFiles | null, bundle?: str
     clientFiles,
     name: node.member.name,
     dir: node.dir,
+    address: node.member.address,
     clientPort: node.member.clientPort,
     hasEnded: () => node.hasEnded,
     pid: () => node.pid,
@@ -133,7 +139,7 @@ function synodNode(node: TestNode, clientFiles: ClientFiles | null, bundle?: str
 /** Rejects when the data would not be on a disk. */
 export async function startEtcdCluster(
   size = SIZE,
-  { hasClientTls, hasOwnSessions = false }: ClusterOptions = {},
+  { hasClientTls, hasOwnSessions = false, hosts = [] }: ClusterOptions = {},
 ): Promise<BenchCluster> {
   const root = mkdtempSync(join(tmpdir(), 'synod-bench-etcd-'));
   refuseMemory(root);
@@ -141,22 +147,22 @@ export async function startEtcdCluster(
   const authority = await createCertificateAuthority('c-bench001', Date.now());
   writeFileSync(join(root, 'ca.pem'), authority.certificate);
   const clientFiles = hasClientTls ? await writeClientFiles(root, authority) : null;
-  const peerUrl = (index: number) => `https://127.0.0.1:${ports[index * 2]}`;
+  const hostOf = (index: number) => hosts[index] ?? LOOPBACK;
+  const peerUrl = (index: number) => `https://${hostOf(index).address}:${ports[index * 2]}`;
   const members = Array.from({ length: size }, (_, index) => `etcd-${index + 1}=${peerUrl(index)}`).join(',');
   const nodes: EtcdNode[] = [];
   for (let index = 0; index < size; index++) {
     const name = `etcd-${index + 1}`;
     const dir = join(root, name);
+    const { address, startsWith } = hostOf(index);
     mkdirSync(dir);
-    writePair(join(dir, 'peer'), await issueCertificate(authority, peerLeafRequest(name, '127.0.0.1'), Date.now()));
-    writePair(
-      join(dir, 'client'),
-      await issueCertificate(authority, clientApiLeafRequest(name, '127.0.0.1'), Date.now()),
-    );
+    writePair(join(dir, 'peer'), await issueCertificate(authority, peerLeafRequest(name, address), Date.now()));
+    writePair(join(dir, 'client'), await issueCertificate(authority, clientApiLeafRequest(name, address), Date.now()));
     const data = join(dir, 'data');
     const clientPort = ports[index * 2 + 1] as number;
-    const args = etcdArgs({ dir, data, name, clientPort, clientFiles, members, peerUrl: peerUrl(index) });
-    nodes.push(new EtcdNode({ name, dir, clientPort, clientFiles, args, hasOwnSession: hasOwnSessions }));
+    const args = etcdArgs({ dir, data, name, address, clientPort, clientFiles, members, peerUrl: peerUrl(index) });
+    const command = [...startsWith, peerEtcd(), ...args];
+    nodes.push(new EtcdNode({ name, dir, address, clientPort, clientFiles, command, hasOwnSession: hasOwnSessions }));
   }
   for (const node of nodes) node.start();
   const close = async () => {
@@ -170,12 +176,13 @@ function etcdArgs(of: {
   dir: string;
   data: string;
   name: string;
+  address: string;
   clientPort: number;
   clientFiles: ClientFiles | null;
   members: string;
   peerUrl: string;
 }): string[] {
-  const client = `${of.clientFiles ? 'https' : 'http'}://127.0.0.1:${of.clientPort}`;
+  const client = endpointOf(of);
   const tls = [`--cert-file=${of.dir}/client.pem`, `--key-file=${of.dir}/client.key`, '--client-cert-auth'];
   const peerTls = [
     `--peer-cert-file=${of.dir}/peer.pem`,
@@ -203,29 +210,32 @@ function etcdArgs(of: {
 class EtcdNode implements BenchNode {
   readonly name: string;
   readonly dir: string;
+  readonly address: string;
   readonly clientPort: number;
   readonly clientFiles: ClientFiles | null;
-  readonly #args: readonly string[];
+  readonly #command: readonly string[];
   readonly #hasOwnSession: boolean;
   #process: ChildProcess | null = null;
   #gone: Promise<void> = Promise.resolve();
 
   constructor(
-    parts: Pick<BenchNode, 'name' | 'dir' | 'clientPort' | 'clientFiles'> & {
-      args: readonly string[];
+    parts: Pick<BenchNode, 'name' | 'dir' | 'address' | 'clientPort' | 'clientFiles'> & {
+      command: readonly string[];
       hasOwnSession: boolean;
     },
   ) {
     this.name = parts.name;
     this.dir = parts.dir;
+    this.address = parts.address;
     this.clientPort = parts.clientPort;
     this.clientFiles = parts.clientFiles;
-    this.#args = parts.args;
+    this.#command = parts.command;
     this.#hasOwnSession = parts.hasOwnSession;
   }
 
   start(): void {
-    const child = spawn(peerEtcd(), this.#args, { stdio: 'ignore', detached: this.#hasOwnSession });
+    const [program, ...args] = this.#command as [string, ...string[]];
+    const child = spawn(program, args, { stdio: 'ignore', detached: this.#hasOwnSession });
     this.#process = child;
     this.#gone = new Promise((resolve) => child.once('close', () => resolve()));
   }
@@ -249,8 +259,8 @@ function refuseMemory(path: string): void {
     throw new Error(`${path} is in memory, where syncing costs nothing. Set TMPDIR to a folder on a disk.`);
 }
 
-export function endpointOf({ clientPort, clientFiles }: BenchNode): string {
-  return `${clientFiles ? 'https' : 'http'}://127.0.0.1:${clientPort}`;
+export function endpointOf(node: Pick<BenchNode, 'address' | 'clientPort' | 'clientFiles'>): string {
+  return `${node.clientFiles ? 'https' : 'http'}://${node.address}:${node.clientPort}`;
 }
 
 function clientOf(node: BenchNode): EtcdClient {
@@ -295,6 +305,13 @@ export async function caughtUp(cluster: BenchCluster, node: BenchNode, deadlineM
   const isOver = async () => node.hasEnded() || (await client.status()).raftAppliedIndex >= goal;
   await until(`${node.name} to catch up`, isOver, deadlineMs).finally(() => client.close());
   if (node.hasEnded()) throw new Error(`${node.name} ended before it had caught up`);
+}
+
+/** Waits for the warm-up of nodes that have just started. `scale` shortens the wait. */
+export async function warmedUp({ name, nodes }: BenchCluster, scale = 1): Promise<void> {
+  if (name !== 'synod') return;
+  await sleep(WARM_UP.beginsMs * scale);
+  await atRest(nodes, (WARM_UP.endsMs - WARM_UP.beginsMs) * scale);
 }
 
 /** Waits until the running nodes have finished their background work. Returns false if that takes more than `maxMs`. */
