@@ -22,6 +22,8 @@ export type Measurement = z.infer<typeof measurementSchema>;
 export const resultsSchema = z.object({
   machine: z.string(),
   scale: z.number(),
+  /** How long the nodes were left idle before the first row. */
+  ageMs: z.number().optional(),
   /** The headings of their columns. The first is compared with each of the others. */
   contestants: z.tuple([z.string()], z.string()),
   measurements: z.array(measurementSchema),
@@ -33,7 +35,7 @@ export type ShownRow = Omit<Row, 'workload'>;
 const UNKNOWN = 'unknown';
 
 export function markdownOf(results: Results, rows: readonly ShownRow[]): string {
-  const { machine, scale, contestants, measurements } = results;
+  const { machine, scale, ageMs = 0, contestants, measurements } = results;
   const [own, ...others] = contestants;
   const rounds = new Set(measurements.map(({ round }) => round)).size;
   const head = ['row', 'measurement', own, ...others.flatMap((other) => [other, 'ratio'])];
@@ -59,6 +61,7 @@ export function markdownOf(results: Results, rows: readonly ShownRow[]): string 
     '',
     `Rounds: ${rounds}. Confidence of the intervals: ${Math.floor(confidence * 100)} %. Machine: ${machine}.`,
     ...(scale === 1 ? [] : [`Sizes and durations were multiplied by ${scale}.`]),
+    ...(ageMs === 0 ? [] : [`The nodes had run for ${ageMs / 60_000} minutes.`]),
     ...failures,
     '',
   ].join('\n');

@@ -16,13 +16,15 @@ interface RoundOptions {
   readonly round: number;
   readonly rows: readonly Row[];
   readonly scale: number;
+  /** All nodes have run for this long before the first row. */
+  readonly ageMs: number;
   /** Receives each cluster, and closes them. */
   readonly cleanup: AsyncDisposableStack;
 }
 
 export async function* measureRound(
   contestants: readonly Contestant[],
-  { round, rows, scale, cleanup }: RoundOptions,
+  { round, rows, scale, ageMs, cleanup }: RoundOptions,
 ): AsyncGenerator<Measurement> {
   const entrants: { title: string; cluster: BenchCluster; startedAtMs: number }[] = [];
   // One after the other, because a node warms up only while its host is idle.
@@ -32,6 +34,7 @@ export async function* measureRound(
     const cluster = await starting;
     entrants.push({ title, cluster, startedAtMs: await prepare(cluster, scale) });
   }
+  for (const { startedAtMs } of entrants) await sleep(Math.max(0, startedAtMs + ageMs - performance.now()));
   let pass = 0;
   for (const [workload, sharing] of Map.groupBy(rows, (row) => row.workload)) {
     const isIdle = sharing.some((row) => row.isIdle);

@@ -9,6 +9,7 @@
  *   --alone            without etcd
  *   --only ROWS        names from the table, separated by commas. Each row leaves data and compiled code for the
  *                      next, so leaving one out changes later figures
+ *   --age MINUTES      leaves the nodes idle for this long before the first row; V8 compiles for about ten minutes
  *   --rounds N         (5)
  *   --scale FACTOR     multiplies sizes and durations (1); 0.02 shows quickly that every row runs
  *   --out FILE         receives all figures as JSON after each row (node_modules/.cache/bench-etcd.json)
@@ -20,7 +21,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { root } from '../../fixtures/built.ts';
 import { buildLoad } from '../load/program.ts';
-import { parseCount, parseScale, selectRows } from '../options.ts';
+import { parseCount, parsePositive, parseScale, selectRows } from '../options.ts';
 import { contestantsOf } from './contestants.ts';
 import { InterruptibleRound } from './interruptible-round.ts';
 import { describeMachine, markdownOf, progressOf, type Results, resultsSchema } from './results.ts';
@@ -42,6 +43,7 @@ export async function compareClusters(options: Options): Promise<Results> {
   const results: Results = {
     machine: describeMachine(),
     scale: options.scale,
+    ageMs: options.ageMs,
     contestants: [own.title, ...others.map(({ title }) => title)],
     measurements: options.continue ? resultsSchema.parse(readJson(options.out)).measurements : [],
   };
@@ -73,6 +75,7 @@ function parseOptions(args: readonly string[]) {
       alone: { type: 'boolean' },
       continue: { type: 'boolean' },
       only: { type: 'string' },
+      age: { type: 'string' },
       rounds: { type: 'string', default: '5' },
       scale: { type: 'string', default: '1' },
       out: { type: 'string', default: join(root, 'node_modules/.cache/bench-etcd.json') },
@@ -80,9 +83,11 @@ function parseOptions(args: readonly string[]) {
     },
   });
   const scale = parseScale(values.scale);
+  const ageMs = values.age === undefined ? 0 : parsePositive('age', values.age) * 60_000;
   return {
     ...values,
     scale,
+    ageMs,
     rows: selectRows(allRows, values.only),
     rounds: parseCount('rounds', values.rounds),
   };

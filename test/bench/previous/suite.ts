@@ -42,6 +42,7 @@ export async function benchPrevious(args: readonly string[]): Promise<void> {
   const onNodes = nodeRows.filter((row) => rows.includes(row));
   const results = await compareClusters({
     scale: size.scale,
+    ageMs: 0,
     rounds: onNodes.length > 0 ? size.rounds : 0,
     rows: onNodes,
     alone: true,
