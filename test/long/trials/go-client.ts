@@ -16,7 +16,7 @@ export interface GoClient extends Disposable {
 }
 
 export const endpointsOf = ({ nodes }: TestCluster): string[] =>
-  nodes.map(({ member }) => `https://127.0.0.1:${member.clientPort}`);
+  nodes.map(({ member }) => `https://${member.address}:${member.clientPort}`);
 
 export async function startGoClient(cluster: TestCluster, work: string, count: number): Promise<GoClient> {
   const tls = await writeClientFiles(cluster.root, cluster.authority);

@@ -5,7 +5,8 @@ const here = (file: string) => join(import.meta.dirname, file);
 
 export const trials = {
   faults: {
-    about: "etcd's Go client must lose no write or event through 50 kills, pauses and member changes",
+    about:
+      "etcd's Go client must see a linearizable history and every event through 50 kills, pauses and member changes",
     load: async () => (await import('./faults.ts')).benchFaults,
     file: here('faults.ts'),
   },
