@@ -59,7 +59,7 @@ const ordersWithin = {
   'monitoring/telemetry': ['store', 'prometheus', 'rings'],
   hosts: ['terminals', 'inventory', 'port', 'registry', 'agents', 'lab', 'etcd', 'ssh'],
   'hosts/ssh': ['openssh', 'ssh2', 'keys', 'config', 'basics'],
-  state: ['certificates', 'audit', 'operations', 'store', 'yaml', 'failures', 'computer', 'basics'],
+  state: ['certificates', 'people', 'audit', 'operations', 'store', 'yaml', 'failures', 'computer', 'basics'],
 };
 
 const cliOrder = ['commands', 'demo', 'completion', 'window', 'running', 'parsing', 'starting', 'printing'];

@@ -34,7 +34,7 @@ handleDroppedBundles();
 const root = document.getElementById('root');
 if (root === null) throw new Error('index.html has no #root');
 if (desktopBridge !== null) render(root, startConsole());
-else void openSession().then((command) => render(root, command === null ? start() : <NoSession command={command} />));
+else void openSession().then((obstacle) => render(root, obstacle ? <NoSession obstacle={obstacle} /> : start()));
 
 function start(): ReactNode {
   return new URLSearchParams(location.search).has(BUNDLE_PAGE_PARAMETER) ? startBundleViewer() : startConsole();

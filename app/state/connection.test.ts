@@ -9,6 +9,7 @@ class StandInSocket extends EventTarget {
     StandInSocket.last = this;
   }
   send(): void {}
+  close(): void {}
 }
 
 beforeEach(() => {
@@ -40,4 +41,17 @@ it('calls a connected engine silent while it sends nothing', () => {
   StandInSocket.last.dispatchEvent(new Event('close'));
   vi.advanceTimersByTime(100);
   expect(engineConnectionStore.get().state).toBe('lost');
+});
+
+it('replaces a socket that receives nothing for two minutes, although nothing closes it', () => {
+  keepEngineConnected();
+  const first = StandInSocket.last;
+  first.dispatchEvent(new Event('open'));
+  vi.advanceTimersByTime(119_000);
+  expect(StandInSocket.last).toBe(first);
+  vi.advanceTimersByTime(2000);
+  expect(StandInSocket.last).not.toBe(first);
+  StandInSocket.last.dispatchEvent(new Event('open'));
+  first.dispatchEvent(new Event('close'));
+  expect(engineConnectionStore.get().state).toBe('online');
 });

@@ -10,7 +10,7 @@ import type { ContractRouterClient } from '@orpc/contract';
 import type { Contract } from '../../electron/contract/contract.ts';
 import { RPC_SUBPROTOCOL } from '../../electron/shared/browser-session.ts';
 import { desktopBridge } from './desktop.ts';
-import { sessionSecret } from './session.ts';
+import { reloadIfSessionEnded, sessionSecret } from './session.ts';
 import { createStore, useStore } from './store.ts';
 
 export type EngineClient = ContractRouterClient<Contract>;
@@ -32,6 +32,8 @@ const FIRST_RETRY_MS = 250;
 const SLOWEST_RETRY_MS = 8_000;
 /** If the next snapshot of the fleet is this late, the state of the fleet counts as unknown. */
 const SILENT_AFTER_MS = 1_500;
+/** A socket that receives no message for this long is replaced. It leaves time for a large message on a slow line. */
+const DEAD_AFTER_MS = 120_000;
 
 export const engineConnectionStore = createStore<EngineConnection>({
   state: 'connecting',
@@ -110,21 +112,43 @@ function openSocket(attempt: number): void {
   url.protocol = url.protocol === 'https:' ? 'wss:' : 'ws:';
   url.hash = '';
   const socket = new WebSocket(url, [RPC_SUBPROTOCOL, sessionSecret()].filter(Boolean));
+  const listening = new AbortController();
   let opened = false;
-  socket.addEventListener('open', () => {
-    opened = true;
-    online(new SocketLink({ websocket: socket }));
-  });
-  socket.addEventListener('close', () => {
+  let patience: ReturnType<typeof setTimeout> | undefined;
+  const retry = () => {
+    listening.abort();
+    clearTimeout(patience);
     const next = opened ? 0 : attempt + 1;
     const delayMs = Math.min(SLOWEST_RETRY_MS, FIRST_RETRY_MS * 2 ** next);
     lost(Date.now() + delayMs);
+    if (!opened) void reloadIfSessionEnded();
     const timer = setTimeout(() => openSocket(next), delayMs);
     retryNow = () => {
       clearTimeout(timer);
       openSocket(0);
     };
-  });
+  };
+  // If the server's computer loses power, nothing closes the socket, and its own closing waits for an answer.
+  const giveUp = () => {
+    socket.close();
+    socket.dispatchEvent(new Event('close'));
+  };
+  const renewPatience = () => {
+    clearTimeout(patience);
+    patience = setTimeout(giveUp, DEAD_AFTER_MS);
+  };
+  const { signal } = listening;
+  renewPatience();
+  socket.addEventListener('message', renewPatience, { signal });
+  socket.addEventListener('close', retry, { signal });
+  socket.addEventListener(
+    'open',
+    () => {
+      opened = true;
+      online(new SocketLink({ websocket: socket }));
+    },
+    { signal },
+  );
 }
 
 function online(link: Link): void {

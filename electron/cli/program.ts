@@ -30,6 +30,7 @@ import { keyHistoryCommands } from './commands/kv-history.ts';
 import { leaseCommands } from './commands/lease.ts';
 import { memberCommands } from './commands/members.ts';
 import { nodeCommands } from './commands/node.ts';
+import { peopleCommands } from './commands/people.ts';
 import { planCommands } from './commands/plan.ts';
 import { restoreCommands } from './commands/restore.ts';
 import { slotsCommand } from './commands/slots.ts';
@@ -40,6 +41,7 @@ import { createProgramWith } from './program-frame.ts';
 /** In the order of each group's help. */
 const commands = [
   consoleCommands,
+  peopleCommands,
   defineCommandGroup('host', 'manage the hosts of the fleet'),
   hostLoginCommands,
   hostImportCommand,

@@ -33,6 +33,7 @@ import { labCalls } from './changes/lab.ts';
 import { leaseCalls } from './keys/leases.ts';
 import type { DeclaredCall } from './model/call.ts';
 import { operationCalls } from './state/operations.ts';
+import { peopleCalls } from './state/people.ts';
 import { preflightCalls } from './changes/preflight.ts';
 import { probeCalls } from './monitoring/probes.ts';
 import { promptCalls } from './hosts/prompts.ts';
@@ -65,6 +66,7 @@ export const contract = {
   drills: { ...drillCalls, ...whatIfCalls },
   operations: operationCalls,
   audit: auditCalls,
+  people: peopleCalls,
   events: eventCalls,
   health: hostHealthCalls,
   probes: probeCalls,

@@ -49,7 +49,8 @@ import { MetricHistory } from './monitoring/telemetry/history.ts';
 import { openHistoryStore } from './monitoring/telemetry/open-history.ts';
 import { consoleHandlers, createRouter, type EngineRouter } from './routes.ts';
 import type { EngineResources } from './state/computer/resources.ts';
-import { eventHandlers } from './state/routes.ts';
+import { People } from './state/people/people.ts';
+import { eventHandlers, peopleHandlers } from './state/routes.ts';
 import { openStateFolder, type StateFolder } from './state/store/state-folder.ts';
 import { FleetStore } from './state/store/store.ts';
 import { copyStateBeforeUpgrade } from './state/store/state-copy.ts';
@@ -83,6 +84,7 @@ export interface Engine {
   /** Implements the whole contract. Pass it to an oRPC handler, with a `CallContext`. */
   readonly router: EngineRouter;
   readonly callers: EngineCallers;
+  readonly people: People;
   /** Stops running operations and closes all connections. Nodes keep running. */
   close(): Promise<void>;
 }
@@ -176,6 +178,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     isReachable: (hostId) => agents.stateOf(hostId)?.kind === 'ready',
     isMonitored: (clusterId) => fleet.monitored().some((one) => one.clusterId === clusterId),
   });
+  const people = new People({ path: folder.file('people.json'), audit: shared.audit, clock });
   const handlers = {
     ...control.handlers,
     console: consoleHandlers({
@@ -195,6 +198,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     leases: leaseHandlers(data),
     users: userHandlers({ ...shared, ...data }),
     drills: { ...drillHandlers(shared, drills), ...whatIfHandlers(judging, drills) },
+    people: peopleHandlers(people),
     events: eventHandlers(store),
     health: healthHandlers({ health, hosts }),
     probes: probeHandlers({ ...shared, probes }),
@@ -214,7 +218,9 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   return {
     router,
     callers: new EngineCallers({ operations, prompts, fleet }),
+    people,
     close: async () => {
+      await people.close();
       await control.close();
       await history.store?.close();
       store.close();

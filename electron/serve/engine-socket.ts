@@ -14,11 +14,13 @@ import type { Person } from '../contract/model/person.ts';
 import type { EngineCaller } from '../engine/state/computer/caller.ts';
 import { connectPrivately } from '../engine/state/computer/private-socket.ts';
 import { FailureError } from '../engine/state/failures/failure.ts';
+import type { SignInClient } from './sign-in-calls.ts';
 import {
   CONSOLE_ADDRESS_PATH,
   ENGINE_OWNER_HEADER,
   OWN_VERSION,
   otherVersionError,
+  SIGN_IN_PATH,
   VERSION_HEADER,
 } from './socket-protocol.ts';
 import { engineSocketPath } from './socket-server.ts';
@@ -98,11 +100,16 @@ export async function openEngineWebSocket(stateDir: string, person?: Person): Pr
  * when it ends. Throws FailureError.
  */
 export async function keepEngineAlive(stateDir: string): Promise<WebSocket | null> {
-  return (await dial(stateDir, consoleCaller(false)))?.socket ?? null;
+  return (await dial(stateDir, consoleCaller(false), SIGN_IN_PATH))?.socket ?? null;
 }
 
-async function dial(stateDir: string, caller: EngineCaller) {
-  const opened = await openWebSocket(stateDir, caller.isConsole ? CONSOLE_PATIENCE_MS : COMMAND_PATIENCE_MS);
+/** `life` comes from `keepEngineAlive`. */
+export function signInClientOf(life: WebSocket): SignInClient {
+  return createORPCClient(new RPCLink({ websocket: life as unknown as globalThis.WebSocket }));
+}
+
+async function dial(stateDir: string, caller: EngineCaller, urlPath = '/rpc') {
+  const opened = await openWebSocket(stateDir, urlPath, caller.isConsole ? CONSOLE_PATIENCE_MS : COMMAND_PATIENCE_MS);
   if (opened === null) return null;
   const { socket, headers } = opened;
   if (headers[VERSION_HEADER] !== OWN_VERSION) {
@@ -113,11 +120,11 @@ async function dial(stateDir: string, caller: EngineCaller) {
   return { socket, isOfCommand: headers[ENGINE_OWNER_HEADER] === 'command' };
 }
 
-async function openWebSocket(stateDir: string, timeoutMs: number) {
+async function openWebSocket(stateDir: string, urlPath: string, timeoutMs: number) {
   const path = engineSocketPath(stateDir);
   if (!existsSync(path)) return null;
   try {
-    return await upgrade(await connectPrivately(path, timeoutMs), timeoutMs);
+    return await upgrade(await connectPrivately(path, timeoutMs), urlPath, timeoutMs);
   } catch (error) {
     const failed = error as NodeJS.ErrnoException;
     if (NOBODY_THERE.has(failed.code)) return null;
@@ -132,8 +139,8 @@ async function openWebSocket(stateDir: string, timeoutMs: number) {
   }
 }
 
-async function upgrade(connection: Socket, handshakeTimeout: number) {
-  const socket = new WebSocket('ws://localhost/rpc', {
+async function upgrade(connection: Socket, urlPath: string, handshakeTimeout: number) {
+  const socket = new WebSocket(`ws://localhost${urlPath}`, {
     createConnection: () => connection,
     handshakeTimeout,
     headers: { [VERSION_HEADER]: OWN_VERSION },

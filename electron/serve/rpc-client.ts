@@ -8,6 +8,9 @@ import type { CallContext } from '../engine/state/computer/person.ts';
 /** The largest message from a client is an imported value of 10 MiB in base64. */
 export const MAX_RPC_MESSAGE_BYTES = 16 << 20;
 
+/** Streams wait for a client, but responses do not. A client that has left this much unread is disconnected. */
+const MAX_UNSENT_BYTES = 64 << 20;
+
 interface Connection extends CallContext {
   /** Resolves when all messages so far have been sent. */
   readonly flushed: () => Promise<void>;
@@ -45,6 +48,7 @@ export function serveRpcClient(
   socket.on('error', () => socket.terminate());
   let sent = Promise.resolve();
   const send = (message: Parameters<WebSocket['send']>[0]) => {
+    if (socket.bufferedAmount > MAX_UNSENT_BYTES) socket.terminate();
     sent = new Promise((resolve) => socket.send(message, () => resolve()));
   };
   const addEventListener = <K extends keyof WebSocket.WebSocketEventMap>(

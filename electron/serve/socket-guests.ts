@@ -7,11 +7,13 @@ import { type EngineCaller, engineCallerSchema } from '../engine/state/computer/
 import { ownerPerson } from '../engine/state/computer/person.ts';
 import { failedCallError } from '../engine/state/failures/failed-calls.ts';
 import { createRpcHandler, MAX_RPC_MESSAGE_BYTES, serveRpcClient } from './rpc-client.ts';
+import { createSignInRouter } from './sign-in-calls.ts';
 import {
   CONSOLE_ADDRESS_PATH,
   ENGINE_OWNER_HEADER,
   OWN_VERSION,
   otherVersionError,
+  SIGN_IN_PATH,
   VERSION_HEADER,
 } from './socket-protocol.ts';
 
@@ -29,7 +31,7 @@ export interface EngineSocketOptions {
 export type EngineSocketHandler = (socket: Socket) => Promise<void>;
 
 export function createEngineSocketHandler(
-  { router, callers }: Engine,
+  { router, callers, people }: Engine,
   stateDir: string,
   { newUrl, isOfCommand = false }: EngineSocketOptions,
 ): EngineSocketHandler {
@@ -38,18 +40,22 @@ export function createEngineSocketHandler(
     response.writeHead(url === null ? 404 : 200).end(url ?? '');
   });
   const rpc = createRpcHandler(router);
+  const signIns = createRpcHandler(createSignInRouter(people));
   const refuse = () => Promise.reject(failedCallError(otherVersionError(stateDir)));
   const admitted = new WeakMap<Socket, EngineCaller>();
   const sockets = new WebSocketServer({ server, maxPayload: MAX_RPC_MESSAGE_BYTES });
   sockets.on('headers', (headers) =>
     headers.push(`${VERSION_HEADER}: ${OWN_VERSION}`, `${ENGINE_OWNER_HEADER}: ${isOfCommand ? 'command' : 'console'}`),
   );
-  sockets.on('connection', (webSocket, { headers, socket }) => {
+  sockets.on('connection', (webSocket, { headers, socket, url }) => {
     const admit = (caller: EngineCaller): void => {
       admitted.set(socket, caller);
       callers.admit(caller);
       // Only the state folder's owner can open this socket, so a guest may say for whom it calls.
-      serveRpcClient(webSocket, rpc, { caller, person: () => caller.person ?? ownerPerson(caller.user) });
+      serveRpcClient(webSocket, url === SIGN_IN_PATH ? signIns : rpc, {
+        caller,
+        person: () => caller.person ?? ownerPerson(caller.user),
+      });
     };
     if (headers[VERSION_HEADER] === OWN_VERSION) onIntroduction(webSocket, admit);
     else serveRpcClient(webSocket, createRpcHandler(router, refuse), { person: () => null });

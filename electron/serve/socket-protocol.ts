@@ -14,6 +14,9 @@ export const ENGINE_OWNER_HEADER = 'synod-owner';
 /** HTTP path that returns a new address of the console. */
 export const CONSOLE_ADDRESS_PATH = '/console-address';
 
+/** WebSocket path on which the engine answers `sign-in-calls.ts` instead of the contract. */
+export const SIGN_IN_PATH = '/sign-ins';
+
 export function otherVersionError(stateDir: string): FailureError {
   return new FailureError({
     kind: 'engineOfOtherVersion',

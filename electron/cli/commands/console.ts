@@ -7,7 +7,7 @@ import { UsageError } from '../printing/errors.ts';
 import { printResult } from '../printing/result.ts';
 import type { GlobalOptions } from '../starting/global-options.ts';
 import { followOperation } from '../running/follow.ts';
-import { auditReasonOption, integerParser, yesOption } from '../parsing/options.ts';
+import { auditReasonOption, integerParser, repeatedOption, yesOption } from '../parsing/options.ts';
 import { formatTable } from '../printing/table.ts';
 
 export const consoleCommands = [
@@ -27,16 +27,24 @@ export const consoleCommands = [
     },
   }),
   defineCommand('serve', {
-    about: 'run the console as a local web server, and print the URL to open in your browser',
+    about: 'run the console as a web server, for you or a team, and print its URL',
     options: {
       '--port <port>': {
-        about: 'port to listen on at 127.0.0.1; 0 selects a free port',
+        about: 'port to listen on; 0 selects a free port',
         parse: integerParser(0, 65535),
         default: 0,
       },
+      '--listen <address>': 'IP address to listen on instead of 127.0.0.1; needs TLS unless it is a loopback address',
+      '--url <url>': "address that browsers use, such as a proxy's",
+      '--tls-cert <file>': 'certificate chain in PEM',
+      '--tls-key <file>': 'its private key in PEM',
+      '--oidc-issuer <url>': 'OpenID Connect provider for single sign-on',
+      '--oidc-client-id <id>': "the console's client ID at the provider",
+      '--oidc-client-secret-file <file>': 'file with the client secret',
+      '--oidc-role <group=role>': repeatedOption("give a role to the members of a provider's group"),
     },
     engine: 'none',
-    run: async (given) => (await import('../window/console.ts')).serveConsoleUntilInterrupted(given, given.port),
+    run: async (given) => (await import('../window/console.ts')).serveConsoleUntilInterrupted(given),
   }),
   defineCommand('start', {
     about: 'open the console',

@@ -8,7 +8,7 @@ const jobs = {
   'Data and access:': ['kv', 'lease', 'locks', 'auth', 'ca'],
   'Troubleshooting:': ['incident', 'runbook', 'clients', 'history', 'audit', 'slots'],
   'Chaos testing:': ['fault', 'drill', 'lab'],
-  'Other commands:': ['serve', 'completion'],
+  'Other commands:': ['serve', 'people', 'completion'],
 };
 
 const clusterJobs = {
@@ -56,6 +56,8 @@ export const commandExamples: Readonly<Record<string, readonly string[]>> = {
   'kv changes': ['config/ --from 1h --deletions'],
   'kv undo': ['--revision 341', 'config/ --to 14:02'],
   'incident explain': ['--from 14:00 --to 14:10', '--from 1h --markdown'],
+  serve: ['--port 8080 --url https://synod.example.org'],
+  'people add': ['wall-screen --role viewer', 'ada@example.org --role admin'],
   'fault inject': ['--isolate node-1 --ttl 30s'],
   'drill run': ['my-drill.yaml --report report.html'],
 };

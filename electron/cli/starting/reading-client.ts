@@ -18,6 +18,7 @@ export type ReadOnlyClient = Only<'audit', 'list'> &
   Only<'health', 'list' | 'get' | 'busiest'> &
   Only<'history', 'catalogue' | 'query' | 'export' | 'status'> &
   Only<'incidents', 'list' | 'unsearched' | 'thresholds'> &
+  Only<'people', 'list'> &
   Only<'probes', 'settle'> &
   // A rehearsal is recorded only for a known cluster, and an empty state directory has none.
   Only<'restores', 'rehearse' | 'lastRehearsals'>;

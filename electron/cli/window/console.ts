@@ -2,18 +2,14 @@
 import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import type { Engine } from '../../engine/engine.ts';
-import { addressOfRunningConsole, keepEngineAlive } from '../../serve/engine-socket.ts';
+import { errorReason } from '../../engine/state/computer/error-text.ts';
+import { addressOfRunningConsole, keepEngineAlive, signInClientOf } from '../../serve/engine-socket.ts';
 import { retryJoinOrOpenEngine } from '../../serve/join-or-open.ts';
 import { relayToEngine } from '../../serve/relay.ts';
-import {
-  type BrowserSocketHandler,
-  createBrowserSocketHandler,
-  type ConsoleServer,
-  serveConsole,
-} from '../../serve/serve.ts';
+import { backendOfEngine, type ConsoleBackend, type ConsoleServer, serveConsole } from '../../serve/serve.ts';
 import { openEngineSocket } from '../../serve/socket-server.ts';
 import { formatSynodCommand } from '../printing/rerun-command.ts';
-import { UsageError } from '../printing/errors.ts';
+import { CommandFailure, UsageError } from '../printing/errors.ts';
 import { printNote, printResult } from '../printing/result.ts';
 import type { GlobalOptions } from '../starting/global-options.ts';
 import { printNewStateDirNotice } from '../starting/with-engine.ts';
@@ -21,6 +17,7 @@ import { openElectronWindow } from './electron-window.ts';
 import { distDir, openEngine, shareEngineUntilClosed } from '../starting/engine.ts';
 import { splitLines } from '../printing/lines.ts';
 import { openAppWindow } from './open-window.ts';
+import { readServeOptions, type ServeFlags, type ServeOptions } from './serve-options.ts';
 import { waitForInterrupt } from '../starting/signals.ts';
 import { resolveStateDir } from '../starting/state-dir.ts';
 import { becomeOwnerOfStateDir } from '../starting/state-owner.ts';
@@ -40,9 +37,23 @@ interface RunningConsole {
  */
 const LITTLE_MEMORY = ['--min-semi-space-size=1', '--max-semi-space-size=1', '--heap-growing-percent=20'];
 
-function serveOn(port: number, stateDir: string, engine: Engine | BrowserSocketHandler): Promise<ConsoleServer> {
+const ANY_LOCAL_PORT: ServeOptions = { port: 0 };
+
+async function serveOn(options: ServeOptions, stateDir: string, engine: Engine | (() => ConsoleBackend | null)) {
   const command = formatSynodCommand(['serve', '--state', stateDir], []);
-  return serveConsole({ engine, appDir: join(distDir, 'app'), port, command });
+  try {
+    return await serveConsole({ ...options, engine, appDir: join(distDir, 'app'), command });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).syscall !== 'listen') throw error;
+    const isInUse = (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
+    throw new CommandFailure({
+      kind: isInUse ? 'portInUse' : 'badInput',
+      message: `The console cannot listen on port ${options.port}: ${isInUse ? 'another program uses it' : errorReason(error)}.`,
+      nextStep: isInUse
+        ? 'Stop that program, or choose another --port.'
+        : 'Choose a --port above 1023, and an address of this computer for --listen.',
+    });
+  }
 }
 
 function openLastingEngine(stateDir: string, { isDemo = false } = {}): Promise<Engine> {
@@ -53,7 +64,7 @@ function openLastingEngine(stateDir: string, { isDemo = false } = {}): Promise<E
 /** The demo's state directory is deleted when it ends, so its engine is not kept running for other programs. */
 export async function runDemoConsole(stateDir: string): Promise<Omit<RunningConsole, 'failed'> & { engine: Engine }> {
   const engine = await openLastingEngine(stateDir, { isDemo: true });
-  const server = await serveOn(0, stateDir, engine);
+  const server = await serveOn(ANY_LOCAL_PORT, stateDir, engine);
   const socket = await openEngineSocket(engine, stateDir, { newUrl: server.newUrl });
   const close = async (): Promise<void> => {
     await server.close();
@@ -64,8 +75,7 @@ export async function runDemoConsole(stateDir: string): Promise<Omit<RunningCons
 }
 
 /** The engine behind a console: its own or another program's. */
-interface Backing {
-  readonly admit: BrowserSocketHandler;
+interface Backing extends ConsoleBackend {
   readonly close: () => void | Promise<void>;
 }
 
@@ -75,9 +85,12 @@ function backingOf(stateDir: string, newUrl: () => string | null, onEnd: () => v
     async () => {
       const life = await keepEngineAlive(stateDir);
       life?.on('close', onEnd);
-      return (
-        life && { admit: (browser, person) => relayToEngine(browser, stateDir, person), close: () => life.terminate() }
-      );
+      if (life === null) return null;
+      return {
+        admit: (browser, person) => relayToEngine(browser, stateDir, person),
+        signIns: signInClientOf(life),
+        close: () => life.terminate(),
+      };
     },
     async () => {
       const engine = await openLastingEngine(stateDir);
@@ -85,23 +98,24 @@ function backingOf(stateDir: string, newUrl: () => string | null, onEnd: () => v
         await engine.close();
         throw error;
       });
-      return { admit: createBrowserSocketHandler(engine), close: shareEngineUntilClosed(engine, socket, null) };
+      return { ...backendOfEngine(engine), close: shareEngineUntilClosed(engine, socket, null) };
     },
   );
 }
 
 /** The web server keeps its address when it switches from another program's engine to an engine in this process. */
-async function runConsole(stateDir: string, port: number): Promise<RunningConsole> {
+async function runConsole(stateDir: string, options: ServeOptions): Promise<RunningConsole> {
   const { promise: failed, reject } = Promise.withResolvers<never>();
   let backing: Backing | null = null;
   let isClosed = false;
-  const server = await serveOn(port, stateDir, (browser, person) =>
-    backing ? backing.admit(browser, person) : browser.terminate(),
-  );
+  const server = await serveOn(options, stateDir, () => backing);
   const back = async (): Promise<void> => {
     backing = null;
     const onEnd = () => void (isClosed || (backed = back().catch(reject)));
     backing = await backingOf(stateDir, () => (isClosed ? null : server.newUrl()), onEnd);
+    await backing.signIns
+      .setAddress({ origin: server.origin, isFixed: options.port !== 0 })
+      .catch((error: unknown) => printNote(`People may be unable to sign in. ${errorReason(error)}`));
   };
   const close = async (): Promise<void> => {
     isClosed = true;
@@ -120,22 +134,27 @@ async function runConsole(stateDir: string, port: number): Promise<RunningConsol
 const HOW_TO_OPEN = `Open this address in a browser. ${LINK_VALIDITY} Ctrl-C stops the console, not the clusters.`;
 
 /** Prints the address and serves the console until Ctrl-C. */
-export async function serveConsoleUntilInterrupted(options: GlobalOptions, port: number): Promise<void> {
+export async function serveConsoleUntilInterrupted(options: GlobalOptions & ServeFlags): Promise<void> {
   const stateDir = resolveStateDir(options.state);
+  // Before root becomes the directory's owner, who may not read the key.
+  const serving = await readServeOptions(options);
+  const { port, listen, url, tls } = serving;
   becomeOwnerOfStateDir(stateDir);
-  const running = await addressOfRunningConsole(stateDir);
+  // With any of these, the running console is not the one that was asked for, so this one shares only its engine.
+  const running = (listen ?? url ?? tls) ? null : await addressOfRunningConsole(stateDir);
   if (running !== null) {
     if (port !== 0 && new URL(running).port !== String(port))
       throw new UsageError(
-        `the console is already running on port ${new URL(running).port}. Stop it first, or omit --port`,
+        `the console is already running at ${new URL(running).origin}. Stop it first, or omit --port`,
       );
     printResult(options, { url: running }, () => running);
     printNote('The console is already running. This address opens it again.');
     return;
   }
   printNewStateDirNotice(stateDir);
-  const console = await runConsole(stateDir, port);
-  await Promise.race([showAddress(console.server, options), console.failed]).finally(console.close);
+  const console = await runConsole(stateDir, serving);
+  const show = url === undefined ? showAddress : showTeamAddress;
+  await Promise.race([show(console.server, options), console.failed]).finally(console.close);
 }
 
 /** Opens the console in Electron, else in a browser window, else prints its address. */
@@ -155,7 +174,7 @@ export async function openConsole(options: GlobalOptions, { inBrowser = false } 
     return;
   }
   if (ended !== undefined) printNote(...splitLines(ended.obstacle), 'The console opens in a browser window instead.');
-  const console = await runConsole(stateDir, 0);
+  const console = await runConsole(stateDir, ANY_LOCAL_PORT);
   // Print the same URL that the window opens, so that no unused token stays in the terminal.
   const url = console.server.newUrl();
   const window = openAppWindow(url, () => {
@@ -197,5 +216,12 @@ async function showAddress(server: ConsoleServer, options: GlobalOptions): Promi
   const url = server.newUrl();
   printResult(options, { url }, () => url);
   printNote(HOW_TO_OPEN);
+  await waitForInterrupt();
+}
+
+/** Prints no admin's link, because a service's output goes to a log that others read. */
+async function showTeamAddress({ origin }: ConsoleServer, options: GlobalOptions): Promise<void> {
+  printResult(options, { url: `${origin}/` }, () => `${origin}/`);
+  printNote('To let somebody in: synod people add NAME --role admin', 'Ctrl-C stops the console, not the clusters.');
   await waitForInterrupt();
 }

@@ -1,12 +1,14 @@
-/** Routes the calls about operations, events and the audit log. */
+/** Routes the calls about operations, events, people and the audit log. */
 import { implement } from '@orpc/server';
 import { auditCalls, describeUnreadAudit } from '../../contract/state/audit.ts';
 import { eventCalls } from '../../contract/state/events.ts';
 import { operationCalls, roleToStop } from '../../contract/state/operations.ts';
+import { peopleCalls } from '../../contract/state/people.ts';
 import type { AuditLog } from './audit/audit.ts';
 import { currentPerson } from './computer/person.ts';
 import { requireRole } from './failures/role-needed.ts';
 import type { OperationManager } from './operations/operations.ts';
+import type { People } from './people/people.ts';
 import type { FleetStore } from './store/store.ts';
 import { watchTimeline } from './store/timeline.ts';
 
@@ -27,6 +29,17 @@ export function operationHandlers(operations: OperationManager, audit: AuditLog,
       const cluster = clusterId === null ? undefined : store.getCluster(clusterId)?.name;
       return audit.act({ kind: 'operationStop', title: `Stop “${title}”`, why, ...(cluster && { cluster }) }, stop);
     }),
+  });
+}
+
+export function peopleHandlers(people: People) {
+  const os = implement(peopleCalls);
+  return os.router({
+    list: os.list.handler(() => people.list()),
+    add: os.add.handler(({ input }) => people.add(input)),
+    setRole: os.setRole.handler(({ input }) => people.setRole(input)),
+    link: os.link.handler(({ input }) => people.link(input)),
+    remove: os.remove.handler(({ input }) => people.remove(input)),
   });
 }
 

@@ -52,6 +52,11 @@ const onlyOnTheCommandLine: Readonly<Record<string, string>> = {
   'history.status': 'the size of the history file; the charts say what is missing',
   'hosts.resolve': 'shows what the SSH configuration says of a name, before the host is added',
   'keys.revisionAt': 'for --at; the console reads at a revision, and lists the time of each',
+  'people.add': 'people have no screen',
+  'people.link': 'people have no screen',
+  'people.list': 'people have no screen',
+  'people.remove': 'people have no screen',
+  'people.setRole': 'people have no screen',
   'probes.settle': 'a command that has just started the engine waits for its first probes',
 };
 

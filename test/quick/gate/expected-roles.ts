@@ -37,6 +37,7 @@ export const expectedCallRoles: Record<Role, string> = {
     journal watch page
     nodes log`,
   admin: `
+    people list add setRole link remove
     hosts add trustKey setConnection label provideSecret resolve listConfigured listUnreadable
     hosts previewRemoval remove readInventory preflight
     prompts watch answer

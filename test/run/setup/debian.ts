@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { run } from './run.ts';
 
 const PACKAGES = {
-  browser: 'chromium chromium-headless-shell',
+  browser: 'chromium chromium-headless-shell nginx',
   logins: 'openssh-server openssh-client openssl zsh fish gnome-keyring libsecret-tools dbus-daemon',
   etcd: 'etcd-client etcd-server golang-go golang-etcd-server-dev protobuf-compiler',
   alertsAndBackups: 'prometheus prometheus-alertmanager python3-aiosmtpd age',

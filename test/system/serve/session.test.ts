@@ -9,6 +9,7 @@ import { type ConsoleServer, serveConsole } from '../../../electron/serve/serve.
 import { root } from '../../fixtures/built.ts';
 import { axeFinds, hasChromium, launchBrowser, openConsole } from '../../fixtures/e2e/browser.ts';
 
+const withoutPeople = { auditOwner: async () => {}, withLink: async () => null } as never;
 const WINDOW = { colorScheme: 'dark', width: 1280, height: 800 } as const;
 
 describe.runIf(hasChromium)('a browser', { timeout: 60_000 }, () => {
@@ -18,7 +19,7 @@ describe.runIf(hasChromium)('a browser', { timeout: 60_000 }, () => {
 
   beforeAll(async () => {
     browser = await launchBrowser();
-    const engine = () => void admitted++;
+    const engine = () => ({ admit: () => void admitted++, signIns: withoutPeople });
     server = await serveConsole({ engine, appDir: join(root, 'dist/app'), port: 0, command: 'synod serve' });
   }, 60_000);
   afterAll(async () => {

@@ -1,12 +1,16 @@
 /** The console's web server against a hostile browser: real HTTP, real WebSockets; the engine behind it is one procedure. */
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createORPCClient } from '@orpc/client';
+import { RPCLink } from '@orpc/client/websocket';
 import { os } from '@orpc/server';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { WebSocket } from 'ws';
+import { People } from '../../../../electron/engine/state/people/people.ts';
 import { addressOfRunningConsole } from '../../../../electron/serve/engine-socket.ts';
 import { MAX_RPC_MESSAGE_BYTES } from '../../../../electron/serve/rpc-client.ts';
 import { type ConsoleServer, serveConsole } from '../../../../electron/serve/serve.ts';
@@ -21,9 +25,10 @@ beforeAll(async () => {
   mkdirSync(appDir);
   writeFileSync(join(appDir, 'index.html'), '<!doctype html><title>Synod</title>');
   writeFileSync(join(folder, 'secret.txt'), 'not for the browser');
-  const router = { ping: os.handler(() => 'pong') };
+  const router = { ping: os.handler(() => 'pong'), large: os.handler(() => 'x'.repeat(4 << 20)) };
+  const people = new People({ path: join(folder, 'people.json'), audit: {} as never, clock: () => nowUnixMs });
   server = await serveConsole({
-    engine: { router, close: async () => {} } as never,
+    engine: { router, people } as never,
     appDir,
     port: 0,
     command: 'synod serve',
@@ -79,7 +84,7 @@ describe('a link', () => {
   it('opens one session, without a cookie', async () => {
     const url = server.newUrl();
     expect(await openSession(url)).toMatchObject({ status: 200, cookies: [] });
-    expect(await openSession(url)).toMatchObject({ status: 403, body: 'synod serve' });
+    expect(await openSession(url)).toMatchObject({ status: 403, body: expect.stringContaining('synod serve') });
   });
 
   it('is not used up by a program that only fetches its page', async () => {
@@ -95,6 +100,28 @@ describe('a link', () => {
     nowUnixMs += 1;
     expect((await openSession(late)).status).toBe(403);
     expect(await openSession(late, { 'synod-session': secret })).toMatchObject({ status: 200, body: secret });
+  });
+
+  it('works although a stranger at the same address has exceeded the limit of failures', async () => {
+    nowUnixMs += 60_000;
+    const guess = async () => (await openSession(`${server.origin}/?token=${'A'.repeat(43)}`)).status;
+    for (let failures = 0; failures < 10; failures++) expect(await guess()).toBe(403);
+    expect(await guess()).toBe(429);
+    expect((await openSession(server.newUrl())).status).toBe(200);
+    nowUnixMs += 60_000;
+    expect(await guess()).toBe(403);
+  });
+
+  it('leaves the session of a browser that already has one', async () => {
+    const secret = await logIn();
+    expect((await openSession(server.newUrl(), { 'synod-session': secret })).body).toBe(secret);
+  });
+
+  it('is not used up by a request from another site', async () => {
+    const url = server.newUrl();
+    for (const origin of ['http://evil.example', 'http://127.0.0.1:1', 'null'])
+      expect((await openSession(url, { origin })).status).toBe(421);
+    expect((await openSession(url, { origin: server.origin })).status).toBe(200);
   });
 
   it('is issued again by a running engine, unless it has no console', async () => {
@@ -141,8 +168,14 @@ describe('the server', () => {
     },
   );
 
-  it('refuses another host name (DNS rebinding)', async () => {
-    expect((await get('/', { host: 'evil.example' })).status).toBe(421);
+  it.each(['evil.example', '127.0.0.1.evil.example', 'localhost.evil.example'])(
+    'refuses the host name %s (DNS rebinding)',
+    async (host) => expect((await get('/', { host })).status).toBe(421),
+  );
+
+  it('refuses to listen beyond loopback without TLS', async () => {
+    const open = { engine: null, appDir: folder, port: 0, command: '', listen: '0.0.0.0' };
+    await expect(serveConsole(open)).rejects.toThrow(/without TLS/);
   });
 });
 
@@ -214,13 +247,66 @@ describe('the contract over WebSocket', () => {
     expect(await opens(await logIn(), { origin: server.origin })).toBe(true);
   });
 
+  it.each(['127.0.0.1:9', 'localhost:9', '[::1]:9'])('opens through a tunnel at %s', async (host) => {
+    expect((await get('/', { host })).status).toBe(200);
+    expect(await opens(await logIn(), { host, origin: `http://${host}` })).toBe(true);
+  });
+
+  it('stays shut after signing out', async () => {
+    const secret = await logIn();
+    await fetch(`${server.origin}/session`, { method: 'DELETE', headers: { 'synod-session': secret } });
+    expect(await opens(secret, { origin: server.origin })).toBe(false);
+  });
+
   it('stays shut for another origin, for none, without the secret, and for another host', async () => {
     const secret = await logIn();
     const { origin } = server;
     expect(await opens(secret, { origin: 'http://evil.example' })).toBe(false);
     expect(await opens(secret, {})).toBe(false);
+    expect(await opens(secret, { origin: 'http://127.0.0.1:9' })).toBe(false);
+    expect(await opens(secret, { origin: 'http://evil.example', host: 'evil.example' })).toBe(false);
+    expect(await opens(null, { origin, cookie: `synod-session=${secret}` })).toBe(false);
     expect(await opens(null, { origin })).toBe(false);
     expect(await opens(new URL(server.newUrl()).searchParams.get('token'), { origin })).toBe(false);
     expect(await opens(secret, { origin, host: 'evil.example' })).toBe(false);
+  });
+});
+
+describe('a browser that stops reading', () => {
+  async function connected() {
+    const { origin } = server;
+    const socket = new WebSocket(`${origin.replace('http', 'ws')}/rpc`, ['synod', await logIn()], { origin });
+    await once(socket, 'open');
+    const link = new RPCLink({ websocket: socket as unknown as globalThis.WebSocket });
+    return { socket, client: createORPCClient<Record<'ping' | 'large', () => Promise<string>>>(link) };
+  }
+
+  it('is disconnected before its unread responses fill the memory, and delays nobody', async () => {
+    const [stalled, other] = [await connected(), await connected()];
+    stalled.socket.pause();
+    const answers = Array.from({ length: 30 }, () => stalled.client.large().catch(() => null));
+    // A write is how a socket that does not read learns of its end.
+    await vi.waitUntil(async () => {
+      expect(await other.client.ping()).toBe('pong');
+      stalled.socket.ping();
+      return stalled.socket.readyState !== WebSocket.OPEN;
+    }, 30_000);
+    expect(await Promise.all(answers)).toContain(null);
+    other.socket.close();
+  });
+
+  it('is disconnected after two unanswered pings, unlike an idle one', async ({ onTestFinished }) => {
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const [stalled, idle] = [await connected(), await connected()];
+    stalled.socket.pause();
+    for (let pings = 0; pings < 3; pings++) {
+      vi.advanceTimersByTime(30_000);
+      await once(idle.socket, 'ping');
+      expect(await idle.client.ping()).toBe('pong');
+    }
+    stalled.socket.resume();
+    await once(stalled.socket, 'close');
+    idle.socket.close();
   });
 });
