@@ -21,6 +21,7 @@
  *   aged       a new console on a cluster that is 13 months old, beside a new cluster
  *   idle       CPU time and disk writes of an idle node, beside the previous release
  *   console    the whole console with 100 hosts and 50 nodes, from the hosts to the screen; the tab Data with 500,000 keys
+ *   team       one shared console with 20 people: SSH traffic, CPU time, and a browser that stalls
  *   commands   CPU time of commands beside another checkout, and their duration in a fleet with dead hosts
  *   usual      the ten most usual commands and the opening of each screen, with 10 and with a million keys
  *   window     CPU time of the desktop application on an idle overview and minimised, beside another checkout
@@ -69,6 +70,7 @@ const suites: Readonly<Record<string, Suite>> = {
   aged: { load: async () => (await import('./aged.ts')).benchAged, file: 'aged.ts' },
   idle: { load: async () => (await import('./idle.ts')).benchIdle, file: 'idle.ts' },
   console: { load: async () => (await import('./console/suite.ts')).benchConsole, file: 'console/suite.ts' },
+  team: { load: async () => (await import('./console/team.ts')).benchTeam, file: 'console/team.ts' },
   commands: { load: async () => (await import('./commands.ts')).benchCommands, file: 'commands.ts' },
   usual: { load: async () => (await import('./usual.ts')).benchUsual, file: 'usual.ts' },
   window: { load: async () => (await import('./console/window.ts')).benchWindow, file: 'console/window.ts' },
