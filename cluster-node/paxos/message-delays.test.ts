@@ -98,6 +98,15 @@ describe('a hung disk that nobody has reported yet', () => {
   });
 });
 
+it('a busy follower that polls only its near leader waits for no disk if another member is invited', () => {
+  const cluster = new DistantCluster({ voters: 3, watched: [THIRD], oneWayMs: () => 1 });
+  for (const member of ALL) cluster.hanging.add(member);
+  cluster.write(LEADER);
+  expect(inviteesOf(cluster)).toEqual(new Set([THIRD]));
+  cluster.read(FOLLOWER, 1000);
+  expect(cluster.readMs(FOLLOWER)).toBe(4);
+});
+
 describe('a leader', () => {
   it('invites only the members that somebody waits on', () => {
     const cluster = new DistantCluster({ voters: 5, watched: [THIRD] });

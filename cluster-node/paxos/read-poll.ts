@@ -3,7 +3,7 @@
  * and does the leader's counting itself (`reads.ts`). Every answer names the read, so it was sent after the read began.
  */
 import type { MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
-import type { ReadAnswer, ReadBounds } from '../shared/contract/cluster/peer.ts';
+import type { ReadAnswer, ReadBounds, ReadQuery, RequestId } from '../shared/contract/cluster/peer.ts';
 import type { Acceptor } from './acceptor.ts';
 import { farFromMs } from './distance.ts';
 import type { PaxosCoreOptions } from './interface.ts';
@@ -44,19 +44,33 @@ export function readSlotOf(
   return slot;
 }
 
-/** The answers for one read. */
+/** The queries and answers for one read. */
 export class ReadPoll {
+  readonly #query: ReadQuery;
+  readonly #asked = new Set<MemberSlot>();
   readonly #answers = new Map<MemberSlot, ReadAnswer>();
   #fromLeader: ReadAnswer | null = null;
   readonly #deps: ReadPollDeps;
 
-  constructor(deps: ReadPollDeps) {
+  constructor(deps: ReadPollDeps, request: RequestId) {
     this.#deps = deps;
+    this.#query = { kind: 'readQuery', request };
+  }
+
+  /** Asks each member at most once. */
+  ask(member: MemberSlot): void {
+    const { out, membership } = this.#deps;
+    if (member === membership.self || this.#asked.has(member)) return;
+    this.#asked.add(member);
+    out.send(member, this.#query);
   }
 
   onAnswer(from: MemberSlot, answer: ReadAnswer): void {
     this.#answers.set(from, answer);
-    if (answer.bounds !== null) this.#fromLeader = answer;
+    if (answer.bounds === null) return;
+    this.#fromLeader = answer;
+    // The poll may have gone to the leader alone. Without an invitee's answer, the read would wait for the disks.
+    for (const { member, upTo } of answer.bounds.invitees) if (upTo > this.#deps.log.decidedUpTo) this.ask(member);
   }
 
   /** null until a quorum has confirmed the leader, and the slot is decided. The next leader may drop an undecided slot. */

@@ -222,11 +222,10 @@ export class PendingClientReads {
     if (leader === undefined || this.#questions.roomBytes === 0) return false;
     const polled = membersToPoll(this.#deps, leader, this.count > 1);
     if (polled.length === 0) return false;
-    pending.poll = new ReadPoll(this.#deps);
+    pending.poll = new ReadPoll(this.#deps, pending.request);
     pending.parcel = this.#questions.send(MESSAGE_OVERHEAD_BYTES, out.nowMs);
     pending.retryAtMs = out.nowMs + (leader.roundTripMs ?? 0) + POLL_PATIENCE_HEARTBEATS * options.heartbeatMs;
-    const query = { kind: 'readQuery', request: pending.request } as const;
-    for (const { member } of polled) out.send(member, query);
+    for (const { member } of polled) pending.poll.ask(member);
     return true;
   }
 
